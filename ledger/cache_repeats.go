@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"container/list"
 	"context"
 	"errors"
@@ -115,9 +116,7 @@ func NewRepeats(cfg RepeatsConfig) *Repeats {
 	if cfg.Confirm == nil {
 		cfg.Confirm = func([]CacheEntry, Clock) {}
 	}
-	if cfg.Log == nil {
-		cfg.Log = slog.New(slog.DiscardHandler)
-	}
+	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	r := &Repeats{
 		cfg: cfg, rows: map[scopedKey][]*bufferedRow{},
 		lanes: map[string]*lane{}, flushing: map[string]bool{}, failing: map[string]bool{},

@@ -2,6 +2,8 @@ package processor
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sort"
 
 	"github.com/google/uuid"
@@ -58,12 +60,7 @@ func topicNames(parts []*part) []string {
 	for _, p := range parts {
 		set[p.topic] = true
 	}
-	names := make([]string, 0, len(set))
-	for n := range set {
-		names = append(names, n)
-	}
-	sort.Strings(names)
-	return names
+	return slices.Sorted(maps.Keys(set))
 }
 
 // of is the log start and end of one partition.

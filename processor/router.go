@@ -33,10 +33,7 @@ var errRecreated = errors.New("raw topic was created again under the same name")
 // lookUp refreshes topic metadata and returns the waiting partitions whose output
 // topics are usable.
 func (rt *router) lookUp(ctx context.Context, waiting []*part) ([]*part, error) {
-	all := make([]*part, 0, len(rt.assigned.parts))
-	for _, p := range rt.assigned.parts {
-		all = append(all, p)
-	}
+	all := slices.Collect(maps.Values(rt.assigned.parts))
 	layout, err := topics.Check(ctx, rt.kafka.adm, rt.cfg.Router, topicNames(all)...)
 	if layout == nil {
 		return nil, fmt.Errorf("checking topics: %w", err)

@@ -53,13 +53,8 @@ func ParseRecordAddress(text string) (RecordAddress, error) {
 // parseNumber reads a decimal number from 0 to limit without sign or leading
 // zeros.
 func parseNumber(text string, limit int64) (int64, bool) {
-	if text == "" || len(text) > 1 && text[0] == '0' {
+	if text == "" || text[0] < '0' || len(text) > 1 && text[0] == '0' { // ParseInt allows a sign and leading zeros
 		return 0, false
-	}
-	for i := range len(text) {
-		if text[i] < '0' || text[i] > '9' {
-			return 0, false
-		}
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	return n, err == nil && n <= limit

@@ -1,6 +1,9 @@
 package topics
 
-import "regexp/syntax"
+import (
+	"regexp/syntax"
+	"slices"
+)
 
 // nameBytes is Kafka's alphabet for topic names.
 const nameBytes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -89,8 +92,6 @@ func spell(seen map[pair]step, p pair) string {
 	for s := seen[p]; s.char != 0; s = seen[s.from] {
 		back = append(back, s.char)
 	}
-	for i, j := 0, len(back)-1; i < j; i, j = i+1, j-1 {
-		back[i], back[j] = back[j], back[i]
-	}
+	slices.Reverse(back)
 	return string(back)
 }

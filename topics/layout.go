@@ -134,11 +134,9 @@ func fetchMatching(ctx context.Context, adm *kadm.Client, routes []*Route) (*Lay
 	if err != nil {
 		return nil, err
 	}
-	for name := range meta.Topics {
-		if !slices.ContainsFunc(routes, func(r *Route) bool { return name == r.Raw || r.MayWrite(name) }) {
-			delete(meta.Topics, name)
-		}
-	}
+	maps.DeleteFunc(meta.Topics, func(name string, _ kadm.TopicDetail) bool {
+		return !slices.ContainsFunc(routes, func(r *Route) bool { return name == r.Raw || r.MayWrite(name) })
+	})
 	l := newLayout()
 	if err := l.take(meta); err != nil {
 		return nil, err

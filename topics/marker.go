@@ -3,7 +3,6 @@ package topics
 import (
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 
 	"github.com/google/uuid"
@@ -25,16 +24,7 @@ type Marker struct {
 
 // String is the metadata: 118 characters at most, Kafka's default limit is 4096.
 func (m Marker) String() string {
-	b := make([]byte, 0, 128)
-	b = append(b, markerPrefix...)
-	b = append(b, m.Ledger.String()...)
-	b = append(b, ':')
-	b = append(b, m.Topic.String()...)
-	b = append(b, ':')
-	b = strconv.AppendInt(b, m.Seq, 10)
-	b = append(b, ':')
-	b = strconv.AppendInt(b, m.Offset, 10)
-	return string(b)
+	return fmt.Sprintf("%s%s:%s:%d:%d", markerPrefix, m.Ledger, m.Topic, m.Seq, m.Offset)
 }
 
 // Names reports whether the marker matches this ledger, topic ID and offset.

@@ -135,11 +135,7 @@ func findGroup(t *syntax.Regexp, number int, name string) *syntax.Regexp {
 
 // literal is the program of exactly one name.
 func literal(name string) *syntax.Prog {
-	tree, err := syntax.Parse("^"+regexp.QuoteMeta(name)+"$", syntax.Perl)
-	if err != nil {
-		return &syntax.Prog{}
-	}
-	prog, err := syntax.Compile(tree.Simplify())
+	prog, err := program("^" + regexp.QuoteMeta(name) + "$")
 	if err != nil {
 		return &syntax.Prog{}
 	}

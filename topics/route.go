@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // Route is where the records of one raw topic go. It is immutable and safe for
@@ -31,18 +32,15 @@ func (r *Router) Route(raw string) (*Route, error) {
 		t.Scope, t.Tenant = scope, scope.Tenant
 		t.duplicates, t.deadLetter = t.duplicates.of(scope), t.deadLetter.of(scope)
 	}
-	var alternatives string
+	var alternatives []string
 	for _, out := range []*template{&t.duplicates, &t.deadLetter} {
 		expression, err := r.checkFilled(t, out)
 		if err != nil {
 			return nil, err
 		}
-		if alternatives != "" {
-			alternatives += "|"
-		}
-		alternatives += expression
+		alternatives = append(alternatives, expression)
 	}
-	if t.writes, err = regexp.Compile(alternatives); err != nil {
+	if t.writes, err = regexp.Compile(strings.Join(alternatives, "|")); err != nil {
 		return nil, fmt.Errorf("outputs of topic %q: %w: %w", raw, err, ErrRoute)
 	}
 	if t.writes.MatchString(t.Clean) {

@@ -1,10 +1,12 @@
 package topics
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
 	"regexp/syntax"
+	"slices"
 	"strings"
 )
 
@@ -138,12 +140,7 @@ func (t *template) longest() int {
 func (t *template) perScope() bool { return t.uses(pieceTenant) || t.uses(pieceFlow) }
 
 func (t *template) uses(kind pieceKind) bool {
-	for _, p := range t.pieces {
-		if p.kind == kind {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t.pieces, func(p piece) bool { return p.kind == kind })
 }
 
 // expression returns a regular expression that matches at least every name that
@@ -188,9 +185,7 @@ func (t *template) name(s Scope) string {
 	if s.Tenant == "" || t.parts != 0 && strings.IndexByte(s.Tenant, t.parts) >= 0 {
 		s.Tenant = Unknown
 	}
-	if s.Flow == "" {
-		s.Flow = Unknown
-	}
+	s.Flow = cmp.Or(s.Flow, Unknown)
 	var b strings.Builder
 	for _, p := range t.pieces {
 		switch p.kind {

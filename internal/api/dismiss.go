@@ -71,10 +71,7 @@ func (s *server) dismiss(ctx context.Context, in *dismissInput) (*dismissOutput,
 
 // actor is the user named by a trusted proxy, or else the client.
 func actor(c *auth.Client) string {
-	if c.Person != "" {
-		return c.Person
-	}
-	return c.Name
+	return cmp.Or(c.Person, c.Name)
 }
 
 // places reads 1 to maxPlaces record addresses.

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -86,9 +87,7 @@ func (o *object) reject(code, message string) {
 // addError records an error; member "" means the object. The first error sets the problem's
 // code.
 func (o *object) addError(code, member, message string, value any) {
-	if o.code == "" {
-		o.code = code
-	}
+	o.code = cmp.Or(o.code, code)
 	o.fieldErrors = append(o.fieldErrors, client.FieldError{Location: o.location(member), Message: message, Value: value})
 }
 

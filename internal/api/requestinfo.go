@@ -70,9 +70,7 @@ func (s *server) withRequestInfo(next http.Handler) http.Handler {
 }
 
 func (s *server) observe(ctx context.Context, x *requestInfo, o Observed) {
-	if o.Status == 0 {
-		o.Status = http.StatusOK
-	}
+	o.Status = cmp.Or(o.Status, http.StatusOK)
 	if x.route != "" {
 		s.cfg.Observe(o)
 	}

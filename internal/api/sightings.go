@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -113,9 +114,7 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	if in.Status != "" || in.State != "" || in.Reason != "" {
 		return nil, invalidField(client.CodeQueryMalformed, "query.groupBy", "cannot be combined with status, state or reason")
 	}
-	if q.MinRepeats == 0 {
-		q.MinRepeats = defaultRepeats
-	}
+	q.MinRepeats = cmp.Or(q.MinRepeats, defaultRepeats)
 	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	a, err := ask.Loops(ctx, q)
 	if err != nil {

@@ -100,9 +100,9 @@ const (
 
 // openAdmitted is openLedger, and refuses a former home, and a copy that would change what its original reads.
 func openAdmitted(ctx context.Context, cfg *config.Config, name string, r reach, log *slog.Logger) (_ *cold.Ledger, h *installation.Home, err error) {
-	l, err := openLedger(ctx, cfg, name, log)
+	l, err := cold.Open(ctx, commandConfig(cfg, name, log))
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, ExplainPostgres(cfg.Postgres, err)
 	}
 	g, err := newGate(cfg, l, log, r >= reachesOffsets)
 	if err == nil {
@@ -173,10 +173,7 @@ type kafkaView struct {
 func (k kafkaView) Uses(topic string) bool { return k.router.Kind(topic) != topics.KindNone }
 
 func (k kafkaView) Clean(raw string) string {
-	clean, err := k.router.Clean(raw)
-	if err != nil {
-		return ""
-	}
+	clean, _ := k.router.Clean(raw) // "" if it has no route
 	return clean
 }
 

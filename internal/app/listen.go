@@ -62,7 +62,7 @@ func (a *app) mainHandler(ops http.Handler) http.Handler {
 	if at := a.Config.HTTP.OpsListen; at != "" {
 		ops = moved(at)
 	}
-	for _, path := range opsPaths() {
+	for _, path := range []string{"/healthz", "/readyz", "/metrics"} {
 		mux.Handle("GET "+path, ops)
 	}
 	switch {
@@ -73,8 +73,6 @@ func (a *app) mainHandler(ops http.Handler) http.Handler {
 	}
 	return mux
 }
-
-func opsPaths() []string { return []string{"/healthz", "/readyz", "/metrics"} }
 
 // moved points probes that still use http.listen to http.ops_listen.
 func moved(opsListen string) http.Handler {

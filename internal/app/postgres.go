@@ -42,15 +42,6 @@ func coldConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
 // commandConns is enough for a command, which does one thing at a time.
 const commandConns = 2
 
-// openLedger opens PostgreSQL for a command.
-func openLedger(ctx context.Context, cfg *config.Config, name string, log *slog.Logger) (*cold.Ledger, error) {
-	c, err := cold.Open(ctx, commandConfig(cfg, name, log))
-	if err != nil {
-		return nil, ExplainPostgres(cfg.Postgres, err)
-	}
-	return c, nil
-}
-
 // commandConfig is how a command connects to PostgreSQL.
 func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
 	p := cfg.Postgres

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -115,9 +116,7 @@ func (v *inventory) check(ctx context.Context) error {
 		if err != nil {
 			return adviseOnLoss(err)
 		}
-		if ledger == "" {
-			ledger = newest.Ledger
-		}
+		ledger = cmp.Or(ledger, newest.Ledger)
 	}
 	if ledger != "" && ledger != v.self.Ledger {
 		if err := v.checkNoCopy(ctx, ledger); err != nil {

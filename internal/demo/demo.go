@@ -153,12 +153,8 @@ func (d *demo) start(ctx context.Context) error {
 
 func (d *demo) introduce() {
 	s := d.services
-	var topics strings.Builder
-	topics.WriteString(rawTopic)
-	for _, name := range d.broker.outputs {
-		topics.WriteString(" " + name)
-	}
-	d.line("  %-9s %-17s built-in stand-in (kfake): %s", "kafka", s.KafkaAddr, topics.String())
+	topics := rawTopic + " " + strings.Join(d.broker.outputs, " ")
+	d.line("  %-9s %-17s built-in stand-in (kfake): %s", "kafka", s.KafkaAddr, topics)
 	d.line("  %-9s %-17s built-in stand-in (miniredis)", "redis", s.RedisAddr)
 	d.line("  %-9s %-17s PostgreSQL %s (%s), schema %d", "postgres", s.PostgresAddr, s.PostgresVersion, s.PostgresFrom, migrations.Version())
 	d.line("  %-9s %-17s a process of its own, so that it can be killed", "filter", "pid "+strconv.Itoa(d.filter.pid()))

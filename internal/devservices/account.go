@@ -1,6 +1,7 @@
 package devservices
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -52,9 +53,7 @@ func (a *account) own(folder string) error {
 // system's, unless we are root and another user could not get there: then under
 // the first usual place where he can.
 func temporary(base string) (string, error) {
-	if base == "" {
-		base = os.TempDir()
-	}
+	base = cmp.Or(base, os.TempDir())
 	if os.Geteuid() == 0 {
 		for _, b := range []string{base, "/tmp", "/var/tmp", "/dev/shm"} {
 			if passable(b) {

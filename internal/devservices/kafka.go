@@ -137,9 +137,7 @@ func runToEnd(ctx context.Context, c command) error {
 }
 
 func kafkaProperties(folder string, ports []int, o KafkaOptions) (string, error) {
-	if o.Advertised == "" {
-		o.Advertised = address(ports[0])
-	}
+	o.Advertised = cmp.Or(o.Advertised, address(ports[0]))
 	text := strings.NewReplacer(
 		"{addr}", address(ports[0]), "{controller}", address(ports[1]),
 		"{advertised}", o.Advertised, "{logs}", filepath.Join(folder, "log"),

@@ -124,12 +124,12 @@ type blockedReport struct {
 // The caller holds the mutex.
 func (r *Readiness) report() (report, bool) {
 	if r.filter == nil {
-		return report{Status: "not ready", Waiting: r.waitingFor()}, false
+		return report{Status: "not ready", Waiting: maps.Clone(r.starting)}, false
 	}
 	st := r.filter.Status()
 	kafka, refused := r.kafka()
 	out := report{
-		Status: "ready", Postgres: cmp.Or(r.postgres(), "ok"), Redis: r.redis(), Kafka: cmp.Or(kafka, "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
+		Status: "ready", Postgres: cmp.Or(r.postgres(), "ok"), Redis: r.redis(), Kafka: cmp.Or(kafka, "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: maps.Clone(r.starting),
 		Sessions: st.Sessions, Joining: st.Joining, Running: st.Running, Pending: st.Waiting, Strangers: st.Strangers,
 	}
 	if st.Blocked > 0 {
@@ -173,13 +173,6 @@ func (r *Readiness) body() (body any, ready bool) {
 		return r.reportAPI()
 	}
 	return r.report()
-}
-
-// waitingFor is called with the mutex held.
-func (r *Readiness) waitingFor() map[string]string {
-	waiting := make(map[string]string, len(r.starting))
-	maps.Copy(waiting, r.starting)
-	return waiting
 }
 
 func (r *Readiness) ServeHTTP(w http.ResponseWriter, _ *http.Request) {

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -86,7 +87,7 @@ type apiReport struct {
 // PostgreSQL would remove every server, and the status page with them. The caller holds the mutex.
 func (r *Readiness) reportAPI() (apiReport, bool) {
 	t := r.api
-	out := apiReport{Status: "ready", Waiting: r.waitingFor(), Rules: t.rules}
+	out := apiReport{Status: "ready", Waiting: maps.Clone(r.starting), Rules: t.rules}
 	redis := t.redis()
 	if t.open {
 		out.Postgres, out.Redis = "ok", "ok"

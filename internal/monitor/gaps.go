@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
 // Gaps exports how many offsets lie in unacknowledged gaps.
@@ -16,22 +17,14 @@ type Gaps struct {
 
 // Run polls until ctx ends. The metric keeps its last value if a query fails.
 func (m *Gaps) Run(ctx context.Context) {
-	set := gapsMetric(m.Registry)
-	poll(ctx, m.Interval, func() {
-		if open, err := m.Count(ctx); err == nil {
-			set(open)
-		}
-	})
-}
-
-func gapsMetric(reg prometheus.Registerer) func(open map[string]int64) {
-	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	g := promauto.With(m.Registry).NewGaugeVec(prometheus.GaugeOpts{
 		Name: "dedup_gap_records_unacknowledged", Help: "Raw topic offsets in unacknowledged gaps.",
 	}, []string{"topic"})
-	reg.MustRegister(g)
-	return func(open map[string]int64) {
-		for topic, n := range open {
-			g.WithLabelValues(topic).Set(float64(n))
+	poll(ctx, m.Interval, func() {
+		if open, err := m.Count(ctx); err == nil {
+			for topic, n := range open {
+				g.WithLabelValues(topic).Set(float64(n))
+			}
 		}
-	}
+	})
 }

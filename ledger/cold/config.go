@@ -1,6 +1,7 @@
 package cold
 
 import (
+	"cmp"
 	"log/slog"
 	"time"
 )
@@ -60,15 +61,9 @@ func (c Config) withDefaults() Config {
 	set(&c.SearchConns, 4)
 	set(&c.SearchTimeout, 5*time.Second)
 	set(&c.KeepPerKey, 100)
-	if c.ApplicationName == "" {
-		c.ApplicationName = "dedup"
-	}
-	if c.Servers == nil {
-		c.Servers = &Servers{}
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.ApplicationName = cmp.Or(c.ApplicationName, "dedup")
+	c.Servers = cmp.Or(c.Servers, &Servers{})
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	return c
 }
 

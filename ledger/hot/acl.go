@@ -1,6 +1,7 @@
 package hot
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -24,9 +25,7 @@ const FastRules = "+xlen +xadd +pexpire +xgroup|create +xreadgroup +xautoclaim +
 
 // Grant returns the command that limits a user to Rules.
 func Grant(user, prefix string, cluster bool) string {
-	if user == "" {
-		user = "default"
-	}
+	user = cmp.Or(user, "default")
 	return "ACL SETUSER " + user + " resetkeys resetchannels -@all " + strings.Join(Rules(prefix, cluster), " ")
 }
 

@@ -1,6 +1,7 @@
 package hot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -154,21 +155,13 @@ func (c Config) validate() error {
 }
 
 func (c Config) withDefaults() Config {
-	if c.Timeout == 0 {
-		c.Timeout = defaultTimeout
-	}
-	if c.Circuit.Errors == 0 {
-		c.Circuit.Errors = 5
-	}
-	if c.Circuit.Open == 0 {
-		c.Circuit.Open = 2 * time.Second
-	}
+	c.Timeout = cmp.Or(c.Timeout, defaultTimeout)
+	c.Circuit.Errors = cmp.Or(c.Circuit.Errors, 5)
+	c.Circuit.Open = cmp.Or(c.Circuit.Open, 2*time.Second)
 	if c.Explain == nil {
 		c.Explain = func(error) string { return "" }
 	}
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	return c
 }
 

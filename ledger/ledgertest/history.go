@@ -1,6 +1,7 @@
 package ledgertest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -149,9 +150,7 @@ func (h *history) meet(r *record, now time.Time, fresh bool) *row {
 		known = &row{scope: e.Scope, key: e.Key, entry: *e}
 		h.rows[id] = known
 	}
-	if by == "" {
-		by = k.Key
-	}
+	by = cmp.Or(by, k.Key)
 	if e.Origin != r.reg.Origin && fresh {
 		h.met = append(h.met, met{r.reg.Keys, by, now, known})
 	}

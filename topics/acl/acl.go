@@ -3,6 +3,7 @@
 package acl
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -111,10 +112,7 @@ func (p Principal) Commands(rs List) []string {
 }
 
 func (p Principal) command(resource Resource, name Name, operations []Operation) string {
-	who := p.Name
-	if who == "" {
-		who = unknownPrincipal
-	}
+	who := cmp.Or(p.Name, unknownPrincipal)
 	var b strings.Builder
 	fmt.Fprintf(&b, "kafka-acls.sh --bootstrap-server %s --add --allow-principal %s", p.Bootstrap, shell(who))
 	for _, o := range operations {

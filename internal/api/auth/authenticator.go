@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -123,12 +124,7 @@ func peer(r *http.Request) netip.Addr {
 }
 
 func (d *Authenticator) trusts(from netip.Addr) bool {
-	for _, p := range d.Proxies {
-		if p.Contains(from) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.Proxies, func(p netip.Prefix) bool { return p.Contains(from) })
 }
 
 // person returns text if it is short, printable ASCII, and "" otherwise.
