@@ -21,13 +21,9 @@ type actionsInput struct {
 	PageInput
 }
 
-type actionsOutput struct{ Body client.ActionPage }
-
 type actionInput struct {
 	ID string `path:"id" maxLength:"20" example:"17" doc:"ID of the audit event"`
 }
-
-type actionOutput struct{ Body client.Action }
 
 func (s *server) actionsRoute() {
 	handle(s, &huma.Operation{
@@ -39,7 +35,7 @@ func (s *server) actionsRoute() {
 	}, auth.RoleRead, s.action, http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) actions(ctx context.Context, in *actionsInput) (*actionsOutput, error) {
+func (s *server) actions(ctx context.Context, in *actionsInput) (*output[client.ActionPage], error) {
 	tenants, problem := in.tenants(clientOf(ctx))
 	if problem != nil {
 		return nil, problem
@@ -52,14 +48,10 @@ func (s *server) actions(ctx context.Context, in *actionsInput) (*actionsOutput,
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	out := &actionsOutput{client.ActionPage{Items: []client.Action{}, Next: next(a.Next)}}
-	for i := range a.Items {
-		out.Body.Items = append(out.Body.Items, actionOf(&a.Items[i]))
-	}
-	return out, nil
+	return &output[client.ActionPage]{client.ActionPage{Items: convertAll(a.Items, actionOf), Next: next(a.Next)}}, nil
 }
 
-func (s *server) action(ctx context.Context, in *actionInput) (*actionOutput, error) {
+func (s *server) action(ctx context.Context, in *actionInput) (*output[client.Action], error) {
 	id, err := strconv.ParseInt(in.ID, 10, 64)
 	if err != nil || id < 1 {
 		return nil, newProblem(client.CodeNotFound, "The audit event does not exist.")
@@ -68,5 +60,5 @@ func (s *server) action(ctx context.Context, in *actionInput) (*actionOutput, er
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	return &actionOutput{Body: actionOf(a)}, nil
+	return &output[client.Action]{Body: actionOf(a)}, nil
 }

@@ -23,8 +23,6 @@ type batchInput struct {
 // maxBatchAttempt leaves room for the #N suffix.
 const maxBatchAttempt = maxAttempt - 10
 
-type batchOutput struct{ Body client.BatchResponse }
-
 func (s *server) batchRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "checkAndRegisterBatch", Method: http.MethodPost, Path: "/v1/check-and-register/batch",
@@ -34,7 +32,7 @@ func (s *server) batchRoute() {
 	documentBody[client.BatchRequest](s, "/v1/check-and-register/batch")
 }
 
-func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error) {
+func (s *server) batch(ctx context.Context, in *batchInput) (*output[client.BatchResponse], error) {
 	c := clientOf(ctx)
 	in.Attempt = unquoteAttempt(in.Attempt)
 	o := readEnvelope(in.RawBody, "body")
@@ -81,7 +79,7 @@ func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error
 			b.outcomes[index] = outcome
 		}
 	}
-	return &batchOutput{Body: client.BatchResponse{Results: b.outcomes}}, nil
+	return &output[client.BatchResponse]{Body: client.BatchResponse{Results: b.outcomes}}, nil
 }
 
 // batchItems reads a list within the batch limit and charges it to the rate limit.

@@ -26,14 +26,6 @@ type Console struct {
 	LoopThreshold int64
 }
 
-type namesOutput struct{ Body client.Names }
-
-type archivedOutput struct{ Body client.ArchivedMonths }
-
-type identityOutput struct{ Body client.Identity }
-
-type findingsOutput struct{ Body *client.Findings }
-
 func (s *server) consoleRoutes() {
 	s.totalsRoute()
 	s.diffRoute()
@@ -65,7 +57,7 @@ func (s *server) consoleRoutes() {
 	s.api.OpenAPI().Paths["/v1/flows/try"].Post.RequestBody.Required = false
 }
 
-func whoami(ctx context.Context, _ *struct{}) (*identityOutput, error) {
+func whoami(ctx context.Context, _ *struct{}) (*output[client.Identity], error) {
 	c := clientOf(ctx)
 	id := client.Identity{Client: c.Name, Actor: actor(c), AllTenants: c.AllTenants()}
 	if tenant, only := c.OnlyTenant(); only {
@@ -74,28 +66,28 @@ func whoami(ctx context.Context, _ *struct{}) (*identityOutput, error) {
 	for _, role := range c.Roles {
 		id.Roles = append(id.Roles, string(role))
 	}
-	return &identityOutput{id}, nil
+	return &output[client.Identity]{id}, nil
 }
 
 // Findings name topics and rules, which may name any tenant.
 const healthForbidden = "Health checks require access to all tenants."
 
-func (s *server) status(ctx context.Context, _ *struct{}) (*findingsOutput, error) {
+func (s *server) status(ctx context.Context, _ *struct{}) (*output[*client.Findings], error) {
 	if !clientOf(ctx).AllTenants() {
 		return nil, newProblem(client.CodeScopeForbidden, healthForbidden)
 	}
-	return &findingsOutput{s.cfg.Console.Status(ctx)}, nil
+	return &output[*client.Findings]{s.cfg.Console.Status(ctx)}, nil
 }
 
-func (s *server) names(ctx context.Context, _ *struct{}) (*namesOutput, error) {
+func (s *server) names(ctx context.Context, _ *struct{}) (*output[client.Names], error) {
 	n, err := s.cfg.Console.Reviews.Names(ctx, clientOf(ctx))
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	return &namesOutput{client.Names{Scopes: n.Scopes, Topics: n.Topics}}, nil
+	return &output[client.Names]{client.Names{Scopes: n.Scopes, Topics: n.Topics}}, nil
 }
 
-func (s *server) archived(ctx context.Context, _ *struct{}) (*archivedOutput, error) {
+func (s *server) archived(ctx context.Context, _ *struct{}) (*output[client.ArchivedMonths], error) {
 	if !clientOf(ctx).AllTenants() {
 		return nil, newProblem(client.CodeScopeForbidden, "A month's totals require access to all tenants.")
 	}
@@ -103,10 +95,10 @@ func (s *server) archived(ctx context.Context, _ *struct{}) (*archivedOutput, er
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	return &archivedOutput{client.ArchivedMonths{Items: months}}, nil
+	return &output[client.ArchivedMonths]{client.ArchivedMonths{Items: months}}, nil
 }
 
-func (s *server) doctor(ctx context.Context, _ *struct{}) (*findingsOutput, error) {
+func (s *server) doctor(ctx context.Context, _ *struct{}) (*output[*client.Findings], error) {
 	if !clientOf(ctx).AllTenants() {
 		return nil, newProblem(client.CodeScopeForbidden, healthForbidden)
 	}
@@ -114,7 +106,7 @@ func (s *server) doctor(ctx context.Context, _ *struct{}) (*findingsOutput, erro
 		return nil, newProblem(client.CodeRecordsUnavailable, "This server cannot check Kafka: kafka.brokers is not set. Run dedup doctor with the filter's configuration.")
 	}
 	found, err := s.cfg.Console.Doctor(ctx)
-	return &findingsOutput{found}, err
+	return &output[*client.Findings]{found}, err
 }
 
 // Unauthenticated rejects a request with 401 and the given reason.

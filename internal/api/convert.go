@@ -44,8 +44,7 @@ func optional(t time.Time) *client.Time {
 	if t.IsZero() {
 		return nil
 	}
-	out := client.Time(t)
-	return &out
+	return new(client.Time(t))
 }
 
 func (s *server) registrationOf(f *ledger.Found) client.Registration {
@@ -95,4 +94,16 @@ func next(cursor string) *string {
 		return nil
 	}
 	return &cursor
+}
+
+// output is a response without headers of its own.
+type output[T any] struct{ Body T }
+
+// convertAll never returns nil, which would be null in JSON.
+func convertAll[From, To any](items []From, convert func(*From) To) []To {
+	all := make([]To, len(items))
+	for i := range items {
+		all[i] = convert(&items[i])
+	}
+	return all
 }

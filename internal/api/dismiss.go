@@ -17,12 +17,6 @@ import (
 	"dedupledger/ledger"
 )
 
-type dismissInput struct {
-	RawBody []byte `contentType:"application/json"`
-}
-
-type dismissOutput struct{ Body client.DismissResponse }
-
 const (
 	maxPlaces = 100
 	maxReason = 1000
@@ -39,7 +33,7 @@ func (s *server) dismissRoute() {
 	s.api.OpenAPI().Components.Schemas.Map()["DismissRequest"].Properties["places"].Items.MinLength = &least
 }
 
-func (s *server) dismiss(ctx context.Context, in *dismissInput) (*dismissOutput, error) {
+func (s *server) dismiss(ctx context.Context, in *actionBody) (*output[client.DismissResponse], error) {
 	c := clientOf(ctx)
 	o := readObject(in.RawBody, "body")
 	var places []string
@@ -53,7 +47,7 @@ func (s *server) dismiss(ctx context.Context, in *dismissInput) (*dismissOutput,
 	if p := o.problem(); p != nil {
 		return nil, p
 	}
-	out := &dismissOutput{client.DismissResponse{Items: make([]client.DismissResult, len(places))}}
+	out := &output[client.DismissResponse]{client.DismissResponse{Items: make([]client.DismissResult, len(places))}}
 	for i, text := range places {
 		out.Body.Items[i] = s.dismissOne(ctx, d, text, expected)
 		if !d.DryRun {

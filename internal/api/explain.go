@@ -25,8 +25,6 @@ type explainInput struct {
 	ArchiveInput
 }
 
-type explainOutput struct{ Body client.Explanation }
-
 const explainID = "explain"
 
 func (s *server) explainRoute() {
@@ -54,7 +52,7 @@ func (in *explainInput) check() *Problem {
 	return nil
 }
 
-func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput, error) {
+func (s *server) explain(ctx context.Context, in *explainInput) (*output[client.Explanation], error) {
 	if problem := in.check(); problem != nil {
 		return nil, problem
 	}
@@ -74,7 +72,7 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput,
 	if len(a.Events) == 0 {
 		return nil, ask.qualify(s.queryProblem(ctx, ledger.ErrNotFound))
 	}
-	out := &explainOutput{client.Explanation{Scope: key.Scope, Key: key.Key, Items: []client.Sentence{}, SkippedMonths: ask.skipped()}}
+	out := &output[client.Explanation]{client.Explanation{Scope: key.Scope, Key: key.Key, Items: []client.Sentence{}, SkippedMonths: ask.skipped()}}
 	out.Body.PurgedUntil = ask.purged()
 	s.describeEvents(&out.Body, a)
 	return out, nil
@@ -113,13 +111,13 @@ func (s *server) inspect(ctx context.Context, in *explainInput, ask requestQueri
 	return report, nil
 }
 
-func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOutput, error) {
+func (s *server) explainPlace(ctx context.Context, in *explainInput) (*output[client.Explanation], error) {
 	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	report, problem := s.inspect(ctx, in, ask)
 	if problem != nil {
 		return nil, problem
 	}
-	out := &explainOutput{client.Explanation{Scope: report.Scope, Key: report.Key, Items: []client.Sentence{}, Complete: true, Place: s.describeRecord(in.Place, report)}}
+	out := &output[client.Explanation]{client.Explanation{Scope: report.Scope, Key: report.Key, Items: []client.Sentence{}, Complete: true, Place: s.describeRecord(in.Place, report)}}
 	if x := report.Sighting; x != nil && x.Action != 0 {
 		if a, err := ask.Action(ctx, clientOf(ctx), x.Action); err == nil {
 			out.Body.Place.Decision = explain.Decision(a)
@@ -146,8 +144,7 @@ func (s *server) describeRecord(place string, q *explain.Report) *client.RecordE
 		out.Status = verdict.String()
 	}
 	if q.Origin.Gate != 0 {
-		o := originOf(&q.Origin, q.Topic)
-		out.Origin = &o
+		out.Origin = new(originOf(&q.Origin, q.Topic))
 	}
 	if q.Row != nil {
 		r := s.registrationOf(q.Row)

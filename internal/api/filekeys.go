@@ -17,8 +17,6 @@ type fileKeysInput struct {
 	RawBody []byte `contentType:"application/octet-stream"`
 }
 
-type fileKeysOutput struct{ Body client.FileKeys }
-
 func (s *server) fileKeysRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "fileKeys", Method: http.MethodPost, Path: "/v1/file-keys",
@@ -27,7 +25,7 @@ func (s *server) fileKeysRoute() {
 	s.api.OpenAPI().Paths["/v1/file-keys"].Post.RequestBody.Required = false // an empty file has a hash
 }
 
-func (s *server) fileKeys(ctx context.Context, in *fileKeysInput) (*fileKeysOutput, error) {
+func (s *server) fileKeys(ctx context.Context, in *fileKeysInput) (*output[client.FileKeys], error) {
 	release, busy := s.awaitUnpacking(ctx, in.RawBody)
 	if busy != nil {
 		return nil, busy
@@ -35,7 +33,7 @@ func (s *server) fileKeys(ctx context.Context, in *fileKeysInput) (*fileKeysOutp
 	defer release()
 	const mostParts = 100
 	hashes, keys, parts := keysearch.PartsIn(in.RawBody, mostParts)
-	return &fileKeysOutput{client.FileKeys{
+	return &output[client.FileKeys]{client.FileKeys{
 		Parts: parts, PartHashes: hashes, PartKeys: keys,
 		SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(in.RawBody)), Keys: append([]string{}, keysearch.KeysIn(in.RawBody)...),
 	}}, nil

@@ -20,8 +20,6 @@ type flowsInput struct {
 	Key   string `query:"key" doc:"dedup key without the with_date suffix; a non-canonical key becomes hdr:<encoded>"`
 }
 
-type flowsOutput struct{ Body client.Flow }
-
 func (s *server) flowsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "explainFlow", Method: http.MethodGet, Path: "/v1/flows",
@@ -29,7 +27,7 @@ func (s *server) flowsRoute() {
 	}, auth.RoleRead, s.flows, http.StatusUnprocessableEntity)
 }
 
-func (s *server) flows(ctx context.Context, in *flowsInput) (*flowsOutput, error) {
+func (s *server) flows(ctx context.Context, in *flowsInput) (*output[client.Flow], error) {
 	c := clientOf(ctx)
 	scope, problem := s.scopeOf(c, in.Scope, "query.scope")
 	if problem != nil {
@@ -52,7 +50,7 @@ func (s *server) flows(ctx context.Context, in *flowsInput) (*flowsOutput, error
 		return nil, unknownFlow("query.scope")
 	}
 	hideOtherTenants(c, scope, flow.Settings)
-	return &flowsOutput{Body: flow}, nil
+	return &output[client.Flow]{Body: flow}, nil
 }
 
 // invalidField reports one invalid field.

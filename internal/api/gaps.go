@@ -18,8 +18,6 @@ type gapsInput struct {
 	PageInput
 }
 
-type gapsOutput struct{ Body client.GapPage }
-
 func (s *server) gapsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "gaps", Method: http.MethodGet, Path: "/v1/gaps", Summary: "List offset ranges that will never get an output",
@@ -27,7 +25,7 @@ func (s *server) gapsRoute() {
 	}, auth.RoleRead, s.gaps, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) gaps(ctx context.Context, in *gapsInput) (*gapsOutput, error) {
+func (s *server) gaps(ctx context.Context, in *gapsInput) (*output[client.GapPage], error) {
 	c := clientOf(ctx)
 	if !c.AllTenants() {
 		return nil, newProblem(client.CodeScopeForbidden, "Listing gaps requires access to all tenants.")
@@ -40,11 +38,7 @@ func (s *server) gaps(ctx context.Context, in *gapsInput) (*gapsOutput, error) {
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	out := &gapsOutput{client.GapPage{Items: []client.Gap{}, Next: next(a.Next)}}
-	for i := range a.Items {
-		out.Body.Items = append(out.Body.Items, gapOf(&a.Items[i]))
-	}
-	return out, nil
+	return &output[client.GapPage]{client.GapPage{Items: convertAll(a.Items, gapOf), Next: next(a.Next)}}, nil
 }
 
 func gapOf(g *ledger.FoundGap) client.Gap {
@@ -62,8 +56,7 @@ func gapOf(g *ledger.FoundGap) client.Gap {
 		item.State = "open"
 	case !g.AcknowledgedAt.IsZero():
 		item.State = "dismissed"
-		at := client.Time(g.AcknowledgedAt)
-		item.AcknowledgedAt = &at
+		item.AcknowledgedAt = new(client.Time(g.AcknowledgedAt))
 	}
 	return item
 }

@@ -19,8 +19,6 @@ type historyInput struct {
 	ArchiveInput
 }
 
-type historyOutput struct{ Body client.HistoryPage }
-
 func (s *server) historyRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "history", Method: http.MethodGet, Path: "/v1/history",
@@ -28,7 +26,7 @@ func (s *server) historyRoute() {
 	}, auth.RoleRead, s.history, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput, error) {
+func (s *server) history(ctx context.Context, in *historyInput) (*output[client.HistoryPage], error) {
 	c := clientOf(ctx)
 	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	key, problem := s.messageKey(ctx, ask, in.Scope, in.Key)
@@ -43,11 +41,8 @@ func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput,
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	out := &historyOutput{client.HistoryPage{Scope: key.Scope, Key: key.Key, Items: []client.HistoryEvent{}, Next: next(a.Next), SkippedMonths: ask.skipped()}}
+	out := &output[client.HistoryPage]{client.HistoryPage{Scope: key.Scope, Key: key.Key, Items: convertAll(a.Events, s.eventOf), Next: next(a.Next), SkippedMonths: ask.skipped()}}
 	out.Body.PurgedUntil = ask.purged()
-	for _, e := range a.Events {
-		out.Body.Items = append(out.Body.Items, s.eventOf(&e))
-	}
 	return out, nil
 }
 
@@ -55,14 +50,11 @@ func (s *server) eventOf(e *ledger.Event) client.HistoryEvent {
 	out := client.HistoryEvent{At: client.Time(e.At)}
 	switch {
 	case e.Row != nil:
-		r := s.registrationOf(e.Row)
-		out.Registration = &r
+		out.Registration = new(s.registrationOf(e.Row))
 	case e.Sighting != nil:
-		x := sightingOf(e.Sighting)
-		out.Sighting = &x
+		out.Sighting = new(sightingOf(e.Sighting))
 	case e.Act != nil:
-		a := actionOf(e.Act)
-		out.Action = &a
+		out.Action = new(actionOf(e.Act))
 	}
 	return out
 }

@@ -21,8 +21,6 @@ type hoursInput struct {
 	PageInput
 }
 
-type hoursOutput struct{ Body client.CountsPage }
-
 func (s *server) hoursRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "hours", Method: http.MethodGet, Path: "/v1/hours",
@@ -30,7 +28,7 @@ func (s *server) hoursRoute() {
 	}, auth.RoleRead, s.hours, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) hours(ctx context.Context, in *hoursInput) (*hoursOutput, error) {
+func (s *server) hours(ctx context.Context, in *hoursInput) (*output[client.CountsPage], error) {
 	tenants, problem := in.tenants(clientOf(ctx))
 	if problem != nil {
 		return nil, problem
@@ -43,11 +41,7 @@ func (s *server) hours(ctx context.Context, in *hoursInput) (*hoursOutput, error
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	out := &hoursOutput{client.CountsPage{Items: []client.PeriodCounts{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
-	for i := range a.Items {
-		out.Body.Items = append(out.Body.Items, reportOf(&a.Items[i]))
-	}
-	return out, nil
+	return &output[client.CountsPage]{client.CountsPage{Items: convertAll(a.Items, reportOf), Next: next(a.Next), Searched: searched(a.Searched, nil)}}, nil
 }
 
 func tally(t ledger.Tally) client.Tally {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"iter"
+	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -94,17 +95,7 @@ func hasLoneSurrogate(raw []byte) bool {
 }
 
 // hex4 reads four hex digits.
-func hex4(digits []byte) (r rune) {
-	for _, c := range digits {
-		switch {
-		case c <= '9':
-			c -= '0'
-		case c <= 'F':
-			c -= 'A' - 10
-		default:
-			c -= 'a' - 10
-		}
-		r = r<<4 | rune(c)
-	}
-	return r
+func hex4(digits []byte) rune {
+	n, _ := strconv.ParseInt(string(digits), 16, 32) // already validated
+	return rune(n)
 }

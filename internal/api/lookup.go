@@ -19,12 +19,6 @@ import (
 
 const lookupPath = "/v1/lookup"
 
-type lookupInput struct {
-	RawBody []byte `contentType:"application/json"`
-}
-
-type lookupOutput struct{ Body client.LookupResponse }
-
 func (s *server) lookupRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "lookup", Method: http.MethodPost, Path: lookupPath,
@@ -36,7 +30,7 @@ func (s *server) lookupRoute() {
 	key.MinLength, key.MaxLength, key.Pattern = new(1), new(4096), `[^ \t\r\n]`
 }
 
-func (s *server) lookup(ctx context.Context, in *lookupInput) (*lookupOutput, error) {
+func (s *server) lookup(ctx context.Context, in *actionBody) (*output[client.LookupResponse], error) {
 	c, o := clientOf(ctx), readObject(in.RawBody, "body")
 	if o.members == nil {
 		return nil, o.problem()
@@ -77,7 +71,7 @@ func (s *server) lookup(ctx context.Context, in *lookupInput) (*lookupOutput, er
 			FirstSeenAt: client.Time(row.FirstSeenAt), ExpiresAt: client.Time(row.ExpiresAt),
 		}
 	}
-	return &lookupOutput{Body: client.LookupResponse{Results: results}}, nil
+	return &output[client.LookupResponse]{Body: client.LookupResponse{Results: results}}, nil
 }
 
 // lookupKeys applies the flow's rules to the keys, or reports the first invalid one.

@@ -27,8 +27,6 @@ type partnerMessagesInput struct {
 	PageInput
 }
 
-type partnersOutput struct{ Body client.PartnerPage }
-
 func (s *server) partnerRoutes() {
 	const covers = "Covers the last 30 days by default, without archived months."
 	handle(s, &huma.Operation{
@@ -41,7 +39,7 @@ func (s *server) partnerRoutes() {
 	}, auth.RoleRead, s.partnerMessages, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) partners(ctx context.Context, in *partnersInput) (*partnersOutput, error) {
+func (s *server) partners(ctx context.Context, in *partnersInput) (*output[client.PartnerPage], error) {
 	f, problem := in.filter(clientOf(ctx))
 	if problem != nil {
 		return nil, problem
@@ -58,7 +56,7 @@ func (s *server) partners(ctx context.Context, in *partnersInput) (*partnersOutp
 	for i, p := range a.Items {
 		page.Items[i] = partnerOf(p)
 	}
-	return &partnersOutput{page}, nil
+	return &output[client.PartnerPage]{page}, nil
 }
 
 func partnerOf(p *review.PartnerStats) client.Partner {
@@ -75,7 +73,7 @@ func partnerOf(p *review.PartnerStats) client.Partner {
 	return out
 }
 
-func (s *server) partnerMessages(ctx context.Context, in *partnerMessagesInput) (*reviewOutput, error) {
+func (s *server) partnerMessages(ctx context.Context, in *partnerMessagesInput) (*output[client.ReviewPage], error) {
 	f, problem := in.filter(clientOf(ctx))
 	if problem != nil {
 		return nil, problem

@@ -30,8 +30,6 @@ type registrationsInput struct {
 	PageInput
 }
 
-type registrationsOutput struct{ Body client.RegistrationPage }
-
 func (s *server) registrationsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "findRegistrations", Method: http.MethodGet, Path: "/v1/registrations",
@@ -41,7 +39,7 @@ func (s *server) registrationsRoute() {
 	}, auth.RoleRead, s.registrations, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) registrations(ctx context.Context, in *registrationsInput) (*registrationsOutput, error) {
+func (s *server) registrations(ctx context.Context, in *registrationsInput) (*output[client.RegistrationPage], error) {
 	q, problem := s.registrationsQuery(clientOf(ctx), in)
 	if problem != nil {
 		return nil, problem
@@ -60,7 +58,7 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	out := &registrationsOutput{client.RegistrationPage{Items: []client.Registration{}, Next: next(a.Next), Searched: searched(a.Searched, a.NotCovered)}}
+	out := &output[client.RegistrationPage]{client.RegistrationPage{Items: convertAll(a.Items, s.registrationOf), Next: next(a.Next), Searched: searched(a.Searched, a.NotCovered)}}
 	out.Body.Searched.Keys = keys
 	if in.Cursor == "" {
 		if err := addCopies(ctx, ask, copiesQuery(q, in.Scope, a), in.Thorough || in.Archive || !scansKeys(q), &out.Body); err != nil {
@@ -68,9 +66,6 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 		}
 	}
 	ask.cover(&out.Body.Searched)
-	for i := range a.Items {
-		out.Body.Items = append(out.Body.Items, s.registrationOf(&a.Items[i]))
-	}
 	return out, nil
 }
 

@@ -15,8 +15,6 @@ import (
 	"dedupledger/ledger"
 )
 
-type reopenOutput struct{ Body client.Reopening }
-
 func (s *server) reopenRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "reopen", Method: http.MethodPost, Path: "/v1/reopen", Summary: "End a key's window, so that its next copy is NEW",
@@ -25,7 +23,7 @@ func (s *server) reopenRoute() {
 	documentBody[client.ReopenRequest](s, "/v1/reopen")
 }
 
-func (s *server) reopen(ctx context.Context, in *actionBody) (*reopenOutput, error) {
+func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reopening], error) {
 	c, o := clientOf(ctx), readObject(in.RawBody, "body")
 	who := o.operator(c, "scope", "key")
 	_, resolved, problem := s.resolveItem(c, item{scope: o.scope(), key: o.key()}, o)
@@ -49,7 +47,7 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*reopenOutput, err
 		return nil, p
 	}
 	e := &done.Rows[0]
-	out := &reopenOutput{client.Reopening{
+	out := &output[client.Reopening]{client.Reopening{
 		State: client.StateReopened, Action: idText(done.Action), Scope: e.Scope, Key: e.Key,
 		FirstSeenAt: client.Time(e.FirstSeenAt), ExpiresAt: client.Time(e.ExpiresAt),
 	}}

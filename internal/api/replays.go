@@ -31,10 +31,6 @@ type replayActionInput struct {
 	RawBody []byte `contentType:"application/json"`
 }
 
-type replayOutput struct{ Body *client.Replay }
-
-type replaysOutput struct{ Body client.ReplayList }
-
 func (s *server) replayRoutes() {
 	handle(s, &huma.Operation{
 		OperationID: "replays", Method: http.MethodGet, Path: "/v1/replays", Summary: "List replays",
@@ -59,8 +55,8 @@ func (s *server) replayRoutes() {
 	documentBody[client.ResumeRequest](s, "/v1/replays/{id}/resume")
 }
 
-func (s *server) replays(ctx context.Context, _ *struct{}) (out *replaysOutput, err error) {
-	out = &replaysOutput{client.ReplayList{Items: []client.Replay{}}}
+func (s *server) replays(ctx context.Context, _ *struct{}) (out *output[client.ReplayList], err error) {
+	out = &output[client.ReplayList]{client.ReplayList{Items: []client.Replay{}}}
 	if s.cfg.Actions == nil || !clientOf(ctx).AllTenants() {
 		return out, nil
 	}
@@ -71,7 +67,7 @@ func (s *server) replays(ctx context.Context, _ *struct{}) (out *replaysOutput, 
 }
 
 // withReplay runs do for a client of all tenants, since a raw topic mixes tenants.
-func (s *server) withReplay(ctx context.Context, do func() (*client.Replay, error)) (*replayOutput, error) {
+func (s *server) withReplay(ctx context.Context, do func() (*client.Replay, error)) (*output[*client.Replay], error) {
 	if !clientOf(ctx).AllTenants() {
 		return nil, newProblem(client.CodeScopeForbidden, "Replays require access to all tenants.")
 	}
@@ -82,14 +78,14 @@ func (s *server) withReplay(ctx context.Context, do func() (*client.Replay, erro
 	if err != nil {
 		return nil, s.actionProblem(ctx, err)
 	}
-	return &replayOutput{r}, nil
+	return &output[*client.Replay]{r}, nil
 }
 
-func (s *server) replay(ctx context.Context, in *replayInput) (*replayOutput, error) {
+func (s *server) replay(ctx context.Context, in *replayInput) (*output[*client.Replay], error) {
 	return s.withReplay(ctx, func() (*client.Replay, error) { return s.cfg.Actions.Replay(ctx, in.ID) })
 }
 
-func (s *server) cancelReplay(ctx context.Context, in *replayActionInput) (*replayOutput, error) {
+func (s *server) cancelReplay(ctx context.Context, in *replayActionInput) (*output[*client.Replay], error) {
 	o := readObject(in.RawBody, "body")
 	o.allowOnly("reason")
 	who := actions.Operator{Actor: actor(clientOf(ctx)), Reason: o.reason()}
@@ -99,7 +95,7 @@ func (s *server) cancelReplay(ctx context.Context, in *replayActionInput) (*repl
 	return s.withReplay(ctx, func() (*client.Replay, error) { return s.cfg.Actions.CancelReplay(ctx, in.ID, who) })
 }
 
-func (s *server) resumeReplay(ctx context.Context, in *replayActionInput) (*replayOutput, error) {
+func (s *server) resumeReplay(ctx context.Context, in *replayActionInput) (*output[*client.Replay], error) {
 	o := readObject(in.RawBody, "body")
 	o.allowOnly("reason", "rate")
 	q := &actions.ReplayRequest{Operator: actions.Operator{Actor: actor(clientOf(ctx)), Reason: o.reason()}, ID: in.ID, Rate: o.rate(), Background: true}
@@ -112,7 +108,7 @@ func (s *server) resumeReplay(ctx context.Context, in *replayActionInput) (*repl
 	return s.runReplay(ctx, q)
 }
 
-func (s *server) startReplay(ctx context.Context, in *actionBody) (*replayOutput, error) {
+func (s *server) startReplay(ctx context.Context, in *actionBody) (*output[*client.Replay], error) {
 	o := readObject(in.RawBody, "body")
 	q := o.replay(clientOf(ctx))
 	if p := o.problem(); p != nil {
@@ -121,7 +117,7 @@ func (s *server) startReplay(ctx context.Context, in *actionBody) (*replayOutput
 	return s.runReplay(ctx, q)
 }
 
-func (s *server) runReplay(ctx context.Context, q *actions.ReplayRequest) (*replayOutput, error) {
+func (s *server) runReplay(ctx context.Context, q *actions.ReplayRequest) (*output[*client.Replay], error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, replayPlanTimeout, &actions.RefusedError{
 		Code: client.CodeQueryTooWide, Detail: "The range could not be read within a minute. Narrow it, or use dedup replay.",
 	})

@@ -49,10 +49,6 @@ type reviewCountsInput struct {
 	Groups bool `query:"groups" doc:"also count by partner and by reason, with advice"`
 }
 
-type reviewOutput struct{ Body client.ReviewPage }
-
-type reviewCountsOutput struct{ Body client.ReviewCounts }
-
 func (s *server) reviewRoutes() {
 	handle(s, &huma.Operation{
 		OperationID: "review", Method: http.MethodGet, Path: "/v1/review", Summary: "List open drifts and dead letters with partner and document",
@@ -77,7 +73,7 @@ func (in *ReviewInput) filter(c *auth.Client) (review.Filter, *Problem) {
 	return f, problem
 }
 
-func (s *server) review(ctx context.Context, in *reviewInput) (*reviewOutput, error) {
+func (s *server) review(ctx context.Context, in *reviewInput) (*output[client.ReviewPage], error) {
 	f, problem := in.filter(clientOf(ctx))
 	if problem != nil {
 		return nil, problem
@@ -85,7 +81,7 @@ func (s *server) review(ctx context.Context, in *reviewInput) (*reviewOutput, er
 	return s.reviewPage(ctx, &review.ItemsQuery{Filter: f, Page: in.page(), Newest: in.Order == "newest"})
 }
 
-func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*reviewOutput, error) {
+func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*output[client.ReviewPage], error) {
 	a, err := s.cfg.Console.Reviews.Items(ctx, q)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
@@ -103,10 +99,10 @@ func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*reviewO
 		}
 		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: summary, Deadline: deadlines[i]}
 	}
-	return &reviewOutput{page}, nil
+	return &output[client.ReviewPage]{page}, nil
 }
 
-func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*reviewCountsOutput, error) {
+func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*output[client.ReviewCounts], error) {
 	f, problem := in.filter(clientOf(ctx))
 	if problem != nil {
 		return nil, problem
@@ -122,7 +118,7 @@ func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*revi
 			return nil, s.queryProblem(ctx, err)
 		}
 	}
-	return &reviewCountsOutput{client.ReviewCounts{
+	return &output[client.ReviewCounts]{client.ReviewCounts{
 		Drifts: c.Drifts, DeadLetters: c.DeadLetters, Gaps: c.Gaps, Capped: c.Capped, Until: client.Time(c.Until), Forbidden: forbidden,
 		PartnerCount: c.PartnerCount, Partners: groupsOf(c.Partners), Reasons: groupsOf(c.Reasons),
 	}}, nil

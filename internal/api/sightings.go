@@ -27,8 +27,6 @@ type sightingsInput struct {
 	ArchiveInput
 }
 
-type sightingsOutput struct{ Body client.SightingPage }
-
 func (s *server) sightingsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "sightings", Method: http.MethodGet, Path: "/v1/sightings",
@@ -37,7 +35,7 @@ func (s *server) sightingsRoute() {
 	}, auth.RoleRead, s.sightings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsOutput, error) {
+func (s *server) sightings(ctx context.Context, in *sightingsInput) (*output[client.SightingPage], error) {
 	c := clientOf(ctx)
 	tenants, problem := in.tenants(c)
 	if problem != nil {
@@ -88,13 +86,10 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	out := &output[client.SightingPage]{client.SightingPage{Items: convertAll(a.Items, sightingOf), Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	out.Body.Searched.Keys = keys
 	out.Body.Searched.NotCovered = append(out.Body.Searched.NotCovered, notCovered...)
 	ask.cover(&out.Body.Searched)
-	for i := range a.Items {
-		out.Body.Items = append(out.Body.Items, sightingOf(&a.Items[i]))
-	}
 	return out, nil
 }
 
@@ -110,7 +105,7 @@ func verdictNamed(status string) ledger.Verdict {
 // defaultRepeats equals the default of sightings.loop_threshold.
 const defaultRepeats = 20
 
-func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQuery) (*sightingsOutput, error) {
+func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQuery) (*output[client.SightingPage], error) {
 	if in.Status != "" || in.State != "" || in.Reason != "" {
 		return nil, invalidField(client.CodeQueryMalformed, "query.groupBy", "cannot be combined with status, state or reason")
 	}
@@ -120,7 +115,7 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Groups: []client.RetryLoop{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	out := &output[client.SightingPage]{client.SightingPage{Items: []client.Sighting{}, Groups: []client.RetryLoop{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	ask.cover(&out.Body.Searched)
 	for i := range a.Items {
 		l := &a.Items[i]

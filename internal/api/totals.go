@@ -20,8 +20,6 @@ type totalsInput struct {
 	SpanInput
 }
 
-type totalsOutput struct{ Body client.Totals }
-
 func (s *server) totalsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "totals", Method: http.MethodGet, Path: "/v1/totals",
@@ -29,7 +27,7 @@ func (s *server) totalsRoute() {
 	}, auth.RoleRead, s.totals, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) totals(ctx context.Context, in *totalsInput) (*totalsOutput, error) {
+func (s *server) totals(ctx context.Context, in *totalsInput) (*output[client.Totals], error) {
 	tenants, problem := in.tenants(clientOf(ctx))
 	if problem != nil {
 		return nil, problem
@@ -52,7 +50,7 @@ func (s *server) totals(ctx context.Context, in *totalsInput) (*totalsOutput, er
 			t.Windows[counts.Scope] = s.windowsOf(counts.Scope)
 		}
 	}
-	return &totalsOutput{t}, nil
+	return &output[client.Totals]{t}, nil
 }
 
 // windowsOf is empty for a scope without rules.
