@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -99,11 +100,7 @@ func (r *ACLChecker) onTopics(ctx context.Context) (acl.List, error) {
 	if err != nil {
 		return nil, fmt.Errorf("checking ACLs: %w", err)
 	}
-	for name := range r.raw {
-		if layout.Count(name) == 0 && !layout.Hidden(name) {
-			delete(r.raw, name)
-		}
-	}
+	maps.DeleteFunc(r.raw, func(name string, _ bool) bool { return layout.Count(name) == 0 && !layout.Hidden(name) })
 	return append(layout.Lacks(need), r.onScopes(all, names)...), nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
@@ -20,12 +21,7 @@ func (r *ACLChecker) RequireRawTopic(ctx context.Context, k config.Kafka, log *s
 	if err != nil {
 		return fmt.Errorf("listing topics at %v: %w", k.Brokers, clients.ExplainKafka(k, err))
 	}
-	var raw []string
-	for _, name := range all.Names() {
-		if r.router.IsRaw(name) {
-			raw = append(raw, name)
-		}
-	}
+	raw := slices.DeleteFunc(all.Names(), func(name string) bool { return !r.router.IsRaw(name) })
 	if len(raw) == 0 {
 		return fmt.Errorf("%w: none matches topics.raw %q; create one with: dedup topics ensure RAW-TOPIC; if it exists but is hidden, grant: %s",
 			errNoRawTopic, r.router.Pattern(), r.who.Commands(acl.Raw(r.router.RawNames()))[0])

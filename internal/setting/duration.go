@@ -104,11 +104,8 @@ func guessDuration(text string) string {
 
 // splitNumber splits text after its leading digits.
 func splitNumber(text string) (number, rest string) {
-	i := 0
-	for i < len(text) && text[i] >= '0' && text[i] <= '9' {
-		i++
-	}
-	return text[:i], text[i:]
+	rest = strings.TrimLeft(text, "0123456789")
+	return text[:len(text)-len(rest)], rest
 }
 
 // scaled returns number × scale, or false if it is invalid, zero or overflows.

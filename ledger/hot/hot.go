@@ -97,7 +97,7 @@ func Open(cfg Config) (*Hot, error) {
 	cfg = cfg.withDefaults()
 	base, cluster := cfg.Prefix+cfg.LedgerID+":", cfg.tagged()
 	h := &Hot{
-		script:  newPutScript(),
+		script:  redis.NewScript(putSource),
 		base:    base,
 		ledger:  id,
 		cap:     cfg.TTLCap,

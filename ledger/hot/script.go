@@ -1,7 +1,5 @@
 package hot
 
-import "github.com/redis/go-redis/v9"
-
 // putSource writes an entry unless a newer one or its tombstone exists, and returns the
 // old value or "" (nil would allocate a client error). KEYS: the key. ARGV: value, PX in
 // milliseconds, and the latest plausible first-seen in microseconds.
@@ -44,5 +42,3 @@ if set.err then
 end
 return was
 `
-
-func newPutScript() *redis.Script { return redis.NewScript(putSource) }

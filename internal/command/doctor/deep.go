@@ -145,11 +145,7 @@ func AskDeep(ctx context.Context, q Beginner, say func(format string, args ...an
 
 // deepSettings lift the statement timeout and force lookups by digest, whatever the
 // planner estimates.
-func deepSettings() []string {
-	return []string{
-		"set local statement_timeout = 0", "set local enable_hashjoin = off", "set local enable_mergejoin = off", "set local jit = off",
-	}
-}
+const deepSettings = "set local statement_timeout = 0; set local enable_hashjoin = off; set local enable_mergejoin = off; set local jit = off"
 
 type deepMonth struct {
 	table    string
@@ -184,10 +180,8 @@ func (d *Deep) month(ctx context.Context, q Beginner, m *deepMonth, p *progress)
 		return fmt.Errorf("beginning: %w", err)
 	}
 	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // nothing was written
-	for _, set := range deepSettings() {
-		if _, err := tx.Exec(ctx, set); err != nil {
-			return fmt.Errorf("preparing: %w", err)
-		}
+	if _, err := tx.Exec(ctx, deepSettings); err != nil {
+		return fmt.Errorf("preparing: %w", err)
 	}
 	for page := int64(0); page < m.pages; page += deepPages {
 		end := fmt.Sprintf("(%d,0)", page+deepPages)

@@ -40,10 +40,8 @@ func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 		return Spread{}, fmt.Errorf("beginning: %w", err)
 	}
 	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // nothing was written
-	for _, set := range deepSettings() {
-		if _, err := tx.Exec(ctx, set); err != nil {
-			return Spread{}, fmt.Errorf("preparing: %w", err)
-		}
+	if _, err := tx.Exec(ctx, deepSettings); err != nil {
+		return Spread{}, fmt.Errorf("preparing: %w", err)
 	}
 	rows, _ := tx.Query(ctx, spreadSQL, maxSpread) // ForEachRow returns the error
 	var r Row

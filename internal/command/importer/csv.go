@@ -20,7 +20,7 @@ var decoration = regexp.MustCompile(`^([-+,;|"\s]*|\(\d+ \pL+\)\s*|COPY \d+)$`)
 // csvRecords reads delimited text whose header names the columns, in any order.
 type csvRecords struct {
 	source  *source
-	feed    feed
+	feed    bytes.Buffer // one line at a time, so that an open quote cannot take the next
 	csv     *csv.Reader
 	header  []byte
 	columns []string // "" for an ignored one
@@ -73,7 +73,7 @@ func (t *csvRecords) setColumns(headings []string, ignore func(string)) error {
 		}
 		t.columns = append(t.columns, name)
 	}
-	for _, name := range requiredColumns() {
+	for _, name := range []string{columnScope, columnKey, columnHash, columnFirst} {
 		at := slices.Index(t.columns, name)
 		if at < 0 {
 			return headerError("no column " + name)
@@ -131,7 +131,9 @@ func (t *csvRecords) row(line []byte) ([]string, error) {
 
 // split returns the cells of a line, or those before an error.
 func (t *csvRecords) split(line []byte) ([]string, error) {
-	t.feed.give(line)
+	t.feed.Reset()
+	t.feed.Write(line)
+	t.feed.WriteByte('\n')
 	cells, err := t.csv.Read()
 	if bad, ok := errors.AsType[*csv.ParseError](err); ok {
 		return cells, recordError(fmt.Sprintf("not CSV: character %d: %v", bad.Column, bad.Err))
@@ -140,21 +142,4 @@ func (t *csvRecords) split(line []byte) ([]string, error) {
 		return nil, recordError("not CSV: " + err.Error())
 	}
 	return cells, nil
-}
-
-// feed is a reader that returns EOF after each line.
-type feed struct{ line, rest []byte }
-
-func (f *feed) give(line []byte) {
-	f.line = append(append(f.line[:0], line...), '\n')
-	f.rest = f.line
-}
-
-func (f *feed) Read(p []byte) (int, error) {
-	if len(f.rest) == 0 {
-		return 0, io.EOF
-	}
-	n := copy(p, f.rest)
-	f.rest = f.rest[n:]
-	return n, nil
 }

@@ -2,8 +2,8 @@ package importer
 
 import (
 	"encoding/binary"
+	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"dedupledger/ledger"
 )
@@ -46,9 +46,5 @@ func (r *repeats) look(l *ledger.ImportLine, s ledger.Imported) ledger.Imported 
 // kept sanitizes and truncates a file name for storage in the ledger.
 func kept(name string) string {
 	name = strings.ReplaceAll(strings.ToValidUTF8(name, "?"), "\x00", "?")
-	for utf8.RuneCountInString(name) > maxNameLength {
-		_, size := utf8.DecodeLastRuneInString(name)
-		name = name[:len(name)-size]
-	}
-	return name
+	return fmt.Sprintf("%.*s", maxNameLength, name)
 }

@@ -14,8 +14,6 @@ const (
 	columnWindow = "window"
 )
 
-func requiredColumns() []string { return []string{columnScope, columnKey, columnHash, columnFirst} }
-
 // columnOf returns the column that a heading names, or "". It ignores case and punctuation.
 func columnOf(heading string) string {
 	name := strings.Map(func(r rune) rune {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -113,24 +114,11 @@ func (b *box) Log(ctx context.Context, most int) (string, error) {
 		return "", b.did("reading the log of", err)
 	}
 	defer func() { _ = r.Close() }()
-	var text tail
-	text.most = most
+	var text strings.Builder
 	if _, err := stdcopy.StdCopy(&text, &text, r); err != nil {
 		return "", b.did("reading the log of", err)
 	}
-	return string(text.kept), nil
-}
-
-// tail keeps the last bytes written to it.
-type tail struct {
-	most int
-	kept []byte
-}
-
-func (t *tail) Write(p []byte) (int, error) {
-	t.kept = append(t.kept, p...)
-	t.kept = t.kept[max(0, len(t.kept)-t.most):]
-	return len(p), nil
+	return text.String()[max(0, text.Len()-most):], nil
 }
 
 // CopyFrom is a folder of it as a tar archive.
