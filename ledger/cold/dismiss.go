@@ -110,6 +110,6 @@ func (l *Ledger) scopesAt(ctx context.Context, d *ledger.Dismissal, topics []uui
 		ids[i] = topics[i].String()
 	}
 	all, err := column[string](ctx, l, "looking up a record address", scopesAtSQL, ids, d.Place.Partition, d.Place.Offset, query.OrNull(d.Place.Client), query.OrNull(d.Place.Attempt))
-	// An empty result is not nil, which would permit every scope.
-	return slices.DeleteFunc(all, func(scope string) bool { return query.Authorize(d.Tenants, scope) != nil }), err
+	may := slices.DeleteFunc(all, func(scope string) bool { return query.Authorize(d.Tenants, scope) != nil })
+	return append([]string{}, may...), err // nil would permit every scope
 }
