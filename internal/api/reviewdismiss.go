@@ -13,10 +13,6 @@ import (
 	"dedupledger/ledger"
 )
 
-type dismissMatchingOutput struct {
-	Body client.DismissMatchingResponse
-}
-
 func (s *server) dismissMatchingRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "dismissMatching", Method: http.MethodPost, Path: "/v1/review/dismiss", Summary: "Close the open items that match a filter; nothing is sent",
@@ -25,7 +21,7 @@ func (s *server) dismissMatchingRoute() {
 	documentBody[client.DismissMatchingRequest](s, "/v1/review/dismiss")
 }
 
-func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*dismissMatchingOutput, error) {
+func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*output[client.DismissMatchingResponse], error) {
 	c, o := clientOf(ctx), readObject(in.RawBody, "body")
 	o.allowOnly("tenant", "flow", "partner", "status", "reasonCode", "since", "until", "reason")
 	var q ReviewInput
@@ -60,7 +56,7 @@ func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*dismissM
 	for range done.Count {
 		s.countAction(ActDismiss, nil)
 	}
-	out := &dismissMatchingOutput{client.DismissMatchingResponse{Dismissed: done.Count, More: done.More, Queued: done.Queued, OtherDocuments: done.OtherDocuments}}
+	out := &output[client.DismissMatchingResponse]{client.DismissMatchingResponse{Dismissed: done.Count, More: done.More, Queued: done.Queued, OtherDocuments: done.OtherDocuments}}
 	if previewed && !done.More {
 		if out.Body.Forbidden, err = s.countForbidden(ctx, preview); err != nil {
 			return nil, s.queryProblem(ctx, err)

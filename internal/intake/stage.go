@@ -24,6 +24,7 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/kafkarange/resume"
+	"dedupledger/internal/wait"
 	"dedupledger/topics"
 	"dedupledger/topics/fetchbudget"
 )
@@ -87,7 +88,7 @@ func (s *Stage) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := s.runSession(ctx); err != nil && ctx.Err() == nil {
 			s.warn("the split stage restarts; files wait in the intake topics", "", "error", err)
-			sleep(ctx, time.Second)
+			_ = wait.For(ctx, time.Second)
 		}
 	}
 }
@@ -183,12 +184,5 @@ func (s *Stage) warn(message, topic string, args ...any) {
 	if time.Since(s.logged[message+topic]) >= logInterval {
 		s.logged[message+topic] = time.Now()
 		s.Log.Warn(message, args...)
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/wait"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
@@ -115,7 +116,7 @@ func (x *session) awaitMarkers(ctx context.Context, files []*File) error {
 	asking, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	files = slices.Clone(files)
-	for wait := time.Millisecond; len(files) > 0; wait *= 2 {
+	for pause := time.Millisecond; len(files) > 0; pause *= 2 {
 		set := kadm.TopicsSet{}
 		for _, f := range files {
 			set.Add(f.route.Raw, f.partition)
@@ -127,13 +128,13 @@ func (x *session) awaitMarkers(ctx context.Context, files []*File) error {
 			why = cmp.Or(why, p.Err)
 			return answered && p.Err == nil && (!active || own.CurrentTxnStartOffset < 0)
 		})
-		if len(files) == 0 || why != nil || wait > time.Second/2 {
+		if len(files) == 0 || why != nil || pause > time.Second/2 {
 			for _, f := range files {
 				err = x.pause(ctx, f.in, cmp.Or(why, errHanging))
 			}
 			break
 		}
-		sleep(ctx, wait)
+		_ = wait.For(ctx, pause)
 	}
 	return err
 }

@@ -113,13 +113,6 @@ func (f virtualFile) check(oftp1 bool) Code {
 
 // digits says nothing of the calendar: a date identifies here, nobody counts
 // with it.
-func digits(v []byte) bool {
-	for _, c := range v {
-		if c < '0' || c > '9' {
-			return false
-		}
-	}
-	return true
-}
+func digits(v []byte) bool { return all(v, isDigit) }
 
 func rightTrimmed(field []byte) []byte { return bytes.TrimRight(field, " ") }

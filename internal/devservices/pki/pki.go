@@ -10,7 +10,6 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"fmt"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
@@ -55,7 +54,7 @@ func NewAuthority(name string) (*Authority, error) {
 		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-early), NotAfter: now.Add(valid),
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, BasicConstraintsValid: true, IsCA: true,
 	}
-	der, err := sign(template, template, key, key)
+	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
 		return nil, fmt.Errorf("making authority %s: %w", name, err)
 	}
@@ -88,7 +87,7 @@ func (a *Authority) Issue(l Leaf) (Pair, error) {
 			template.DNSNames = append(template.DNSNames, h)
 		}
 	}
-	der, err := sign(template, a.cert, key, a.key)
+	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &key.PublicKey, a.key)
 	if err != nil {
 		return Pair{}, fmt.Errorf("signing the certificate of %s: %w", l.Name, err)
 	}
@@ -100,19 +99,6 @@ func (a *Authority) Issue(l Leaf) (Pair, error) {
 		Certificate: certificatePEM(der),
 		Key:         pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}),
 	}, nil
-}
-
-func sign(template, parent *x509.Certificate, key, signer *ecdsa.PrivateKey) ([]byte, error) {
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
-	if err != nil {
-		return nil, fmt.Errorf("drawing a serial number: %w", err)
-	}
-	template.SerialNumber = serial
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
-	if err != nil {
-		return nil, fmt.Errorf("creating a certificate: %w", err)
-	}
-	return der, nil
 }
 
 func certificatePEM(der []byte) []byte {
