@@ -49,6 +49,7 @@ func needs() (privileges, objects []string) {
 		{"select insert update", "dedup_sum_key"},
 		{"select delete", "dedup_sum_change"},
 		{"select", "dedup_purged"},
+		{"select", "dedup_waiting"},
 		{"select insert update", "dedup_caught_up"},
 	} {
 		for p := range strings.FieldsSeq(n.privileges) {
