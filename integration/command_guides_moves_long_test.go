@@ -1,0 +1,44 @@
+//go:build long
+
+package integration
+
+import "strings"
+
+// olderHub moves a hub with the rules of 0.5.0's init to the preset.
+func olderHub(term *terminal) {
+	term.copySamples("inbox")
+	term.write("dedup.yaml", `kafka: {brokers: ["kafka:9092"]}
+postgres: {url: "postgres://me@localhost/dedup"}
+flows: [{match: "*:*", aliases: [document], invoice_date: year}]
+`)
+	term.run("export DEDUP_TOPICS_CREATE_REPLICATION=1 && createdb -U me dedup && dedup migrate up && dedup topics ensure raw-ingest.edi")
+	term.start("dedup run")
+	term.run("cp inbox/1-invoice.edi first.edi && sed s/INV-4/INV-5/ first.edi > reset.edi")
+	term.says("DRIFT", "dedup send first.edi reset.edi --scope acme:edi")
+	term.run("dedup release --reason-code drift.other_document --reason 'the counter was reset'")
+	term.delivered("clean.edi", 2)
+
+	term.open("older-hubs")
+	term.write("new.yaml", term.read("dedup.yaml")+term.page.yaml[0])
+	term.followAll("dedup topics ensure", "dedup config activate --dry-run")
+	term.launch("dedup run -c new.yaml")
+	term.await("activate", "curl -s http://127.0.0.1:8080/readyz")
+	term.follow("dedup config activate -c")
+	term.ready(term.filter)
+	term.run("cp new.yaml dedup.yaml && dedup send inbox/2-batch.edi reset.edi --scope acme:edi")
+	term.delivered("clean.edi", 4)
+	term.run("dedup send inbox/2-batch.edi --scope acme:sftp")
+	term.delivered("clean.edi", 4)
+	term.moveTenant()
+}
+
+// moveTenant takes acme, which has sent the sample batch, to a second ledger.
+func (term *terminal) moveTenant() {
+	term.stop()
+	term.run("dedup tenant export acme --reason move")
+	term.write("dedup.yaml", strings.Replace(term.read("dedup.yaml"), "/dedup", "/second", 1))
+	term.run("createdb -U me second && dedup migrate up")
+	term.run("dedup import acme-export --reason move")
+	term.ready(term.background(term.listen, "dedup serve"))
+	term.says("SEEN", "dedup split inbox/2-batch.edi --out parts && dedup check --document $(ls parts/* | head -1) --scope acme:as2")
+}
