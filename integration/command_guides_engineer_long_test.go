@@ -16,7 +16,7 @@ func quickStart(term *terminal) {
 	term.copySamples("examples/inbox")
 	term.open("../README")
 	term.follow("dedup try examples")
-	term.followAll("createdb", "dedup init raw", "dedup run", "echo", "dedup send")
+	term.followAll("createdb", "dedup init raw", "dedup run", "echo", "dedup send", "dedup send")
 	require.NotRegexp(term.t, `slot|fingerprint|partition=`, term.filter.Log())
 	term.followAll("dedup topics tail", "dedup topics tail", "dedup search")
 
@@ -25,7 +25,7 @@ func quickStart(term *terminal) {
 	term.follow("dedup try")
 	require.NotContains(term.t, term.follow("dedup init orders"), "config activate")
 	term.follow("dedup run")
-	term.run(produceEDI + "invoice.edi")
+	term.run(produceEDI+"invoice.edi", "acme:edi", "acme:as2")
 	term.drained()
 	term.delivered("clean.orders", 2)
 	term.delivered("clean.edi", 1)
