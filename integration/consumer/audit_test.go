@@ -43,13 +43,14 @@ func TestEnvelopesAndFilesAreFoundAfterRecoveryAndInTheArchive(t *testing.T) {
 	found := func(when string, flags ...string) {
 		ask := func(args ...string) string { return h.run(t, slices.Concat(args, flags, []string{h.server()})...) }
 		byFile := ask("search", fmt.Sprintf("--sha256=%x", sha256.Sum256(mailbox)))
+		require.Contains(t, ask("search", "RE-CUT", "--thorough"), placeOf(rawOf(out[3])), when)
 		for i, r := range out {
 			control, place, envelope := fmt.Sprint(770001+i), placeOf(rawOf(r)), headerText(r, topics.HeaderEnvelope)
 			require.Contains(t, byFile, place, when)
+			require.Contains(t, ask("search", control, "--scope=hub:as2", "--thorough"), place, when)
 			if i > 2 {
 				continue
 			}
-			require.Contains(t, ask("search", control, "--scope=hub:as2", "--thorough"), place, when)
 			require.Contains(t, envelope, control)
 			require.Contains(t, ask("search", envelope), place, when)
 			require.Contains(t, ask("explain", place), envelope, when)

@@ -101,7 +101,7 @@ func (a *app) processorConfig() processor.Config {
 		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, FetchBudget: a.fetchBudget, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
 		Parallel: max(1, filterCores/c.Sessions()), BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
-		Counters: a.verdicts, Router: e.Router, Input: e.Input, Keyer: e.Keyer, Sender: explain.Sender, Values: e.Values, OnBatch: a.onBatch(), Fix: doctor.Fix,
+		Counters: a.verdicts, Router: e.Router, Input: e.Input, Keyer: e.Keyer, Sender: explain.Sender, Numbers: explain.Numbers, Values: e.Values, OnBatch: a.onBatch(), Fix: doctor.Fix,
 		Ledger: processor.Ledger{
 			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Rights: a.cold, Memory: a.tiers,
 			Previous: a.cold, Preparer: a,
