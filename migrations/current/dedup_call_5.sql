@@ -2,7 +2,7 @@
 -- parameters and results. A request's origin is (client, attempt).
 --
 --   l_named  per line: the client chose the attempt ID, so it may retry with it
---   p_documents  all lines are documents, which their callers process; see p_reverts
+--   p_documents  all lines are documents, which their callers process
 --   retries  the original answers to retried attempts. If there are any, nothing is
 --            registered, and the caller sends the other lines again.
 create or replace function dedup_call_5(
@@ -35,6 +35,7 @@ begin
         end if;
     end if;
     select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
-    from dedup_register_7(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null, null, null, p_observed, p_documents, p_on_drift, p_revised);
+    from dedup_register_7(p_gate, p_keep, p_scopes, case when not p_documents then p_entry end, p_windows, p_advances, p_totals, p_lines,
+                          p_takeovers, null, null, null, p_observed, false, p_on_drift, p_revised);
 end
 $$;

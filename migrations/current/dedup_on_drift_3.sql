@@ -45,12 +45,12 @@ declare
     decision        text;
 begin
     for verdict in
+        with versioned_rows as (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0),
+             versioned_in_chunk as (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT')
         select x.* from (
             select v.*, p_reverts and v.status = 'SEEN' and coalesce(v.matched, dedup_document_1(p_lines[v.line].reason, 'kind')) is not null as may_revert
             from unnest(p_verdicts) with ordinality v) x
-        where x.status = 'DRIFT' or x.may_revert and ( -- and its message has other versions
-            x.hit in (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0)
-            or x.head in (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'))
+        where x.status = 'DRIFT' or x.may_revert and (x.hit in (table versioned_rows) or x.head in (table versioned_in_chunk))
     loop
         this := p_lines[verdict.line];
         message_key := coalesce(verdict.row_key, this.key);

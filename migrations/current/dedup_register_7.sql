@@ -2,7 +2,8 @@
 -- It is called as one autocommit statement, so no lock is held while PostgreSQL
 -- waits for a client. Redelivered records are judged again but counted once.
 --
---   p_gate, p_scopes, p_entry, p_windows  see dedup_lock_scopes_1
+--   p_gate, p_scopes, p_entry, p_windows  see dedup_lock_scopes_1. The API's documents have no p_entry:
+--                   they leave a scope's ingress as it is, and can be corrections.
 --   p_keep          duplicate events to keep per row
 --   p_advances      the raw partitions, sorted by topic ID and partition
 --   p_totals        the records and bytes per tenant:flow
@@ -13,8 +14,7 @@
 --   p_record_windows, p_clocks  see dedup_record_clock_1; null if no record has window_clock:
 --                   record. A scope that has one has 0 in p_windows.
 --   p_observed      per record: it goes to clean whatever its verdict; null if none does
---   p_reverts       the caller understands a DRIFT whose payload equals the row's. From the API it means
---                   documents: they can be corrections, and leave a scope's ingress as it is.
+--   p_reverts       the caller understands a DRIFT whose payload equals the row's
 --   p_on_drift, p_revised  see dedup_on_drift_3
 --
 --   at              the registration time
@@ -60,9 +60,10 @@ declare
     v_mixed       boolean;
     v_given       dedup_line_1[];
     v_met         dedup_line_1[];
+    v_documents   constant boolean := p_gate = 2 and p_entry is null;
     v_timed       dedup_row_1[];
 begin
-    select * into refused_scopes, v_windows from dedup_lock_scopes_1(case when p_gate = 2 and p_reverts then 3::smallint else p_gate end, p_scopes, p_entry, p_windows);
+    select * into refused_scopes, v_windows from dedup_lock_scopes_1(case when v_documents then 3::smallint else p_gate end, p_scopes, p_entry, p_windows);
     if cardinality(refused_scopes) > 0 then
         return;
     end if;
@@ -129,7 +130,7 @@ begin
     end if;
     verdicts := dedup_judge_2(p_gate, at, firsts, p_lines, v_redelivered, stored, v_matches);
     if cardinality(verdicts) > 0 then
-        verdicts := dedup_on_drift_3(p_gate, p_lines, stored, verdicts, p_on_drift, p_revised, p_observed, p_reverts);
+        verdicts := dedup_on_drift_3(p_gate, p_lines, stored, verdicts, p_on_drift, p_revised, p_observed, p_reverts and p_gate = 1 or v_documents);
     end if;
     if v_redelivered is not null then
         select * into verdicts, v_moved from dedup_move_events_1(at, p_lines, v_redelivered, verdicts);
