@@ -3,6 +3,7 @@ package archive
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -137,6 +138,9 @@ func (q *search) mayHold(group parquet.RowGroup, r *record) bool {
 	}
 	filter := chunks[r.leaves[q.column]].BloomFilter()
 	return filter == nil || slices.ContainsFunc(q.terms, func(term string) bool {
+		if q.also == "file_hash" && len(term) < sha256.Size { // it could only be a false positive here
+			return false
+		}
 		may, err := filter.Check(parquet.ByteArrayValue([]byte(term)))
 		return may || err != nil
 	})

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: c75b23af71327c31
+-- functions: 4d9fabbd3f98bb4c
 
 -- Under preset: hub a numbered document is its own key. Both columns are null for any other message.
 -- A part of a split file has the first 8 bytes of that file's SHA-256 in file_hash.
