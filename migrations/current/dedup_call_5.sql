@@ -35,7 +35,7 @@ begin
         end if;
     end if;
     select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
-    from dedup_register_7(p_gate, p_keep, p_scopes, case when not p_documents then p_entry end, p_windows, p_advances, p_totals, p_lines,
+    from dedup_register_7(p_gate, p_keep, p_scopes, case when p_documents then '{documents}' else p_entry end, p_windows, p_advances, p_totals, p_lines,
                           p_takeovers, null, null, null, p_observed, false, p_on_drift, p_revised);
 end
 $$;

@@ -2,7 +2,7 @@
 -- It is called as one autocommit statement, so no lock is held while PostgreSQL
 -- waits for a client. Redelivered records are judged again but counted once.
 --
---   p_gate, p_scopes, p_entry, p_windows  see dedup_lock_scopes_1. The API's documents have no p_entry:
+--   p_gate, p_scopes, p_entry, p_windows  see dedup_lock_scopes_1. p_entry is {documents} for the API's:
 --                   they leave a scope's ingress as it is, and can be corrections.
 --   p_keep          duplicate events to keep per row
 --   p_advances      the raw partitions, sorted by topic ID and partition
@@ -60,7 +60,7 @@ declare
     v_mixed       boolean;
     v_given       dedup_line_1[];
     v_met         dedup_line_1[];
-    v_documents   constant boolean := p_gate = 2 and p_entry is null;
+    v_documents   constant boolean := p_entry is not distinct from '{documents}';
     v_timed       dedup_row_1[];
 begin
     select * into refused_scopes, v_windows from dedup_lock_scopes_1(case when v_documents then 3::smallint else p_gate end, p_scopes, p_entry, p_windows);
