@@ -110,3 +110,15 @@ func TestAClerkIsToldWhatACopyRepeats(t *testing.T) {
 	require.Regexp(t, `sightings +5\n`, h.run(t, "tenant", "export", "hub", "--dir", dir, "--reason=move"))
 	require.Regexp(t, `sightings +4 of 5.*dead letters`, other.run(t, "import", dir, "--reason=move"))
 }
+
+//suite:full
+func TestAConsumerReopensAnInvoiceByItsHeaders(t *testing.T) {
+	t.Parallel()
+	h := initBatchHub(t)
+	h.start(t)
+	h.overAS2(t, edifactBatch(1, "A=1"))
+	rejected := h.expect(t, "NEW")[0]
+	h.run(t, "reopen", headerText(rejected, topics.HeaderScope), headerText(rejected, topics.HeaderKey), "--reason=rejected", h.server())
+	h.overAS2(t, edifactBatch(2, "A=1"), edifactBatch(3, "A=1"))
+	h.expect(t, "NEW", "SEEN")
+}

@@ -26,7 +26,7 @@ func (s *server) reopenRoute() {
 func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reopening], error) {
 	c, o := clientOf(ctx), readObject(in.RawBody, "body")
 	who := o.operator(c, "scope", "key")
-	_, resolved, problem := s.resolveItem(c, item{scope: o.scope(), key: o.key()}, o)
+	scope, resolved, problem := s.resolveItem(c, item{scope: o.scope(), key: o.key()}, o)
 	if problem != nil && o.code != "" {
 		return nil, problem
 	} else if problem != nil {
@@ -38,6 +38,12 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reo
 	defer stop()
 	done, err := retry.DoValue(work, retry.WithMaxDuration(commitWait, retry.NewConstant(200*time.Millisecond)), func(ctx context.Context) (*ledger.Reopened, error) {
 		done, err := s.cfg.Reopen(ctx, r)
+		for _, other := range s.documentScopes(scope, r.Key.Key) {
+			if errors.Is(err, ledger.ErrNotFound) && ledger.IsDocumentKey(r.Key.Key) { // any other key is another message there
+				r.Key.Scope, r.Claimed = other, false
+				done, err = s.cfg.Reopen(ctx, r)
+			}
+		}
 		if errors.Is(err, ledger.ErrUncommitted) {
 			err = retry.RetryableError(err)
 		}
