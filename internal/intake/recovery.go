@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -41,7 +42,7 @@ func (x *session) afterLastOutput(ctx context.Context, l *topics.Layout, from le
 			sum = fmt.Appendf(nil, "%x", sha256.Sum256(rec.Value))
 		}
 		var file *kgo.Record
-		if file, err = x.firstFile(ctx, offset, end); file != nil && fmt.Sprintf("%x", sha256.Sum256(file.Value)) == string(sum) {
+		if file, err = x.firstFile(ctx, offset, end); file != nil && bytes.Equal(file.Value, sum) {
 			from = from.Max(after(file))
 		}
 	}
@@ -85,12 +86,19 @@ func originOf(rec *kgo.Record) topics.RecordAddress {
 	return at
 }
 
-// firstFile returns nil if the partition has no record from that offset on.
+// firstFile returns nil if the partition has no record from that offset on. Files can be large, so
+// one is read at a time, and the result has its hash in place of its value.
 func (x *session) firstFile(ctx context.Context, from int64, end kadm.ListedOffset) (file *kgo.Record, err error) {
+	if from >= end.Offset {
+		return nil, nil
+	}
+	x.oneFile.Lock()
+	defer x.oneFile.Unlock()
 	rest := kafkarange.Range{Topic: end.Topic, Partition: end.Partition, From: from, To: end.Offset}
 	err = kafkarange.Each(ctx, []kafkarange.Range{rest}, x.reading(kgo.ReadUncommitted()), func(rec *kgo.Record) error { file = rec; return io.EOF })
 	if file != nil {
-		return file, nil
+		file.Key, file.Headers, file.Value = nil, nil, fmt.Appendf(nil, "%x", sha256.Sum256(file.Value))
+		return new(*file), nil // the client allocates a batch's records together
 	}
 	return nil, err
 }

@@ -37,6 +37,7 @@ type session struct {
 	targets    map[string]*target  // by intake topic
 	background sync.WaitGroup
 	starts     chan struct{} // limits the calls of locate
+	oneFile    sync.Mutex    // see firstFile
 	watchdog   *time.Timer   // ends the client, which alone interrupts records in flight
 }
 
