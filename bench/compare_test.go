@@ -94,7 +94,7 @@ func TestCompareOptions(t *testing.T) {
 	require.Equal(t, &compareOptions{[]string{".", "main"}, compareWorkloads(150_000)[:3], 6}, o)
 	o, err = parseCompare(strings.Fields("-base . -workloads ubl -rounds 2 -records 5000"), io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, &compareOptions{[]string{"."}, compareWorkloads(5000)[4:], 2}, o)
+	require.Equal(t, &compareOptions{[]string{"."}, compareWorkloads(5000)[4:5], 2}, o)
 	for args, cause := range map[string]string{
 		"": "BASE", "-base=": "BASE", "-base a,": "BASE", "-base a more": "more",
 		"-base a -rounds 1": "-rounds", "-base a -records 0": "-records", "-base a -workloads csv": "csv",

@@ -148,7 +148,9 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 	case syntaxUBL:
 		document = traffic.UBL
 	case syntaxInvoices:
-		document = func(f *traffic.Flow, n int64, _ int) []byte { return invoiceFile(f, n, 1) }
+		document = func(f *traffic.Flow, n int64, size int) []byte {
+			return fmt.Appendf(nil, "%-*s", size, invoiceFile(f, n, 1))
+		}
 	}
 	r := &kgo.Record{Key: []byte(flow.Scope), Value: document(flow, n, w.size)}
 	if w.scopes > scopes {
