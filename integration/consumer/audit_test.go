@@ -122,3 +122,20 @@ func TestAConsumerReopensAnInvoiceByItsHeaders(t *testing.T) {
 	h.overAS2(t, edifactBatch(2, "A=1"), edifactBatch(3, "A=1"))
 	h.expect(t, "NEW", "SEEN")
 }
+
+//suite:full
+func TestABatchFromBeforeTheSwitchIsKnownOnEveryChannel(t *testing.T) {
+	t.Parallel()
+	h := initBatchHub(t, "--split=false", "--set=channels=edi,as2")
+	h.start(t)
+	h.send(t, h.documents, edifactBatch(1, "A=1", "B=1"))
+	h.expect(t, "NEW")
+	require.NoError(t, h.filter.Terminate(t.Context()))
+	h.run(t, "init", "--split")
+	h.run(t, "config", "activate")
+	h.start(t)
+	h.overAS2(t, edifactBatch(1, "A=1", "B=1"), edifactBatch(2, "A=1", "B=1"), edifactBatch(3, "A=1", "B=2"), edifactBatch(1, "C=1", "D=1"))
+	h.expect(t, "SEEN", "SEEN", "DRIFT", "NEW", "NEW")
+	h.send(t, h.intake, edifactBatch(4, "A=2", "B=1"))
+	h.expect(t, "DRIFT")
+}

@@ -84,6 +84,13 @@ func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, h
 			}
 			keyed.Previous = &linked
 		}
+		if at := slices.IndexFunc(old.Aliases, NamesBatch); at >= 0 && k.set.Preset().Hub { // it may return on any channel
+			for _, channel := range before.set.channelScopes(of, old.Key) {
+				linked := old
+				linked.Key.Scope, linked.Key.Key, linked.Aliases, linked.AnyPayload, linked.Both = channel, old.Aliases[at], nil, true, true
+				linked.Observe, linked.Previous, keyed.Previous = keyed.Observe, keyed.Previous, &linked
+			}
+		}
 	}
 }
 
