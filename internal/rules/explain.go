@@ -1,10 +1,12 @@
 package rules
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
 	"dedupledger/internal/setting"
+	"dedupledger/ledger"
 )
 
 // Text is one setting of a rule as the configuration writes it.
@@ -85,7 +87,8 @@ type Choice struct {
 // choice. Otherwise it has one per key-specific rule, plus the fallback.
 func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 	s = s.inUse()
-	if f := s.resolve(scope); f == nil {
+	f := s.resolve(scope)
+	if f == nil {
 		return nil, false
 	}
 	const applies = 2 // skip match and key, which only select
@@ -94,6 +97,11 @@ func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 	for i := range s.rules {
 		if r := &s.rules[i]; i == len(s.rules)-1 || r.match.match(scope) {
 			rules, texts = append(rules, r), append(texts, r.all()[applies:])
+		}
+	}
+	if at := slices.IndexFunc(rules, func(r *compiled) bool { return r.At == builtinPlace() }); f.ownKeys && at >= 0 {
+		for _, r := range slices.Backward(f.documentWindows(key)) {
+			rules, texts = slices.Insert(rules, at, r), slices.Insert(texts, at, r.all()[applies:])
 		}
 	}
 	explained := make([]Explained, len(texts[0]))
@@ -111,6 +119,20 @@ func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 		}
 	}
 	return explained, true
+}
+
+// documentWindows describes documentWindow as rules, which precede the built-in ones. No glob can tell a document's class.
+func (f *Flow) documentWindows(key string) []*compiled {
+	rule := func(keys string, window time.Duration) *compiled {
+		return &compiled{Rule: Rule{Match: builtin("*:*"), Key: builtin(keys), Window: builtin(window)}, keyed: key == ""}
+	}
+	if key == "" {
+		return []*compiled{rule("numbered invoices and payments", moneyWindow), rule("other numbered EDIFACT and X12", interchangeWindow)}
+	}
+	if ledger.IsDocumentKey(key) {
+		return []*compiled{rule("its class", f.Imported(key).Window)}
+	}
+	return nil
 }
 
 // selects reports whether a rule's key glob matches a full key, for one of its settings.

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -80,4 +81,19 @@ func TestAChannelThatIsEnforcedKeepsWhatItObserved(t *testing.T) {
 	require.Equal(t, "acme:as2", was.Key.Scope)
 	require.True(t, was.AnyPayload)
 	require.False(t, was.Observe)
+}
+
+func TestExplainGivesTheWindowsOfDocuments(t *testing.T) {
+	t.Parallel()
+	window := func(set *Set, key string) string {
+		all, _ := set.Explain("acme:as2", key)
+		return all[slices.IndexFunc(all, func(e Explained) bool { return e.Name == "window" })].Choices[0].Value
+	}
+	set := presetSet(t)
+	require.Equal(t, "180d", window(set, ""))
+	for _, kind := range []string{"INVOIC", "ORDERS", "INVRPT"} {
+		key := presetKey(NewKeyer(set), "as2", kind, "380+7+9").Key
+		require.Equal(t, setting.FormatDuration(key.Window), window(set, key.Key), kind)
+	}
+	require.Equal(t, "1h", window(presetSet(t, Rule{Window: builtin(time.Hour)}), ""))
 }
