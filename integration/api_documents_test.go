@@ -55,7 +55,8 @@ func TestADocumentIsKnownOverHTTPAndKafka(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := newBundle(t, setup{Partitions: 1, Flows: hub.flows})
-			c := callWithDocuments(t, b.start(t, 0, hub.env...))
+			filter := b.start(t, 0, hub.env...)
+			c := callWithDocuments(t, filter)
 			control := 0
 			next := func(bgm string, quantity int) message {
 				control++
@@ -91,6 +92,7 @@ func TestADocumentIsKnownOverHTTPAndKafka(t *testing.T) {
 			change.Headers = append(change.Headers, kgo.RecordHeader{Key: "dedup-attempt", Value: []byte(attempt)})
 			require.Len(t, clean(change, change), 3)
 			c.giveBack("invoice", documentIn(99, "INVOIC", "380+INV1+9", 1))
+			require.Regexp(t, `Records in clean 3\b`, b.command(t, hub.env, "report", "--tenant=acme", "--by=month", "--server", filter.url))
 		})
 	}
 }
@@ -104,7 +106,8 @@ func TestDocumentsAfterAMoveToThePreset(t *testing.T) {
 	b.awaitDrained(t)
 	old.term(t)
 	env := []string{"DEDUP_PRESET=hub", "DEDUP_CHANNELS=edi,rest", "DEDUP_TOPICS_MAX_RECORD_BYTES=1MiB"}
-	b.command(t, env, "config", "activate")
+	require.Contains(t, b.command(t, []string{env[0], "DEDUP_CHANNELS=eid,rest"}, "config", "activate", "--dry-run"), "such as edi")
+	require.NotContains(t, b.command(t, env, "config", "activate"), "omits flows")
 	f := b.serve(t, env...)
 	c := callWithDocuments(t, f)
 	c.send("resent", documentIn(2, "ORDERS", "220+PO1+9", 1), false)

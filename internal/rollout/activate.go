@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/internal/command/table"
@@ -120,6 +122,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return nil, err
 	}
 	c.warnOfChangeStreams(keys)
+	c.warnOfOtherFlows(keys)
 	if _, err := out.plan(c); err != nil || o.DryRun {
 		return out, err
 	}
@@ -127,6 +130,20 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return nil, fmt.Errorf("activating the rules: %w", err)
 	}
 	return out, nil
+}
+
+// warnOfOtherFlows reveals a channel that was forgotten or misspelled.
+func (c *change) warnOfOtherFlows(keys []ledger.LiveKeys) {
+	preset, apart := c.ours.definition.Preset(), map[string]bool{}
+	for _, k := range keys {
+		if !slices.Contains(preset.Channels, k.Flow) && (k.Scheme == msgkey.Document || k.Scheme == rules.SchemeInvoice || slices.Contains(msgkey.DocumentFormats(), k.Scheme)) {
+			apart[k.Flow] = true
+		}
+	}
+	if names := slices.Sorted(maps.Keys(apart)); preset.Hub && len(names) > 0 && !slices.Equal(preset.Channels, c.was.Preset().Channels) {
+		c.resends = append(c.resends, fmt.Sprintf("channels (%s) omits flows with documents, such as %s: a copy on another flow passes again",
+			strings.Join(preset.Channels, ", "), strings.Join(names[:min(len(names), shownGroups)], ", ")))
+	}
 }
 
 // store replaces the active rules, with a as the audit event's detail.
@@ -247,7 +264,8 @@ func (a *Activation) printLookup(w io.Writer) {
 		}
 	}
 	if a.Replaced > 0 && a.movesPreset {
-		_, _ = fmt.Fprintf(w, "Until %s, the rows of the replaced rules hold back what they did, and take their documents' versions.\n", a.PreviousUntil.Format(time.RFC3339))
+		_, _ = fmt.Fprintf(w, "Until %s, old keys still count: resends are held, versions join their documents, and a reused control number goes to review.\n"+
+			"A document of an unsplit batch is NEW if it comes alone.\n", a.PreviousUntil.Format(time.RFC3339))
 	} else if a.Replaced > 0 && a.Added.Empty() {
 		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d sets kept).\n"+
 			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n"+
