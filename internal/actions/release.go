@@ -91,7 +91,7 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 		"release":    "this payload went to clean by a release at %s" + once,
 		"unknown":    "this payload may have gone to clean at %s: that record was hashed under other rules and can no longer be read, so ask the receiver" + anyway,
 		"later":      "the partner sent a newer version of this document, or the delivered one again, at %s, which the consumer has and this copy would replace" + anyway,
-		"document":   "this document went to clean with other content at %s, in another envelope" + anyway,
+		"document":   "another copy of this document was delivered at %s, through clean or the API, and may have the same content" + anyway,
 		"reopened":   "the key was reopened at %s, so the partner's resend will pass too" + anyway,
 	}[held.How]
 	return held.DeliveredAt, &RefusedError{client.CodeActionConflict, fmt.Sprintf(text, held.DeliveredAt.UTC().Format(time.RFC3339))}

@@ -99,7 +99,7 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place, Again: q.Again, ExpectState: q.ExpectState}
 		var err error
 		if strings.HasPrefix(place, "api:") {
-			it.Err = refuse(client.CodeQueryMalformed, "an API request has no record to send; reopen its key instead")
+			it.Err = refuse(client.CodeQueryMalformed, "an API request has no record to send; `dedup explain` says what to do instead")
 		} else if it.at, err = topics.ParseRecordAddress(place); err != nil {
 			it.Err = refuse(client.CodeQueryMalformed, "%v", err)
 		}

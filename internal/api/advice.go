@@ -51,8 +51,12 @@ func (s *server) nextStep(ctx context.Context, x *ledger.Sighting) explain.NextS
 	defer cancel()
 	switch {
 	case x.Origin.Gate != ledger.IngressKafka:
+		remedy := "reopen the key and have it sent again under a new attempt"
+		if x.Scope == ledger.SharedScope(x.Scope) { // after a reopening it would pass as a second document
+			remedy = "tell that client to apply it, or have the file sent through Kafka and release that copy"
+		}
 		return explain.NextStep{Advice: "An API request has no file to release: the client " + x.Origin.Client + " has it, as its attempt " + x.Origin.Attempt +
-			". If the change is needed, reopen the key and have it sent again under a new attempt. Then dismiss this one."}
+			". If the change is needed, " + remedy + ". Then dismiss this one."}
 	case s.cfg.Actions == nil:
 	case x.Verdict == ledger.Invalid:
 		if row, err := s.inspector.Repaired(ctx, clientOf(ctx), x); err == nil && row != nil {
