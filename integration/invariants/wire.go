@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/internal/docalias"
 )
 
 // OrderKept checks: the clean records of one raw partition lie in the same partition of
@@ -141,8 +139,7 @@ func headerFaults(o *Observation, out *Output, s *Sent) (faults []error) {
 		if !isOurs(h.Key) {
 			continue
 		}
-		ofDocument := h.Key == "dedup-envelope" && docalias.Is(s.Want.Key)
-		if !ofDocument && !strings.Contains(allowed[out.Kind], " "+h.Key+" ") {
+		if !strings.Contains(allowed[out.Kind], " "+h.Key+" ") {
 			faults = append(faults, fmt.Errorf("%s does not belong in %s", h.Key, out.Kind))
 		}
 		if seen[h.Key] {
