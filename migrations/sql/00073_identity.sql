@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: ebb61223c2016c6c
+-- functions: 505675328fc532da
 
 -- Under preset: hub a numbered document is its own key. Both columns are null for any other message.
 -- A part of a split file has the first 8 bytes of that file's SHA-256 in file_hash.
