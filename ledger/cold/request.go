@@ -51,7 +51,7 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 		} else if err != nil {
 			return nil, err
 		}
-		open = append(left, without(open, same)...)
+		open = slices.Concat(left, without(open, same))
 	}
 	for i := range out.Called {
 		if c := &out.Called[i]; c.Reason == ledger.ReasonCorrection {
