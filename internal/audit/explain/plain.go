@@ -127,7 +127,7 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 	case "unknown":
 		return NextStep{Advice: "Ask the receiver what it got on " + on + ". That copy is no longer stored, so the two cannot be compared here. Release this one only if the content differs."}
 	case "document":
-		return NextStep{Advice: "A document with the same number was delivered on " + on + ", with other content. Release this one only if it corrects that document."}
+		return NextStep{Advice: "A document with the same number was delivered on " + on + ", and may have the same content. Release this one only if it corrects that document."}
 	case "envelope":
 		return NextStep{Advice: "The same document was delivered on " + on + ", and only its envelope or segment count differs. Dismiss it, unless the receiver rejected that copy."}
 	case "batch":

@@ -139,5 +139,3 @@ func compare(a, b TailRecord) int {
 	return cmp.Or(a.Timestamp.Compare(b.Timestamp), strings.Compare(a.Topic, b.Topic),
 		cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
 }
-
-// Push and Pop are for container/heap.
