@@ -62,5 +62,8 @@ func (r *run) addIntake(ctx context.Context) error {
 	if err := r.kafka.create(ctx, intake, 1); err != nil {
 		return err
 	}
+	if err := r.kafka.awaitTopics(ctx); err != nil {
+		return err
+	}
 	return r.sendFile(ctx)
 }
