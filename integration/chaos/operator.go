@@ -16,12 +16,12 @@ import (
 // Faults that end by an operator's word.
 
 // operate runs a command that acts, again while it refuses because a transaction
-// of a filter that was killed is open yet: it says to wait.
+// of a filter that was killed is open yet, in Kafka or in PostgreSQL.
 func (c *campaign) operate(ctx context.Context, args ...string) error {
 	args = append(args, "--reason", "campaign "+c.s.id)
 	return rig.Until(ctx, func() (bool, error) {
 		said, err := c.s.command(ctx, []string{"DEDUP_ACTOR=chaos"}, args...)
-		if err != nil && strings.Contains(said, "a transaction of the filter is open") {
+		if err != nil && (strings.Contains(said, "a transaction of the filter is open") || strings.Contains(said, "lock timeout")) {
 			return false, nil
 		}
 		return true, err

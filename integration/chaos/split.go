@@ -38,7 +38,7 @@ func (t *traffic) sendFile(ctx context.Context, c *kgo.Client) error {
 	const scope = "t0:batch"
 	t.n++
 	id, now := fmt.Sprint("file-", t.n), time.Now()
-	topic := t.rng.IntN(len(t.s.raw))
+	topic, _ := t.place(t.rng.IntN(len(t.s.raw)), 0) // parts in a held topic could be deleted before anyone has read them
 	rec := &kgo.Record{
 		Topic: intakePrefix + t.s.raw[topic], Partition: t.rng.Int32N(partitions), Key: []byte(scope), Timestamp: now.Truncate(time.Millisecond),
 		Headers: []kgo.RecordHeader{{Key: idHeader, Value: []byte(id)}, {Key: "dedup-key", Value: []byte(id)}},
