@@ -81,6 +81,9 @@ func TestFileNamesStayText(t *testing.T) {
 	require.Len(t, rows, 5)
 	require.Equal(t, "'=1+1;'@x", rows[1][0])
 	require.Contains(t, rows[2], rows[1][0], "as the original")
+	for i, want := range []string{"outcome", "delivered", "resend", "unreadable", ""} {
+		require.Equal(t, want, rows[i][len(rows[i])-1])
+	}
 
 	require.Contains(t, call{}.run(t, "try", "word").stdout, "word", "without Kafka, a bare word names the file")
 }

@@ -93,6 +93,10 @@ func TestReport(t *testing.T) {
 	since, err := time.Parse(time.RFC3339Nano, q.Get("since"))
 	require.NoError(t, err)
 	require.WithinDuration(t, time.Now().Add(-30*24*time.Hour), since, time.Minute)
+	require.NotContains(t, o.stderr, "--tenant")
+
+	s.answer = `{"items":[],"next":null}`
+	require.Contains(t, c.run(t, "report", "--tenant", "acne").stderr, "--tenant", "a typing error must not look like a quiet month")
 }
 
 func TestActionsAndDismiss(t *testing.T) {

@@ -55,6 +55,9 @@ func newReport(p *program) *cobra.Command {
 			if err == nil && p.output == outputTable {
 				err = printTotals(p.stdout, list.all.Items, by == "month" && !list.more)
 			}
+			if err == nil && list.taken == 0 && tenant+flow != "" {
+				p.note("No message matches. Check the spelling of --tenant and --flow, and the period.")
+			}
 			if s := &list.all.Searched; err == nil && s.Since != "" {
 				p.note("Counted from %s to %s.", s.Since, s.Until)
 			}
