@@ -21,6 +21,10 @@ const (
 // clusterHeap is small: a test's cluster holds little, and three run at once.
 const clusterHeap = "-Xmx384m"
 
+// withoutELR avoids a fault of Kafka 4.3.1: its controller can keep a deleted topic among a broker's
+// eligible leader replicas, and then fails whenever that broker registers after a kill.
+const withoutELR = "--feature=eligible.leader.replicas.version=0"
+
 // KafkaCluster is three brokers or so, each a controller too. Topics have three
 // replicas where they are not told otherwise, and two must be in sync.
 type KafkaCluster struct {
@@ -64,7 +68,7 @@ func (s *Services) StartKafkaCluster(ctx context.Context, advertised [][]string,
 	var g errgroup.Group
 	for n, k := range c.Brokers {
 		g.Go(func() (err error) {
-			if k.unit, err = k.configure(ctx, id, c.properties(n, advertised[n], settings)); err != nil {
+			if k.unit, err = k.configure(ctx, id, c.properties(n, advertised[n], settings), withoutELR); err != nil {
 				return err
 			}
 			return k.Start(ctx)
