@@ -30,6 +30,8 @@ const (
 	retryMin    = 100 * time.Millisecond
 	retryMax    = time.Second
 	metadataAge = time.Second // minimum time between metadata refreshes
+	// OffsetFetch and DescribeGroups go to a dead coordinator until the next refresh, which is 5 minutes by default.
+	metadataMaxAge = 20 * time.Second
 	// maxRetries is high enough that the client's 30 s retry timeout ends a request first.
 	maxRetries = 100
 )
@@ -52,6 +54,7 @@ func KafkaOptions(k config.Kafka) []kgo.Opt {
 		kgo.SeedBrokers(k.Brokers...),
 		kgo.WithHooks(newSeedWatch(k.Brokers)),
 		kgo.MetadataMinAge(metadataAge),
+		kgo.MetadataMaxAge(metadataMaxAge),
 		kgo.RetryBackoffFn(retryAfter),
 		kgo.RequestRetries(maxRetries),
 		kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
