@@ -47,6 +47,13 @@ func release(m *msgkey.Message) {
 
 // keyAfter also returns the keys of addFormer if version3 is set.
 func (s *Set) keyAfter(version3 bool, of topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
+	return s.keyRecord(keying{version3: version3, hash: true}, of, value, header)
+}
+
+// keying says what is wanted beside a record's keys.
+type keying struct{ version3, hash bool }
+
+func (s *Set) keyRecord(want keying, of topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
 	var text [longestScope]byte
 	scope := append(append(append(text[:0], of.Tenant...), ':'), of.Flow...)
 	flow, known := s.flowOf(scope)
@@ -75,11 +82,11 @@ func (s *Set) keyAfter(version3 bool, of topics.Scope, value []byte, header func
 	if code != "" {
 		return flow.withoutKey(m, code)
 	}
-	return flow.keyMessage(version3, m, found, &c)
+	return flow.keyMessage(want, m, found, &c)
 }
 
 // keyMessage completes the key that an extractor has found.
-func (f *Flow) keyMessage(version3 bool, m *msgkey.Message, found msgkey.Found, c *content) ledger.Keyed {
+func (f *Flow) keyMessage(want keying, m *msgkey.Message, found msgkey.Found, c *content) ledger.Keyed {
 	found.Key = f.partKey(&found, m)
 	plain := found
 	found = f.asEnvelope(found, m)
@@ -105,11 +112,13 @@ func (f *Flow) keyMessage(version3 bool, m *msgkey.Message, found msgkey.Found, 
 		}
 		keyed.Key.Scope = f.LedgerScopeOf(keyed.Key.Key)
 	}
-	f.addHash(&keyed, m, found.Extractor, c)
-	f.applyClass(&keyed, m, document)
-	if version3 && document.Key != "" && plain.Key != found.Key {
+	if want.hash || len(f.HashIgnore) > 0 { // which can add an alias
+		f.addHash(&keyed, m, found.Extractor, c)
+		f.applyClass(&keyed, m, document)
+	}
+	if want.version3 && document.Key != "" && plain.Key != found.Key {
 		addFormer(&keyed, document.Key, plain.Key)
-	} else if version3 {
+	} else if want.version3 {
 		addFormer(&keyed, document.Key, document.FormerAlias())
 	}
 	return keyed

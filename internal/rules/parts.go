@@ -132,9 +132,9 @@ func NamesBatch(key string) bool {
 	return docalias.IsBatch(key)
 }
 
-// WholeKey is Key without the keys of a batch's single documents.
+// WholeKey is Key without the keys of a batch's single documents, and without its costly hash.
 func (k Keyer) WholeKey(s topics.Scope, value []byte, header split.Lookup) ledger.Keyed {
-	keyed := k.set.inUse().keyAfter(k.set.followsVersion3(), s, value, header)
+	keyed := k.set.inUse().keyRecord(keying{version3: k.set.followsVersion3()}, s, value, header)
 	k.linkUnsplit(&keyed, s, value, header)
 	return keyed
 }
