@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"dedupledger/integration/deadlock"
 	"dedupledger/internal/devservices"
 	"dedupledger/migrations"
 )
@@ -278,6 +279,21 @@ func TestALockedTableIsTriedAgain(t *testing.T) {
 	go func() { done <- migrations.Up(t.Context(), db("dedup_owner"), short) }()
 	require.NoError(t, tx.Rollback(t.Context()))
 	require.NoError(t, <-done)
+}
+
+// Migration 71 locks the events and then their sums. A running filter that sums them does the reverse.
+func TestADeadlockIsTriedAgain(t *testing.T) {
+	t.Parallel()
+	db := database(t)
+	require.NoError(t, migrations.UpTo(t.Context(), db("dedup_owner"), 70))
+	up := func(retries int) error {
+		return deadlock.With(t, db(""), "dedup_sighting", "dedup_sum_day", func() error {
+			return migrations.Up(t.Context(), db("dedup_owner"), migrations.Options{LockTimeout: time.Hour, Retries: retries})
+		})
+	}
+	require.ErrorContains(t, up(0), "40P01")
+	require.NoError(t, up(1))
+	require.NoError(t, migrations.Check(t.Context(), connect(t, db("dedup_app"))))
 }
 
 func TestAPasswordNeverShows(t *testing.T) {

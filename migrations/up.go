@@ -23,7 +23,7 @@ type Options struct {
 	// LockTimeout limits the wait for a table lock. Keep it short: registrations queue
 	// behind a waiting migration. Default 2 s.
 	LockTimeout time.Duration
-	// Retries is how often a migration is retried after LockTimeout.
+	// Retries is how often a migration is retried after LockTimeout or a deadlock.
 	Retries int
 	// Logger gets one line per applied migration; nil discards.
 	Logger *slog.Logger
@@ -39,6 +39,7 @@ func (o Options) withDefaults() Options {
 
 const (
 	lockNotAvailable      = "55P03" // SQLSTATE: the end of a lock_timeout
+	deadlockDetected      = "40P01" // SQLSTATE: a running program locks two tables in the other order
 	insufficientPrivilege = "42501" // SQLSTATE
 	noUsableSchema        = "3F000" // SQLSTATE: no USAGE on public
 )
@@ -55,15 +56,19 @@ func Up(ctx context.Context, url string, o Options) error {
 	defer func() { _ = db.Close() }()
 	for attempt := 0; ; attempt++ {
 		err = up(ctx, db, o)
-		var refused *pgconn.PgError
-		if err == nil || attempt >= o.Retries || !errors.As(err, &refused) || refused.Code != lockNotAvailable {
+		refused, ok := errors.AsType[*pgconn.PgError](err)
+		if !ok || attempt >= o.Retries || refused.Code != lockNotAvailable && refused.Code != deadlockDetected {
 			return err
+		}
+		pause := o.LockTimeout // queries get as long as they were held up
+		if refused.Code == deadlockDetected {
+			pause = min(pause, time.Second)
 		}
 		o.Logger.InfoContext(ctx, "a table is locked; retrying the migration", "attempt", attempt+1, "of", o.Retries)
 		select {
 		case <-ctx.Done():
 			return errors.Join(err, ctx.Err())
-		case <-time.After(o.LockTimeout):
+		case <-time.After(pause):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/pressly/goose/v3"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/deadlock"
 	"dedupledger/integration/testbed"
 	"dedupledger/outbox"
 )
@@ -54,6 +55,17 @@ func TestSchema4MigratesWithItsMessages(t *testing.T) {
 	require.Equal(t, "000000004", next)
 	require.Equal(t, "{}", testbed.Value[string](t, f.pool, releasedRelay))
 	f.expect(next, outbox.Sent, "")
+}
+
+// Migration 5 locks the agreements and then the messages. A running relay does the reverse.
+func TestAMigrationIsRepeatedAfterADeadlock(t *testing.T) {
+	t.Parallel()
+	pool := bed.Pool(t, schemaUpTo(4))
+	schema := testbed.Value[string](t, pool, "select current_schema()::text")
+	require.NoError(t, deadlock.With(t, bed.AdminURL(), schema+".dedup_outbox_agreement", schema+".dedup_outbox", func() error {
+		return outbox.Migrate(t.Context(), pool)
+	}))
+	require.NoError(t, outbox.SetAgreement(t.Context(), pool, outbox.Agreement{Partner: "a", Envelope: outbox.EDIFACT}))
 }
 
 func TestSchema10MigratesWithPendingAndRejectedMessages(t *testing.T) {

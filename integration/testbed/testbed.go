@@ -203,3 +203,6 @@ func Flaky(t *testing.T, pool *pgxpool.Pool) (flaky *pgxpool.Pool, refusals *ato
 
 // URL is the address of the database, for examples.
 func (b *Bed) URL() string { return b.database.OwnerURL }
+
+// AdminURL is the address of the database for its server's administrator.
+func (b *Bed) AdminURL() string { return b.database.AdminURL }

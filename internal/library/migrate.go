@@ -9,12 +9,15 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
 	"github.com/sethvargo/go-retry"
 )
+
+const deadlockDetected = "40P01" // SQLSTATE
 
 // Migrate applies the folder "migrations" of files and records the versions in table.
 func Migrate(ctx context.Context, pool *pgxpool.Pool, files fs.FS, table string) error {
@@ -50,8 +53,14 @@ func up(ctx context.Context, pool *pgxpool.Pool, provider *goose.Provider) error
 	if err := lockMigrations(ctx, conn); err != nil {
 		return fmt.Errorf("waiting for another process to migrate: %w", err)
 	}
-	_, err = provider.Up(ctx)
-	return err
+	// A running relay can lock two tables in the other order, and PostgreSQL then aborts either side.
+	return retry.Do(ctx, retry.WithMaxRetries(30, retry.NewConstant(time.Second)), func(ctx context.Context) error {
+		_, err := provider.Up(ctx)
+		if refused, ok := errors.AsType[*pgconn.PgError](err); ok && refused.Code == deadlockDetected {
+			return retry.RetryableError(err)
+		}
+		return err
+	})
 }
 
 // lockMigrations takes goose's advisory lock in a transaction that stays open. Behind

@@ -2,14 +2,12 @@ package cold
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/sethvargo/go-retry"
 
 	"dedupledger/internal/wait"
@@ -136,7 +134,7 @@ func (k *monthMaintainer) dropSharedTree(ctx context.Context) error {
 	k.Say(attempt)
 	err := retry.Do(ctx, retry.WithMaxRetries(30, retry.NewConstant(2*time.Second)), func(ctx context.Context) error {
 		_, err := k.conn.Exec(ctx, "set local lock_timeout = '250ms'; drop index "+sharedTree)
-		if refused, ok := errors.AsType[*pgconn.PgError](err); ok && refused.Code == codeLockNotAvailable {
+		if wroteNothing(err) {
 			k.Say("a transaction holds dedup_ledger; trying again")
 			return retry.RetryableError(err)
 		}

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// LockRetries is how often a migration is retried after a lock timeout.
+	// LockRetries is how often a migration is retried after a lock timeout or a deadlock.
 	LockRetries = 30
 	// FirstRawTopic is created if no raw topic is named or exists.
 	FirstRawTopic = "raw-ingest.default"
