@@ -22,7 +22,7 @@ func TestLockWaitFollowsTheLastStatement(t *testing.T) {
 func TestSlowCommitsGetFullStatements(t *testing.T) {
 	t.Parallel()
 	quick, slow := &lockedScopes{took: 40 * time.Millisecond}, &lockedScopes{took: 700 * time.Millisecond}
-	live, backlog, configured := batchSize(0, 2, 0), batchSize(0, 2, time.Hour), batchSize(50, 2, 0)
+	live, backlog, configured := batchSize(0, 2, true), batchSize(0, 2, false), batchSize(50, 2, true)
 	require.Equal(t, live, quick.fill(live))
 	require.Equal(t, batchLimits{longChunk, longChunk, usualRecord}, slow.fill(live))
 	require.Equal(t, batchLimits{2 * longChunk, 2 * longChunk, usualRecord}, slow.fill(backlog))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -67,7 +68,7 @@ func TestLargeRecordsCountAsSeveral(t *testing.T) {
 	for size, want := range map[int]int{usualRecord / 2: shortRun, 100 * usualRecord: shortRun / 100, 1000 * usualRecord: 1} {
 		run := fetchedRun{records: slices.Repeat([]*kgo.Record{{Value: make([]byte, size)}}, 1000), bytes: int64(1000 * size)}
 		q, f := buffer{runs: []fetchedRun{run}}, &fetched{}
-		q.take(f, batchSize(0, 1, 0), &narrowing{})
+		q.take(f, batchSize(0, 1, true), &narrowing{})
 		require.Equal(t, want, f.records, size)
 	}
 }
@@ -201,7 +202,7 @@ func TestLiveRecordsOvertakeABacklog(t *testing.T) {
 				return err
 			}
 			b.start(func(c *Config) {
-				c.BatchRecords, c.ChunkRecords = 0, 0
+				c.BatchRecords, c.ChunkRecords, c.liveFor = 0, 0, time.Hour
 				c.ClientOptions = append(c.ClientOptions, kgo.WithHooks(&n.fetches))
 			})
 			<-n.live

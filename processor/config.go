@@ -167,11 +167,12 @@ type Config struct {
 	// OnBatch, if set, is called by each session after each batch. It must not block.
 	OnBatch func(BatchReport)
 
-	// Tests shorten these intervals. Zero selects the default.
+	// Tests change these intervals. Zero selects the default.
 	overdue       time.Duration // until an open transaction is reported
 	blockedRetry  time.Duration // between retries of a blocked partition
 	readerSilence time.Duration // until a recovery gives up waiting for records
 	rebuildMax    time.Duration // longest delay before a session is rebuilt
+	liveFor       time.Duration // how long batches stay short after live traffic
 
 	// ClientOptions are added to every Kafka client (metrics hooks, tests).
 	ClientOptions []kgo.Opt

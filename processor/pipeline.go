@@ -191,7 +191,7 @@ func (pl *pipeline) nextBatch(stop context.Context) (b *batch, err error) {
 		b, err = pl.pollBehind(stop, pl.committing.b, overlapPoll)
 	}
 	// Where batches follow the load, live traffic should not wait for a third.
-	liveTraffic := pl.cfg.BatchRecords == 0 && time.Since(pl.live) < liveFor
+	liveTraffic := pl.cfg.BatchRecords == 0 && pl.liveAt(time.Now())
 	if b != nil && !liveTraffic && pl.mayPollBehind(stop, b) {
 		pl.ahead, err = pl.pollBehind(stop, b, time.Millisecond)
 	}

@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,7 @@ func (pl *pipeline) poll(stop context.Context) (*batch, error) {
 
 // fetch returns the records of the next batch.
 func (pl *pipeline) fetch(stop context.Context, maxBytes int64, idle, batchWait time.Duration) *fetched {
-	limits := pl.classifier.locked.fill(batchSize(pl.cfg.BatchRecords, pl.cfg.Sessions, time.Since(pl.live)))
+	limits := pl.classifier.locked.fill(batchSize(pl.cfg.BatchRecords, pl.cfg.Sessions, pl.liveAt(time.Now())))
 	if pl.classifier.narrow.paces.active() || pl.kafka.behind || len(pl.classifier.narrow.suspects) > 0 {
 		return pl.kafka.pollFairly(stop, limits, &pl.classifier.narrow, maxBytes, idle, batchWait)
 	}
@@ -112,6 +113,11 @@ func (pl *pipeline) noteFetched(p *part, run *fetchedRun) {
 	case before && p.backlog && p == pl.livePart: // it has fallen behind, and needs long batches itself
 		pl.live = time.Time{}
 	}
+}
+
+// liveAt reports whether live traffic is recent enough to keep batches short.
+func (pl *pipeline) liveAt(now time.Time) bool {
+	return now.Sub(pl.live) < cmp.Or(pl.cfg.liveFor, liveFor)
 }
 
 // idle notes an empty poll.
