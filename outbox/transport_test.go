@@ -2,7 +2,6 @@ package outbox_test
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"log/slog"
 	"net"
@@ -56,18 +55,17 @@ func TestTLSFailuresAreNamed(t *testing.T) {
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()
 	defer server.Close()
-	// The default transport would give a handshake only 10 s.
 	with := func(change func(*tls.Config)) outbox.HTTPSender {
 		transport := server.Client().Transport.(*http.Transport).Clone()
 		change(transport.TLSClientConfig)
 		return outbox.HTTPSender{URL: server.URL, Transport: transport}
 	}
 	for code, sender := range map[string]outbox.HTTPSender{
-		"http.tls_unknown_authority": with(func(c *tls.Config) { c.RootCAs = x509.NewCertPool() }),
+		"http.tls_unknown_authority": {URL: server.URL},
 		"http.tls_wrong_host":        with(func(c *tls.Config) { c.ServerName = "other.invalid" }),
 		"http.tls_expired":           with(func(c *tls.Config) { c.Time = func() time.Time { return server.Certificate().NotAfter.Add(time.Hour) } }),
 		"http.tls_refused":           with(func(*tls.Config) {}),
-		"http.tls_not_offered":       {URL: strings.Replace(serve(t, http.NotFound), "http", "https", 1), Transport: server.Client().Transport},
+		"http.tls_not_offered":       {URL: strings.Replace(serve(t, http.NotFound), "http", "https", 1)},
 	} {
 		failure, ok := errors.AsType[*outbox.SendError](sender.Send(t.Context(), delivery()))
 		require.True(t, ok, code)
