@@ -1,4 +1,4 @@
-// TestTypeScriptPackage runs this file against real Kafka and PostgreSQL, once for each client.
+// TestTypeScriptRunner runs this file against real Kafka and PostgreSQL, once for each client.
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import process from "node:process";
@@ -133,7 +133,8 @@ describe("KafkaRunner", { concurrency: 4 }, () => {
     for (const [round, ends] of [["abort", "abort"], ["commit", "abort"], ["abort", "commit"]].entries()) {
       const transactions = await Promise.all(producers.map((producer) => producer.transaction()));
       for (const i of [0, 1]) await s.produce([["k", `${ends[i]} ${round}`]], transactions[i]);
-      for (const i of [1, 0]) await transactions[i][ends[i]]();
+      // kafkajs fails only if the transaction that began last has the first marker.
+      for (const i of [1, 0]) await s.end(transactions[i], ends[i]);
     }
     await s.produce([["k", "last"]]);
     s.start(s.runner(s.apply));

@@ -16,10 +16,12 @@ await pool.query("create table effect (n serial, consumer text, value text)");
 export const confluent = new KafkaJS.Kafka({ kafkaJS: { brokers: env.BROKERS.split(","), logLevel: KafkaJS.logLevel.NOTHING } });
 const kafka = new kafkajs.Kafka({ brokers: env.BROKERS.split(","), logLevel: kafkajs.logLevel.NOTHING, retry: { retries: 10 } });
 const [admin, producer, created] = [kafka.admin(), kafka.producer(), []];
-await Promise.all([admin.connect(), producer.connect()]);
+// The admin of kafkajs gives only the last stable offset, which an open transaction holds back.
+const watermarks = confluent.admin();
+await Promise.all([admin.connect(), watermarks.connect(), producer.connect()]);
 after(async () => {
   await admin.deleteTopics({ topics: created });
-  await Promise.all([admin.disconnect(), producer.disconnect(), pool.end()]);
+  await Promise.all([admin.disconnect(), watermarks.disconnect(), producer.disconnect(), pool.end()]);
 });
 
 const clients = {
@@ -59,6 +61,16 @@ export async function newStream(t, settings = {}) {
       await client.connect();
       t.after(() => client.disconnect());
       return client;
+    },
+    /** Commits or aborts, and waits for the marker in partition 0, which Kafka writes after it has answered. */
+    async end(transaction, how) {
+      const logEnd = async () => {
+        const offsets = await watermarks.fetchTopicOffsets(topic, { isolationLevel: KafkaJS.IsolationLevel.READ_UNCOMMITTED, timeout: 90_000 });
+        return Number(offsets.find(({ partition }) => partition === 0).high);
+      };
+      const before = await logEnd();
+      await transaction[how]();
+      await until("the marker is written", async () => (await logEnd()) > before);
     },
     apply: (tx, message) => tx.query("insert into effect (consumer, value) values ($1, $2)", [consumer, message.id]),
     effects: async () => (await pool.query("select value from effect where consumer = $1 order by n", [consumer])).rows.map((row) => row.value),
