@@ -15,8 +15,10 @@ import (
 
 // Twenty windows of steady traffic on a virtual clock. Half of the keys recur in every window, a
 // tenth of the records are resends, and purge_after is one window. A vacuum follows each sweep.
+//
+// It is not parallel: a long write transaction, even in another database, keeps PostgreSQL 15
+// from reusing freed pages.
 func TestTheLedgerLevelsOffUnderThePurge(t *testing.T) {
-	t.Parallel()
 	const window, perWindow = 10 * time.Minute, 20_000
 	b, now := setup(t), time.Now().Add(-21*window)
 	s := b.session(1, 0)
