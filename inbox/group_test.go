@@ -14,6 +14,7 @@ import (
 
 	"dedupledger/inbox"
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/testtopic"
 )
 
 // tally counts the effects of each ID.
@@ -189,14 +190,8 @@ func (s *stream) recreate(topic string) {
 	_, err := admin.DeleteTopic(s.t.Context(), topic)
 	require.NoError(s.t, err)
 	testbed.Until(s.t, "the topic is created again", func() bool {
-		_, err := admin.CreateTopic(s.t.Context(), 2, 1, nil, topic)
+		_, err := testtopic.Create(s.t.Context(), admin, 2, 1, nil, topic)
 		return err == nil
 	})
-	testbed.Until(s.t, "the new topic has leaders", func() bool {
-		s.kafka = bed.Kafka(s.t)
-		ends, err := kadm.NewClient(s.kafka).ListEndOffsets(s.t.Context(), topic)
-		end, _ := ends.Lookup(topic, 0)
-		other, _ := ends.Lookup(topic, 1)
-		return err == nil && ends.Error() == nil && end.Offset+other.Offset == 0
-	})
+	s.kafka = bed.Kafka(s.t)
 }

@@ -72,7 +72,7 @@ func TestBodyBudget(t *testing.T) {
 	for _, c := range open {
 		require.NoError(t, c.Close())
 	}
-	f.await(t, readyWithin, func() string { return "the budget is not released" }, func() bool { return strings.Contains(chunked(5<<20), "SEEN") })
+	f.await(t, func() string { return "the budget is not released" }, func() bool { return strings.Contains(chunked(5<<20), "SEEN") })
 }
 
 func TestCSVStaysText(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/dev/testtopic"
 )
 
 func TestTheSplitStageRunsWithTheACLsThatDoctorPrints(t *testing.T) {
@@ -16,7 +18,7 @@ func TestTheSplitStageRunsWithTheACLsThatDoctorPrints(t *testing.T) {
 	b, env := bundleOfTenants(t, "acme")
 	env, intake := append(env, "DEDUP_TOPICS_INTAKE=intake.{raw}"), "intake."+b.raw[0]
 	admin := kadm.NewClient(b.client)
-	_, err := admin.CreateTopic(t.Context(), 2, 1, nil, intake)
+	_, err := testtopic.Create(t.Context(), admin, 2, 1, nil, intake)
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		_, err := admin.DeleteTopic(context.WithoutCancel(t.Context()), intake)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices/pki"
 )
 
@@ -39,7 +40,7 @@ func writeTokens(t *testing.T, name string, entries ...string) string {
 func (f *filter) awaitVerdict(t *testing.T, token, scope, key, want string) {
 	t.Helper()
 	last := ""
-	f.await(t, readyWithin, func() string { return "the answer is " + last + ", not " + want }, func() bool {
+	f.await(t, func() string { return "the answer is " + last + ", not " + want }, func() bool {
 		last = f.check(t, token, scope, key, shaOne).verdict()
 		return last == want
 	})
@@ -125,7 +126,7 @@ func TestServeTLS(t *testing.T) {
 			require.NoError(t, err)
 			config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		}
-		f.http = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}, Timeout: answerWithin}
+		f.http = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}, Timeout: hung.Limit}
 	}
 	as(nil)
 	f.awaitReady(t)
@@ -148,8 +149,8 @@ func TestServeTLS(t *testing.T) {
 
 	keep(issue(ca, "second"))
 	as(nil)
-	f.await(t, readyWithin, func() string { return "the certificate stays the first" }, func() bool {
-		ctx, cancel := context.WithTimeout(t.Context(), answerWithin)
+	f.await(t, func() string { return "the certificate stays the first" }, func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 		defer cancel()
 		conn, err := (&tls.Dialer{Config: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}).DialContext(ctx, "tcp", strings.TrimPrefix(plain, "http://"))
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 )
@@ -26,7 +27,7 @@ func TestConsole(t *testing.T) {
 	const markup = `<img src=x onerror=alert(1)><b>bold</b>`
 	b := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:bulk", extractors: [header], window: 36h}`}), true).bundle
 	scratch := "scratch." + b.id
-	_, err := b.admin.CreateTopic(t.Context(), 1, 1, nil, scratch)
+	_, err := testtopic.Create(t.Context(), b.admin, 1, 1, nil, scratch)
 	require.NoError(t, err)
 	t.Cleanup(func() { _, _ = b.admin.DeleteTopics(context.WithoutCancel(t.Context()), scratch) })
 	b.allow(t, devservices.UserFilter,

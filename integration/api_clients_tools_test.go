@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/hung"
 )
 
 func TestTypeScriptPackage(t *testing.T) {
@@ -64,7 +66,7 @@ func runNode(t *testing.T, url, token string, calls ...[]any) (told []map[string
 	require.NoError(t, os.WriteFile(file, []byte(types.ReplaceAllString(checkAndRegister, "")+around), 0o600))
 	args, err := json.Marshal(calls)
 	require.NoError(t, err)
-	ctx, cancel := context.WithTimeout(t.Context(), commandWithin)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	c := exec.CommandContext(ctx, node, file)
 	c.Env = append(os.Environ(), "URL_OF_DEDUP="+url, "TOKEN_OF_DEDUP="+token, "CALLS="+string(args))

@@ -47,7 +47,7 @@ const scopeIsAwaited = `select exists (select from pg_locks l join pg_stat_activ
 func (f *filter) firstVerdict(t *testing.T, key string) string {
 	t.Helper()
 	var a answered
-	f.await(t, readyWithin, func() string { return "last answer: " + a.verdict() }, func() bool {
+	f.await(t, func() string { return "last answer: " + a.verdict() }, func() bool {
 		a = f.check(t, "", "acme:as4", key, shaOne)
 		return a.status == http.StatusOK
 	})

@@ -42,7 +42,7 @@ func TestServeWithoutPostgres(t *testing.T) {
 	require.Equal(t, "NEW", f.insist(t, "before").verdict())
 	require.NoError(t, pg.Stop(t.Context()))
 	f.unavailable(t, "while")
-	f.await(t, readyWithin, func() string { return "/readyz does not say that PostgreSQL is away" }, func() bool {
+	f.await(t, func() string { return "/readyz does not say that PostgreSQL is away" }, func() bool {
 		code, body, err := f.get(t.Context(), "/readyz")
 		return err == nil && code == http.StatusOK && strings.Contains(body, `"postgres":"no answer for`)
 	})
@@ -55,7 +55,7 @@ func TestServeWithoutPostgres(t *testing.T) {
 	require.Contains(t, f.unavailable(t, "hanging").body["detail"], "within 1.8s")
 	require.NoError(t, pg.Continue())
 	// The hanging statement may have registered it: then the call is a repeat.
-	f.await(t, readyWithin, func() string { return "no verdict after PostgreSQL went on" }, func() bool {
+	f.await(t, func() string { return "no verdict after PostgreSQL went on" }, func() bool {
 		a := f.check(t, "", "acme:as4", "hanging", shaOne)
 		return a.status == http.StatusOK
 	})

@@ -137,7 +137,7 @@ func TestLookupOfKafkaRecords(t *testing.T) {
 func (f *filter) awaitStatus(t *testing.T, area, level string) (s client.Findings) {
 	t.Helper()
 	var body string
-	f.await(t, readyWithin, func() string { return area + " is not " + level + ": " + body }, func() bool {
+	f.await(t, func() string { return area + " is not " + level + ": " + body }, func() bool {
 		s = client.Findings{}
 		_, body, _ = f.get(t.Context(), "/v1/status")
 		return json.Unmarshal([]byte(body), &s) == nil && slices.ContainsFunc(s.Items, func(x client.Finding) bool { return x.Area == area && x.Level == level })

@@ -24,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/hung"
 )
 
 // race is a flow that both gates feed: callers of two `dedup serve`, and a filter.
@@ -60,7 +61,7 @@ func newRace(t *testing.T) *race {
 	r := &race{
 		b: b, scope: "acme:both", keys: raceKeys(t), callers: 64, each: 4, servers: make([]atomic.Pointer[filter], 2),
 		sent: map[invariants.Place]string{},
-		http: &http.Client{Timeout: answerWithin, Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
+		http: &http.Client{Timeout: hung.Limit, Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
 	}
 	t.Cleanup(r.http.CloseIdleConnections)
 	for i := range r.servers {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/hung"
 )
 
 // sends makes a request of any form; body nil: none.
@@ -40,7 +42,7 @@ func (f *filter) dial(t *testing.T) net.Conn {
 	c, err := new(net.Dialer).DialContext(t.Context(), "tcp", u.Host)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
-	require.NoError(t, c.SetDeadline(time.Now().Add(answerWithin)))
+	require.NoError(t, c.SetDeadline(time.Now().Add(hung.Limit)))
 	return c
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/proxy"
+	"dedupledger/internal/dev/hung"
 )
 
 func (b *bundle) archiveSettings(t *testing.T) []string {
@@ -110,7 +111,7 @@ func (b *bundle) killArchiver(t *testing.T, env []string, visited map[string]boo
 	require.NoError(t, err)
 	p, err := proxy.Listen(proxy.AnyPort)
 	require.NoError(t, err)
-	ctx, kill := context.WithTimeout(t.Context(), commandWithin)
+	ctx, kill := context.WithTimeout(t.Context(), hung.Limit)
 	defer kill()
 	requests := func(to, from net.Conn) {
 		var previous string // tells one commit from another

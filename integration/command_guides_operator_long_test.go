@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/oauth2/clientcredentials"
+
+	"dedupledger/internal/dev/hung"
 )
 
 func dailyActions(term *terminal) {
@@ -87,7 +89,7 @@ func upkeep(term *terminal) {
 	require.Contains(term.t, term.follow("dedup topics ensure"), "duplicates.beta")
 	term.run("unset DEDUP_TOPICS_DUPLICATES DEDUP_TOPICS_DEAD_LETTER")
 
-	sender, err := kgo.NewClient(kgo.SeedBrokers(term.brokers...), kgo.TransactionalID("gateway"), kgo.TransactionTimeout(outputsWithin*5), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	sender, err := kgo.NewClient(kgo.SeedBrokers(term.brokers...), kgo.TransactionalID("gateway"), kgo.TransactionTimeout(3*hung.Limit), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	require.NoError(term.t, err)
 	defer sender.Close()
 	require.NoError(term.t, sender.BeginTransaction())

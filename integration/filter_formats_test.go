@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/dev/hung"
 )
 
 // ofEachFormat are messages of every format with a key, as the sender knows it, each in a
@@ -182,7 +184,7 @@ func awaitCleanRecords(t *testing.T, b *bundle, n int) (records []*kgo.Record) {
 	c, err := kgo.NewClient(kgo.SeedBrokers(b.brokers...), kgo.ConsumeTopics(b.clean[0]), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	require.NoError(t, err)
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), commandWithin)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	for len(records) < n {
 		fetches := c.PollFetches(ctx)

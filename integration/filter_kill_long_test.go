@@ -87,7 +87,7 @@ func TestStoppedUnderLoad(t *testing.T) {
 	// And while it starts.
 	for range 3 {
 		f := b.launch(t, 0)
-		f.await(t, readyWithin, func() string { return "no answer to /healthz" }, func() bool {
+		f.await(t, func() string { return "no answer to /healthz" }, func() bool {
 			code, _, err := f.get(t.Context(), "/healthz")
 			return err == nil && code == http.StatusOK
 		})

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -218,7 +219,7 @@ func TestFrozenPostgresFailsCallsOnIdleConnections(t *testing.T) {
 	defer func() { require.NoError(t, pg.Continue()) }()
 	<-time.After(idle)
 
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	_, err = l.Register(ctx, &ledger.Chunk{Gate: ledger.IngressKafka})
 	require.NoError(t, ctx.Err(), "the call must fail by itself")

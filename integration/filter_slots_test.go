@@ -39,7 +39,7 @@ func (f *filter) where(t *testing.T) (at filterPlace) {
 // when a member of the group comes back.
 func (f *filter) awaitPlace(t *testing.T, partitions int) (at filterPlace) {
 	t.Helper()
-	f.await(t, readyWithin, func() string { return fmt.Sprintf("%d partitions run, not %d", len(at.Running), partitions) }, func() bool {
+	f.await(t, func() string { return fmt.Sprintf("%d partitions run, not %d", len(at.Running), partitions) }, func() bool {
 		_, body, err := f.get(t.Context(), "/readyz")
 		at = filterPlace{}
 		return err == nil && json.Unmarshal([]byte(body), &at) == nil && len(at.Running) == partitions
@@ -67,7 +67,7 @@ func awaitPlaces(t *testing.T, each int, filters ...*filter) (places []filterPla
 // awaitSlot waits until the filter has that slot.
 func (f *filter) awaitSlot(t *testing.T, slot int) {
 	t.Helper()
-	f.await(t, readyWithin, func() string { return fmt.Sprintf("the slot is not %d", slot) }, func() bool {
+	f.await(t, func() string { return fmt.Sprintf("the slot is not %d", slot) }, func() bool {
 		var at filterPlace
 		_, body, err := f.get(t.Context(), "/readyz")
 		return err == nil && json.Unmarshal([]byte(body), &at) == nil && at.Slot == slot

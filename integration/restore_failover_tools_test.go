@@ -65,7 +65,7 @@ func (f *filter) freshVerdicts(t *testing.T) map[string]int {
 	verdicts := map[string]int{}
 	for i := range 50 {
 		var a answered
-		f.await(t, readyWithin, func() string { return "last answer: " + a.verdict() }, func() bool {
+		f.await(t, func() string { return "last answer: " + a.verdict() }, func() bool {
 			var err error
 			a, err = f.post(t.Context(), checkPath, "", map[string]any{"scope": "acme:as4", "key": fmt.Sprint(i), "payloadSha256": shaOne, "fresh": true})
 			return err == nil && a.status == http.StatusOK

@@ -20,7 +20,7 @@ func (f *filter) awaitAlerts(t *testing.T, names ...string) {
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "test.yml")
 	var said []byte
-	f.await(t, readyWithin, func() string { return fmt.Sprintf("alerts are not %v: %s", names, said) }, func() bool {
+	f.await(t, func() string { return fmt.Sprintf("alerts are not %v: %s", names, said) }, func() bool {
 		_, scrape, err := f.get(t.Context(), "/metrics")
 		if err != nil {
 			return false

@@ -20,12 +20,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/rig"
 )
-
-// commandWithin bounds a command of the program that ends by itself.
-const commandWithin = 60 * time.Second
 
 const deleteWithin = 5 * time.Second
 
@@ -210,8 +208,8 @@ type result struct {
 func (b *bundle) try(t *testing.T, env []string, args ...string) result {
 	t.Helper()
 	program := b.program(t, b.asMaker(args)...).With(env...)
-	ctx, cancel := context.WithTimeoutCause(t.Context(), commandWithin,
-		fmt.Errorf("dedup %s did not end within %s", strings.Join(args, " "), commandWithin))
+	ctx, cancel := context.WithTimeoutCause(t.Context(), hung.Limit,
+		fmt.Errorf("dedup %s did not end within %s", strings.Join(args, " "), hung.Limit))
 	defer cancel()
 	c := program.Cmd(ctx, args...)
 	var out, errs bytes.Buffer

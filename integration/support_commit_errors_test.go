@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/testtopic"
 )
 
 const (
@@ -66,7 +68,7 @@ func (p *liar) awaitLie(t *testing.T) string {
 	select {
 	case id := <-p.told:
 		return id
-	case <-time.After(outputsWithin):
+	case <-time.After(hung.Limit):
 		require.FailNow(t, "no transaction was committed through the proxy")
 		return ""
 	}
@@ -159,7 +161,7 @@ func TestLiar(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(admin.Close)
 	adm := kadm.NewClient(admin)
-	_, err = adm.CreateTopic(ctx, 1, 1, nil, "out")
+	_, err = testtopic.Create(ctx, adm, 1, 1, nil, "out")
 	require.NoError(t, err)
 
 	c, err := kgo.NewClient(kgo.SeedBrokers(k.addr()), kgo.TransactionalID("lied-to"), kgo.DefaultProduceTopic("out"))

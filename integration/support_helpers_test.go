@@ -19,6 +19,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/rig"
 )
@@ -76,14 +78,14 @@ func (b *bundle) createTopic(t *testing.T, name string, settings map[string]stri
 	for k, v := range settings {
 		configs[k] = new(v)
 	}
-	_, err := b.admin.CreateTopic(t.Context(), int32(b.partitions), 1, configs, name)
+	_, err := testtopic.Create(t.Context(), b.admin, int32(b.partitions), 1, configs, name)
 	require.NoError(t, err)
 }
 
 // until asks until it is true; what is for the message.
 func until(t *testing.T, what string, is func(context.Context) (bool, error)) {
 	t.Helper()
-	ctx, cancel := context.WithTimeoutCause(t.Context(), outputsWithin, errors.New("waited too long: "+what))
+	ctx, cancel := context.WithTimeoutCause(t.Context(), hung.Limit, errors.New("waited too long: "+what))
 	defer cancel()
 	var last error
 	err := rig.Until(ctx, func() (yes bool, _ error) {
@@ -162,7 +164,7 @@ func (f *filter) awaitLog(t *testing.T, text string) {
 func (f *filter) awaitReason(t *testing.T, text string) {
 	t.Helper()
 	last := ""
-	f.await(t, readyWithin, func() string { return fmt.Sprintf("/readyz does not say %q: %s", text, last) }, func() bool {
+	f.await(t, func() string { return fmt.Sprintf("/readyz does not say %q: %s", text, last) }, func() bool {
 		code, body, err := f.get(t.Context(), "/readyz")
 		last = fmt.Sprintf("%d %s", code, strings.TrimSpace(body))
 		return err == nil && code == 503 && strings.Contains(body, text)
@@ -175,7 +177,7 @@ func (f *filter) ends(t *testing.T) (code int, log string) {
 	t.Helper()
 	select {
 	case <-f.child.Done():
-	case <-time.After(commandWithin):
+	case <-time.After(hung.Limit):
 		require.FailNow(t, "the filter did not end")
 	}
 	return f.child.ExitCode(), f.text(t)
@@ -190,7 +192,7 @@ func withHeader(m message, key string, value []byte) message {
 func (f *filter) awaitPartitions(t *testing.T, n int) {
 	t.Helper()
 	last := ""
-	f.await(t, readyWithin, func() string { return fmt.Sprintf("not %d partitions: %s", n, last) }, func() bool {
+	f.await(t, func() string { return fmt.Sprintf("not %d partitions: %s", n, last) }, func() bool {
 		_, body, err := f.get(t.Context(), "/readyz")
 		last = body
 		var r struct{ Running []string }

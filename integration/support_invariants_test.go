@@ -13,30 +13,31 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/hung"
 )
 
 // check waits until all that was sent has its output and requires the laws.
 // Filters may still run.
 func (b *bundle) check(t *testing.T) {
 	t.Helper()
-	require.NoError(t, b.laws(t, outputsWithin, false))
+	require.NoError(t, b.laws(t, false))
 }
 
 // checkStopped is check after every filter was stopped cleanly: what is
 // committed must be written down too.
 func (b *bundle) checkStopped(t *testing.T) {
 	t.Helper()
-	require.NoError(t, b.laws(t, outputsWithin, true))
+	require.NoError(t, b.laws(t, true))
 }
 
 // laws is check as an error, for controls that require one. When outputs are
 // still missing after the time the rest is judged all the same: which are missing
 // says more than that some are.
-func (b *bundle) laws(t *testing.T, within time.Duration, stopped bool) error {
+func (b *bundle) laws(t *testing.T, stopped bool) error {
 	t.Helper()
 	k := b.track(t)
 	defer k.client.Close()
-	late := k.readUntil(t.Context(), within, k.all(b.books()))
+	late := k.readUntil(t.Context(), k.all(b.books()))
 	o, err := b.observe(t.Context())
 	if err != nil {
 		return errors.Join(late, err)
@@ -47,7 +48,7 @@ func (b *bundle) laws(t *testing.T, within time.Duration, stopped bool) error {
 
 // observe gathers what there is.
 func (b *bundle) observe(ctx context.Context) (*observation, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, outputsWithin, errors.New("reading all topics took too long"))
+	ctx, cancel := context.WithTimeoutCause(ctx, hung.Limit, errors.New("reading all topics took too long"))
 	defer cancel()
 	o := invariants.NewObservation()
 	for i, name := range b.raw {

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/proxy"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 )
 
@@ -162,7 +163,7 @@ func (s *stop) await(t *testing.T) {
 	t.Helper()
 	select {
 	case <-s.reached:
-	case <-time.After(outputsWithin):
+	case <-time.After(hung.Limit):
 		require.FailNow(t, "the filter did not come to the moment")
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/proxy"
+	"dedupledger/internal/dev/hung"
 )
 
 // gate stands between one filter and PostgreSQL and can keep a statement that
@@ -60,7 +61,7 @@ func (g *gate) awaitKept(t *testing.T) {
 	t.Helper()
 	select {
 	case <-g.kept:
-	case <-time.After(outputsWithin):
+	case <-time.After(hung.Limit):
 		require.FailNow(t, "the statement was not sent")
 	}
 }
@@ -72,7 +73,7 @@ func (g *gate) let(t *testing.T) string {
 	select {
 	case a := <-g.answer:
 		return a
-	case <-time.After(outputsWithin):
+	case <-time.After(hung.Limit):
 		require.FailNow(t, "the statement was not answered")
 		return ""
 	}

@@ -13,17 +13,14 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/rig"
 )
 
 const (
-	// readyWithin includes a rebalance after a killed predecessor.
-	readyWithin = 90 * time.Second
-	// answerWithin ends a request that hangs; no test measures by it.
-	answerWithin = 90 * time.Second
-	askEvery     = 100 * time.Millisecond
-	shownLog     = 32 << 10
+	askEvery = 100 * time.Millisecond
+	shownLog = 32 << 10
 )
 
 // filter is one process of the program: `dedup run`, or `dedup serve`.
@@ -67,7 +64,7 @@ func (b *bundle) launchCommand(t *testing.T, binary, command string, env ...stri
 	require.NoError(t, err)
 	f := &filter{
 		child: p.Child, url: p.URL, log: log,
-		http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true}, Timeout: answerWithin},
+		http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true}, Timeout: hung.Limit},
 	}
 	t.Cleanup(func() { f.cleanUp(t) })
 	return f
@@ -89,7 +86,7 @@ func (f *filter) cleanUp(t *testing.T) {
 // awaitReady returns when /readyz is 200.
 func (f *filter) awaitReady(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), readyWithin)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	require.NoError(t, f.process().Ready(ctx))
 }
@@ -97,7 +94,7 @@ func (f *filter) awaitReady(t *testing.T) {
 // awaitNotReady returns when /readyz answers and is not 200, with its reasons.
 func (f *filter) awaitNotReady(t *testing.T) (reasons string) {
 	t.Helper()
-	f.await(t, readyWithin, func() string { return "/readyz stays 200" }, func() bool {
+	f.await(t, func() string { return "/readyz stays 200" }, func() bool {
 		code, body, err := f.get(t.Context(), "/readyz")
 		reasons = body
 		return err == nil && code != http.StatusOK
@@ -110,7 +107,7 @@ func (f *filter) awaitNotReady(t *testing.T) (reasons string) {
 func (f *filter) awaitMetric(t *testing.T, name string, labels []string, is func(float64) bool) {
 	t.Helper()
 	var last float64
-	f.await(t, readyWithin, func() string { return fmt.Sprintf("%s%v is %v", name, labels, last) }, func() bool {
+	f.await(t, func() string { return fmt.Sprintf("%s%v is %v", name, labels, last) }, func() bool {
 		v, err := f.metric(t.Context(), name, labels...)
 		if err != nil {
 			return false
@@ -121,12 +118,12 @@ func (f *filter) awaitMetric(t *testing.T, name string, labels []string, is func
 }
 
 // await asks until it is true, the process ends or time is up.
-func (f *filter) await(t *testing.T, within time.Duration, what func() string, ask func() bool) {
+func (f *filter) await(t *testing.T, what func() string, ask func() bool) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), within)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	if err := f.process().Until(ctx, ask); err != nil {
-		require.FailNow(t, what(), "waiting up to %s: %v", within, err)
+		require.FailNow(t, what(), "waiting up to %s: %v", hung.Limit, err)
 	}
 }
 

@@ -4,17 +4,13 @@ import (
 	"context"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/hung"
 )
-
-// outputsWithin is how long the outputs of everything sent may take: it covers
-// a killed process's session timeout and a rebalance.
-const outputsWithin = 120 * time.Second
 
 // tracker follows the outputs as they are committed.
 type tracker struct {
@@ -41,12 +37,12 @@ func (k *tracker) awaitCount(t *testing.T, n int) {
 // await reads on until it is enough; missing is for the message.
 func (k *tracker) await(t *testing.T, enough func() (missing int, ok bool)) {
 	t.Helper()
-	require.NoError(t, k.readUntil(t.Context(), outputsWithin, enough))
+	require.NoError(t, k.readUntil(t.Context(), enough))
 }
 
 // readUntil is await with an error.
-func (k *tracker) readUntil(ctx context.Context, within time.Duration, enough func() (missing int, ok bool)) error {
-	ctx, cancel := context.WithTimeout(ctx, within)
+func (k *tracker) readUntil(ctx context.Context, enough func() (missing int, ok bool)) error {
+	ctx, cancel := context.WithTimeout(ctx, hung.Limit)
 	defer cancel()
 	for {
 		missing, ok := enough()
@@ -55,7 +51,7 @@ func (k *tracker) readUntil(ctx context.Context, within time.Duration, enough fu
 		}
 		fetches := k.client.PollFetches(ctx)
 		if err := ctx.Err(); err != nil {
-			return fmt.Errorf("%d outputs still missing after %s: %w", missing, within, err)
+			return fmt.Errorf("%d outputs still missing after %s: %w", missing, hung.Limit, err)
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			if p, err := invariants.ParsePlace(header(r, "dedup-origin")); err == nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/rig"
 )
@@ -247,7 +248,7 @@ func (term *terminal) start(line string) {
 
 func (term *terminal) ready(p *rig.Process) {
 	term.t.Helper()
-	ctx, cancel := context.WithTimeout(term.t.Context(), outputsWithin)
+	ctx, cancel := context.WithTimeout(term.t.Context(), hung.Limit)
 	defer cancel()
 	require.NoError(term.t, p.Ready(ctx))
 }

@@ -168,7 +168,7 @@ func (s *secured) postgresEnv(t *testing.T, b *bundle, role string) []string {
 
 func (s *secured) redisAdmin(t *testing.T) *redis.Client {
 	t.Helper()
-	c := redis.NewClient(s.redis.AdminOptions())
+	c := redis.NewClient(devservices.RedisAdminOptions(s.redis))
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	return c
 }

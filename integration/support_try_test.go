@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/topics"
 )
 
@@ -30,13 +31,9 @@ func newPlainBundle(t *testing.T) (b *bundle, flags []string) {
 func (b *bundle) plainTopic(t *testing.T, name string, settings map[string]*string, records ...*kgo.Record) (topic string) {
 	t.Helper()
 	topic = b.id + "." + name
-	_, err := b.admin.CreateTopic(t.Context(), 3, 1, settings, topic)
+	_, err := testtopic.Create(t.Context(), b.admin, 3, 1, settings, topic)
 	require.NoError(t, err)
 	b.raw, b.clean = append(b.raw, topic), append(b.clean, "clean."+topic)
-	until(t, "the topic has leaders", func(ctx context.Context) (bool, error) {
-		ends, err := b.admin.ListEndOffsets(ctx, topic)
-		return err == nil && ends.Error() == nil && len(ends[topic]) == 3, nil
-	})
 	b.sendPlain(t, topic, records...)
 	return topic
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/migrations"
 )
 
@@ -50,7 +51,7 @@ func (b *bundle) releasedCommand(t *testing.T, r released.Release, env []string,
 	t.Helper()
 	program, err := r.Program(t.Context())
 	require.NoError(t, err)
-	ctx, cancel := context.WithTimeout(t.Context(), commandWithin)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, append(args, "-c", b.config)...)
 	cmd.Env = environment(append(b.asMaker(args), env...))

@@ -57,7 +57,7 @@ func TestUpgradeKeyVersion(t *testing.T) {
 	f := b.start(t, 0, patient)
 	awaitActiveRules := func() {
 		fingerprint := ask[string](t, b, "select fingerprint from dedup_meta")
-		f.await(t, outputsWithin, func() string { return "fingerprint " + fingerprint }, func() bool {
+		f.await(t, func() string { return "fingerprint " + fingerprint }, func() bool {
 			_, metrics, _ := f.get(t.Context(), "/metrics")
 			return strings.Contains(metrics, `dedup_config_info{fingerprint="`+fingerprint)
 		})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 )
 
@@ -81,7 +82,7 @@ func TestGather(t *testing.T) {
 	for i := range 5 {
 		c.ask(t.Context(), "t:a", fmt.Sprint("a", i+2), fmt.Sprint("b", i+2))
 	}
-	require.Eventually(t, func() bool { return c.g.Waiting("t:a") == 5 }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return c.g.Waiting("t:a") == 5 }, hung.Limit, time.Millisecond)
 	c.ask(t.Context(), "t:other", "o1")
 	require.Equal(t, []string{"o1"}, keysOf(<-g.asked), "another scope waits for nothing")
 	g.let <- nil
@@ -109,12 +110,12 @@ func TestGatherKeepsNeighbours(t *testing.T) {
 	<-g.asked
 	ctx, cancel := context.WithCancel(t.Context())
 	c.ask(ctx, "t:a", "gone")
-	require.Eventually(t, func() bool { return c.g.Waiting("t:a") == 1 }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return c.g.Waiting("t:a") == 1 }, hung.Limit, time.Millisecond)
 	cancel()
-	require.Eventually(t, func() bool { return c.g.Waiting("t:a") == 0 }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return c.g.Waiting("t:a") == 0 }, hung.Limit, time.Millisecond)
 	for i, key := range []string{"bad", "good", "more"} {
 		c.ask(t.Context(), "t:a", key)
-		require.Eventually(t, func() bool { return c.g.Waiting("t:a") == i+1 }, 10*time.Second, time.Millisecond)
+		require.Eventually(t, func() bool { return c.g.Waiting("t:a") == i+1 }, hung.Limit, time.Millisecond)
 	}
 	_, err := c.g.Call(t.Context(), []ledger.Request{call("t:a", "one too many")})
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
@@ -165,7 +166,7 @@ func TestGatherChunks(t *testing.T) {
 			keys[i] = fmt.Sprint(n, "-", i)
 		}
 		c.ask(t.Context(), "t:a", keys...)
-		require.Eventually(t, func() bool { return c.g.Waiting("t:a") == n+1 }, 10*time.Second, time.Millisecond)
+		require.Eventually(t, func() bool { return c.g.Waiting("t:a") == n+1 }, hung.Limit, time.Millisecond)
 	}
 	g.let <- nil
 	for range 3 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 )
 
@@ -239,7 +240,7 @@ func TestRepeatsFlushBy(t *testing.T) {
 			for range 4 {
 				require.NotZero(t, take(r, "k", firstSeen))
 			}
-			require.Eventually(t, func() bool { return c.count("k") == 4 }, 20*time.Second, time.Millisecond)
+			require.Eventually(t, func() bool { return c.count("k") == 4 }, hung.Limit, time.Millisecond)
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/migrations"
 )
 
@@ -27,7 +28,7 @@ func TestPayloadIndexIsReplacedOnline(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- migrations.Up(t.Context(), url, migrations.Options{}) }()
 	const build = ` from pg_stat_progress_create_index where datname = current_database() and phase = 'waiting for old snapshots'`
-	require.Eventually(t, func() bool { return len(column(t, conn, "select phase"+build)) > 0 }, time.Minute, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return len(column(t, conn, "select phase"+build)) > 0 }, hung.Limit, 20*time.Millisecond)
 	require.Len(t, column(t, conn, insertIntoEachMonth), 4)
 	column(t, conn, "select pg_terminate_backend(pid)::text"+build)
 	require.ErrorContains(t, <-done, "again to finish")

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/outbox"
 )
 
@@ -117,7 +118,7 @@ func TestRelayFollowsARecreatedTopic(t *testing.T) {
 	_, err := admin.DeleteTopic(t.Context(), topic)
 	require.NoError(t, err)
 	testbed.Until(t, "the topic is recreated", func() bool {
-		_, err := admin.CreateTopic(t.Context(), 1, 1, nil, topic)
+		_, err := testtopic.Create(t.Context(), admin, 1, 1, nil, topic)
 		return err == nil
 	})
 	f.putMany("a", 40)

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -37,18 +38,17 @@ func TestStampCommitsTheBatch(t *testing.T) {
 // A raw topic created at run time is found by the next metadata refresh.
 func TestANewRawTopicIsFoundSoon(t *testing.T) {
 	t.Parallel()
-	requireNewTopicFiltered(t, kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(200*time.Millisecond))
+	requireNewTopicFiltered(t, setup(t), kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(200*time.Millisecond))
 }
 
-func requireNewTopicFiltered(t *testing.T, opts ...kgo.Opt) {
+func requireNewTopicFiltered(t *testing.T, b *bundle, opts ...kgo.Opt) {
 	t.Helper()
-	b := setup(t)
 	b.start(func(c *Config) { c.ClientOptions = opts })
 	b.produce(0, "a")
 	b.read(1)
 	made := time.Now()
 	for _, name := range []string{"clean.as4", "raw-ingest.as4"} {
-		_, err := b.adm.CreateTopic(t.Context(), 1, 1, nil, name)
+		_, err := testtopic.Create(t.Context(), b.adm, 1, 1, nil, name)
 		require.NoError(t, err)
 	}
 	require.NoError(t, b.cl.ProduceSync(t.Context(), &kgo.Record{

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -42,7 +43,7 @@ func TestThePositionPassesControlRecords(t *testing.T) {
 			}
 		}
 		return false
-	}, 20*time.Second, 5*time.Millisecond, "a, its marker, the aborted one, its marker")
+	}, hung.Limit, 5*time.Millisecond, "a, its marker, the aborted one, its marker")
 	stop()
 	b.leave()
 	var all kadm.Offsets

@@ -11,6 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/testtopic"
 )
 
 // A session ends what its predecessor left open at once, not with its own first
@@ -45,7 +48,7 @@ func TestASessionWithoutAPartitionEndsItsPredecessorsTransaction(t *testing.T) {
 		c.Slot, c.overdue = 1, time.Nanosecond
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	})
-	require.Eventually(t, func() bool { return log.count("partition is waiting for an overdue transaction") > 0 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return log.count("partition is waiting for an overdue transaction") > 0 }, hung.Limit, 5*time.Millisecond)
 	b.start(long)
 	require.Equal(t, map[string]int{"clean.as2 a": 1, "clean.as2 b": 1}, b.read(2))
 }
@@ -55,7 +58,7 @@ func (b *bundle) onePartition() (id [16]byte) {
 	b.t.Helper()
 	gone, err := b.adm.DeleteTopics(b.t.Context(), rawTopic)
 	require.NoError(b.t, errors.Join(err, gone.Error()))
-	made, err := b.adm.CreateTopic(b.t.Context(), 1, 1, nil, rawTopic)
+	made, err := testtopic.Create(b.t.Context(), b.adm, 1, 1, nil, rawTopic)
 	require.NoError(b.t, err)
 	return made.ID
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"dedupledger/internal/dev/hung"
 )
 
 // A transaction that never ends holds the group's offset. The partition waits,
@@ -36,7 +38,7 @@ func TestAHangingTransactionIsToldAndWaitedFor(t *testing.T) {
 		c.overdue = time.Nanosecond
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	})
-	require.Eventually(t, func() bool { return asked.Load() > 8 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return asked.Load() > 8 }, hung.Limit, 5*time.Millisecond)
 	require.Equal(t, partitions, log.count("partition is waiting for an overdue transaction"), "each once, not at each look")
 	require.Equal(t, partitions, log.count("dedup topics hanging --end"))
 	hangs.Store(false)
@@ -81,11 +83,11 @@ func TestNothingIsBegunBehindAHangingTransaction(t *testing.T) {
 	told := func(n int) func() bool {
 		return func() bool { return log.count("partition is waiting for an overdue transaction") >= n }
 	}
-	require.Eventually(t, told(1), 20*time.Second, 5*time.Millisecond, "while it runs")
+	require.Eventually(t, told(1), hung.Limit, 5*time.Millisecond, "while it runs")
 	before := log.count("partition is waiting for an overdue transaction")
 	stop()
 	b.start(settings)
-	require.Eventually(t, told(before+partitions), 20*time.Second, 5*time.Millisecond, "at the start")
+	require.Eventually(t, told(before+partitions), hung.Limit, 5*time.Millisecond, "at the start")
 	require.Zero(t, produced.Load(), "transactions behind the one that hangs")
 	hangs.Store(false)
 	require.Equal(t, map[string]int{"clean.as2 a": 1, "clean.as2 b": 1}, b.read(2))

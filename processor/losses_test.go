@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/hung"
 )
 
 // known is the server on which somebody has vouched for the first partition.
@@ -27,12 +29,12 @@ func TestPutBackWhileNothingComes(t *testing.T) {
 	b.produce(0, "a")
 	b.start()
 	b.read(1)
-	require.Eventually(t, func() bool { return b.known() == "0" }, 10*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return b.known() == "0" }, hung.Limit, 10*time.Millisecond)
 	restore := b.ledger.copyState()
 	b.produce(0, "b", "a")
 	b.read(3)
 	restore()
-	require.Eventually(t, func() bool { return b.known() == "1" }, 10*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return b.known() == "1" }, hung.Limit, 10*time.Millisecond)
 	b.ledger.mu.Lock()
 	defer b.ledger.mu.Unlock()
 	require.Positive(t, b.ledger.recoveryCtx)

@@ -1,12 +1,16 @@
 package processor
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
-// With the default refresh interval a new raw topic is filtered within 30 s,
-// which is how long read waits.
+// With the default refresh interval a new raw topic is filtered within 30 s.
 //
 //suite:full
 func TestANewRawTopicIsFoundWithDefaultSettings(t *testing.T) {
 	t.Parallel()
-	requireNewTopicFiltered(t)
+	b := setup(t)
+	b.promised = 30 * time.Second
+	requireNewTopicFiltered(t, b)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/plugin/kslog"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 )
 
@@ -117,15 +118,15 @@ func TestAnIdleFilterKnowsThatTheLedgerIsBack(t *testing.T) {
 	require.Eventually(t, func() bool {
 		v, err := gauge(reg, "dedup_ledger_blocked_seconds")
 		return err == nil && v > 0
-	}, 20*time.Second, 5*time.Millisecond, "blocked")
-	require.Eventually(t, func() bool { return positions.asked.Load() > 3 }, 20*time.Second, 5*time.Millisecond, "asked again")
+	}, hung.Limit, 5*time.Millisecond, "blocked")
+	require.Eventually(t, func() bool { return positions.asked.Load() > 3 }, hung.Limit, 5*time.Millisecond, "asked again")
 	require.Equal(t, 1, log.count("PostgreSQL is unavailable"), "not at each try")
 	positions.silent.Store(false)
 	require.Eventually(t, func() bool {
 		v, err := gauge(reg, "dedup_ledger_blocked_seconds")
 		return err == nil && v == 0
-	}, 20*time.Second, 5*time.Millisecond, "answering again")
-	require.Eventually(t, func() bool { return log.count("PostgreSQL accepts the filter's requests again") == 1 }, 20*time.Second, 5*time.Millisecond)
+	}, hung.Limit, 5*time.Millisecond, "answering again")
+	require.Eventually(t, func() bool { return log.count("PostgreSQL accepts the filter's requests again") == 1 }, hung.Limit, 5*time.Millisecond)
 }
 
 func TestAnOutageIsLoggedOnceAMinute(t *testing.T) {
@@ -181,11 +182,11 @@ func TestALostBrokerIsLoggedOnce(t *testing.T) {
 		c.ClientOptions = []kgo.Opt{kgo.Dialer(dial), kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond })}
 	})
 	b.produce(0, "a")
-	require.Eventually(t, func() bool { return log.count("batch committed") > 0 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return log.count("batch committed") > 0 }, hung.Limit, 5*time.Millisecond)
 	down.Store(true)
 	defer down.Store(false)
 	disconnect()
-	require.Eventually(t, func() bool { return log.count("unable to open connection") > 10 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return log.count("unable to open connection") > 10 }, hung.Limit, 5*time.Millisecond)
 	require.Equal(t, 1, log.count("Kafka broker is unreachable"))
 	log.mu.Lock()
 	defer log.mu.Unlock()

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/topics/acl"
 )
 
@@ -114,7 +115,7 @@ func TestFilterDenied(t *testing.T) {
 			b.revoke(right)
 			b.produce(0, "a", "b")
 			b.produce(1, "c")
-			require.Eventually(t, func() bool { return log.count("AUTHORIZATION_FAILED")+log.count("missing ACL") > 0 }, 60*time.Second, 5*time.Millisecond)
+			require.Eventually(t, func() bool { return log.count("AUTHORIZATION_FAILED")+log.count("missing ACL") > 0 }, hung.Limit, 5*time.Millisecond)
 			b.grant(right)
 			require.Equal(t, map[string]int{"clean.as2 a": 1, "clean.as2 b": 1, "clean.as2 c": 1, "duplicates a": 1}, b.read(4))
 		})

@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/goleak"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -41,6 +43,8 @@ type bundle struct {
 	router  *topics.Router
 	opts    []kgo.Opt // of the tests' own clients
 	runs    int
+
+	promised time.Duration // for the outputs, in a test of a documented time
 }
 
 // headerKey takes the key from the header dedup-key, so that these tests need
@@ -159,7 +163,7 @@ func (b *bundle) records(n int) []*kgo.Record {
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(50*time.Millisecond))...)
 	require.NoError(b.t, err)
 	defer cl.Close()
-	ctx, cancel := context.WithTimeoutCause(b.t.Context(), 30*time.Second, errors.New("outputs did not come"))
+	ctx, cancel := context.WithTimeoutCause(b.t.Context(), cmp.Or(b.promised, hung.Limit), errors.New("outputs did not come"))
 	defer cancel()
 	var rs []*kgo.Record
 	for len(rs) < n && ctx.Err() == nil {

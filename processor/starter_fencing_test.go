@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 )
 
@@ -34,7 +35,7 @@ func TestAStaleSessionRegistersNothing(t *testing.T) {
 	<-first.asked
 	// Besides the session's own heartbeat, the client sends one soon after joining. After
 	// the removal, that one would make it rejoin and own the partition rightfully.
-	require.Eventually(t, func() bool { return beats.Load() >= 2 }, 20*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return beats.Load() >= 2 }, hung.Limit, time.Millisecond)
 	left, err := b.adm.LeaveGroup(t.Context(), kadm.LeaveGroup("dedup").InstanceIDs(TransactionalID("dedup", 1, 0)))
 	require.NoError(t, errors.Join(err, left.Error()))
 	commits := b.block(kmsg.TxnOffsetCommit)
@@ -45,7 +46,7 @@ func TestAStaleSessionRegistersNothing(t *testing.T) {
 	before := beats.Load()
 	first.release()
 	// The second is that of its next attempt.
-	require.Eventually(t, func() bool { return beats.Load() >= before+2 || registered.Load() > 1 }, 20*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return beats.Load() >= before+2 || registered.Load() > 1 }, hung.Limit, time.Millisecond)
 	require.EqualValues(t, 1, registered.Load(), "registrations of the record")
 	commits.release()
 	require.Equal(t, map[string]int{"clean.as2 z": 1, "clean.as2 a": 1}, b.read(2))
@@ -70,7 +71,7 @@ func TestTheGroupsOffsetIsReadBehindTheClaim(t *testing.T) {
 	fetches := b.asked(kmsg.OffsetFetch)
 	before := fetches.Load()
 	token.release()
-	require.Eventually(t, func() bool { return fetches.Load() >= before+3 || registered.Load() > 0 }, 20*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return fetches.Load() >= before+3 || registered.Load() > 0 }, hung.Limit, time.Millisecond)
 	require.Zero(t, registered.Load(), "registrations although the offset is about to change")
 	b.abort("another")
 	require.Equal(t, map[string]int{"clean.as2 z": 1, "clean.as2 a": 1}, b.read(2))
@@ -79,7 +80,7 @@ func TestTheGroupsOffsetIsReadBehindTheClaim(t *testing.T) {
 // unaware is a session that hears of nothing by itself.
 func unaware(c *Config) {
 	c.Session = 5 * time.Minute
-	c.ClientOptions = append(c.ClientOptions, kgo.HeartbeatInterval(40*time.Second))
+	c.ClientOptions = append(c.ClientOptions, kgo.HeartbeatInterval(hung.Limit+time.Minute))
 }
 
 // paused is a step that waits to be released.

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
@@ -82,7 +83,7 @@ func TestCheckWithoutAuthorizer(t *testing.T) {
 	t.Parallel()
 	_, adm := newCluster(t, 1)
 	for _, topic := range []string{"raw-ingest.a", "clean.a", "duplicates", "dead-letter"} {
-		_, err := adm.CreateTopic(t.Context(), 2, 1, nil, topic)
+		_, err := testtopic.Create(t.Context(), adm, 2, 1, nil, topic)
 		require.NoError(t, err)
 	}
 	_, err := topics.Check(t.Context(), adm, newRouter(t), "raw-ingest.a")

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/topics"
 )
 
@@ -68,9 +69,9 @@ func settings(t *testing.T, adm *kadm.Client, topic string) map[string]string {
 func TestEnsureCreatesWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	_, adm := newCluster(t, 3)
-	_, err := adm.CreateTopic(t.Context(), 9, 3, nil, "raw-ingest.old")
+	_, err := testtopic.Create(t.Context(), adm, 9, 3, nil, "raw-ingest.old")
 	require.NoError(t, err)
-	_, err = adm.CreateTopic(t.Context(), 1, 3, nil, "unrelated")
+	_, err = testtopic.Create(t.Context(), adm, 1, 3, nil, "unrelated")
 	require.NoError(t, err)
 
 	plan := newPlan(t, "raw-ingest.as2")
@@ -160,7 +161,7 @@ func TestEnsureReportsMismatches(t *testing.T) {
 		for i := 0; i < len(kv); i += 2 {
 			configs[kv[i]] = &kv[i+1]
 		}
-		_, err := adm.CreateTopic(t.Context(), partitions, replication, configs, topic)
+		_, err := testtopic.Create(t.Context(), adm, partitions, replication, configs, topic)
 		require.NoError(t, err)
 	}
 	create("raw-ingest.as2", 12, 3, "retention.ms", "-1", "message.timestamp.after.max.ms", "7200000")
@@ -209,7 +210,7 @@ func TestEnsureReportsMismatches(t *testing.T) {
 func TestEnsureComparesWithPlanned(t *testing.T) {
 	t.Parallel()
 	_, adm := newCluster(t, 3)
-	_, err := adm.CreateTopic(t.Context(), 2, 3, map[string]*string{"retention.ms": new("1209600000"), "min.insync.replicas": new("2")}, "raw-ingest.as2")
+	_, err := testtopic.Create(t.Context(), adm, 2, 3, map[string]*string{"retention.ms": new("1209600000"), "min.insync.replicas": new("2")}, "raw-ingest.as2")
 	require.NoError(t, err)
 	for range 2 { // the second time it is there
 		report, err := topics.Ensure(t.Context(), adm, newPlan(t))
@@ -250,7 +251,7 @@ func TestEnsureWaitsForLateBrokers(t *testing.T) {
 		{Keys: []kmsg.Key{kmsg.Metadata}, Topic: "clean.a"},
 	} {
 		cluster, adm := newCluster(t, 3)
-		_, err := adm.CreateTopic(t.Context(), 2, 3, nil, "raw-ingest.a")
+		_, err := testtopic.Create(t.Context(), adm, 2, 3, nil, "raw-ingest.a")
 		require.NoError(t, err)
 		fault.Err, fault.Count = kerr.UnknownTopicOrPartition, 3
 		late := cluster.Fault(fault)
@@ -276,7 +277,7 @@ func TestCheck(t *testing.T) {
 	_, adm := newCluster(t, 1)
 	r := newRouter(t)
 	for _, topic := range []string{"raw-ingest.a", "clean.a", "duplicates"} {
-		_, err := adm.CreateTopic(t.Context(), 2, 1, nil, topic)
+		_, err := testtopic.Create(t.Context(), adm, 2, 1, nil, topic)
 		require.NoError(t, err)
 	}
 	layout, err := topics.Check(t.Context(), adm, r, "raw-ingest.a", "raw-ingest.b")
@@ -287,7 +288,7 @@ func TestCheck(t *testing.T) {
 	require.ErrorContains(t, err, "dedup topics ensure raw-ingest.b")
 	require.EqualValues(t, 2, layout.Count("clean.a"), "the layout is there nevertheless")
 
-	_, err = adm.CreateTopic(t.Context(), 2, 1, nil, "dead-letter")
+	_, err = testtopic.Create(t.Context(), adm, 2, 1, nil, "dead-letter")
 	require.NoError(t, err)
 	layout, err = topics.Check(t.Context(), adm, r, "raw-ingest.a")
 	require.NoError(t, err, "a topic made a moment ago is seen: no cache")
@@ -302,7 +303,7 @@ func TestCheck(t *testing.T) {
 	// Deleted and made again: another id, at once.
 	_, err = adm.DeleteTopic(t.Context(), "raw-ingest.a")
 	require.NoError(t, err)
-	_, err = adm.CreateTopic(t.Context(), 3, 1, nil, "raw-ingest.a")
+	_, err = testtopic.Create(t.Context(), adm, 3, 1, nil, "raw-ingest.a")
 	require.NoError(t, err)
 	layout, err = topics.Check(t.Context(), adm, r, "raw-ingest.a")
 	require.NoError(t, err)
@@ -332,9 +333,9 @@ func TestCheck(t *testing.T) {
 func TestEnsureChecksOnly(t *testing.T) {
 	t.Parallel()
 	_, adm := newCluster(t, 1)
-	_, err := adm.CreateTopic(t.Context(), 6, 1, nil, "raw-ingest.old")
+	_, err := testtopic.Create(t.Context(), adm, 6, 1, nil, "raw-ingest.old")
 	require.NoError(t, err)
-	_, err = adm.CreateTopic(t.Context(), 5, 1, nil, "clean.old")
+	_, err = testtopic.Create(t.Context(), adm, 5, 1, nil, "clean.old")
 	require.NoError(t, err)
 	plan := newPlan(t, "raw-ingest.as2")
 	plan.Router, plan.CheckOnly = templates(t, "duplicates.{tenant}", "dead-letter"), true

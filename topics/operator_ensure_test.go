@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/topics"
 )
 
@@ -72,7 +73,7 @@ func TestOperatorTopicMustKeepItsReceipts(t *testing.T) {
 		_, adm := newCluster(t, 1)
 		plan := lackingOperator(t, adm, 1)
 		plan.Create.Replication, plan.CheckOnly = 1, true
-		_, err := adm.CreateTopic(t.Context(), 1, 1, map[string]*string{"cleanup.policy": &c.policy, "retention.ms": &c.ms, "retention.bytes": &c.bytes}, plan.Router.Operator())
+		_, err := testtopic.Create(t.Context(), adm, 1, 1, map[string]*string{"cleanup.policy": &c.policy, "retention.ms": &c.ms, "retention.bytes": &c.bytes}, plan.Router.Operator())
 		require.NoError(t, err)
 		report, err := topics.Ensure(t.Context(), adm, plan)
 		require.NoError(t, err)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/topics"
 )
 
@@ -76,7 +77,7 @@ func TestDryRunNeedsNoCreateACL(t *testing.T) {
 func TestTimestampLimitOfKafka3(t *testing.T) {
 	t.Parallel()
 	_, adm := newCluster(t, 1)
-	_, err := adm.CreateTopic(t.Context(), 6, 1, map[string]*string{"message.timestamp.difference.max.ms": new("60000")}, "clean.a")
+	_, err := testtopic.Create(t.Context(), adm, 6, 1, map[string]*string{"message.timestamp.difference.max.ms": new("60000")}, "clean.a")
 	require.NoError(t, err)
 	plan := newPlan(t, "raw-ingest.a")
 	plan.CheckOnly, plan.MaxRecordBytes = true, 1<<10

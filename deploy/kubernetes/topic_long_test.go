@@ -18,6 +18,7 @@ import (
 
 	"dedupledger/integration/invariants"
 	"dedupledger/integration/program"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/devservices"
 )
 
@@ -136,7 +137,7 @@ func TestATopicIsAddedWhileRecordsFlow(t *testing.T) {
 	hub := values(hubValues, db.OwnerURL, services.KafkaBrokers[0], db.AppURL)
 	var set statefulSet
 	set.upgrade(t, func(int) {}, hub)
-	_, err = admin.CreateTopic(t.Context(), 2, 1, nil, orders)
+	_, err = testtopic.Create(t.Context(), admin, 2, 1, nil, orders)
 	require.NoError(t, err)
 	stop := sendTwice(t, kafka, "intake."+raw, orders)
 

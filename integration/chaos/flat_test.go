@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/rig"
 )
 
@@ -110,7 +111,7 @@ func TestMeterLooks(t *testing.T) {
 	c.filters[1] = &filter{way: 1, child: child}
 	require.Equal(t, 1, c.spare())
 	m := newMeter(c)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	var side sync.WaitGroup
 	side.Go(func() { _ = m.run(ctx) })

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/rig"
 )
 
@@ -155,8 +156,7 @@ func (c *campaign) remake(ctx context.Context, name string, id uuid.UUID, retire
 	}
 	c.supersede(name, id, border, d)
 	// With as many partitions as it had: so many its clean topic has.
-	made, err := c.s.admin.CreateTopic(ctx, int32(c.s.width(name)), brokers, nil, name)
-	if err := errors.Join(err, made.Err); err != nil {
+	if _, err := testtopic.Create(ctx, c.s.admin, int32(c.s.width(name)), brokers, nil, name); err != nil {
 		return fmt.Errorf("making a raw topic again: %w", err)
 	}
 	if err := c.everyBroker(ctx, name, func(t kmsg.MetadataResponseTopic) bool { return len(t.Partitions) == c.s.width(name) }); err != nil {

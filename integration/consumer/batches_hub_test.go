@@ -16,6 +16,7 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/rig"
 	"dedupledger/topics"
 )
@@ -106,7 +107,7 @@ func (h *batchHub) send(t *testing.T, topic string, value []byte, headers ...str
 func (h *batchHub) next(t *testing.T, n int) (outputs []*kgo.Record) {
 	t.Helper()
 	for len(outputs) < n {
-		ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 		fetches := h.reader.PollRecords(ctx, n-len(outputs))
 		cancel()
 		require.NoError(t, fetches.Err(), "%d of %d outputs", len(outputs), n)

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/payload/split"
 )
 
@@ -123,7 +124,7 @@ func TestLostFilesFailDoctorUntilTheyAreSettled(t *testing.T) {
 
 	_, err = h.admin.DeleteTopic(t.Context(), h.intake)
 	require.NoError(t, err)
-	testbed.Until(t, "the new topic", func() bool { _, err := h.admin.CreateTopic(t.Context(), 2, 1, nil, h.intake); return err == nil })
+	testbed.Until(t, "the new topic", func() bool { _, err := testtopic.Create(t.Context(), h.admin, 2, 1, nil, h.intake); return err == nil })
 	h.kafka.PurgeTopicsFromClient(h.intake)
 	h.passes(t, h.file(t)) // raw has parts with its address
 	require.Contains(t, h.run(t, h.advised(t, "topics retire")...), "a gap is recorded")

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/payload/split"
 	"dedupledger/internal/rig"
 )
@@ -154,7 +155,7 @@ func TestARefusedFileEndsWholeInDeadLetter(t *testing.T) {
 	t.Parallel()
 	h := initBatchHub(t, "--split", "--set=kafka.compression=none")
 	admin, orphan := kadm.NewClient(h.kafka), "intake."+h.id.Raw("orphan") // it has no raw topic
-	_, err := admin.CreateTopic(t.Context(), 1, 1, nil, orphan)
+	_, err := testtopic.Create(t.Context(), admin, 1, 1, nil, orphan)
 	require.NoError(t, err)
 	h.send(t, orphan, x12Batch(1, "Y=1", "Z=1"))
 	h.alter(t, h.documents, "max.message.bytes", "20000")

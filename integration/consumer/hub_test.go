@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/rig"
 )
 
@@ -107,7 +108,7 @@ func (h hub) await(t *testing.T, n int) map[string][]*kgo.Record {
 	reader := bed.Kafka(t, kgo.ConsumeTopics(h.outputs()...), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(200*time.Millisecond))
 	outputs := map[string][]*kgo.Record{}
 	for n > 0 {
-		ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 		fetches := reader.PollFetches(ctx)
 		cancel()
 		require.NoError(t, fetches.Err(), "%d records have no output", n)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/hung"
 )
 
 // With runs migrate, which locks the table first and then second, against a transaction that
@@ -30,7 +32,7 @@ func With(t *testing.T, adminURL, first, second string, migrate func() error) er
 			const sql = `select count(*) = $2 from pg_locks join pg_database d on d.oid = database
 				where not granted and relation = $1::text::regclass and datname = current_database()`
 			return holder.QueryRow(ctx, sql, first, length).Scan(&reached) == nil && reached
-		}, time.Minute, 10*time.Millisecond)
+		}, hung.Limit, 10*time.Millisecond)
 	}
 	migrated, read := make(chan error, 1), make(chan error, 1)
 	go func() { migrated <- migrate() }()

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -21,6 +20,7 @@ import (
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
 	"dedupledger/internal/command/send"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/rig"
 )
@@ -152,7 +152,7 @@ func start(t *testing.T, p rig.Program, args ...string) *rig.Process {
 			process.URL = "http://" + address
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	require.NoError(t, process.Ready(ctx))
 	return process

@@ -22,12 +22,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/leaks"
+	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
 )
-
-// patience ends a test that hangs.
-const patience = 90 * time.Second
 
 // Bed is the services and the database of one test package.
 type Bed struct {
@@ -91,20 +90,16 @@ func (b *Bed) Kafka(t *testing.T, opts ...kgo.Opt) *kgo.Client {
 func (b *Bed) Topic(t *testing.T, settings map[string]*string) string {
 	t.Helper()
 	name, admin := Name(), kadm.NewClient(b.Kafka(t))
-	_, err := admin.CreateTopic(t.Context(), 2, 1, settings, name)
+	_, err := testtopic.Create(t.Context(), admin, 2, 1, settings, name)
 	require.NoError(t, err)
 	t.Cleanup(func() { _, _ = admin.DeleteTopic(context.WithoutCancel(t.Context()), name) })
-	Until(t, "the topic has leaders", func() bool {
-		ends, err := admin.ListEndOffsets(t.Context(), name)
-		return err == nil && ends.Error() == nil
-	})
 	return name
 }
 
 // Records reads a whole topic that has no transactions.
 func (b *Bed) Records(t *testing.T, topic string) (records []*kgo.Record) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	cl := b.Kafka(t, kgo.ConsumeTopics(topic))
 	ends, err := kadm.NewClient(cl).ListEndOffsets(ctx, topic)
@@ -136,7 +131,7 @@ func Value[T any](t *testing.T, pool *pgxpool.Pool, sql string, args ...any) (va
 // Until polls until done returns true.
 func Until(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	for deadline, tick := time.Now().Add(patience), time.Tick(20*time.Millisecond); !done(); <-tick {
+	for deadline, tick := time.Now().Add(hung.Limit), time.Tick(20*time.Millisecond); !done(); <-tick {
 		require.True(t, time.Now().Before(deadline), "timed out waiting until %s", what)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/topics"
 )
 
@@ -23,7 +24,7 @@ func TestRedriveToASourceTopic(t *testing.T) {
 	require.NoError(t, err)
 	defer s.Close()
 	for topic, policy := range map[string]string{"raw.as2": "delete", "orders": "delete", "state": "compact", "both": "compact,delete"} {
-		_, err := s.adm.CreateTopic(t.Context(), 1, 1, map[string]*string{"cleanup.policy": &policy}, topic)
+		_, err := testtopic.Create(t.Context(), s.adm, 1, 1, map[string]*string{"cleanup.policy": &policy}, topic)
 		require.NoError(t, err)
 	}
 

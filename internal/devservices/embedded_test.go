@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/dev/testtopic"
 )
 
 func TestEmbedded(t *testing.T) {
@@ -30,7 +32,7 @@ func TestEmbedded(t *testing.T) {
 	k, err := kgo.NewClient(kgo.SeedBrokers(e.KafkaAddr))
 	require.NoError(t, err)
 	defer k.Close()
-	_, err = kadm.NewClient(k).CreateTopic(ctx, 3, 1, nil, "raw-ingest.demo")
+	_, err = testtopic.Create(ctx, kadm.NewClient(k), 3, 1, nil, "raw-ingest.demo")
 	require.NoError(t, err)
 
 	c := redis.NewClient(&redis.Options{Addr: e.RedisAddr, MaxRetries: -1, DialerRetries: 1})

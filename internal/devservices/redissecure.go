@@ -58,7 +58,7 @@ func startSecureRedis(ctx context.Context, folder string, o RedisSecurity) (_ *S
 		return r.redisServer(args...)
 	}
 	r.ready = func(ctx context.Context) error {
-		return r.asAdmin(ctx, "asking for an answer", func(c *redis.Client) error { return c.Ping(ctx).Err() })
+		return asRedisAdmin(ctx, r, "asking for an answer", func(c *redis.Client) error { return c.Ping(ctx).Err() })
 	}
 	return r, r.launch(ctx, 2)
 }
@@ -67,19 +67,20 @@ func (u RedisUser) rules() []string {
 	return append([]string{"reset", "on", ">" + u.Password}, strings.Fields(u.Rules)...)
 }
 
-// AdminOptions connect the administrator, without TLS.
-func (r *SecureRedis) AdminOptions() *redis.Options {
+// RedisAdminOptions connect the administrator, without TLS. A method with a go-redis type in its
+// signature would make every user of Services compile the client's methods again.
+func RedisAdminOptions(r *SecureRedis) *redis.Options {
 	return &redis.Options{
 		Addr: r.Addr(), Password: r.adminPassword,
 		MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
 	}
 }
 
-func (r *SecureRedis) asAdmin(ctx context.Context, what string, do func(*redis.Client) error) error {
+func asRedisAdmin(ctx context.Context, r *SecureRedis, what string, do func(*redis.Client) error) error {
 	if err := answers(ctx, r.Addr()); err != nil {
 		return err
 	}
-	c := redis.NewClient(r.AdminOptions())
+	c := redis.NewClient(RedisAdminOptions(r))
 	defer c.Close()
 	if err := do(c); err != nil {
 		return fmt.Errorf("redis: %s: %w", what, err)
@@ -93,12 +94,12 @@ func (r *SecureRedis) SetUser(ctx context.Context, u RedisUser) error {
 	for _, rule := range u.rules() {
 		args = append(args, rule)
 	}
-	return r.asAdmin(ctx, "setting user "+u.Name, func(c *redis.Client) error { return c.Do(ctx, args...).Err() })
+	return asRedisAdmin(ctx, r, "setting user "+u.Name, func(c *redis.Client) error { return c.Do(ctx, args...).Err() })
 }
 
 // Disconnect cuts off the connections of a user.
 func (r *SecureRedis) Disconnect(ctx context.Context, user string) error {
-	return r.asAdmin(ctx, "cutting off "+user, func(c *redis.Client) error {
+	return asRedisAdmin(ctx, r, "cutting off "+user, func(c *redis.Client) error {
 		return c.Do(ctx, "client", "kill", "user", user).Err()
 	})
 }
@@ -109,7 +110,7 @@ func (r *SecureRedis) SetCertificate(ctx context.Context, pair pki.Pair) error {
 	if _, _, err := pair.Write(filepath.Dir(r.files.cert), "server"); err != nil {
 		return fmt.Errorf("for Redis: %w", err)
 	}
-	return r.asAdmin(ctx, "loading another certificate", func(c *redis.Client) error {
+	return asRedisAdmin(ctx, r, "loading another certificate", func(c *redis.Client) error {
 		return c.Do(ctx, "config", "set", "tls-cert-file", r.files.cert, "tls-key-file", r.files.key).Err()
 	})
 }

@@ -5,10 +5,11 @@ package devservices
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/hung"
 )
 
 // TestStandby: a commit is on the synchronous standby when it is answered, waits
@@ -73,7 +74,7 @@ func TestStandby(t *testing.T) {
 // numbers are the table's rows, of a server that is or becomes a primary.
 func numbers(t *testing.T, p *Postgres) (all []int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	c, err := pgx.Connect(ctx, p.URL())
 	require.NoError(t, err)

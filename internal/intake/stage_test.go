@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics/fetchbudget"
@@ -73,7 +74,7 @@ func TestAStalledTransactionIsLeftBehind(t *testing.T) {
 	})
 	var running sync.WaitGroup
 	defer running.Wait()
-	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, stop := context.WithTimeout(t.Context(), hung.Limit)
 	defer stop()
 	running.Go(func() { stage.Run(ctx) })
 	for parts := 0; parts < 2; {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/devservices"
 )
 
@@ -27,7 +28,7 @@ func transactionalLog(t *testing.T) (topic string, o Options, adm *kadm.Client) 
 	require.NoError(t, err)
 	t.Cleanup(cl.Close)
 	adm = kadm.NewClient(cl)
-	_, err = adm.CreateTopic(t.Context(), 1, 1, nil, topic)
+	_, err = testtopic.Create(t.Context(), adm, 1, 1, nil, topic)
 	require.NoError(t, err)
 	t.Cleanup(func() { _, _ = adm.DeleteTopic(context.WithoutCancel(t.Context()), topic) })
 	for _, value := range []string{"a", "b", "c", "d"} {

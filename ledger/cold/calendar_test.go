@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger/cold"
 )
 
@@ -131,7 +132,7 @@ func (b *bundle) interruptDetach(month string) {
 	}()
 	require.Eventually(b, func() bool {
 		return len(ended) == 1 || b.one(`select count(*) from pg_inherits where inhdetachpending`) == "1"
-	}, time.Minute, 10*time.Millisecond)
+	}, hung.Limit, 10*time.Millisecond)
 	if len(ended) == 1 {
 		require.FailNow(b, "the detach ended by itself", "%v", <-ended)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -315,7 +316,7 @@ func TestCostDoesNotGrowWithAKeysHistory(t *testing.T) {
 	b.l.Close() // a backend reports its statistics when it ends
 	require.Eventually(t, func() bool {
 		return b.one(`select count(*) from pg_stat_activity where datname = current_database() and usename = 'dedup_app'`) == "0"
-	}, time.Minute, 10*time.Millisecond)
+	}, hung.Limit, 10*time.Millisecond)
 	require.Equal(t, fmt.Sprint(records), b.one(`select count(*) from dedup_sighting where state = 'open'`))
 	require.Equal(t, "true", b.one(`select sum(idx_tup_read) between 1 and $1 from pg_stat_user_indexes where relname like 'dedup_sighting_%'`, history*records*2/3))
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
@@ -21,7 +22,7 @@ func (b *bundle) waitBlocked() {
 	b.Helper()
 	require.Eventually(b, func() bool {
 		return b.one(`select count(*) > 0 from pg_stat_activity where datname = current_database() and usename = 'dedup_app' and wait_event_type = 'Lock'`) == "true"
-	}, 20*time.Second, 5*time.Millisecond)
+	}, hung.Limit, 5*time.Millisecond)
 }
 
 // lines are what a logger wrote.

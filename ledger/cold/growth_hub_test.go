@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 )
 
@@ -111,7 +112,7 @@ func TestDuplicatesOfManyScopesShareTransactions(t *testing.T) {
 		scope := fmt.Sprintf("other%d:as2", i+1)
 		r.Take(&ledger.CacheEntry{Scope: scope, Key: "k", FirstSeenAt: time.Now()}, &ledger.Request{Registration: ledger.Registration{Account: scope}}, time.Now())
 	}
-	require.Eventually(t, func() bool { return r.Stats().Flushed == scopes }, time.Minute, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return r.Stats().Flushed == scopes }, hung.Limit, 5*time.Millisecond)
 	require.NoError(t, r.Close(t.Context()))
 	require.Equal(t, "1000 in 2", b.one(`select (select sum(count) from dedup_hour) || ' in ' || sum(number) from dedup_flush`))
 }

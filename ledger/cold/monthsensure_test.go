@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -36,7 +37,7 @@ func (b *bundle) startEnsure(ctx context.Context, u cold.Upkeep) *ensuring {
 
 func (e *ensuring) awaitLine(t testing.TB, line string) {
 	t.Helper()
-	require.Eventually(t, func() bool { _, said := e.said.Load(line); return said }, time.Minute, 5*time.Millisecond, line)
+	require.Eventually(t, func() bool { _, said := e.said.Load(line); return said }, hung.Limit, 5*time.Millisecond, line)
 }
 
 func (e *ensuring) result(t testing.TB) *ledger.Ensured {
@@ -125,7 +126,7 @@ func TestEnsureRepairsAnInterruptedBuild(t *testing.T) {
 	require.ErrorContains(t, e.err, "run `dedup months ensure` again")
 	require.Eventually(t, func() bool {
 		return b.one("select count(*) from pg_stat_progress_create_index where datname = current_database()") == "0"
-	}, time.Minute, 5*time.Millisecond, "the server gives the build up")
+	}, hung.Limit, 5*time.Millisecond, "the server gives the build up")
 	release()
 	require.Regexp(t, "^closed unfinished,", b.listing())
 
@@ -163,7 +164,7 @@ func TestAPrefixIndexIsNotWalkedByRegistrations(t *testing.T) {
 		b.l.Close() // a server process reports its counts when it ends
 		require.Eventually(t, func() bool {
 			return b.one("select count(*) from pg_stat_activity where datname = current_database() and usename = 'dedup_app'") == "0"
-		}, time.Minute, 5*time.Millisecond)
+		}, hung.Limit, 5*time.Millisecond)
 		const read = "select sum(idx_tup_read) from pg_stat_user_indexes where relname like 'dedup_ledger%'"
 		require.Equal(t, "true", b.one("select ("+read+") between 1 and $1", rounds*chunk), "%s index entries read after %q", b.one(read), statistics)
 	}

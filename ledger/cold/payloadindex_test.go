@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
@@ -28,7 +29,7 @@ func (b *bundle) rowsRead(do func()) int {
 		b.l.Close() // a server process reports its counts when it ends
 		require.Eventually(b, func() bool {
 			return b.one("select count(*) from pg_stat_activity where datname = current_database() and usename = 'dedup_app'") == "0"
-		}, time.Minute, 5*time.Millisecond)
+		}, hung.Limit, 5*time.Millisecond)
 		b.exec("select pg_stat_force_next_flush()")
 		n, err := strconv.Atoi(b.one("select sum(seq_tup_read + idx_tup_fetch) from pg_stat_user_tables where relname like 'dedup_ledger%'"))
 		require.NoError(b, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger/cold"
@@ -95,6 +96,6 @@ func TestPoolerInSessionMode(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return b.one(`select count(*) from pg_locks where locktype = 'advisory' and objid = 0
 			and database = (select oid from pg_database where datname = current_database())`) == "0"
-	}, time.Minute, 10*time.Millisecond)
+	}, hung.Limit, 10*time.Millisecond)
 	require.NoError(t, second.Close(t.Context()))
 }

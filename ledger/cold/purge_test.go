@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -100,7 +101,7 @@ func TestPurgeKeepsARowThatGetsADuplicateMeanwhile(t *testing.T) {
 	require.Eventually(t, func() bool {
 		var waits bool
 		return tx.QueryRow(t.Context(), `select exists (select from pg_locks where not granted and pg_backend_pid() = any(pg_blocking_pids(pid)))`).Scan(&waits) == nil && waits
-	}, time.Minute, 5*time.Millisecond)
+	}, hung.Limit, 5*time.Millisecond)
 	_, err := tx.Exec(t.Context(), `update dedup_ledger set retry_count = 2 where key = 'k'`)
 	require.NoError(t, err)
 	require.NoError(t, tx.Commit(t.Context()))

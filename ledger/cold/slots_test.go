@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger/cold"
 )
 
@@ -38,7 +39,7 @@ func awaitClosed(t *testing.T, what string, c <-chan struct{}) {
 	t.Helper()
 	select {
 	case <-c:
-	case <-time.After(time.Minute):
+	case <-time.After(hung.Limit):
 		require.FailNow(t, "waited too long", what)
 	}
 }
@@ -138,7 +139,7 @@ func TestSlotTakenByAnother(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return b.one(`select count(*) from pg_locks where locktype = 'advisory' and not granted
 			and database = (select oid from pg_database where datname = current_database())`) == "1"
-	}, time.Minute, 10*time.Millisecond)
+	}, hung.Limit, 10*time.Millisecond)
 	b.killLock(0)
 	require.NoError(t, <-got)
 	awaitClosed(t, "the loss of the lock", lost)
@@ -159,5 +160,5 @@ func TestSlotConnection(t *testing.T) {
 	require.Equal(t, "dedup, dedup slot 0 lock", b.one(name))
 	b.l.Rename("dedup slot 0")
 	require.NoError(t, b.l.Ping(t.Context()))
-	require.Eventually(t, func() bool { return b.one(name) == "dedup slot 0, dedup slot 0 lock" }, time.Minute, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return b.one(name) == "dedup slot 0, dedup slot 0 lock" }, hung.Limit, 10*time.Millisecond)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 )
 
@@ -19,7 +20,7 @@ func contextCancelled(t *testing.T) (context.Context, context.CancelFunc) {
 
 func requireWithin(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	require.Eventually(t, ok, 20*time.Second, 5*time.Millisecond, what)
+	require.Eventually(t, ok, hung.Limit, 5*time.Millisecond, what)
 }
 
 // startRedis starts redis-server with these arguments and waits until it answers.

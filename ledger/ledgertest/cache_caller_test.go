@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger"
@@ -112,7 +113,7 @@ func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast
 		Drain: d.drain, Withdraw: c, Tombs: d.hot, Confirm: d.tiers.Confirm,
 	})
 	d.close = sync.OnceValue(func() error {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 30*time.Second)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), hung.Limit)
 		defer cancel()
 		err := d.repeats.Close(ctx)
 		if d.drain != nil {
@@ -176,7 +177,7 @@ func (d *desk) known(key string, repeats int64) {
 	require.Eventually(d.t, func() bool {
 		f, known, err := d.hot.Get(d.t.Context(), "t1:api", key)
 		return err == nil && known && f.RetryCount >= repeats
-	}, 20*time.Second, 5*time.Millisecond)
+	}, hung.Limit, 5*time.Millisecond)
 }
 
 // books are PostgreSQL's: repeats and drifts of a key's rows, sightings, accounts.
@@ -300,7 +301,7 @@ func TestHotWithdrawnWhileRedisIsAway(t *testing.T) {
 	require.Equal(t, "NEW 0", d.ask("k", "a", "2"))
 	require.NoError(t, d.tiers.Close(t.Context())) // its fact is lost by now
 	require.NoError(t, s.redis.Start(t.Context()))
-	require.Eventually(t, func() bool { return d.PendingTombstones() == 0 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return d.PendingTombstones() == 0 }, hung.Limit, 5*time.Millisecond)
 	require.Equal(t, "SEEN 1", d.ask("k", "a", ""))
 }
 
@@ -371,7 +372,7 @@ func TestHotRedisStopped(t *testing.T) {
 	require.Eventually(t, func() bool {
 		a, err := d.Call(t.Context(), []ledger.Request{question("k", "a", "")})
 		return err == nil && a.Called[0].Verdict == ledger.Seen && a.Called[0].Hot
-	}, 20*time.Second, 20*time.Millisecond)
+	}, hung.Limit, 20*time.Millisecond)
 	require.NoError(t, d.close())
 	var retry, seen int64
 	require.NoError(t, d.pool.QueryRow(t.Context(), `select sum(retry_count)::bigint, (select sum(count)::bigint from dedup_hour where status = 'SEEN') from dedup_ledger`).Scan(&retry, &seen))
@@ -470,7 +471,7 @@ func TestHotNamed(t *testing.T) {
 			require.Eventually(t, func() bool {
 				f, known, err := d.hot.Get(t.Context(), "t1:api", "k")
 				return err == nil && known && f.Origin == hot.Short(second.Origin)
-			}, 20*time.Second, 5*time.Millisecond)
+			}, hung.Limit, 5*time.Millisecond)
 			require.Equal(t, want, asks(t, caller, question("k", "a", "1")))
 		})
 	}

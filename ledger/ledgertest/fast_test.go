@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 )
 
@@ -46,7 +47,7 @@ func (d *desk) drained() {
 	require.Eventually(d.t, func() bool {
 		_, queued, err := d.hot.Take(d.t.Context(), 0)
 		return err == nil && queued == 0
-	}, time.Minute, 5*time.Millisecond)
+	}, hung.Limit, 5*time.Millisecond)
 }
 
 // Redis answers by itself, in any process, and PostgreSQL ends with what was told.
@@ -215,8 +216,8 @@ func TestFastRedisBack(t *testing.T) {
 	d.known("first", 0)
 	require.NoError(t, s.raw.ConfigSet(t.Context(), "maxmemory", "1").Err())
 	require.Equal(t, "NEW 0", d.fast("k", "a", ""))
-	require.Eventually(t, func() bool { return d.tiers.Stats().Failed > 0 }, time.Minute, 5*time.Millisecond, "its fact is lost")
+	require.Eventually(t, func() bool { return d.tiers.Stats().Failed > 0 }, hung.Limit, 5*time.Millisecond, "its fact is lost")
 	require.NoError(t, s.raw.ConfigSet(t.Context(), "maxmemory", "0").Err())
-	require.Eventually(t, func() bool { return s.raw.DBSize(t.Context()).Val() == 2 }, time.Minute, 5*time.Millisecond, "its key is reserved")
+	require.Eventually(t, func() bool { return s.raw.DBSize(t.Context()).Val() == 2 }, hung.Limit, 5*time.Millisecond, "its key is reserved")
 	require.Equal(t, "SEEN 1", d.fast("k", "a", ""))
 }

@@ -16,6 +16,7 @@ import (
 
 	"dedupledger/integration/leaks"
 	"dedupledger/integration/ledgerdb"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger"
@@ -317,7 +318,7 @@ func TestWitnessOfARowPostgresForgot(t *testing.T) {
 	require.Eventually(t, func() bool {
 		_, known, err := m.hot.Get(t.Context(), "tenant1:as2", "hdr:1")
 		return err == nil && known
-	}, 20*time.Second, 5*time.Millisecond)
+	}, hung.Limit, 5*time.Millisecond)
 	require.Equal(t, int64(1), register(1).Repeat)
 	_, err = l.pool.Exec(t.Context(), "delete from dedup_ledger")
 	require.NoError(t, err)

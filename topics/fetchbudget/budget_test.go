@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/devservices"
 )
 
@@ -71,7 +73,7 @@ func drain(t *testing.T, brokers []string, aborts bool, parts int64) {
 	adm, err := kadm.NewOptClient(seeds)
 	require.NoError(t, err)
 	defer adm.Close()
-	_, err = adm.CreateTopic(t.Context(), partitions, 1, nil, topic)
+	_, err = testtopic.Create(t.Context(), adm, partitions, 1, nil, topic)
 	require.NoError(t, err)
 	defer func() { _, _ = adm.DeleteTopic(t.Context(), topic) }()
 	want := backlog(t, seeds, topic, aborts)
@@ -79,7 +81,7 @@ func drain(t *testing.T, brokers []string, aborts bool, parts int64) {
 		seeds, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(50*time.Millisecond))...)
 	require.NoError(t, err)
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
 	got := map[int32][]int64{}
 	for left := partitions * len(want[0]); left > 0; {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/internal/audit/records"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -57,7 +58,7 @@ func (b *bundle) find(ctx context.Context, value string, arrivals ...records.Arr
 func searchSetup(t *testing.T) *bundle {
 	t.Helper()
 	b := setup(t, func(c *records.Config) { c.Timeout = time.Minute })
-	_, err := b.adm.CreateTopic(t.Context(), 5, 1, nil, "clean.a")
+	_, err := testtopic.Create(t.Context(), b.adm, 5, 1, nil, "clean.a")
 	require.NoError(t, err)
 	return b
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/ledger"
 )
 
@@ -20,7 +21,7 @@ func TestTopicOfAnotherGroupIsNoStray(t *testing.T) {
 	require.NoError(t, err)
 	defer cl.Close()
 	s := &Stores{Kafka: kadm.NewClient(cl)}
-	made, err := s.Kafka.CreateTopic(t.Context(), 1, 1, nil, "theirs")
+	made, err := testtopic.Create(t.Context(), s.Kafka, 1, 1, nil, "theirs")
 	require.NoError(t, err)
 	live := Stray{Topic: "theirs", ID: ledger.TopicID(made.ID).String()}
 	recreated, gone := Stray{Topic: "theirs", ID: ledger.TopicID{1}.String()}, Stray{Topic: "gone", ID: ledger.TopicID{2}.String()}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/dev/testtopic"
 )
 
 func onePartition(t *testing.T) *world {
@@ -180,7 +182,7 @@ func TestARecreatedSource(t *testing.T) {
 	w.filter(w.send(rawA, 0, 30))
 	_, err := w.adm.DeleteTopic(t.Context(), rawA)
 	require.NoError(t, err)
-	_, err = w.adm.CreateTopic(t.Context(), 1, 1, nil, rawA)
+	_, err = testtopic.Create(t.Context(), w.adm, 1, 1, nil, rawA)
 	require.NoError(t, err)
 	w.client.PurgeTopicsFromClient(rawA)
 	raw := w.send(rawA, 0, 10)

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/kafkarange"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -56,7 +57,7 @@ func newWorld(t *testing.T, counts map[string]int32) *world {
 	all := map[string]int32{"duplicates": 2, "dead-letter": 1, "operator": 1}
 	maps.Copy(all, counts)
 	for topic, n := range all {
-		_, err := w.adm.CreateTopic(t.Context(), n, 1, nil, topic)
+		_, err := testtopic.Create(t.Context(), w.adm, n, 1, nil, topic)
 		require.NoError(t, err)
 	}
 	return w

@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"dedupledger/internal/dev/hung"
 )
 
 func TestSilentSeedIsLeftAlone(t *testing.T) {
@@ -27,7 +29,7 @@ func TestSilentSeedIsLeftAlone(t *testing.T) {
 
 	_, err = cl.SeedBrokers()[0].Request(t.Context(), kmsg.NewPtrMetadataRequest())
 	require.Error(t, err)
-	require.Eventually(t, func() bool { return len(cl.SeedBrokers()) == 1 }, time.Minute, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return len(cl.SeedBrokers()) == 1 }, hung.Limit, 5*time.Millisecond)
 	w.mu.Lock()
 	require.Equal(t, map[string]bool{seeds[0]: true}, w.silent)
 	w.mu.Unlock()

@@ -46,7 +46,7 @@ func borders() []border {
 		},
 		{
 			why: "the processor asks ledger's contract, never a driver or a tier",
-			of:  []string{"processor"}, tests: true, except: in("internal/docalias", "internal/kafkarange", "internal/changes", "internal/payload/edi"),
+			of:  []string{"processor"}, tests: true, except: in("internal/docalias", "internal/kafkarange", "internal/changes", "internal/payload/edi", "internal/dev/hung", "internal/dev/testtopic"),
 			never: append(in("ledger/cold", "ledger/hot", "migrations", "internal", "cmd"), pgx, redis),
 		},
 		{
@@ -116,7 +116,8 @@ func borders() []border {
 		},
 		{
 			why: "the rig is for tests and benchmarks",
-			of:  []string{"..."}, but: []string{"integration/...", "bench/..."}, direct: true, never: in("internal/rig"),
+			of:  []string{"..."}, but: []string{"integration/...", "bench/...", "internal/dev/testtopic"}, direct: true,
+			never: in("internal/rig", "internal/dev/hung", "internal/dev/testtopic"),
 		},
 		{
 			why: "stand-ins for services come from internal/devservices",

@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/goleak"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/devservices"
 )
 
@@ -201,7 +202,7 @@ func TestKafkaRestarts(t *testing.T) {
 	c, err := kgo.NewClient(kgo.SeedBrokers(k.Addr()), kgo.DefaultProduceTopic("t"))
 	require.NoError(t, err)
 	defer c.Close()
-	_, err = kadm.NewClient(c).CreateTopic(ctx, 1, 1, nil, "t")
+	_, err = testtopic.Create(ctx, kadm.NewClient(c), 1, 1, nil, "t")
 	require.NoError(t, err)
 	require.NoError(t, c.ProduceSync(ctx, kgo.StringRecord("before")).FirstErr())
 	for _, down := range []func() error{func() error { return k.Stop(ctx) }, k.Kill} {

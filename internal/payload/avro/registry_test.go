@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/setting"
 	"dedupledger/topics"
 )
@@ -179,7 +180,7 @@ func TestOneRefusalIsAnOutage(t *testing.T) {
 	require.Eventually(t, func() bool {
 		got, _ := read(t, d, orderWithID)
 		return got == orderAsJSON
-	}, time.Minute, 50*time.Millisecond)
+	}, hung.Limit, 50*time.Millisecond)
 }
 
 // Karapace answers a login without the right as if the schema did not exist.
