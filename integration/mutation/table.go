@@ -134,19 +134,19 @@ var controls = []control{
 	},
 	{
 		name:    "the primary key registered as an alias, too",
-		file:    "internal/rules/aliases.go",
+		file:    "internal/rules/key_aliases.go",
 		changes: []change{{`if key != primary.Key && !slices.Contains`, `if !slices.Contains`}},
 		in:      rulesOf, test: "TestAliases", says: `the primary is no alias|dated, as the primary is`,
 	},
 	{
 		name:    "one key registered as two aliases",
-		file:    "internal/rules/aliases.go",
+		file:    "internal/rules/key_aliases.go",
 		changes: []change{{`!slices.Contains(keys, key)`, `!slices.Contains(keys[:0], key)`}},
 		in:      rulesOf, test: "TestAliases", says: `one key of two`,
 	},
 	{
 		name:    "aliases without the date that the key has",
-		file:    "internal/rules/aliases.go",
+		file:    "internal/rules/key_aliases.go",
 		changes: []change{{`if d.WithDate { // or`, `if d.WithDate && f == nil { // or`}},
 		in:      rulesOf, test: "TestAliases", says: `dated, as the primary is`,
 	},
