@@ -1,5 +1,6 @@
 -- Applies on_drift: gathers the facts about each DRIFT in poll order, and gives it the reason that
--- dedup_drift_reason_1 decides on.
+-- dedup_drift_reason_1 decides on. The steps named dedup_document_… serve a document under its own key, as
+-- the preset makes it, and those named dedup_alias_… any other message.
 --
 --   p_on_drift  per record: its flow's review, drop or pass, or declared or report as in ledger.OnDrift; 
 --               null if all are review, and none is a document under its own key
@@ -28,9 +29,7 @@ declare
     this            dedup_line_1;
     message_key     text;
     own_kind        text;        -- null unless the line is a document under its own key
-    first_kind      text;
-    known           record;
-    undecided       boolean;     -- nothing has become of this payload yet
+    setting         text;        -- from p_on_drift
     versions        bytea[];     -- by the raw hash, then by the canonical one
     items           bytea[];     -- their names in chunk_in_review
     copies          record;
@@ -38,9 +37,10 @@ declare
     delivered       boolean;
     maybe_sent      boolean;     -- an equal copy or a release may have delivered the payload
     observed_again  boolean;     -- the line is the redelivery of an observed first copy
-    by_document     boolean;     -- it matched by a key that stays the same in a new envelope
-    returns_anew    boolean;     -- it brings a delivered payload, and is no retry
     replaced_at     timestamptz; -- the delivery that this line takes back, or null
+    likely_resend   boolean;     -- see dedup_document_returns_1
+    expected        boolean;     -- see dedup_document_differs_1
+    old_hash        boolean;     -- the row may have been hashed otherwise
     on_drift        text;
     decision        text;
 begin
@@ -55,7 +55,7 @@ begin
         this := p_lines[verdict.line];
         message_key := coalesce(verdict.row_key, this.key);
         own_kind := dedup_document_1(this.reason, 'kind');
-        on_drift := coalesce(p_on_drift[verdict.line], 'review');
+        setting := coalesce(p_on_drift[verdict.line], 'review');
         versions := array[int4send(verdict.head) || this.payload, int4send(verdict.head) || this.canonical || convert_to(this.mode, 'UTF8')];
         select * into copies from dedup_equal_copies_1(p_gate, this, message_key, verdict.row_first);
 
@@ -75,65 +75,47 @@ begin
 
         -- Does it come back in a new envelope, after another version?
         replaced_at := null;
-        by_document := own_kind is not null or verdict.matched <> this.key and not dedup_envelope_1(verdict.matched);
-        returns_anew := delivered and verdict.fresh and (own_kind is not null or not copies.same_envelope);
-        if p_reverts and by_document and returns_anew then
-            replaced_at := dedup_reverts_1(p_lines, verdict.line, message_key, verdict.row_first, coalesce(verdict.matched, this.key), chunk_last[verdict.head]);
-        end if;
-        if replaced_at is not null and own_kind is not null then
-            select * into known from dedup_known_copy_1(p_lines, p_verdicts, verdict.ordinality::integer);
-            replaced_at := case when not known.same_bytes then replaced_at end;
-            -- Without a new control number it is more likely a resend, and an XML invoice has none.
-            if on_drift = 'pass' and (known.same_envelope or this.key not like 'document:%') then
-                on_drift := 'review';
+        likely_resend := false;
+        if p_reverts and delivered and verdict.fresh then
+            if own_kind is not null then
+                select * into replaced_at, likely_resend from dedup_document_returns_1(p_lines, p_verdicts, verdict.ordinality::integer, chunk_last[verdict.head]);
+            elsif not copies.same_envelope then
+                replaced_at := dedup_alias_returns_1(p_lines, p_verdicts[verdict.ordinality], chunk_last[verdict.head]);
             end if;
-        elsif replaced_at is not null and verdict.status = 'SEEN' then -- copies of the first version are no DRIFT events
-            perform from (select s.* from dedup_sighting s where s.scope = this.scope and s.key = this.key limit 200) s
-            where s.status = 'SEEN' and s.row_first_seen_at = verdict.row_first and s.row_key = message_key limit 1;
-            replaced_at := case when not found then replaced_at end;
         end if;
         continue when verdict.status = 'SEEN' and replaced_at is null and not copies.own;
 
-        -- Does it need a person whatever the flow says? Another document does, and so does a
-        -- correction whose hash may differ from a delivered one only by how it was computed.
+        -- How does it differ?
         if other_document is null then
             other_document := dedup_other_documents_1(p_lines, p_verdicts);
             aliases := dedup_aliases_1(p_lines);
         end if;
-        if verdict.matched like 'body:%' and verdict.row_key is not null then
-            verdict.reason := 'drift.same_body';
-        elsif own_kind is not null and other_document[verdict.line] then
+        expected := false;
+        if own_kind is null then
+            verdict.reason := dedup_alias_differs_1(this, p_verdicts[verdict.ordinality], setting, other_document[verdict.line], aliases[verdict.line]);
+        elsif other_document[verdict.line] then
             verdict.reason := 'drift.other_document';
-        elsif own_kind is not null and not delivered then
-            first_kind := case when verdict.hit = 0 then dedup_document_1(p_lines[verdict.head].reason, 'kind') else (
-                select d.document_kind from dedup_ledger d where d.ctid = p_stored[verdict.hit].place and d.first_seen_at = verdict.row_first) end;
-            undecided := not copies.own and copies.item_at is null and not versions && chunk_in_review;
-            if own_kind <> first_kind and substring(own_kind from '/.*') = substring(first_kind from '/.*') then -- as docalias.OtherSyntax
-                verdict.reason := 'drift.other_syntax';
-                on_drift := case when on_drift = 'drop' then 'drop' else 'review' end;
-            elsif undecided and (first_kind = 'change' or own_kind = 'shipment') then
-                on_drift := case when dedup_follows_1(own_kind, first_kind || array(
-                    select a.kind from dedup_arrivals_1(this.scope, message_key, verdict.row_first) a
-                    where a.delivered_at is not null and a."offset" >= 0 order by a.delivered_at, a."offset"
-                ) || string_to_array(chunk_kinds[verdict.head], ' ')) then 'declared' else on_drift end;
-            end if;
-        elsif other_document[verdict.line] and dedup_other_number_1(
-            array_remove(this.key || string_to_array(aliases[verdict.line], ' '), coalesce(verdict.matched, this.key)), this.scope, message_key, verdict.row_first)
-        then
-            verdict.reason := 'drift.other_document';
+        elsif not delivered then
+            select * into verdict.reason, expected from dedup_document_differs_1(
+                this, p_verdicts[verdict.ordinality], p_stored[verdict.hit].place, p_lines[verdict.head], chunk_kinds[verdict.head],
+                p_undecided => not copies.own and copies.item_at is null and not versions && chunk_in_review);
         end if;
-        if on_drift = 'report' then
-            on_drift := 'review';
-            verdict.reason := case when verdict.reason = 'hash.not_comparable' then verdict.reason else 'drift.other_document' end;
-        end if;
-        if on_drift in ('pass', 'declared') and not delivered and release_modes is null then
+
+        -- What does the flow want? A hash that may differ from a delivered one only by how it was computed needs a person.
+        if (expected or setting in ('pass', 'declared')) and not delivered and release_modes is null then
             release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
         end if;
-        if other_document[verdict.line] or on_drift in ('pass', 'declared') and this.mode <> any(release_modes) then
-            on_drift := 'review';
-        elsif on_drift = 'pass' and p_revised[verdict.line] then
-            on_drift := case when verdict.row_first > (select m.hashes_revised_at from dedup_meta m) then 'pass' else 'review' end;
+        old_hash := false;
+        if setting = 'pass' and p_revised[verdict.line] then
+            old_hash := (verdict.row_first > (select m.hashes_revised_at from dedup_meta m)) is not true;
         end if;
+        on_drift := case
+            when other_document[verdict.line] then 'review'
+            when setting = 'drop' and not expected then 'drop'
+            when verdict.reason = 'drift.other_syntax' or this.mode <> any(release_modes) then 'review'
+            when expected then 'declared'
+            when setting = 'report' or setting = 'pass' and (likely_resend or old_hash) then 'review'
+            else setting end;
 
         -- Releasing an item from before the last delivery is refused, so that one does not stand in for a change back.
         items := case when replaced_at is null then versions

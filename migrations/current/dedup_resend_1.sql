@@ -10,6 +10,7 @@
 create or replace function dedup_resend_1(p_doc jsonb, p_step text) returns jsonb
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
+set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 set enable_bitmapscan = off
 set jit = off

@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: e41267a5f0b9e2f2
