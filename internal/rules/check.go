@@ -156,3 +156,18 @@ func (c *checker) durability() {
 		c.report(c.rule.Durability.At, "durability", strconv.Quote(DurabilityFast), "needs entry: api in the same rule")
 	}
 }
+
+// documentClasses rejects moves that cannot apply.
+func (c *checker) documentClasses() {
+	moves := c.rule.DocumentClasses
+	for i, move := range moves.Value {
+		kind, _, _ := strings.Cut(move, "=")
+		why := msgkey.CheckClass(move)
+		if slices.ContainsFunc(moves.Value[:i], func(earlier string) bool { return strings.HasPrefix(earlier, kind+"=") }) {
+			why = "the type is named twice"
+		}
+		if why != "" {
+			c.report(moves.At, "document_classes", strconv.Quote(move), why)
+		}
+	}
+}

@@ -11,4 +11,8 @@
 // resolves those that depend on the key (window, namespace, with_date, mode, payload, on_drift).
 // Both run for every record, so they cache scopes, use no regular expressions and take
 // time bounded by the key length.
+//
+// To read how a new hub keys a record, start at Keyer.Key and follow the key_ files. The check_
+// files validate rules, the history_ files compare and store them across activations, and the
+// older_ files find the rows that other rules have made.
 package rules

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -27,13 +28,11 @@ func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
 // a reason code and the settings of the rules without key. header looks up a header as in
 // msgkey.Message.
 func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
-	set := k.rules(s)
-	keyed := set.keyAfter(k.set.followsVersion3(), s, value, header)
+	set, read := k.rules(s), reading{}
+	keyed := set.keyRecord(&read, s, value, header)
+	set.numberRepeats(&keyed, header)
 	set.linkDocuments(&keyed, s, value, header)
-	k.linkUnsplit(&keyed, s, value, header)
-	if k.set.active != nil && keyed.Code == "" {
-		set.keepHolding(&keyed, s, value, header)
-	}
+	k.addOlder(&keyed, &read, s, value, header)
 	return keyed
 }
 
@@ -45,15 +44,21 @@ func release(m *msgkey.Message) {
 	messages.Put(m)
 }
 
-// keyAfter also returns the keys of addFormer if version3 is set.
-func (s *Set) keyAfter(version3 bool, of topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
-	return s.keyRecord(keying{version3: version3, hash: true}, of, value, header)
+// key returns a record's keys under these rules alone.
+func (s *Set) key(of topics.Scope, value []byte, header split.Lookup) ledger.Keyed {
+	return s.keyRecord(&reading{}, of, value, header)
 }
 
-// keying says what is wanted beside a record's keys.
-type keying struct{ version3, hash bool }
+// reading holds the option of one call of keyRecord, and what addOlder needs of that call.
+type reading struct {
+	noHash bool
 
-func (s *Set) keyRecord(want keying, of topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
+	document msgkey.Found // the alias of that name
+	aliases  []string
+	number   string // the key that asEnvelope has replaced, or ""
+}
+
+func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header split.Lookup) ledger.Keyed {
 	var text [longestScope]byte
 	scope := append(append(append(text[:0], of.Tenant...), ':'), of.Flow...)
 	flow, known := s.flowOf(scope)
@@ -82,14 +87,16 @@ func (s *Set) keyRecord(want keying, of topics.Scope, value []byte, header func(
 	if code != "" {
 		return flow.withoutKey(m, code)
 	}
-	return flow.keyMessage(want, m, found, &c)
+	return flow.keyMessage(read, m, found, &c)
 }
 
 // keyMessage completes the key that an extractor has found.
-func (f *Flow) keyMessage(want keying, m *msgkey.Message, found msgkey.Found, c *content) ledger.Keyed {
+func (f *Flow) keyMessage(read *reading, m *msgkey.Message, found msgkey.Found, c *content) ledger.Keyed {
 	found.Key = f.partKey(&found, m)
-	plain := found
-	found = f.asEnvelope(found, m)
+	plain := found.Key
+	if found = f.asEnvelope(found, m); found.Key != plain {
+		read.number = plain
+	}
 	d := f.Decide(found.FullKey())
 	keyed := f.keyedAs(found.Key, &d)
 	if d.WithDate {
@@ -99,9 +106,8 @@ func (f *Flow) keyMessage(want keying, m *msgkey.Message, found msgkey.Found, c 
 			keyed.Key.Scope = f.Decide(keyed.Key.Key).LedgerScope
 		}
 	}
-	var document msgkey.Found
 	if len(f.aliases) > 0 || m.Enclosed != nil {
-		keyed.Aliases, document = f.aliasKeys(m, found, keyed.Key, d)
+		keyed.Aliases, read.document = f.aliasKeys(m, found, keyed.Key, d)
 	}
 	if f.ownKeys {
 		f.addBody(&keyed, m, &found, c)
@@ -112,15 +118,11 @@ func (f *Flow) keyMessage(want keying, m *msgkey.Message, found msgkey.Found, c 
 		}
 		keyed.Key.Scope = f.LedgerScopeOf(keyed.Key.Key)
 	}
-	if want.hash || len(f.HashIgnore) > 0 { // which can add an alias
+	if !read.noHash || len(f.HashIgnore) > 0 { // which can add an alias
 		f.addHash(&keyed, m, found.Extractor, c)
-		f.applyClass(&keyed, m, document)
+		f.applyClass(&keyed, m, read.document)
 	}
-	if want.version3 && document.Key != "" && plain.Key != found.Key {
-		addFormer(&keyed, document.Key, plain.Key)
-	} else if want.version3 {
-		addFormer(&keyed, document.Key, document.FormerAlias())
-	}
+	read.aliases = keyed.Aliases
 	return keyed
 }
 

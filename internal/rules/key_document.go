@@ -127,7 +127,7 @@ func (f *Flow) addSendersID(keyed *ledger.Keyed, m *msgkey.Message, id *msgkey.F
 	}
 	plain := f.keyedAs(key, &d)
 	plain.HashMode, plain.CanonicalSHA256, plain.OnDrift = keyed.HashMode, keyed.CanonicalSHA256, ledger.DriftReview
-	plain.AnyPayload, plain.Fallback, plain.Previous, keyed.Previous = true, true, keyed.Previous, &plain
+	lookFirst(keyed, asFallback(plain))
 }
 
 // addBody completes the keys of a message without a number.

@@ -61,55 +61,6 @@ func (s *Set) numberRepeats(keyed *ledger.Keyed, header split.Lookup) {
 	}
 }
 
-// linkUnsplit lets a file join the row that its interchange got before the flow was split,
-// whatever its payload. Otherwise a batch that returns with one correction would pass again.
-func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
-	for _, earlier := range k.EarlierRules() {
-		scope := of.String()
-		before, ours := earlier.Keyer.(Keyer)
-		if keyed.Code != "" || keyed.Document.Kind != "" || !ours || !k.splits(scope) || before.splits(scope) || earlier.Wrong(scope) || !isStagedOrBatch(value, header) {
-			continue
-		}
-		old := before.set.keyAfter(false, of, value, header)
-		own := slices.Concat(keyed.Aliases, []string{keyed.Key.Key})
-		for _, key := range slices.Concat(old.Aliases, []string{old.Key.Key}) { // a signed file's envelope is an alias
-			if old.Code != "" || old.Key.Scope == keyed.Key.Scope && slices.Contains(own, key) || docalias.Is(key) || strings.HasPrefix(key, msgkey.Content+":") {
-				continue
-			}
-			linked := *keyed
-			linked.Key.Scope, linked.AnyPayload, linked.Aliases = old.Key.Scope, true, nil
-			if key != keyed.Key.Key {
-				others := slices.DeleteFunc(slices.Clone(keyed.Aliases), func(alias string) bool { return alias == key })
-				linked.Aliases = slices.Concat(others[:min(len(others), ledger.MaxAliases-1)], []string{key})
-			}
-			keyed.Previous = &linked
-		}
-		if at := slices.IndexFunc(old.Aliases, NamesBatch); at >= 0 && k.set.Preset().Hub { // it may return on any channel
-			for _, channel := range before.set.channelScopes(of, old.Key) {
-				linked := old
-				linked.Key.Scope, linked.Key.Key, linked.Aliases, linked.AnyPayload, linked.Both = channel, old.Aliases[at], nil, true, true
-				linked.Observe, linked.Previous, keyed.Previous = keyed.Observe, keyed.Previous, &linked
-			}
-		}
-	}
-}
-
-func (k Keyer) splits(scope string) bool {
-	flow, known := k.set.Flow(scope)
-	return known && flow.Splits()
-}
-
-// isStagedOrBatch is false for the parts that a gateway has cut, which the old key confused.
-func isStagedOrBatch(value []byte, header split.Lookup) bool {
-	if header != nil {
-		if _, staged := header(split.HeaderOrigin, 0); staged {
-			return true
-		}
-	}
-	content, _ := container.Content(value, header)
-	return split.Read(content, true).Messages > 1
-}
-
 // refusal returns the reason for which the split stage has refused a record, or "".
 func refusal(header split.Lookup) string {
 	if header == nil {
@@ -134,8 +85,9 @@ func NamesBatch(key string) bool {
 
 // WholeKey is Key without the keys of a batch's single documents, and without its costly hash.
 func (k Keyer) WholeKey(s topics.Scope, value []byte, header split.Lookup) ledger.Keyed {
-	keyed := k.set.inUse().keyRecord(keying{version3: k.set.followsVersion3()}, s, value, header)
-	k.linkUnsplit(&keyed, s, value, header)
+	read := reading{noHash: true}
+	keyed := k.set.inUse().keyRecord(&read, s, value, header)
+	k.addOlder(&keyed, &read, s, value, header)
 	return keyed
 }
 
@@ -146,7 +98,6 @@ const maxLinked = 200
 // looked up. A record has room for only two aliases, so only the first is also registered, which
 // finds a part in the same chunk.
 func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
-	s.numberRepeats(keyed, header)
 	at := slices.IndexFunc(keyed.Aliases, NamesBatch)
 	if s.preset.Hub && NamesBatch(keyed.Key.Key) {
 		at = slices.IndexFunc(keyed.Aliases, ledger.NamesEnvelope)
@@ -157,15 +108,12 @@ func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, 
 	if flow, _ := s.flowOf([]byte(of.String())); !flow.Splits() {
 		return
 	}
-	last, n := keyed, 0
-	for last.Previous != nil {
-		last = last.Previous
-	}
+	n := 0
 	for part := range container.Batch(value).Documents() {
 		if n++; n > maxLinked {
 			return
 		}
-		own := s.keyAfter(false, of, part, header)
+		own := s.key(of, part, header)
 		keys := slices.Concat(own.Aliases, []string{own.Key.Key})
 		i := slices.IndexFunc(keys, docalias.Is)
 		if i < 0 || own.OnDrift == ledger.DriftDeclared { // a change is meant to have a known number
@@ -175,11 +123,11 @@ func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, 
 			keyed.Aliases = append(keyed.Aliases, keys[i])
 			continue
 		}
-		linked := *keyed // always reviewed: to drop or pass it would lose or double its other documents
-		linked.Aliases, linked.AnyPayload, linked.OnDrift, linked.Previous = []string{keyed.Aliases[at], keys[i]}, true, ledger.DriftReview, nil
+		linked := byLastKey(*keyed) // always reviewed: to drop or pass it would lose or double its other documents
+		linked.Aliases, linked.OnDrift = []string{keyed.Aliases[at], keys[i]}, ledger.DriftReview
 		if s.preset.Hub {
 			linked.Key.Scope = own.Key.Scope
 		}
-		last.Previous, last = &linked, &linked
+		lookLast(keyed, linked)
 	}
 }

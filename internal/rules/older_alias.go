@@ -2,7 +2,6 @@ package rules
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"dedupledger/ledger"
@@ -14,21 +13,6 @@ const (
 	hashBody      = msgkey.HashBody + "/1"
 	hashUnstamped = msgkey.HashBody + "/2"
 )
-
-// documentClasses rejects moves that cannot apply.
-func (c *checker) documentClasses() {
-	moves := c.rule.DocumentClasses
-	for i, move := range moves.Value {
-		kind, _, _ := strings.Cut(move, "=")
-		why := msgkey.CheckClass(move)
-		if slices.ContainsFunc(moves.Value[:i], func(earlier string) bool { return strings.HasPrefix(earlier, kind+"=") }) {
-			why = "the type is named twice"
-		}
-		if why != "" {
-			c.report(moves.At, "document_classes", strconv.Quote(move), why)
-		}
-	}
-}
 
 // asEnvelope applies msgkey.Found.AsEnvelope if the flow knows the classes of documents.
 func (f *Flow) asEnvelope(found msgkey.Found, m *msgkey.Message) msgkey.Found {
@@ -57,13 +41,17 @@ func (f *Flow) applyClass(keyed *ledger.Keyed, m *msgkey.Message, document msgke
 
 // addFormer lets a version join its document's row from before key version 4, whose alias was
 // another. Otherwise a changed invoice would be NEW.
-func addFormer(keyed *ledger.Keyed, alias, former string) {
+func addFormer(keyed *ledger.Keyed, read *reading) {
+	alias, former := read.document.Key, read.number
+	if alias == "" || former == "" {
+		former = read.document.FormerAlias()
+	}
 	if former == "" || former == alias || former == keyed.Key.Key {
 		return
 	}
-	previous := *keyed
-	previous.Aliases = append(slices.DeleteFunc(slices.Clone(keyed.Aliases), func(key string) bool { return key == alias || key == former }), former)
-	previous.AnyPayload, keyed.Previous = true, &previous
+	previous := byLastKey(*keyed)
+	previous.Aliases = append(slices.DeleteFunc(slices.Clone(read.aliases), func(key string) bool { return key == alias || key == former }), former)
+	lookFirst(keyed, previous)
 }
 
 // followsVersion3 reports whether rows of key version 3 may still be live.

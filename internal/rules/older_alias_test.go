@@ -5,13 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/ledger"
 	"dedupledger/topics"
 )
-
-func (s *Set) key(of topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
-	return s.keyAfter(false, of, value, header)
-}
 
 func TestARuleMovesATypeForOnePartner(t *testing.T) {
 	t.Parallel()

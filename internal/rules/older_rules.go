@@ -9,6 +9,20 @@ import (
 	"dedupledger/topics"
 )
 
+// addOlder adds the look-ups of rows that other key rules have made. A hub whose rules have never changed has none.
+func (k Keyer) addOlder(keyed *ledger.Keyed, read *reading, of topics.Scope, value []byte, header split.Lookup) {
+	if keyed.Code != "" {
+		return
+	}
+	if k.set.followsVersion3() {
+		addFormer(keyed, read)
+	}
+	k.linkUnsplit(keyed, of, value, header)
+	if k.set.active != nil {
+		k.set.keepHolding(keyed, of, value, header)
+	}
+}
+
 // At returns a Keyer for the copies of a row that was first seen at a time. A document stays with the
 // rules that made its row when a hub moves to the preset or back, because their hashes differ.
 func (k Keyer) At(firstSeen time.Time) Keyer {
@@ -35,27 +49,21 @@ func (k Keyer) rules(s topics.Scope) *Set {
 //	an order passes over AS2, and the hub moves to the preset
 //	its change comes over SFTP, and joins the old row as a version
 func (s *Set) keepHolding(was *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
-	old := *was
-	old.AnyPayload = true
-	add := func(more ledger.Keyed) { more.Previous, was.Previous = was.Previous, &more }
 	if s.preset.Hub { // these rules have the mode of their time
-		now := s.active.keyAfter(false, of, value, header)
-		was.Observe, old.Observe, was.Previous = now.Observe, now.Observe, nil
+		now := s.active.key(of, value, header)
+		was.Observe, was.Previous = now.Observe, nil
 		if s.active.preset.Hub && now.Key.Key != was.Key.Key { // such as a type that was moved to another class
 			return
 		}
 	}
 	if s.preset.Hub != s.active.preset.Hub {
-		envelope := old
-		envelope.Fallback = true
-		add(envelope)
+		lookFirst(was, asFallback(*was))
 	}
-	if !ledger.IsDocumentKey(old.Key.Key) && !slices.ContainsFunc(old.Aliases, ledger.IsDocumentKey) {
+	if !ledger.IsDocumentKey(was.Key.Key) && !slices.ContainsFunc(was.Aliases, ledger.IsDocumentKey) {
 		return
 	}
 	for _, scope := range slices.Backward(s.channelScopes(of, was.Key)) {
-		old.Key.Scope, old.AnyIssuer, old.Both = scope, true, was.Both || scope != was.Key.Scope
-		add(old)
+		lookFirst(was, byDocument(*was, scope))
 	}
 }
 

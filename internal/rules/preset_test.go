@@ -103,7 +103,7 @@ func TestWholeKeyHasTheKeysOfABatchButNoHash(t *testing.T) {
 	const message = "UNH+%d+INVOIC:D:96A:UN'BGM+380+%[1]d+9'DTM+137:20261102:102'UNT+4+%[1]d'"
 	batch := []byte("UNB+UNOC:3+ALPHA+HUB+261102:0800+9'" + fmt.Sprintf(message, 1) + fmt.Sprintf(message, 2) + "UNZ+2+9'")
 	set, scope := presetSet(t), topics.Scope{Tenant: "acme", Flow: "as2"}
-	hashed, whole := set.keyAfter(false, scope, batch, nil), NewKeyer(set).WholeKey(scope, batch, nil)
+	hashed, whole := set.key(scope, batch, nil), NewKeyer(set).WholeKey(scope, batch, nil)
 	require.Equal(t, hashed.Key, whole.Key)
 	require.Equal(t, hashed.Aliases, whole.Aliases)
 	require.NotZero(t, hashed.CanonicalSHA256)

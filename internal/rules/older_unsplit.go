@@ -1,0 +1,62 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"dedupledger/internal/docalias"
+	"dedupledger/internal/payload/container"
+	"dedupledger/internal/payload/split"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// linkUnsplit lets a file join the row that its interchange got before the flow was split,
+// whatever its payload. Otherwise a batch that returns with one correction would pass again.
+func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
+	for _, earlier := range k.EarlierRules() {
+		scope := of.String()
+		before, ours := earlier.Keyer.(Keyer)
+		if keyed.Document.Kind != "" || !ours || !k.splits(scope) || before.splits(scope) || earlier.Wrong(scope) || !isStagedOrBatch(value, header) {
+			continue
+		}
+		old := before.set.key(of, value, header)
+		own := slices.Concat(keyed.Aliases, []string{keyed.Key.Key})
+		for _, key := range slices.Concat(old.Aliases, []string{old.Key.Key}) { // a signed file's envelope is an alias
+			if old.Code != "" || old.Key.Scope == keyed.Key.Scope && slices.Contains(own, key) || docalias.Is(key) || strings.HasPrefix(key, msgkey.Content+":") {
+				continue
+			}
+			linked := byLastKey(*keyed)
+			linked.Key.Scope, linked.Aliases = old.Key.Scope, nil
+			if key != keyed.Key.Key {
+				others := slices.DeleteFunc(slices.Clone(keyed.Aliases), func(alias string) bool { return alias == key })
+				linked.Aliases = slices.Concat(others[:min(len(others), ledger.MaxAliases-1)], []string{key})
+			}
+			lookFirst(keyed, linked)
+		}
+		if at := slices.IndexFunc(old.Aliases, NamesBatch); at >= 0 && k.set.Preset().Hub { // it may return on any channel
+			for _, channel := range before.set.channelScopes(of, old.Key) {
+				linked := byLastKey(old)
+				linked.Key.Scope, linked.Key.Key, linked.Aliases, linked.Both, linked.Observe = channel, old.Aliases[at], nil, true, keyed.Observe
+				lookFirst(keyed, linked)
+			}
+		}
+	}
+}
+
+func (k Keyer) splits(scope string) bool {
+	flow, known := k.set.Flow(scope)
+	return known && flow.Splits()
+}
+
+// isStagedOrBatch is false for the parts that a gateway has cut, which the old key confused.
+func isStagedOrBatch(value []byte, header split.Lookup) bool {
+	if header != nil {
+		if _, staged := header(split.HeaderOrigin, 0); staged {
+			return true
+		}
+	}
+	content, _ := container.Content(value, header)
+	return split.Read(content, true).Messages > 1
+}
