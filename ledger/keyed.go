@@ -1,5 +1,7 @@
 package ledger
 
+import "context"
+
 // OnDrift is a flow's treatment of a known key with a different payload.
 type OnDrift uint8
 
@@ -48,8 +50,8 @@ type Keyed struct {
 	// RecordClock measures the window by the records' timestamps (window_clock: record).
 	RecordClock bool
 
-	// Previous is the result under earlier key rules, if it has other keys that may still
-	// be live. It may have a Previous of its own.
+	// Previous has other keys, which the record takes if they are live: its sender's ID, the
+	// documents in its batch, or its keys under earlier rules. It may have a Previous of its own.
 	Previous *Keyed
 	// AnyPayload, AnyIssuer and Document are as in Registration.
 	AnyPayload, AnyIssuer bool
@@ -58,4 +60,11 @@ type Keyed struct {
 	Fallback bool
 	// Outranks prefers that row even to one with the same payload, because it holds a later version.
 	Outranks bool
+}
+
+// PayloadFinder looks up keys without registering them.
+type PayloadFinder interface {
+	// SamePayload returns the indexes of the registrations that have a live key with an
+	// equal payload.
+	SamePayload(ctx context.Context, regs []Registration) ([]int, error)
 }

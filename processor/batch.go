@@ -20,7 +20,7 @@ type item struct {
 	observe   bool // the flow is in observe mode
 	noPayload bool // the flow omits the payload of duplicates
 
-	previous *ledger.Keyed // see usePreviousKeys
+	previous *ledger.Keyed // see keyChooser
 	rekeyed  bool          // it has got such keys
 
 	res     *ledger.Result

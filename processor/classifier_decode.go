@@ -108,14 +108,10 @@ func (cl *classifier) decodeRun(ctx context.Context, d *decoder, run []item, key
 	route := cl.router.routes[run[0].rec.Topic]
 	for i := range run {
 		it := &run[i]
-		keyed, err := d.decode(ctx, it.reg, it.rec, it.reg.Origin, route)
-		if err != nil {
+		if err := d.decodeItem(ctx, it, route, keys[i:i:i+1]); err != nil {
 			return err
 		}
-		it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
-		if it.reg.Reason == "" {
-			it.reg.Keys = appendKeys(keys[i:i:i+1], keyed.Key, keyed.Aliases)
-		} else if !it.reg.IsTombstone() {
+		if it.reg.Reason != "" && !it.reg.IsTombstone() {
 			it.reg.Sender, it.reg.Document.Number = cl.cfg.Sender.of(d.input, it.rec), cl.cfg.Numbers.of(d.input, it.rec)
 		}
 	}
@@ -143,6 +139,16 @@ type decoder struct {
 	fixed  scoped            // the last fixed scope
 	json   []byte            // the last decoded value
 	ended  context.Context   //nolint:containedctx // see impatient
+}
+
+// decodeItem gives an item its own keys, which it appends to room.
+func (d *decoder) decodeItem(ctx context.Context, it *item, route *topics.Route, room []ledger.Key) error {
+	keyed, err := d.decode(ctx, it.reg, it.rec, it.reg.Origin, route)
+	it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
+	if err == nil && it.reg.Reason == "" {
+		it.reg.Keys = appendKeys(room, keyed.Key, keyed.Aliases)
+	}
+	return err
 }
 
 // decode fills in r except for its keys, which it returns. It sets a reason code

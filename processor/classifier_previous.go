@@ -53,7 +53,17 @@ func (e *env) namespaceOf(it *item) string {
 	return strings.TrimPrefix(key.Scope, scope.Tenant+":")
 }
 
-// usePreviousKeys gives a record its keys under replaced rules if one of them is live with
+// keyChooser decides under which keys decoded records are registered. The filter, the API, the
+// import and explain all use it.
+type keyChooser struct {
+	current *decoder
+	routes  map[string]*topics.Route
+	ledger  PayloadFinder // if nil, each record keeps its own keys
+	// verify fails if PostgreSQL has lost the row of a key that is about to be looked up. It may be nil.
+	verify func(context.Context, *batch) error
+}
+
+// choose gives a record its keys under replaced rules if one of them is live with
 // the same payload. A resend is then SEEN, and a redelivered original still finds its own
 // row. An alias would not do: it would also match the distinct documents that those rules
 // confused. Keys with AnyPayload count whatever the payload is.
@@ -65,43 +75,49 @@ func (e *env) namespaceOf(it *item) string {
 // The lookup needs no lock, because an activation fences the filters that make such keys.
 // If the row ends before the registration, the record is NEW under its previous key, and
 // its copies find that row in the same way.
-func (cl *classifier) usePreviousKeys(ctx context.Context, b *batch) error {
-	if cl.cfg.Ledger.Previous == nil {
+func (k keyChooser) choose(ctx context.Context, items []item) error {
+	for i := range items {
+		it := &items[i]
+		it.reg.RecordTime, it.reg.Observe = topics.RecordTime(it.rec), it.observe && it.reg.Reason != topics.CodeRecordTooLarge
+	}
+	if k.ledger == nil {
 		return nil
 	}
-	c, err := cl.previousKeys(ctx, b)
+	c, err := k.candidates(ctx, items)
 	if err != nil || len(c.of) == 0 {
 		return err
 	}
-	if _, err := cl.losses.verifyOrigins(ctx, cl.losses.startLookup(ctx, c.asBatch())()); err != nil {
-		return err // PostgreSQL has lost the row of such a key
+	if k.verify != nil {
+		if err := k.verify(ctx, c.asBatch()); err != nil {
+			return err
+		}
 	}
-	return c.choose(ctx, cl.cfg.Ledger.Previous)
+	return c.takeBest(ctx)
 }
 
-// previousKeys returns the registrations that the batch would have under replaced rules.
-func (cl *classifier) previousKeys(ctx context.Context, b *batch) (*candidates, error) {
-	c := &candidates{routes: cl.router.routes, current: decoder{input: cl.cfg.Input, keyer: cl.cfg.Keyer, values: cl.cfg.Values}}
-	for i := range b.items {
-		it := &b.items[i]
-		c.addAll(ctx, it, it.reg, it.previous, cl.cfg.Input, false)
+// candidates returns the other registrations that the items may get.
+func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, error) {
+	c := &candidates{keyChooser: k}
+	for i := range items {
+		it := &items[i]
+		c.addAll(ctx, it, it.reg, it.previous, k.current.input, false)
 	}
-	history, ok := cl.cfg.Keyer.(RuleHistory)
+	history, ok := k.current.keyer.(RuleHistory)
 	if !ok {
 		return c, nil
 	}
 	for _, rules := range history.EarlierRules() {
-		d := decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: cl.cfg.MaxRecord}
+		d := decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: k.current.maxRecord}
 		if rules.Avro {
-			d.values = cl.cfg.Values
+			d.values = k.current.values
 		}
-		for i := range b.items {
-			it := &b.items[i]
+		for i := range items {
+			it := &items[i]
 			if !rules.Differ(it.reg.Account) {
 				continue
 			}
 			var r ledger.Registration
-			keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, cl.router.routes[it.rec.Topic])
+			keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, k.routes[it.rec.Topic])
 			if err != nil {
 				return nil, err
 			}
@@ -117,11 +133,9 @@ func (cl *classifier) previousKeys(ctx context.Context, b *batch) (*candidates, 
 
 // candidates are registrations that items may get in place of their own.
 type candidates struct {
+	keyChooser
 	lookups []ledger.Registration // what must be live with the same payload
 	of      []candidate           // parallel to lookups
-
-	current decoder
-	routes  map[string]*topics.Route
 }
 
 type candidate struct {
@@ -140,9 +154,9 @@ const (
 	byPayload
 )
 
-// choose gives each item its best candidate that is live. Among equals the newest rules win.
-func (c *candidates) choose(ctx context.Context, ledgerOf PayloadFinder) error {
-	found, err := ledgerOf.SamePayload(ctx, c.lookups)
+// takeBest gives each item its best candidate that is live. Among equals the newest rules win.
+func (c *candidates) takeBest(ctx context.Context) error {
+	found, err := c.ledger.SamePayload(ctx, c.lookups)
 	if err != nil {
 		return err
 	}
@@ -162,7 +176,7 @@ func (c *candidates) choose(ctx context.Context, ledgerOf PayloadFinder) error {
 		}
 	}
 	if len(own) > 0 {
-		if found, err = ledgerOf.SamePayload(ctx, own); err != nil {
+		if found, err = c.ledger.SamePayload(ctx, own); err != nil {
 			return err
 		}
 		for _, i := range found {
@@ -170,6 +184,7 @@ func (c *candidates) choose(ctx context.Context, ledgerOf PayloadFinder) error {
 		}
 	}
 	for it, of := range best {
+		of.reg.Observe = of.observe
 		*it.reg, it.observe, it.noPayload, it.rekeyed = of.reg, of.observe, of.noPayload, true
 	}
 	return nil

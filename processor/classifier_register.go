@@ -52,11 +52,11 @@ func (cl *classifier) findKeys(ctx context.Context, p *part, b *batch) error {
 
 // chooseKeys decides between the current and the previous keys of decoded records.
 func (cl *classifier) chooseKeys(ctx context.Context, b *batch) error {
-	for i := range b.items {
-		b.regs[i].RecordTime = topics.RecordTime(b.items[i].rec)
-		b.regs[i].Observe = b.items[i].observe && b.regs[i].Reason != topics.CodeRecordTooLarge
+	verify := func(ctx context.Context, lookups *batch) error {
+		_, err := cl.losses.verifyOrigins(ctx, cl.losses.startLookup(ctx, lookups)())
+		return err
 	}
-	return cl.usePreviousKeys(ctx, b)
+	return keyChooser{&newDecoders(cl.cfg)[0], cl.router.routes, cl.cfg.Ledger.Previous, verify}.choose(ctx, b.items)
 }
 
 // registerChunk registers a chunk. If PostgreSQL rejects its data, it bisects the

@@ -2,7 +2,9 @@ package processor
 
 import (
 	"context"
+	"errors"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/changes"
@@ -35,19 +37,47 @@ func (a *Evaluator) Topic(topic string) *TopicEvaluator {
 	return &TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: valuesOf(a.Values, topic, true), maxRecord: a.MaxRecord}, route}
 }
 
-// Registration builds the registration for a raw record. Its Account is
+// Registration builds the registration for a raw record in an empty ledger. Its Account is
 // ledger.UnreadableScope if the scope cannot be parsed. An error means that the Schema
 // Registry did not answer; it says nothing about the record.
 func (t *TopicEvaluator) Registration(ctx context.Context, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
-	var r ledger.Registration
-	keyed, err := t.decoder.decode(ctx, &r, rec, o, t.route)
-	switch {
-	case err != nil:
+	r := ledger.Registration{Origin: o}
+	it := item{rec: rec, reg: &r}
+	err := t.decoder.decodeItem(ctx, &it, t.route, nil)
+	if r.Observe = it.observe && len(r.Keys) > 0; err != nil {
 		r.Reason = topics.CodeRegistryUnavailable
-	case r.Reason == "":
-		r.Keys, r.Observe = appendKeys(nil, keyed.Key, keyed.Aliases), keyed.Observe
 	}
 	return r, err
+}
+
+// Registrations returns what the filter would register for records with these origins. A record
+// gets other keys than its own if previous has a row that it belongs to, as under replaced rules.
+func (t *TopicEvaluator) Registrations(ctx context.Context, previous ledger.PayloadFinder, recs []*kgo.Record, origins []ledger.Origin) ([]ledger.Registration, error) {
+	regs, items, routes := make([]ledger.Registration, len(recs)), make([]item, len(recs)), map[string]*topics.Route{}
+	for i, rec := range recs {
+		regs[i].Origin, items[i], routes[rec.Topic] = origins[i], item{rec: rec, reg: &regs[i]}, t.route
+		if err := t.decoder.decodeItem(ctx, &items[i], t.route, nil); err != nil {
+			return regs, err
+		}
+	}
+	return regs, keyChooser{current: &t.decoder, routes: routes, ledger: previous}.choose(ctx, items)
+}
+
+// Choose is [TopicEvaluator.Registrations] for one record.
+func (a *Evaluator) Choose(ctx context.Context, previous ledger.PayloadFinder, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
+	regs, err := a.Topic(rec.Topic).Registrations(ctx, previous, []*kgo.Record{rec}, []ledger.Origin{o})
+	return regs[0], err
+}
+
+// Request is Choose for a document that came through the API.
+func (a *Evaluator) Request(ctx context.Context, previous PayloadFinder, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
+	t := TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: a.Values, maxRecord: a.MaxRecord}, &topics.Route{Scope: scope}}
+	// A record without an ID gets a key from its address, so the attempt must stand for one.
+	address := ledger.Origin{Topic: ledger.TopicID(uuid.NewSHA1(uuid.Nil, []byte(o.Client+"/"+o.Attempt)))}
+	regs, err := t.Registrations(ctx, previous, []*kgo.Record{rec}, []ledger.Origin{address})
+	r := regs[0]
+	r.Origin, r.RecordClock, r.Attempt = o, false, ""
+	return r, errors.Join(err, ctx.Err())
 }
 
 // Value returns what the extractors read: the value, or the JSON form of an Avro record.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/uuid"
@@ -78,14 +79,34 @@ func (r *run) isRepeat(reg *ledger.Registration) bool {
 	return first >= 0 && r.regs[first].PayloadSHA256 != reg.PayloadSHA256
 }
 
+// compiled has the rules of each setting, which all runs share.
+var compiled sync.Map
+
 // flowOf returns the rules under which the ith record is sent.
 func (r *run) flowOf(i int) flow {
-	settings := fmt.Sprintf("topics: {scopes: {%s: '%s:%s'}}\nflows: [{match: '*:*', %s}]", rawTopic, r.topic, r.sends[i].channel, r.sends[i].flow)
+	s := &r.sends[i]
+	if f, known := r.flows[s.channel+s.flow]; known {
+		return f
+	}
+	cfg, set := r.compile(s.flow)
+	cfg.Topics.Scopes = map[string]string{rawTopic: r.topic.String() + ":" + s.channel}
+	router, err := cfg.Router()
+	require.NoError(r.t, err)
+	r.flows[s.channel+s.flow] = flow{&processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, set}
+	return r.flows[s.channel+s.flow]
+}
+
+func (r *run) compile(flow string) (config.Config, *rules.Set) {
+	type loaded struct {
+		cfg *config.Config
+		set *rules.Set
+	}
+	settings := fmt.Sprintf("topics: {scopes: {%s: 'any:in'}}\nflows: [{match: '*:*', %s}]", rawTopic, flow)
 	if r.hub {
 		settings += "\npreset: hub"
 	}
-	if f, known := r.flows[settings]; known {
-		return f
+	if l, known := compiled.Load(settings); known {
+		return *l.(loaded).cfg, l.(loaded).set
 	}
 	path := filepath.Join(r.t.TempDir(), "dedup.yaml")
 	require.NoError(r.t, os.WriteFile(path, []byte(settings), 0o600))
@@ -93,10 +114,20 @@ func (r *run) flowOf(i int) flow {
 	require.NoError(r.t, err)
 	set, err := cfg.Rules()
 	require.NoError(r.t, err)
-	router, err := cfg.Router()
-	require.NoError(r.t, err)
-	r.flows[settings] = flow{&processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, set}
-	return r.flows[settings]
+	compiled.Store(settings, loaded{cfg, set})
+	return *cfg, set
+}
+
+// chooseKeys makes the filter's look-ups for a chunk. A change stream's keys depend on its earlier records instead.
+func (r *run) chooseKeys(from, to int) {
+	previous, _ := r.store.(ledger.PayloadFinder)
+	for i := from; i < to; i++ {
+		if reg := &r.regs[i]; len(reg.Keys) > 0 && !changes.Concerns(reg) {
+			var err error
+			*reg, err = r.flowOf(i).Choose(r.t.Context(), previous, r.sends[i].record, reg.Origin)
+			require.NoError(r.t, err)
+		}
+	}
 }
 
 func (r *run) raw(offset int64) *records.Record {
@@ -119,6 +150,7 @@ func (r *run) advances(from, to int) (all []ledger.Advance) {
 func (r *run) register(from, size int) *run {
 	for from < len(r.regs) {
 		to := r.untilRelease(from, min(from+size, len(r.regs)))
+		r.chooseKeys(from, to)
 		answer, err := r.store.Register(r.t.Context(), &ledger.Chunk{Gate: ledger.IngressKafka, Advances: r.advances(from, to), Registrations: r.regs[from:to]})
 		require.NoError(r.t, err)
 		copy(r.results[from:], answer.Results)
@@ -225,7 +257,7 @@ func (r *run) withItems() []string {
 func (r *run) explained() (all []string) {
 	for i, s := range r.sends {
 		f := r.flowOf(i)
-		in := explain.Inspector{Ledger: postgres, Records: rawLog{run: r}, Evaluator: f, Rules: rules.NewKeyer(f.set), Flows: explain.Flows{Set: f.set}}
+		in := explain.Inspector{Ledger: postgres, Previous: postgres, Records: rawLog{run: r}, Evaluator: f, Rules: rules.NewKeyer(f.set), Flows: explain.Flows{Set: f.set}}
 		report, err := in.Inspect(r.t.Context(), everyone{}, ledger.RecordAddress{Topic: rawTopic, Partition: s.record.Partition, Offset: s.record.Offset}, ledger.Span{})
 		require.NoError(r.t, err)
 		today, recorded := result(report.Today.Verdict, report.Today.Reason), result(report.Verdict())

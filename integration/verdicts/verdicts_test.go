@@ -100,3 +100,14 @@ func (c *verdictCase) check(t *testing.T) {
 	agree("reference", head.verdicts(), reference.register(0, all).verdicts())
 	agree("reference redelivered", head.verdicts(), reference.register(0, all).verdicts())
 }
+
+// The look-up reads stored rows, so this is no case for one chunk.
+func TestExplainFollowsADocumentToTheRowOfItsSendersID(t *testing.T) {
+	t.Parallel()
+	cases, err := parseCases("case\npreset hub\nsend `a note` @dedup-key=a -> NEW\nsend invoice.ubl @dedup-key=a -> DRIFT hash.not_comparable +review\n" +
+		"send invoice.ubl @dedup-key=b -> NEW")
+	require.NoError(t, err)
+	r := newRun(t, &cases[0], postgres).register(0, 1)
+	require.Equal(t, cases[0].wanted(), r.withItems())
+	require.Equal(t, cases[0].verdicts(), r.explained())
+}

@@ -42,6 +42,7 @@ type Config struct {
 	Records  Records                        // nil without Kafka
 	Kind     func(topic string) topics.Kind // classifies a topic; optional
 	Judge    explain.Evaluator
+	Previous ledger.PayloadFinder                             // for Judge; optional
 	Avro     func(ctx context.Context, payload []byte) []byte // see diff.Avro; optional
 	Flows    explain.Flows
 	Console  Console
@@ -131,7 +132,7 @@ func newServer(cfg Config) *server {
 	s := &server{cfg: cfg, log: cfg.Log, mux: http.NewServeMux(), limits: limits{now: time.Now}}
 	s.bodies = &bodyBudget{perClient: max(minClientBudget, cfg.MaxBody), held: map[string]int64{}}
 	s.scans, s.batches, s.work = fair.NewLimiter(maxScans), fair.NewLimiter(2*tenantTurns()), newPayloadWork()
-	s.inspector = &explain.Inspector{Ledger: cfg.Ask, Records: cfg.Records, Kind: cfg.Kind, Evaluator: cfg.Judge, Rules: cfg.Rules, Flows: cfg.Flows}
+	s.inspector = &explain.Inspector{Ledger: cfg.Ask, Previous: cfg.Previous, Records: cfg.Records, Kind: cfg.Kind, Evaluator: cfg.Judge, Rules: cfg.Rules, Flows: cfg.Flows}
 	s.api = humago.New(s.mux, huma.Config{
 		OpenAPI: &huma.OpenAPI{
 			OpenAPI: "3.1.0",

@@ -103,7 +103,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(), Archive: archived,
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Purged: a.cold.Purged, Installation: Installation(a.Config),
-		Judge:   a.evaluator,
+		Judge: a.evaluator, Previous: a.cold,
 		Decode:  a.decodeDocument,
 		Avro:    a.avroAsJSON,
 		Flows:   explain.Flows{Set: set, Input: input},

@@ -14,6 +14,7 @@ import (
 // Evaluator evaluates a raw record exactly as the filter does.
 type Evaluator interface {
 	Registration(rec *kgo.Record, o ledger.Origin) ledger.Registration
+	Choose(ctx context.Context, previous ledger.PayloadFinder, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error)
 	Value(rec *kgo.Record) []byte // as the extractors read it
 	Decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string)
 }
@@ -40,6 +41,7 @@ type Ledger interface {
 // Its errors are ErrHidden, NotFoundError, ExpiredError, *ReadError, or the ledger's.
 type Inspector struct {
 	Ledger    Ledger
+	Previous  ledger.PayloadFinder           // if nil, each record has its own keys
 	Records   Records                        // nil without Kafka
 	Kind      func(topic string) topics.Kind // optional
 	Evaluator Evaluator

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -64,7 +65,7 @@ func goneReason(err error) string {
 }
 
 // findByRaw reruns the extractors and looks the record up in the ledger.
-func (in *Inspector) findByRaw(ctx context.Context, q *inspection, rec *records.Record) error {
+func (in *Inspector) findByRaw(ctx context.Context, q *inspection, rec *records.Record) (err error) {
 	reg := in.Evaluator.Registration(rec.Record, rec.Origin())
 	if scope, _ := topics.ParseScope(reg.Account); !maySee(q.tenants, scope) {
 		return ErrHidden
@@ -79,7 +80,40 @@ func (in *Inspector) findByRaw(ctx context.Context, q *inspection, rec *records.
 		// Earlier rules may have found a key, so scan around the record's timestamp.
 		q.span = ledger.Span{Since: rec.Timestamp.Add(-time.Hour), Until: rec.Timestamp.Add(7 * 24 * time.Hour)}
 	}
-	return in.findRecorded(ctx, q, place, reg.Keys)
+	if err := in.findRecorded(ctx, q, place, reg.Keys); err != nil || in.Previous == nil || len(reg.Keys) == 0 {
+		return err
+	}
+	reg, err = in.Evaluator.Choose(ctx, asRecorded{in, q, place}, rec.Record, rec.Origin())
+	return err
+}
+
+// asRecorded answers the filter's look-ups for a record as they were answered at its time. Since
+// then, the row that it met may have expired, or a release may have given its own key a row.
+type asRecorded struct {
+	*Inspector
+	q     *inspection
+	place ledger.RecordAddress
+}
+
+func (a asRecorded) SamePayload(ctx context.Context, lookups []ledger.Registration) (found []int, err error) {
+	var keys []ledger.Key
+	for i := range lookups {
+		keys = append(keys, lookups[i].Keys[0])
+	}
+	if a.q.key() == "" {
+		if err := a.findRecorded(ctx, a.q, a.place, slices.Compact(slices.Clone(keys))); err != nil {
+			return nil, err
+		}
+	}
+	scope, _ := a.q.keyOf()
+	recorded := func(k ledger.Key) bool { return a.q.key() == "" || k.Scope == scope && k.Key == a.q.key() }
+	live, err := a.Previous.SamePayload(ctx, lookups)
+	for i, k := range keys {
+		if recorded(k) && (slices.Contains(live, i) || lookups[i].AnyPayload && !recorded(a.q.reg.Keys[0])) {
+			found = append(found, i)
+		}
+	}
+	return found, err
 }
 
 // findByCopy follows an output record to its raw record, or falls back on its headers.
