@@ -124,12 +124,13 @@ func (s *saver) flush(ctx context.Context, last bool) error {
 	return nil
 }
 
-// flushQuietly saves the committed offsets of revoked partitions. A rejection is
-// expected if the next owner has already written its fencing token.
-func (s *saver) flushQuietly(ctx context.Context, events []event) {
+// flushQuietly saves the committed offsets at a rebalance, also of the partitions that stay: a stop
+// may come before they run again. A rejection is expected if the next owner has already written
+// its fencing token.
+func (s *saver) flushQuietly(ctx context.Context) {
 	var as []ledger.Advance
-	for _, e := range events {
-		if p := s.assigned.parts[e.topicPartition]; !e.gained && p != nil && p.phase == running && p.Unsaved() {
+	for _, p := range s.assigned.parts {
+		if p.phase == running && p.Unsaved() {
 			as = append(as, p.advance(p.Decided()))
 		}
 	}
@@ -137,6 +138,6 @@ func (s *saver) flushQuietly(ctx context.Context, events []event) {
 		return
 	}
 	if err := s.cfg.Ledger.Positions.Flush(ctx, as); err != nil {
-		s.log.Debug("positions of revoked partitions were not flushed", "error", err)
+		s.log.Debug("positions were not flushed at a rebalance", "error", err)
 	}
 }

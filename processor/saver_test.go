@@ -68,3 +68,23 @@ func TestTheLastFlushWarnsUnlessItWasFenced(t *testing.T) {
 		require.Equal(t, 1, strings.Count(logged.String(), "level="))
 	}
 }
+
+// A rebalance also suspends the partitions that a session keeps, and a stop saves only running ones.
+func TestAStopRightAfterARebalanceLeavesNoOffsetUnsaved(t *testing.T) {
+	t.Parallel()
+	l := newMemLedger()
+	key := ledger.PositionKey{Partition: ledger.Partition{Topic: ledger.TopicID{1}}, Topic: rawTopic, Group: "dedup"}
+	kept := &part{topicPartition: topicPartition{rawTopic, 0}, id: key.Partition, token: ledger.NewFencingToken()}
+	_, err := l.OpenPosition(t.Context(), key, kept.token, at(0, 5), ledger.Outputs{})
+	require.NoError(t, err)
+	kept.Loaded(0, at(0, 5), at(0, 5))
+	kept.start(at(0, 5), at(0, 5), ledger.Outputs{})
+	kept.Commit(at(0, 7), ledger.Outputs{cleanTopic: {0: 2}})
+	s := newSession(&env{cfg: &Config{Ledger: Ledger{Positions: l}}, state: &sessionState{}, log: slog.New(slog.DiscardHandler)})
+	s.assigned.parts = map[topicPartition]*part{kept.topicPartition: kept}
+
+	s.saver.flushQuietly(t.Context())
+	kept.retry(0)
+	require.NoError(t, s.saver.flush(t.Context(), true))
+	require.Equal(t, at(0, 7), l.positions[key.Partition].W)
+}

@@ -319,7 +319,7 @@ func (c *campaign) settle(ctx context.Context) error {
 		names = append(names, c.tail.gens.names(name)...)
 	}
 	late := c.awaitHandled(within, names...)
-	if err := errors.Join(late, c.doctor(ctx)); err != nil {
+	if err := errors.Join(late, c.awaitSaved(within), c.doctor(ctx)); err != nil {
 		c.unsettled = append(c.unsettled, err)
 	}
 	for _, way := range c.crew.running() {
@@ -329,6 +329,24 @@ func (c *campaign) settle(ctx context.Context) error {
 	}
 	if late != nil {
 		c.say("judging although %v", late)
+	}
+	return nil
+}
+
+// awaitSaved waits until the filters have saved each committed offset. A stop saves only running
+// partitions, and after the last fault one may still be waiting for its new owner.
+func (c *campaign) awaitSaved(ctx context.Context) error {
+	db, err := c.s.asAdmin(ctx)
+	if err != nil {
+		return err
+	}
+	defer db.Close(context.WithoutCancel(ctx))
+	const all = `select not exists (select from dedup_filtered_positions_1() where (w_epoch, w_offset) < (d_epoch, d_offset))`
+	if err := rig.Until(ctx, func() (saved bool, err error) {
+		err = db.QueryRow(ctx, all).Scan(&saved)
+		return saved, err
+	}); err != nil {
+		return fmt.Errorf("waiting for the committed offsets to be saved: %w", err)
 	}
 	return nil
 }
