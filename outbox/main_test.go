@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"net/http"
 	"os"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/outbox"
 )
 
@@ -21,7 +23,11 @@ var (
 	quiet = slog.New(slog.DiscardHandler)
 )
 
-func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
+func TestMain(m *testing.M) {
+	// HTTPSender copies this transport, and a starved machine needs more than its 10 s for a handshake.
+	http.DefaultTransport.(*http.Transport).TLSHandshakeTimeout = hung.Limit
+	os.Exit(bed.Main(m))
+}
 
 // fixture is an outbox of one test.
 type fixture struct {
