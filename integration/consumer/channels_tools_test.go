@@ -97,7 +97,29 @@ func TestAHubOfRelease050MovesToThePresetAndBack(t *testing.T) {
 	m.pass(t, m.round(all, 0, 1)...)
 
 	m.move(t, filter, m.with(path))
-	clean := m.pass(t, m.round(all, 0, 0)...)
+	m.requireEachVersionOnce(t, m.pass(t, m.round(all, 0, 0)...))
+}
+
+func TestVersionsUnderThePresetGoOnAcrossAnUpgradeAndBack(t *testing.T) {
+	t.Parallel()
+	old, err := released.V060.Program(t.Context())
+	require.NoError(t, err)
+	path, err := program.Path()
+	require.NoError(t, err)
+	m := &mover{channelHub: newChannelHub(t, old)}
+	var clean []*kgo.Record
+	for channel, binary := range []string{old, path, old} {
+		filter := runFilter(t, m.with(binary, withPreset))
+		m.pass(t, m.round(len(m.versions), 15, channel)...)
+		require.NoError(t, m.with(path).Migrate(t.Context(), m.owner))
+		clean = m.pass(t, m.round(len(m.versions), 0, channel+1)...)
+		require.NoError(t, filter.Terminate(t.Context()))
+	}
+	m.requireEachVersionOnce(t, clean)
+}
+
+func (m *mover) requireEachVersionOnce(t *testing.T, clean []*kgo.Record) {
+	t.Helper()
 	next, firstID := map[string]int{}, map[string]string{}
 	for _, r := range clean {
 		one := state{}

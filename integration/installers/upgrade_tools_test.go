@@ -54,3 +54,29 @@ func TestAnUpgradeKeepsItsKeysUntilTheHubIsMoved(t *testing.T) {
 		})
 	}
 }
+
+// The last release installs a hub with the preset and splitting. Each program must hold the resends of the other.
+func TestAHubWithThePresetIsUpgradedAndRolledBack(t *testing.T) {
+	t.Parallel()
+	old := t.TempDir()
+	require.NoError(t, released.Last().Unpack(t.Context(), old))
+	oldBinary, err := released.Last().Program(t.Context())
+	require.NoError(t, err)
+	s := newSite(t)
+	s.binary = oldBinary
+	s.up(t, compose(t, old))
+	first, topics := s.send(t, "acme:as2", inbox), s.topics(t)
+	require.Equal(t, inboxVerdicts, verdicts(first))
+
+	replace := func(binary, files, known, added string) {
+		clean := s.clean(t)
+		s.binary = binary
+		s.up(t, compose(t, files))
+		require.Equal(t, topics, s.topics(t))
+		require.Equal(t, keys(first), keys(s.send(t, known+":sftp", inbox)))
+		require.Equal(t, clean, s.clean(t), "resends of %s over another channel", known)
+		require.Equal(t, inboxVerdicts, verdicts(s.send(t, added+":as2", inbox)), added)
+	}
+	replace(current(t), checkout, "acme", "beta")
+	replace(oldBinary, old, "beta", "gamma")
+}
