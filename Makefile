@@ -7,22 +7,25 @@ GO ?= go
 ARGS ?=
 # Handed to go test: make test TESTFLAGS='-race -run Kill'
 TESTFLAGS ?=
-# Narrows a test target: make test PACKAGES=./integration
+# Chooses the packages of a test target: make test PACKAGES=./integration
 PACKAGES ?= ./...
 FUZZTIME ?= 30s
 
 # Each set of build flags compiles every dependency again. All targets share
-# this one; the race detector is the only other.
-export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+# this one; the race detector is the only other. No target links debug data.
+SHARED_FLAGS := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(filter-out $(SHARED_FLAGS),$(shell $(GO) env GOFLAGS)) $(SHARED_FLAGS)
 export CGO_ENABLED ?= 0
+# The compiler and the linker collect less garbage, but not the programs that they build.
+LESS_GC := -toolexec 'env GOGC=400'
 
 # Test brokers are short-lived: the JVM's optimising compiler costs more than it saves.
-WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run ./internal/devservices/cmd/with-services --
+WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run $(LESS_GC) ./internal/devservices/cmd/with-services --
 # Tests create hundreds of topics and databases, which is faster in memory. Benchmarks use the disk.
 RAM_DISK := $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8000000 { print "/dev/shm" }')
-test test-full test-tools test-slow controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
+test test-race test-full test-tools test-slow controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 # No test may ask a cloud's metadata service for credentials.
-test test-unit test-full test-tools test-slow controls: export AWS_EC2_METADATA_DISABLED := true
+test test-unit test-race test-full test-tools test-slow controls: export AWS_EC2_METADATA_DISABLED := true
 SUITE = env GO='$(GO)' PACKAGES='$(PACKAGES)' .ci/suite
 NPM := node_modules/.package-lock.json
 PYTHON := .services/python
@@ -30,8 +33,6 @@ VENV := .services/schemathesis
 SCHEMATHESIS = SCHEMATHESIS='$(abspath $(VENV))/bin/schemathesis' SCHEMATHESIS_ARGS='$(ARGS)'
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-GOLANGCI_VERSION := v2.15.0
-GOLANGCI := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 
 .PHONY: help
 help: ## list the targets
@@ -40,7 +41,7 @@ help: ## list the targets
 
 .PHONY: demo
 demo: ## show the filter at work on built-in services; ARGS=./inbox filters your files, ARGS=--exit ends by itself
-	@echo 'building bin/dedup (the first time Go fetches and compiles the libraries: a minute or two)'
+	@echo 'building bin/dedup (the first time Go fetches and compiles the libraries: about 4 minutes on two cores)'
 	@$(MAKE) --no-print-directory build
 	bin/dedup demo $(ARGS)
 
@@ -61,7 +62,7 @@ BINARY := bin/dedup
 
 .PHONY: build
 build: ## build the static program bin/dedup; TAGS=nodemo leaves out the demo
-	CGO_ENABLED=0 $(GO) build -buildvcs=false -trimpath -tags '$(TAGS)' -ldflags '-s -w -X main.version=$(VERSION)' -o '$(BINARY)' ./cmd/dedup
+	CGO_ENABLED=0 $(GO) build $(LESS_GC) -buildvcs=false -tags '$(TAGS)' -ldflags '-s -w -X main.version=$(VERSION)' -o '$(BINARY)' ./cmd/dedup
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 .PHONY: dist
@@ -75,22 +76,27 @@ chart: ## generate the Helm chart's schema, and deploy/kubernetes from the chart
 
 .PHONY: compat
 compat: ## check that nothing of a release is removed or changed; needs Git history
-	@$(GO) run -buildvcs=false ./internal/dev/compat/cmd/compat
+	@GOGC=400 $(GO) run -buildvcs=false ./internal/dev/compat/cmd/compat
 
 .PHONY: test-unit
 test-unit: ## run the tests that need no services
 	@$(SUITE) unit $(TESTFLAGS)
 
 .PHONY: test
-test: servers ## run the unit tests and the quick tests on real Kafka, Redis and PostgreSQL
+test: servers ## run the unit tests, the verdict cases, the crash suite and each invariant on real Kafka, Redis and PostgreSQL
+	@echo 'building and running the tests (the first time about 6 minutes on two cores, after make demo or make build)'
 	@$(WITH_SERVICES) $(SUITE) quick $(TESTFLAGS)
+
+.PHONY: test-race
+test-race: servers ## run processor, ledger and the crash suite with the race detector; needs a C compiler
+	@$(WITH_SERVICES) $(SUITE) race $(TESTFLAGS)
 
 .PHONY: test-tools
 test-tools: services example-dependencies $(NPM) ## run the tests that need Chromium, promtool, Node, PgBouncer, Python or native servers
 	@$(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
 
 .PHONY: test-full
-test-full: services example-dependencies $(NPM) ## run test-tools and the tests marked //suite:full, which make test leaves out
+test-full: services example-dependencies $(NPM) ## run test-tools and all else that make test leaves out, except test-long
 	@$(WITH_SERVICES) $(SUITE) full $(TESTFLAGS)
 
 .PHONY: test-slow
@@ -121,10 +127,10 @@ long-integration: ## test-slow in ./integration
 	@$(NATIVE) test-slow PACKAGES=./integration
 long-packages: ## test-slow in all other packages
 	@$(NATIVE) test-slow PACKAGES='$(call all_but,integration)'
-long-race-integration: ## make test with the race detector in ./integration/...
-	@$(NATIVE) test TESTFLAGS='-race $(TESTFLAGS)' PACKAGES=./integration/...
-long-race-packages: ## make test with the race detector in all other packages
-	@$(NATIVE) test TESTFLAGS='-race $(TESTFLAGS)' PACKAGES='$(call all_but,integration dedupledger/integration/%)'
+long-race-integration: ## the race detector on the unmarked tests of ./integration/...
+	@$(NATIVE) test TESTFLAGS='-race -count=1 $(TESTFLAGS)' PACKAGES=./integration/...
+long-race-packages: ## the race detector on the unmarked tests of all other packages
+	@$(NATIVE) test TESTFLAGS='-race -count=1 $(TESTFLAGS)' PACKAGES='$(call all_but,integration dedupledger/integration/%)'
 long-controls-program: ## the mutants that tests of the built program catch
 	@$(NATIVE) controls ARGS='-kind program'
 long-controls-packages: ## all other mutants
@@ -171,8 +177,7 @@ lint: lint-go lint-js lint-python ## check format and lint rules
 lint-go: ## check Go with gofmt and golangci-lint
 	@unformatted=$$(git ls-files -co --exclude-standard '*.go' | xargs gofmt -l); if [ -n "$$unformatted" ]; then \
 		echo "not formatted, run gofmt -w:"; echo "$$unformatted"; exit 1; fi
-	@if golangci-lint version 2>/dev/null | grep -q 'version v\?2\.'; then golangci-lint run ./...; \
-		else $(GO) run $(GOLANGCI)@$(GOLANGCI_VERSION) run ./...; fi
+	@GO='$(GO)' .ci/golangci-lint run ./...
 
 .PHONY: vulncheck
 vulncheck: ## look for known vulnerabilities in the Go code that is called; needs the internet

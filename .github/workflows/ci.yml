@@ -16,8 +16,12 @@ permissions:
 
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(inputs.part && format('["{0}"]', inputs.part) || '["lint", "test", "test-race", "test-full"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 75 # .ci/run may take 45, after the installation
+    timeout-minutes: 75
     # As root on Debian, .ci/run installs the servers and tools that it needs.
     container:
       image: buildpack-deps:bookworm
@@ -41,4 +45,4 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run "$PART"
         env:
-          PART: ${{ inputs.part }}
+          PART: ${{ matrix.part }}

@@ -40,7 +40,7 @@ func build() (string, error) {
 	}
 	defer lock.Close()
 	path := filepath.Join(dir, name)
-	return path, rig.Build(context.Background(), path, "-ldflags=-w", RaceFlag)
+	return path, rig.Build(context.Background(), path, "-ldflags=-s -w", RaceFlag)
 }
 
 // lockDir creates dir and locks it until the returned file is closed.

@@ -41,7 +41,7 @@ func TestNative(t *testing.T) {
 }
 
 // newChildren returns a function that lists the child processes that were started after this
-// call. A wrapper that ends in exec, such as .ci/show-failures, leaves the test one of its own.
+// call. A wrapper that ends in exec may leave the test one of its own.
 func newChildren(t *testing.T) func() []int {
 	t.Helper()
 	inherited, err := children(os.Getpid())

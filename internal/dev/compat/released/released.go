@@ -89,7 +89,8 @@ func (r Release) build(ctx context.Context, path string) error {
 // Build compiles the dedup of the source tree in dir to the absolute path program. Its
 // compiler flags are the Makefile's, so the build cache holds most libraries already.
 func Build(ctx context.Context, dir, program string) error {
-	_, err := run(ctx, dir, nil, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", program, "./cmd/dedup")
+	_, err := run(ctx, dir, nil, "go", "build", "-buildvcs=false", "-trimpath", "-gcflags=all=-dwarf=false",
+		"-toolexec=env GOGC=400", "-ldflags=-s -w", "-o", program, "./cmd/dedup")
 	return err
 }
 

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestEveryKindOfFailureIsShownAndCounted(t *testing.T) {
+	t.Parallel()
+	file := func(tests string) *fstest.MapFile {
+		return &fstest.MapFile{Data: []byte("package p\nimport \"testing\"\n" + tests)}
+	}
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-json", "-vet=off", "./...")
+	cmd.Dir = t.TempDir()
+	require.NoError(t, os.CopyFS(cmd.Dir, fstest.MapFS{
+		"go.mod": {Data: []byte("module m\n")},
+		"mixed/a_test.go": file(`func TestGood(t *testing.T) { t.Run("a", func(t *testing.T) { t.Log("chatter") }) }
+			func TestBad(t *testing.T) { t.Run("a", func(t *testing.T) { t.Fatal("wrong verdict") }) }`),
+		"broken/a_test.go":  file(`func TestX(t *testing.T) { undeclared() }`),
+		"crashed/a_test.go": file(`func TestX(t *testing.T) { go panic("in a goroutine"); select {} }`),
+	}))
+	events, err := cmd.Output()
+	require.Error(t, err)
+
+	var out, names strings.Builder
+	r := report{out: &out, names: &names, packages: 3}
+	require.NoError(t, r.read(bytes.NewReader(events)))
+	for _, shown := range []string{"wrong verdict", "undeclared", "in a goroutine", "[3/3] FAIL"} {
+		require.Contains(t, out.String(), shown)
+	}
+	require.NotContains(t, out.String(), "chatter")
+	require.Regexp(t, "\n1 passed, 3 failed\n$", out.String())
+	require.Equal(t, "m/mixed TestGood\n", names.String())
+}
+
+func TestARunWithoutTestsFails(t *testing.T) {
+	t.Parallel()
+	r := report{out: io.Discard}
+	require.ErrorContains(t, r.read(strings.NewReader("")), "no test ran")
+}
