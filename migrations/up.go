@@ -49,13 +49,9 @@ const (
 // Concurrent calls are safe. url is a connection string for the schema's owner.
 func Up(ctx context.Context, url string, o Options) error {
 	o = o.withDefaults()
-	db, err := open(url, o.LockTimeout)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = db.Close() }()
+	u := upgrade{url: url, options: o}
 	for attempt := 0; ; attempt++ {
-		err = up(ctx, db, o)
+		err := u.attempt(ctx)
 		refused, ok := errors.AsType[*pgconn.PgError](err)
 		if !ok || attempt >= o.Retries || refused.Code != lockNotAvailable && refused.Code != deadlockDetected {
 			return err
@@ -76,18 +72,36 @@ func Up(ctx context.Context, url string, o Options) error {
 // Migrations up to this one replace functions themselves, so their grants cannot wait.
 const lastWithFunctions = 49
 
-func up(ctx context.Context, db *sql.DB, o Options) error {
+// upgrade is what one call of Up keeps between its attempts.
+type upgrade struct {
+	url       string
+	options   Options
+	grantsDue bool // a migration up to lastWithFunctions was applied
+}
+
+// attempt has connections of its own, because a failed index build leaves one without a lock timeout.
+func (u *upgrade) attempt(ctx context.Context) error {
+	o := u.options
+	db, err := open(u.url, o.LockTimeout)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = db.Close() }()
 	provider, err := newProvider(db)
 	if err != nil {
 		return err
 	}
 	applied, err := provider.Up(ctx)
+	if partial, ok := errors.AsType[*goose.PartialError](err); ok {
+		applied = partial.Applied
+	}
 	for _, r := range applied {
+		u.grantsDue = u.grantsDue || r.Source.Version <= lastWithFunctions
 		o.Logger.InfoContext(ctx, "migration applied", "version", r.Source.Version, "took", r.Duration.Round(time.Millisecond).String())
 	}
 	if err != nil {
 		err = fmt.Errorf("applying migrations: %w", Brief(err))
-	} else if len(applied) == 0 || applied[0].Source.Version > lastWithFunctions {
+	} else if !u.grantsDue {
 		// Running programs keep their functions until the indexes that the new ones need are built.
 		if err = buildIndexes(ctx, db, o.Logger); err != nil {
 			err = fmt.Errorf("building indexes (running processes go on; run `dedup migrate up` again to finish): %w", err)
