@@ -6,7 +6,7 @@
 #   docker compose --profile archive up     archives old months to a volume too
 #   docker compose --profile monitoring up  Prometheus at 29090 too, and Grafana at 23000
 #
-# Needs Compose 2; 1.29 reads it, too. All ports are on 127.0.0.1: Kafka 29092, Redis
+# Needs Compose 2; 1.29 needs up --build. All ports are on 127.0.0.1: Kafka 29092, Redis
 # 26379, PostgreSQL 25432, the filter's health and metrics 28080; KAFKA_PORT,
 # REDIS_PORT, POSTGRES_PORT and HTTP_PORT change them, and API_PORT, PROMETHEUS_PORT
 # and GRAFANA_PORT those of the profiles. The passwords below are
@@ -101,6 +101,7 @@ services:
   # builds of one tag can fail with "image already exists".
   migrate:
     <<: *dedup
+    pull_policy: build # or `up` would keep the image from before a `git pull`
     build:
       context: .
       # minimal leaves out the demo; binary uses bin/dedup from `make build`

@@ -72,7 +72,7 @@ expect() { # WHAT WANT GOT
 
 docker compose version
 echo "1. up with the sample"
-compose up -d --build
+compose up -d
 size=$(docker image inspect -f '{{.Size}}' dedup-ledger:local)
 echo "   image: $((size / 1000)) kB"
 await "4 records in clean" holds clean NEW 4

@@ -140,7 +140,7 @@ func TestComposeBuildsOnce(t *testing.T) {
 	for name, s := range services {
 		require.Equal(t, name == "migrate", s.Build.Context != "", name)
 		if s.Image == ownImage {
-			require.Equal(t, "never", s.PullPolicy, name)
+			require.Equal(t, map[bool]string{true: "build", false: "never"}[name == "migrate"], s.PullPolicy, "%s: up must rebuild after git pull", name)
 			require.True(t, followsBuild(name), name)
 		}
 	}
