@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
@@ -47,6 +48,29 @@ func (m *KeyRules) extended(active *ledger.Rules) (rules.KeyRules, rules.Additio
 		return nil, rules.Additions{}
 	}
 	return all, added
+}
+
+// LackingRepair is the remedy for what Lacking reports.
+const LackingRepair = "if you removed them on purpose, run dedup config activate; otherwise restart with the newest configuration"
+
+// Lacking describes the additions to the active rules that the configuration lacks, or returns "".
+func (m *KeyRules) Lacking(active *ledger.Rules) string {
+	all, _ := m.extended(active)
+	if all == nil {
+		return ""
+	}
+	if differ := m.under(all).Differences(all); len(differ) > 0 {
+		return "rules that this configuration lacks are still in use: " + strings.Join(differ, "; ")
+	}
+	return ""
+}
+
+// Preview gives the rule set what a filter would use once it has started with m.
+func (m *KeyRules) Preview(active *ledger.Rules) error {
+	if all, added := m.extended(active); !added.Empty() {
+		return m.set.Follow(all.WithAdded(added), time.Now())
+	}
+	return m.Follow(active, time.Now())
 }
 
 // mayAdd reports whether a filter with m activates it, provided that this alters no key.

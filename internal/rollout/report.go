@@ -43,11 +43,9 @@ func RegisterWindows(reg prometheus.Registerer, set *rules.Set) {
 
 // WarnObserving logs and counts the rules that are not enforced.
 func WarnObserving(log *slog.Logger, reg prometheus.Registerer, set *rules.Set) {
-	all := set.Observing()
-	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_observe_rules", Help: "Rules with mode: observe: their duplicates are marked and sent to the clean topic."})
-	g.Set(float64(len(all)))
-	reg.MustRegister(g)
-	for _, r := range all {
+	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dedup_observe_rules", Help: "Rules in use with mode: observe: their duplicates are marked and sent to the clean topic."},
+		func() float64 { return float64(len(set.Observing())) }))
+	for _, r := range set.Observing() {
 		log.Warn("observing, not enforcing: duplicates and INVALID records also go to the clean topic, marked by dedup-status",
 			"match", r.Match.Value, "key", r.Key.Value, "rule", r.Mode.At.String())
 	}

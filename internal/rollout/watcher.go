@@ -97,8 +97,8 @@ func (w *Watcher) follow(active *ledger.Rules) error {
 	case w.Rules.Outdated(active):
 		w.Log.Warn("following the ledger's key version, which is not the latest; `dedup doctor` says what it lacks, "+
 			"and `dedup config activate` moves it", "key_version", version, "fingerprint", is)
-	case is != w.Rules.Fingerprint:
-		w.Log.Info("following the active key rules, which have additions that this configuration lacks", "fingerprint", is)
+	case w.Rules.Lacking(active) != "":
+		w.Log.Warn(w.Rules.Lacking(active), "fix", LackingRepair, "fingerprint", is)
 	default:
 		w.Log.Info("following the ledger's key version", "key_version", version, "fingerprint", is)
 	}

@@ -143,10 +143,41 @@ func (s *Set) withAddedScopes(active KeyRules) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	if own := s.At(version); active.Added().Empty() || len(own.KeyRules().single().Changed(active.single())) == 0 {
+	own := s.At(version)
+	if active.Added().Empty() {
+		return own, nil
+	}
+	lacking := own.KeyRules().single().Changed(active.single())
+	if len(lacking) == 0 {
 		return own, nil
 	}
 	// The last entry has the defaults, which as a rule would make every flow a known one.
-	set, _, err := s.withKeyRules(active[:len(active)-1], AllScopes)
+	flows := active[:len(active)-1].single()
+	for i := range flows {
+		if slices.Contains(lacking, flows[i].Match) {
+			flows[i].Path, flows[i].At = "", "the active rules" // its line is in another file
+		}
+	}
+	set, _, err := s.withKeyRules(append(active.For(), s.withPartnerModes(flows)...), AllScopes)
 	return set, err
+}
+
+// withPartnerModes inserts the modes of rules with key, each after the modes that precede it in the
+// file. The preset's key rules have only those of whole flows, which would otherwise override them.
+func (s *Set) withPartnerModes(flows KeyRules) KeyRules {
+	at := 0
+	for i := range s.own {
+		switch r := &s.own[i]; {
+		case !s.preset.Hub || !r.Mode.Set:
+		case r.Key.Set:
+			made := r.made()
+			made.Set = map[string][]string{"mode": {r.Mode.Value}}
+			flows, at = slices.Insert(flows, at, made), at+1
+		default:
+			for _, p := range (KeyRules{r.made()}).single() {
+				at = max(at, 1+slices.IndexFunc(flows, func(f KeyRule) bool { return f.sameGlobs(p) && f.Set["mode"] != nil }))
+			}
+		}
+	}
+	return flows
 }

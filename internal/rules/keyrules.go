@@ -117,34 +117,50 @@ const shownDifferences = 5
 // Differences describes how m differs from the active rules, one sentence per difference.
 // It is empty if both produce the same keys.
 func (m KeyRules) Differences(active KeyRules) []string {
-	ours, theirs := m, active
-	for len(ours) > 0 && len(theirs) > 0 && ours[0].same(&theirs[0]) {
-		ours, theirs = ours[1:], theirs[1:]
-	}
-	for len(ours) > 0 && len(theirs) > 0 && ours[len(ours)-1].same(&theirs[len(theirs)-1]) {
-		ours, theirs = ours[:len(ours)-1], theirs[:len(theirs)-1]
-	}
+	ours, theirs := m.only(active), active.only(m)
 	var diffs []string
-	for len(ours) > 0 || len(theirs) > 0 {
-		switch {
-		case len(ours) > 0 && len(theirs) > 0 && ours[0].Match == theirs[0].Match && ours[0].Key == theirs[0].Key:
-			diffs = append(diffs, ours[0].diff(&theirs[0])...)
-			ours, theirs = ours[1:], theirs[1:]
-		case len(ours) > 0 && !slices.ContainsFunc(theirs, ours[0].sameGlobs):
-			diffs = append(diffs, ours[0].String()+" is not among the active rules")
-			ours = ours[1:]
-		case len(theirs) > 0:
-			diffs = append(diffs, "the active rules have, before it, "+theirs[0].String())
-			if len(ours) == 0 {
-				diffs[len(diffs)-1] = "the active rules also have " + theirs[0].String()
-			}
-			theirs = theirs[1:]
+	for _, r := range ours {
+		if i := slices.IndexFunc(theirs, r.sameSubject); i < 0 {
+			diffs = append(diffs, r.String()+" is not among the active rules")
+		} else {
+			diffs = append(diffs, r.diff(&theirs[i])...)
+			theirs = slices.Delete(theirs, i, i+1)
 		}
 	}
+	for _, r := range theirs {
+		diffs = append(diffs, "the active rules also have "+r.String())
+	}
+	for _, pattern := range m.only(ours).Changed(active.only(active.only(m))) {
+		diffs = append(diffs, "the rules that match "+pattern+" are in another order")
+	}
+	diffs = slices.Compact(diffs) // the defaults repeat the last built-in rule
 	if more := len(diffs) - shownDifferences; more > 0 {
 		diffs = append(diffs[:shownDifferences], fmt.Sprintf("and %d more", more))
 	}
 	return diffs
+}
+
+// only returns the entries that o lacks, wherever they stand and however their globs are combined.
+func (m KeyRules) only(o KeyRules) (rest KeyRules) {
+	entries := func(all KeyRules) KeyRules {
+		return append(slices.DeleteFunc(slices.Clone(all), func(r KeyRule) bool { return r.Match != "" }), all.single()...)
+	}
+	theirs := map[string]int{}
+	for _, r := range entries(o) {
+		theirs[KeyRules{r}.Fingerprint()]++
+	}
+	for _, r := range entries(m) {
+		id := KeyRules{r}.Fingerprint()
+		if theirs[id]--; theirs[id] < 0 {
+			rest = append(rest, r)
+		}
+	}
+	return rest
+}
+
+// sameSubject reports whether o can be an edit of m. Settings outside flows have no globs, and built-in rules no path.
+func (m *KeyRule) sameSubject(o KeyRule) bool {
+	return m.sameGlobs(o) && (m.Path == o.Path || m.Match != "" && m.Path != "" && o.Path != "")
 }
 
 func (m *KeyRule) same(o *KeyRule) bool {

@@ -111,12 +111,21 @@ func (s *Set) Rules() []Rule {
 	return out
 }
 
-// Observing returns the rules with mode: observe, whose duplicates reach the clean topic.
-func (s *Set) Observing() []Rule {
-	var out []Rule
+// Observing returns the rules in use with mode: observe, whose duplicates reach the clean topic.
+func (s *Set) Observing() (out []Rule) {
+	s = s.inUse()
+	decided := map[[2]string]bool{} // the file's rules follow their active forms
 	for i := range s.rules {
-		if s.rules[i].Mode.Value == ModeObserve {
-			out = append(out, s.rules[i].Rule)
+		r, before := &s.rules[i].Rule, len(decided)
+		if !r.Mode.Set {
+			continue
+		}
+		patterns, _ := expand(r.Match.Value) // checked when the rules were compiled
+		for _, p := range patterns {
+			decided[[2]string{p, r.Key.Value}] = true
+		}
+		if r.Mode.Value == ModeObserve && len(decided) > before {
+			out = append(out, *r)
 		}
 	}
 	return out

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/rollout"
 	"dedupledger/topics/msgkey"
 )
 
@@ -18,6 +19,7 @@ type Rules struct {
 	Ours      string // fingerprint of the configuration
 	Active    string // "" where none is
 	Refused   string // why a process with this configuration does not filter, or ""
+	Lacking   string // active rules that the configuration lacks, in words
 	Empty     bool   // the ledger has no keys yet
 	Outdated  bool   // the ledger uses an older key version
 	Adds      bool   // the configuration alters no key, so its first filter activates it
@@ -70,6 +72,9 @@ func (r *Rules) Judge() (fs Findings) {
 		fs.add(Fail, areaRules, "dedup config activate --dry-run, or use the configuration of the active rules", "%s", r.Refused)
 	default:
 		fs.add(OK, areaRules, "", "fingerprint %s is active, and on %d of %s", r.Ours, r.Processes[r.Ours], processes(all))
+	}
+	if r.Lacking != "" {
+		fs.add(Warn, areaRules, rollout.LackingRepair, "%s", r.Lacking)
 	}
 	if r.Outdated {
 		faults := "opens no PDF, .p7m or gzip, compares raw bytes by default and gives some distinct documents one key"

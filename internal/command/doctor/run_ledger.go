@@ -43,9 +43,6 @@ func (p *checker) checkRules(ctx context.Context) {
 		return // reported by the topics check
 	}
 	var r Rules
-	for _, rule := range set.Observing() {
-		r.Observing = append(r.Observing, strings.TrimSpace(rule.Match.Value+" "+rule.Key.Value)+" ("+rule.Mode.At.String()+")")
-	}
 	if err := p.askRules(ctx, set, &r); err != nil {
 		p.failed("rules", "", err)
 		return
@@ -72,6 +69,17 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 	}
 	stored, _ := rules.ParseKeyRules(active.Text) // Mismatch reports unreadable rules
 	r.Adds, r.Extended = ours.Adds(&active, usage), !stored.Added().Empty()
+	r.Lacking = ours.Lacking(&active)
+	if err := ours.Preview(&active); err != nil {
+		return err
+	}
+	if r.Refused != "" && !r.Adds && stored.Preset().Hub { // no filter uses this file, and the ledger has the modes
+		theirs, _ := stored.Rules()
+		set = cmp.Or(theirs, set)
+	}
+	for _, rule := range set.Observing() {
+		r.Observing = append(r.Observing, strings.TrimSpace(rule.Match.Value+" "+rule.Key.Value)+" ("+rule.Mode.At.String()+")")
+	}
 	r.Outdated = r.Active != "" && (r.Refused == "" || r.Adds) && r.Version < int(msgkey.CurrentVersion())
 	if r.Refused == "" && r.Ours != r.Active {
 		// Connections are named after the configuration, but their processes follow the ledger.
