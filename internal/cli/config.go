@@ -16,8 +16,8 @@ func newConfig(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "config check|show|flow|env|activate",
 		Short: "check, show or activate the configuration",
-		Long: "Reads the configuration file and the environment like every other command. Only activate connects to\n" +
-			"a service (PostgreSQL). Only check and activate fail if a required setting is missing.",
+		Long: "Reads the configuration file and the environment like every other command. Only flow and activate\n" +
+			"connect to a service. Only check and activate fail if a required setting is missing.",
 		Example:     "  dedup config show -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensNone},
 		Args:        noArguments,

@@ -18,7 +18,7 @@ func configured(t *testing.T) (file string) {
 	file = filepath.Join(t.TempDir(), "dedup.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(`kafka: {brokers: ["k:9092"]}
 redis: {addrs: ["r:6379"], password: hunter2}
-postgres: {url: "postgres://dedup_app:hunter2@db/dedup"}
+postgres: {url: "postgres://dedup_app:hunter2@127.0.0.1:1/dedup"}
 flows:
   - {match: "acme:edifact", key: "edifact:40*", window: 1d, with_date: true}
   - {match: "acme:{as2,sftp}", namespace: b2b}
@@ -62,7 +62,7 @@ func TestConfigShowLoadsAgain(t *testing.T) {
 	require.NoError(t, os.WriteFile(again, []byte(o.stdout), 0o600))
 	require.Equal(t, exitUsage, call{}.run(t, "config", "check", "-c", again).code)
 	o = call{environ: []string{
-		"DEDUP_KAFKA_BROKERS=k:9092", "DEDUP_REDIS_ADDRS=r:6379", "DEDUP_POSTGRES_URL=postgres://dedup_app@db/dedup",
+		"DEDUP_KAFKA_BROKERS=k:9092", "DEDUP_REDIS_ADDRS=r:6379", "DEDUP_POSTGRES_URL=postgres://dedup_app@127.0.0.1:1/dedup",
 	}}.run(t, "config", "check", "-c", again)
 	require.Equal(t, exitDone, o.code, o.stderr)
 }
@@ -81,7 +81,7 @@ func TestConfigShowJSON(t *testing.T) {
 	require.Equal(t, shownKey{Key: "redis.addrs", Value: []any{"a:1", "b:2"}, From: "DEDUP_REDIS_ADDRS"}, byKey["redis.addrs"])
 	require.True(t, byKey["postgres.url"].Required)
 	require.Equal(t, shownKey{Key: "redis.password", Value: "", From: file + ":2", Hidden: true}, byKey["redis.password"])
-	require.Equal(t, "postgres://dedup_app@db/dedup", byKey["postgres.url"].Value)
+	require.Equal(t, "postgres://dedup_app@127.0.0.1:1/dedup", byKey["postgres.url"].Value)
 	require.Equal(t, "default", byKey["kafka.group"].From)
 	require.Equal(t, file+":5", s.Flows[0].From)
 	require.Equal(t, map[string]any{"match": "acme:{as2,sftp}", "namespace": "b2b"}, s.Flows[1].Settings)
@@ -95,6 +95,7 @@ func TestConfigFlow(t *testing.T) {
 	file := configured(t)
 	o := call{}.run(t, "config", "flow", "acme:edifact", "-c", file)
 	require.Equal(t, exitDone, o.code, o.stderr)
+	require.Contains(t, o.stderr, "the active ones could not be read")
 	require.Regexp(t, `(?m)^window +1d +edifact:40\* +`+file+`:5 +flows\[0\] acme:edifact$`, o.stdout)
 	require.Regexp(t, `(?m)^window +60d +edifact:\* +built in +\*:\*$`, o.stdout)
 	require.Regexp(t, `(?m)^window +30d +\* +built in +\*:\*$`, o.stdout)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/app"
 	"dedupledger/internal/audit/explain"
 	"dedupledger/internal/command/table"
 	"dedupledger/internal/rules"
@@ -23,7 +24,8 @@ func newConfigFlow(p *program) *cobra.Command {
 		Short: "show a flow's settings and the rule that sets each",
 		Long: "Prints each setting of a flow with its value and the file and line of its rule. The first matching\n" +
 			"rule that sets a value wins. A rule with `key` matches only some keys, so a setting can have several\n" +
-			"lines, in order of precedence. With --key each setting has one line.",
+			"lines, in order of precedence. With --key each setting has one line.\n\n" +
+			"With postgres.url it includes the active rules that the file lacks, and warns if the file is not active.",
 		Example: "  dedup config flow acme:as2 -c /etc/dedup.yaml\n" +
 			"  dedup config flow acme:as2 --key 'edifact:4098765000014:14/4012345000023:14/77001'",
 		Args: arguments(oneFlow),
@@ -41,6 +43,11 @@ func newConfigFlow(p *program) *cobra.Command {
 			e, err := p.explainFlows()
 			if err != nil {
 				return err
+			}
+			if warning, err := app.UseActiveRules(c.Context(), e.Config, e.Set); err != nil {
+				p.note("warning: these are the configured rules; the active ones could not be read: %v", err)
+			} else if warning != "" {
+				p.note("warning: %s", warning)
 			}
 			flow, known := explain.OfFlow(e.Set, args[0], asked)
 			if !known {

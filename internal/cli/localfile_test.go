@@ -14,9 +14,9 @@ func TestLocalFile(t *testing.T) {
 	require.Equal(t, exitUsage, o.code)
 	require.NotContains(t, o.stderr, localFile)
 
-	const services = "kafka: {brokers: [k:9092], group: local}\nredis: {addrs: [r:6379]}\npostgres: {url: 'postgres://u@h/d'}\n"
+	const services = "kafka: {brokers: [k:9092], group: local}\nredis: {addrs: [r:6379]}\npostgres: {url: 'postgres://u@127.0.0.1:1/d'}\n"
 	require.NoError(t, os.WriteFile(localFile, []byte(services), 0o600))
-	all := []string{"DEDUP_KAFKA_BROKERS=k:9092", "DEDUP_REDIS_ADDRS=r:6379", "DEDUP_POSTGRES_URL=postgres://u@h/d"}
+	all := []string{"DEDUP_KAFKA_BROKERS=k:9092", "DEDUP_REDIS_ADDRS=r:6379", "DEDUP_POSTGRES_URL=postgres://u@127.0.0.1:1/d"}
 	for _, environ := range [][]string{nil, all[:2]} {
 		o = call{environ: environ}.run(t, "config", "check")
 		require.Equal(t, exitDone, o.code, o.stderr)
