@@ -184,7 +184,7 @@ func (k kafkaView) ask(ctx context.Context, do func(context.Context, *kadm.Clien
 	}
 	defer cl.Close()
 	if err := do(ctx, kadm.NewClient(cl)); err != nil {
-		return fmt.Errorf("asking Kafka whether this database is a copy: %w", clients.ExplainKafka(k.config, err))
+		return fmt.Errorf("asking Kafka which database has filtered its topics: %w", clients.ExplainKafka(k.config, err))
 	}
 	return nil
 }

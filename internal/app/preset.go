@@ -7,9 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sethvargo/go-retry"
+	"github.com/jackc/pgx/v5"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/connect"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"
@@ -29,21 +31,53 @@ func ResolvePreset(ctx context.Context, cfg *config.Config) error {
 	if err != nil {
 		return fmt.Errorf("asking the ledger whether preset: auto is hub or none: %w", err)
 	}
+	if err := CheckNewHub(ctx, cfg, active); err != nil {
+		return err
+	}
 	if cfg.FollowLedger(active); cfg.Preset == rules.PresetHub {
 		cfg.KeepCleanForWindow()
 	}
 	return nil
 }
 
-// awaitPreset is ResolvePreset for a process that waits for PostgreSQL.
-func (a *app) awaitPreset(ctx context.Context) error {
-	return retry.Do(ctx, retry.WithCappedDuration(5*time.Second, retry.NewExponential(250*time.Millisecond)), func(ctx context.Context) error {
-		err := ResolvePreset(ctx, a.Config)
-		if errors.Is(err, ledger.ErrUnavailable) {
-			a.Log.Warn("waiting for PostgreSQL", "error", err)
-			return retry.RetryableError(err)
-		}
+// ErrPresetUnknown means that the hub may be older than its database.
+var ErrPresetUnknown = errors.New("the preset cannot be chosen automatically")
+
+// CheckNewHub fails if FollowLedger would choose the preset on a database that has replaced the hub's own.
+// Recovery would restore an older hub's keys, and the preset would not look for them.
+func CheckNewHub(ctx context.Context, cfg *config.Config, active ledger.Rules) error {
+	chosen := *cfg
+	if chosen.FollowLedger(active); chosen.Preset != rules.PresetHub || len(cfg.Kafka.Brokers) == 0 {
+		return nil
+	}
+	own, err := askLedger(ctx, cfg, func(ctx context.Context, conn *pgx.Conn) (id string, err error) {
+		err = conn.QueryRow(ctx, "select ledger_id::text from dedup_meta where not exists (select from dedup_position where not intake)").Scan(&id)
+		return id, err
+	})
+	if errors.Is(err, pgx.ErrNoRows) { // it has filtered
+		return nil
+	} else if err != nil {
 		return err
+	}
+	group, err := kafkaView{config: cfg.Kafka}.Group(ctx)
+	// A login without access to the group can neither filter nor adopt, and the next one checks again.
+	if err != nil && active.Empty && !errors.Is(err, kerr.GroupAuthorizationFailed) {
+		return fmt.Errorf("%w: %w", ErrPresetUnknown, err)
+	}
+	for _, id := range group.Ledgers {
+		if active.Empty || id.String() != own { // adopted offsets name this ledger
+			return fmt.Errorf("%w: the group %s has filtered with another database. Correct postgres.url or restore a backup. "+
+				"If that database is lost, set what the hub had: preset: none, or preset: hub with its channels and topics.intake (docs/restore.md#empty-database)",
+				ErrPresetUnknown, cfg.Kafka.Group)
+		}
+	}
+	return nil
+}
+
+// awaitPreset is ResolvePreset for a process that waits for its services, or for an operator to activate the hub's rules.
+func (a *app) awaitPreset(ctx context.Context) error {
+	return a.ready.Retry(ctx, a.Log, "postgres", func(ctx context.Context) error { return ResolvePreset(ctx, a.Config) }, func(err error) bool {
+		return errors.Is(err, ledger.ErrUnavailable) || errors.Is(err, ErrPresetUnknown) && !connect.Permanent(err)
 	})
 }
 

@@ -36,7 +36,10 @@ func newDoctor(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := app.ResolvePreset(c.Context(), cfg); err != nil {
+			var unresolved doctor.Findings
+			if err := app.ResolvePreset(c.Context(), cfg); errors.Is(err, app.ErrPresetUnknown) && !acls {
+				unresolved = doctor.Findings{{Level: doctor.Fail, Area: "rules", Text: err.Error()}}
+			} else if err != nil {
 				p.note("warning: %v", err) // the checks say more
 			}
 			if acls {
@@ -54,7 +57,7 @@ func newDoctor(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if !drained {
+			if found = append(unresolved, found...); !drained {
 				found = append(found, p.skippedRules()...)
 			}
 			return p.printFindings(found, found.Print)

@@ -34,6 +34,7 @@ type Init struct {
 	// These need the program's wiring.
 	KeyWarnings     func(ctx context.Context, cfg *config.Config, topic string) ([]string, error)
 	ActiveRules     func(context.Context, *config.Config) (ledger.Rules, error)
+	CheckNewHub     func(context.Context, *config.Config, ledger.Rules) error
 	CheckRedis      func(context.Context, *config.Config) error
 	ExplainPostgres func(config.Postgres, error) error
 	Doctor          func(context.Context, doctor.Options) (doctor.Findings, error)

@@ -59,6 +59,11 @@ func (i *Init) chooseRules(ctx context.Context) error {
 		i.write("topics.intake", "") // or the next init would turn it on
 	}
 	isNew := len(i.Keyed) == 0 && (active.Empty || i.unsaved != nil)
+	if asked == rules.PresetAuto || isNew && !c.IsSet("preset") {
+		if err := i.CheckNewHub(ctx, c, active); err != nil {
+			return err
+		}
+	}
 	switch {
 	case asked == rules.PresetAuto:
 		c.FollowLedger(active)
