@@ -53,9 +53,9 @@ type Keyed struct {
 	// Previous has other keys, which the record takes if they are live: its sender's ID, the
 	// documents in its batch, or its keys under earlier rules. It may have a Previous of its own.
 	Previous *Keyed
-	// AnyPayload, AnyIssuer and Document are as in Registration.
-	AnyPayload, AnyIssuer bool
-	Document              Document
+	// AnyPayload, AnyIssuer, OtherMode and Document are as in Registration.
+	AnyPayload, AnyIssuer, OtherMode bool
+	Document                         Document
 	// Fallback lets a Previous count only if the record's own key has no row.
 	Fallback bool
 	// Outranks prefers that row even to one with the same payload, because it holds a later version.

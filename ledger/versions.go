@@ -16,6 +16,17 @@ const SharedNamespace = "_documents"
 // SharedScope returns that ledger scope for the tenant of a scope.
 func SharedScope(scope string) string { return Tenant(scope) + ":" + SharedNamespace }
 
+// ObservedNamespace takes the place of SharedNamespace for the channels in observe mode.
+const ObservedNamespace = "_observed"
+
+// ObservedScope returns that ledger scope for the tenant of a scope.
+func ObservedScope(scope string) string { return Tenant(scope) + ":" + ObservedNamespace }
+
+// IsShared reports whether a ledger scope is a SharedScope or an ObservedScope.
+func IsShared(scope string) bool {
+	return strings.HasSuffix(scope, ":"+SharedNamespace) || strings.HasSuffix(scope, ":"+ObservedNamespace)
+}
+
 // Document describes a record whose primary key is its document's number, as under preset: hub.
 // Any other record has at most Number and File.
 type Document struct {
@@ -23,6 +34,7 @@ type Document struct {
 	Envelope string // the key of the transmission, or ""; it is stored for searches
 	Number   string // of an EDIFACT change whose key has the number that it refers to, or those that an INVALID record shows; also for searches
 	File     string // of a part: the first 16 hex digits of its file's SHA-256; also for searches
+	Observed string // the tenant's channels in observe mode, separated by spaces; it is not stored
 }
 
 // NamesEnvelope reports whether a key names a transmission, as dedup_envelope_1 does. A

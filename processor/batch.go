@@ -20,8 +20,9 @@ type item struct {
 	observe   bool // the flow is in observe mode
 	noPayload bool // the flow omits the payload of duplicates
 
-	previous *ledger.Keyed // see keyChooser
-	rekeyed  bool          // it has got such keys
+	previous     *ledger.Keyed // see keyChooser
+	rekeyed      bool          // it has got such keys
+	rulesChanged bool          // its flow has replaced rules
 
 	res     *ledger.Result
 	verdict ledger.Verdict

@@ -29,7 +29,7 @@ type RuleHistory interface {
 	LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string
 }
 
-// ledgerScopeOf returns the ledger scope of an output's key.
+// ledgerScopeOf returns the ledger scope of an output's key. It guesses for those of older releases.
 func (e *env) ledgerScopeOf(o *topics.Output) string {
 	if o.LedgerScope != "" {
 		return o.LedgerScope
@@ -40,17 +40,15 @@ func (e *env) ledgerScopeOf(o *topics.Output) string {
 	return e.cfg.Keyer.LedgerScope(o.Scope, o.Key)
 }
 
-// namespaceOf returns the value of topics.HeaderNamespace, or "" if ledgerScopeOf needs none.
+// namespaceOf returns the value of topics.HeaderNamespace. A row in the flow's own scope needs
+// none, unless the rules have changed, which can mislead ledgerScopeOf.
 func (e *env) namespaceOf(it *item) string {
-	if !it.rekeyed {
+	scope := it.reg.Keys[0].Scope
+	if scope == it.reg.Account && !it.rekeyed && !it.rulesChanged {
 		return ""
 	}
-	key := it.reg.Keys[0]
-	scope, _ := topics.ParseScope(it.reg.Account) // it has a key
-	if e.ledgerScopeOf(&topics.Output{Scope: scope, Key: key.Key, FirstSeenAt: it.res.Entry.FirstSeenAt}) == key.Scope {
-		return ""
-	}
-	return strings.TrimPrefix(key.Scope, scope.Tenant+":")
+	_, namespace, _ := strings.Cut(scope, ":")
+	return namespace
 }
 
 // keyChooser decides under which keys decoded records are registered. The filter, the API, the
@@ -116,6 +114,7 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 			if !rules.Differ(it.reg.Account) {
 				continue
 			}
+			it.rulesChanged = true
 			var r ledger.Registration
 			keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, k.routes[it.rec.Topic])
 			if err != nil {
@@ -143,6 +142,7 @@ type candidate struct {
 	reg                ledger.Registration
 	observe, noPayload bool
 	rank               rank
+	own                bool // it has the keys that the item already has
 }
 
 // rank says which of a record's live keys counts.
@@ -154,40 +154,65 @@ const (
 	byPayload
 )
 
-// takeBest gives each item its best candidate that is live. Among equals the newest rules win.
+// takeBest gives each item its best candidate that is live. Among equals its own keys win, and then the newest rules.
 func (c *candidates) takeBest(ctx context.Context) error {
-	found, err := c.ledger.SamePayload(ctx, c.lookups)
+	live, err := c.live(ctx)
+	if err != nil {
+		return err
+	}
+	rivals, err := c.rivalsOf(live).live(ctx)
 	if err != nil {
 		return err
 	}
 	best := map[*item]*candidate{}
-	for _, i := range slices.Sorted(slices.Values(found)) {
-		if of := &c.of[i]; best[of.item] == nil || of.rank > best[of.item].rank {
+	for _, of := range slices.Concat(live, rivals) {
+		if other := best[of.item]; other == nil || of.rank > other.rank || of.rank == other.rank && of.own {
 			best[of.item] = of
 		}
 	}
-	var doubtful []*item
-	var own []ledger.Registration
 	for it, of := range best {
-		if n := slices.IndexFunc(it.reg.Keys, namesDocument); of.rank == byEnvelope && len(it.reg.Keys) > 0 {
-			lookup := *it.reg
-			lookup.Keys, lookup.AnyPayload, lookup.AnyIssuer = it.reg.Keys[:max(n, 0)+1], true, n >= 0
-			doubtful, own = append(doubtful, it), append(own, lookup)
+		if of.reg.Observe = of.observe; !of.own {
+			*it.reg, it.observe, it.noPayload, it.rekeyed = of.reg, of.observe, of.noPayload, true
 		}
-	}
-	if len(own) > 0 {
-		if found, err = c.ledger.SamePayload(ctx, own); err != nil {
-			return err
-		}
-		for _, i := range found {
-			delete(best, doubtful[i])
-		}
-	}
-	for it, of := range best {
-		of.reg.Observe = of.observe
-		*it.reg, it.observe, it.noPayload, it.rekeyed = of.reg, of.observe, of.noPayload, true
 	}
 	return nil
+}
+
+// live returns the candidates that the ledger has, in their order.
+func (c *candidates) live(ctx context.Context) (live []*candidate, err error) {
+	if len(c.lookups) == 0 {
+		return nil, nil
+	}
+	found, err := c.ledger.SamePayload(ctx, c.lookups)
+	for _, i := range slices.Sorted(slices.Values(found)) {
+		live = append(live, &c.of[i])
+	}
+	return live, err
+}
+
+// rivalsOf returns what may beat the live candidates: the records' own keys, and for a document
+// with several rows the one that has its version.
+//
+//	an order passes on two flows, and its change on one of them
+//	the flows become channels, and the change is resent
+func (c *candidates) rivalsOf(live []*candidate) *candidates {
+	rivals := &candidates{keyChooser: c.keyChooser}
+	add := func(of candidate, by rank) {
+		lookup, n := of.reg, slices.IndexFunc(of.reg.Keys, namesDocument)
+		lookup.Keys, lookup.AnyPayload, lookup.AnyIssuer, of.rank = lookup.Keys[:max(n, 0)+1], by != byPayload, n >= 0, by
+		rivals.lookups, rivals.of = append(rivals.lookups, lookup), append(rivals.of, of)
+	}
+	for _, of := range live {
+		switch own := (candidate{item: of.item, reg: *of.item.reg, own: true}); {
+		case of.rank == byEnvelope && len(own.reg.Keys) > 0:
+			add(own, byEnvelope)
+		case of.reg.AnyIssuer && own.reg.Document.Kind != "":
+			add(own, byDocument)
+			add(own, byPayload)
+			add(*of, byPayload)
+		}
+	}
+	return rivals
 }
 
 func namesDocument(k ledger.Key) bool { return ledger.IsDocumentKey(k.Key) }
@@ -212,10 +237,14 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 	lookUp := func(keys []ledger.Key, hashMode string, by rank) {
 		lookup := *r
 		lookup.Keys, lookup.HashMode = keys, hashMode
-		c.lookups, c.of = append(c.lookups, lookup), append(c.of, candidate{it, *r, keyed.Observe, keyed.NoPayload, by})
+		c.lookups, c.of = append(c.lookups, lookup), append(c.of, candidate{it, *r, keyed.Observe, keyed.NoPayload, by, false})
 	}
 	sound := slices.DeleteFunc(slices.Clone(r.Keys), func(k ledger.Key) bool {
-		return wrong || strings.HasPrefix(k.Key, msgkey.Content+":") && !hasKey(it.reg.Keys, k.Key)
+		unchanged := hasKey(it.reg.Keys, k.Key)
+		if wrong { // a channel's document that has only moved keeps its row
+			return !unchanged || !namesDocument(k) || !ledger.IsShared(it.reg.Keys[0].Scope)
+		}
+		return strings.HasPrefix(k.Key, msgkey.Content+":") && !unchanged
 	})
 	switch {
 	case len(sound) == 0:

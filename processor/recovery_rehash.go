@@ -39,12 +39,15 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	if h.err != nil {
 		return
 	}
-	var keyed ledger.Keyed
-	if dated, ok := h.decoder.keyer.(DatedKeyer); ok {
-		defer func(now Keyer) { h.decoder.keyer = now }(h.decoder.keyer)
+	now := h.decoder.keyer
+	if dated, ok := now.(DatedKeyer); ok {
 		h.decoder.keyer = keyerAt{dated, to.FirstSeenAt}
 	}
+	var keyed ledger.Keyed
 	keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
+	if h.decoder.keyer = now; ledger.IsShared(to.Key.Scope) && ledger.IsDocumentKey(to.Key.Key) && keyed.Document.Kind == "" { // an imported row can be dated before the preset
+		keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
+	}
 	to.HashMode, to.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256
 	to.Document = ledger.Document{Kind: keyed.Document.Kind, Number: keyed.Document.Number, Envelope: cmp.Or(to.Document.Envelope, keyed.Document.Envelope)}
 }

@@ -44,3 +44,14 @@ func TestTheOracleFindsTheFaultsOfRelease040(t *testing.T) {
 		require.Positive(t, count[kind], kind)
 	}
 }
+
+// Release 0.6.0 forgets what it has observed, what a new channel had, and the invoices of a changed key.
+func TestTheOracleFindsTheFaultsOfRelease060(t *testing.T) {
+	t.Parallel()
+	path, err := released.V060.Program(t.Context())
+	require.NoError(t, err)
+	found := livesGoneWrong(t, path, false)
+	for _, law := range []string{overlooked, doubled, unnamed, unreviewed} {
+		require.NotEmpty(t, found[law], law)
+	}
+}

@@ -73,7 +73,8 @@ type Config struct {
 	Transaction time.Duration
 	// Decoder and LedgerScope apply the rules as the filter does.
 	Decoder     func(rawTopic string) Decoder
-	DecoderAt   func(rawTopic string, firstSeen time.Time) Decoder // for the copies of a row; may be nil
+	DecoderAt   func(rawTopic string, firstSeen time.Time) Decoder                                                                      // for the copies of a row; may be nil
+	Choose      func(ctx context.Context, previous ledger.PayloadFinder, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) // may be nil
 	LedgerScope func(s topics.Scope, key string, firstSeen time.Time) string
 	Log         *slog.Logger
 }

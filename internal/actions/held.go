@@ -107,7 +107,7 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	if raw == nil {
 		raw = h.Record.Record
 	}
-	if err := s.addDocument(raw, r); err != nil {
+	if err := s.addDocument(ctx, raw, r); err != nil {
 		return nil, err
 	}
 	return topics.Released(h.Record.Record, raw.Value, r.ID), nil

@@ -49,17 +49,21 @@ func (s *Service) decoderOf(r *state.Resend, topic string) Decoder {
 }
 
 // addDocument sets the keys and hashes of a release. payload is the raw record or the held copy.
-func (s *Service) addDocument(payload *kgo.Record, r *state.Resend) error {
+func (s *Service) addDocument(ctx context.Context, payload *kgo.Record, r *state.Resend) error {
 	reg := s.decoderOf(r, r.Raw.Topic)(payload, ledger.Origin{})
 	if reg.Reason == topics.CodeRegistryUnavailable {
 		return errNoSchema()
+	}
+	elsewhere, err := s.findRows(ctx, *payload, r, &reg)
+	if err != nil {
+		return err
 	}
 	if r.Document = nil; len(reg.Keys) == 0 { // the rules have changed
 		return nil
 	}
 	_, flow, _ := strings.Cut(reg.Account, ":")
 	r.Document = &state.Document{Scope: reg.Keys[0].Scope, Flow: flow, Seconds: int64(reg.Keys[0].Window / time.Second), Mode: reg.HashMode}
-	r.Document.Kind, r.Document.Envelope = reg.Document.Kind, reg.Document.Envelope
+	r.Document.Kind, r.Document.Envelope, r.Document.Elsewhere = reg.Document.Kind, reg.Document.Envelope, elsewhere
 	for _, k := range reg.Keys {
 		r.Document.Keys = append(r.Document.Keys, k.Key)
 	}

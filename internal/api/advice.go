@@ -52,7 +52,7 @@ func (s *server) nextStep(ctx context.Context, x *ledger.Sighting) explain.NextS
 	switch {
 	case x.Origin.Gate != ledger.IngressKafka:
 		remedy := "reopen the key and have it sent again under a new attempt"
-		if x.Scope == ledger.SharedScope(x.Scope) { // after a reopening it would pass as a second document
+		if ledger.IsShared(x.Scope) { // after a reopening it would pass as a second document
 			remedy = "tell that client to apply it, or have the file sent through Kafka and release that copy"
 		}
 		return explain.NextStep{Advice: "An API request has no file to release: the client " + x.Origin.Client + " has it, as its attempt " + x.Origin.Attempt +

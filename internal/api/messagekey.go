@@ -14,7 +14,7 @@ import (
 // its flow and its key or envelope, while the ledger has it in the tenant's shared scope.
 func (s *server) messageKey(ctx context.Context, ask ledger.Querier, scope, key string) (ledger.Key, *Problem) {
 	named, problem := s.ledgerKey(clientOf(ctx), scope, key)
-	if problem != nil || !s.cfg.Flows.Set.Preset().Hub || named.Scope == ledger.SharedScope(scope) && ledger.IsDocumentKey(named.Key) {
+	if problem != nil || !s.cfg.Flows.Set.Preset().Hub || ledger.IsShared(named.Scope) && ledger.IsDocumentKey(named.Key) {
 		return named, problem
 	}
 	switch found, err := messagesOf(ctx, ask, named); {

@@ -91,7 +91,7 @@ func (s *server) documentScopes(scope topics.Scope, key string) (all []string) {
 		return nil
 	}
 	if ledger.IsDocumentKey(key) {
-		all = []string{ledger.SharedScope(scope.String())}
+		all = []string{ledger.SharedScope(scope.String()), ledger.ObservedScope(scope.String())}
 	}
 	if len(rules.NewKeyer(s.cfg.Flows.Set).EarlierRules()) > 0 {
 		for _, channel := range preset.Channels {

@@ -33,7 +33,8 @@ func newActions(cfg *config.Config, set *rules.Set, l *cold.Ledger, home *instal
 	return actions.New(actions.Config{
 		Store: cold.ActionStore{Ledger: l}, Kafka: append(clients.KafkaOptions(cfg.Kafka), opts...), Principal: clients.Principal(cfg.Kafka),
 		Group: cfg.Kafka.Group, Signature: home.Signature(cfg.Kafka.Group), Router: evaluator.Router, MaxRecord: cfg.Topics.MaxRecordBytes, Transaction: cfg.Kafka.TransactionTimeout,
-		Planner: newPlanner(evaluator, set, l), Budget: budget, Decoder: evaluator.Decoder, DecoderAt: decoderAt, LedgerScope: rules.NewKeyer(set).LedgerScopeAt, Log: log.With("component", "actions"),
+		Planner: newPlanner(evaluator, set, l), Budget: budget, Decoder: evaluator.Decoder, DecoderAt: decoderAt, Choose: evaluator.Choose,
+		LedgerScope: rules.NewKeyer(set).LedgerScopeAt, Log: log.With("component", "actions"),
 	})
 }
 

@@ -32,7 +32,7 @@ func (r *record) is(name, want string) bool { return want == "" || string(r.byte
 
 // inScope reports whether the record is in a ledger scope, or is a document that its flow keeps in the shared one.
 func (r *record) inScope(scope string) bool {
-	return r.is("scope", scope) || strings.HasSuffix(scope, ":"+r.text("flow")) && r.is("scope", ledger.SharedScope(scope))
+	return r.is("scope", scope) || strings.HasSuffix(scope, ":"+r.text("flow")) && (r.is("scope", ledger.SharedScope(scope)) || r.is("scope", ledger.ObservedScope(scope)))
 }
 
 func (r *record) time(name string) time.Time {

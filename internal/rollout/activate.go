@@ -55,8 +55,13 @@ type Activation struct {
 	// WrongKeys are the scopes whose replaced keys this activation declares wrong.
 	WrongKeys []string `json:"wrongKeys,omitempty"`
 	// Omitted are the topics that have been filtered, and that this configuration leaves out.
-	Omitted             []string `json:"omittedTopics,omitempty"`
-	dryRun, movesPreset bool
+	Omitted []string `json:"omittedTopics,omitempty"`
+	// Enforced are the tenants whose observed documents count on every channel from now on. StillObserved
+	// are the scopes that keep other tenants, which now enforce a channel, from that.
+	Enforced      []string `json:"enforcedTenants,omitempty"`
+	StillObserved []string `json:"stillObserved,omitempty"`
+
+	dryRun, movesPreset, preset bool
 }
 
 // LostGroup counts the affected live keys of one scope, flow and scheme.
@@ -121,6 +126,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if err := c.warnOfResends(keys, out.Groups); err != nil {
 		return nil, err
 	}
+	out.noteEnforced(c, set, keys)
 	c.warnOfChangeStreams(keys)
 	c.warnOfOtherFlows(keys)
 	if _, err := out.plan(c); err != nil || o.DryRun {
@@ -167,7 +173,8 @@ func (a *Activation) plan(c *change) (ledger.Rules, error) {
 	if a.Replaced = distinct(history, c.ours.definition); a.Replaced > 0 {
 		a.PreviousUntil = slices.MaxFunc(history, func(x, y rules.Replaced) int { return x.Until.Compare(y.Until) }).Until
 	}
-	a.movesPreset = c.was.Preset().Hub != c.ours.definition.Preset().Hub
+	a.preset = c.ours.definition.Preset().Hub
+	a.movesPreset = c.was.Preset().Hub != a.preset
 	is, _ := c.ours.definition.Version()
 	if was, _ := c.was.Version(); c.was != nil && was < is {
 		a.KeyVersion, a.WasKeyVersion = int(is), int(was)
@@ -266,6 +273,8 @@ func (a *Activation) printLookup(w io.Writer) {
 	if a.Replaced > 0 && a.movesPreset {
 		_, _ = fmt.Fprintf(w, "Until %s, old keys still count: resends are held, versions join their documents, and a reused control number goes to review.\n"+
 			"A document of an unsplit batch is NEW if it comes alone.\n", a.PreviousUntil.Format(time.RFC3339))
+	} else if a.Replaced > 0 && a.Added.Empty() && a.preset {
+		a.printDocuments(w)
 	} else if a.Replaced > 0 && a.Added.Empty() {
 		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d sets kept).\n"+
 			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n"+

@@ -34,6 +34,8 @@ type change struct {
 	added   rules.Additions // to be listed in the new rules
 	wrong   []string        // globs of the scopes whose old keys are wrong
 	resends []string        // warnings of resends that replaced keys do not hold
+
+	observedShared bool // as in rules.Replaced
 }
 
 // newChange reads the rules that are to be replaced.
@@ -144,7 +146,7 @@ func (c *change) history() []rules.Replaced {
 	}
 	if len(changed) > 0 {
 		history = slices.Insert(history, 0, rules.Replaced{
-			Rules: c.was.WithAdded(rules.Additions{}).WithHistory(nil), Scopes: changed,
+			Rules: c.was.WithAdded(rules.Additions{}).WithHistory(nil), Scopes: changed, ObservedShared: c.observedShared,
 			At: c.usage.At, Until: c.usage.Expiry.Add(clockMargin).Truncate(time.Second),
 		})
 	}

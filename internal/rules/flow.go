@@ -36,8 +36,10 @@ type Flow struct {
 	// The deciding rules among those without key, and the resulting ledger scope.
 	chosen    chosen
 	space     string
-	ownKeys   bool   // the preset applies, which aliases: [] prevents
-	documents string // the ledger scope of numbered documents under the preset
+	ownKeys   bool    // the preset applies, which aliases: [] prevents
+	documents string  // the ledger scope of numbered documents under the preset
+	observed  string  // of a channel: as in ledger.Document
+	options   options // the rules that decide with
 }
 
 // chosen holds the index of the deciding rule for each key-dependent setting.

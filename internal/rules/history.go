@@ -20,6 +20,8 @@ type Replaced struct {
 	// Scopes has patterns of the scopes that had keys and got other rules. Rules may lack the rules
 	// of all others.
 	Scopes []string `json:"scopes,omitempty"`
+	// ObservedShared says that no observed channel had documents in its own scope, which spares those look-ups.
+	ObservedShared bool `json:"observedShared,omitempty"`
 }
 
 // WithWrong returns a copy whose keys are also wrong in these scopes.

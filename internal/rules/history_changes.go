@@ -102,7 +102,7 @@ func (m KeyRules) WithKeys(patterns, ledgerScopes []string) []string {
 		tenant, flows, _ := strings.Cut(pattern, ":")
 		spaces := glob{newAlternative(pattern)}
 		if slices.ContainsFunc(channels, func(flow string) bool { return wildcard(flows, flow) }) {
-			spaces = append(spaces, newAlternative(ledger.SharedScope(pattern)))
+			spaces = append(spaces, newAlternative(ledger.SharedScope(pattern)), newAlternative(ledger.ObservedScope(pattern)))
 		}
 		for _, r := range m.For(pattern) {
 			for _, namespace := range r.Set["namespace"] {

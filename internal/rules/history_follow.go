@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
@@ -33,9 +34,10 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 	f, newer := &followed{set: inUse}, inUse
 	var distinct []string
 	for _, r := range active.History(now) {
-		was := r.Rules.For(r.Scopes...)
+		reached := inUse.preset.withChannels(r.Scopes)
+		was := r.Rules.For(reached...)
 		fingerprint := was.Fingerprint()
-		set, input, err := s.withKeyRules(was, r.Scopes...)
+		set, input, err := s.withKeyRules(was, reached...)
 		if err != nil {
 			return fmt.Errorf("compiling the replaced key rules %s: %w", fingerprint, err)
 		}
@@ -44,14 +46,14 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 			return fmt.Errorf("reading the wrong keys of the replaced rules %s: %w", fingerprint, err)
 		}
 		if set.preset.Hub || newer.preset.Hub {
-			set.active = inUse
+			set.active, set.observedShared = inUse, r.ObservedShared
 		}
 		for _, later := range f.replaced {
 			later.set.afterVersion3 = later.set.afterVersion3 || later.set.active != nil && set.version == msgkey.Version3
 		}
 		newer = set
-		covers, changed := globOf(r.Scopes).match, globOf(was.Changed(active.For(r.Scopes...)))
-		f.replaced = append(f.replaced, replacedSet{set, r.At, covers})
+		covers, changed := globOf(reached).match, globOf(inUse.preset.withChannels(r.Rules.For(r.Scopes...).Changed(active.For(r.Scopes...))))
+		f.replaced = append(f.replaced, replacedSet{set, r.At, globOf(r.Scopes).match})
 		if id := fmt.Sprint(fingerprint, r.Scopes); len(changed) > 0 && !slices.Contains(distinct, id) {
 			distinct = append(distinct, id)
 			f.earlier = append(f.earlier, topics.EarlierRules{
@@ -62,6 +64,21 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 	}
 	s.followed.Store(f)
 	return nil
+}
+
+// withChannels adds all of a tenant's channels to the patterns that match one, because its documents may return on any.
+func (p Preset) withChannels(patterns []string) []string {
+	all := slices.Clone(patterns)
+	for _, pattern := range patterns {
+		tenant, flows, _ := strings.Cut(pattern, ":")
+		others := slices.DeleteFunc(slices.Clone(p.Channels), func(name string) bool { return wildcard(flows, name) })
+		for _, name := range others {
+			if len(others) < len(p.Channels) {
+				all = append(all, tenant+":"+name)
+			}
+		}
+	}
+	return all
 }
 
 // withKeyRules compiles a set that makes the keys of m, and takes windows and all other
@@ -137,10 +154,14 @@ func (k Keyer) EarlierRules() []topics.EarlierRules {
 	return nil
 }
 
-// LedgerScopeAt is LedgerScope under the rules that were active when a key was first seen.
-// A zero time means now.
+// LedgerScopeAt guesses the ledger scope of an output that does not name it, from the rules that
+// were active when its key was first seen. A zero time means now.
 func (k Keyer) LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string {
-	return NewKeyer(k.setAt(s, firstSeen)).LedgerScope(s, key)
+	scope := NewKeyer(k.setAt(s, firstSeen)).LedgerScope(s, key)
+	if scope == ledger.ObservedScope(scope) { // whose outputs all name it
+		return s.String()
+	}
+	return scope
 }
 
 func (k Keyer) setAt(s topics.Scope, firstSeen time.Time) *Set {

@@ -42,7 +42,7 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if flow.ownKeys && ledger.IsDocumentKey(k.Scheme+":") && k.Scope != now.LedgerScope {
 		now.LedgerScope = flow.LedgerScopeOf(k.Scheme + ":")
 	}
-	if now.LedgerScope != k.Scope {
+	if followed := was != nil && s.preset.Hub && ledger.IsDocumentKey(k.Scheme+":"); now.LedgerScope != k.Scope && !followed {
 		return Lost, "the new rules use ledger scope " + now.LedgerScope
 	}
 	at := position(flow.Extractors, k.Scheme)

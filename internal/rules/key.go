@@ -19,6 +19,7 @@ const FlowUnknown = topics.CodeFlowUnknown
 type Keyer struct {
 	set       *Set
 	firstSeen time.Time // see At
+	enforcing bool
 }
 
 // NewKeyer makes a Keyer of a compiled set.
@@ -32,7 +33,11 @@ func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back i
 	keyed := set.keyRecord(&read, s, value, header)
 	set.numberRepeats(&keyed, header)
 	set.linkDocuments(&keyed, s, value, header)
+	linkObserved(&keyed, s)
 	k.addOlder(&keyed, &read, s, value, header)
+	if k.enforcing {
+		enforce(&keyed)
+	}
 	return keyed
 }
 
@@ -55,6 +60,7 @@ type reading struct {
 
 	document msgkey.Found // the alias of that name
 	aliases  []string
+	envelope string // the key that has chosen a numbered document's class
 	number   string // the key that asEnvelope has replaced, or ""
 }
 
@@ -78,7 +84,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	var c content
 	if flow.ownKeys {
 		if c = flow.identify(m, &found, code); c.Key != "" {
-			return flow.keyDocument(m, &found, &c)
+			return flow.keyDocument(read, m, &found, &c)
 		}
 		if m.Enclosed != nil && c.own.Key != "" && !isSendersID(&found) {
 			found, code = c.own, ""

@@ -48,7 +48,7 @@ func isSendersID(found *msgkey.Found) bool {
 }
 
 // keyDocument makes a numbered document its own key. found is what the flow's extractors gave it, if anything.
-func (f *Flow) keyDocument(m *msgkey.Message, found *msgkey.Found, c *content) ledger.Keyed {
+func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found, c *content) ledger.Keyed {
 	key, byNumber := f.with.Version.Shorten(c.Key), f.choose(f.chosen, c.Key, f.keyed)
 	byAny := f.choose(byNumber, c.own.FullKey(), f.keyed)
 	if found.Key != c.own.Key {
@@ -57,8 +57,10 @@ func (f *Flow) keyDocument(m *msgkey.Message, found *msgkey.Found, c *content) l
 	d := f.decision(byAny)
 	d.Window, d.LedgerScope = documentWindow(c, &f.set.rules[byNumber.window].Rule, d.WindowRule), f.LedgerScopeOf(key)
 	keyed := f.keyedAs(key, &d)
-	keyed.Document = ledger.Document{Kind: c.Kind, Number: c.Number, Envelope: f.envelopeOf(m, found, c)}
-	f.addHash(&keyed, m, "", c)
+	keyed.Document = ledger.Document{Kind: c.Kind, Number: c.Number, Envelope: f.envelopeOf(m, found, c), Observed: f.observed}
+	if read.envelope = c.own.FullKey(); !read.noHash {
+		f.addHash(&keyed, m, "", c)
+	}
 	if c.Declared && keyed.OnDrift != ledger.DriftPass && strings.HasPrefix(keyed.HashMode, msgkey.HashIdentity) { // as in applyClass
 		keyed.OnDrift = ledger.DriftDeclared
 	}

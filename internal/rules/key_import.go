@@ -21,5 +21,8 @@ func (f *Flow) Imported(full string) ledger.Key {
 		c.own.Extractor = msgkey.UBL
 	}
 	key.Scope, key.Window = f.LedgerScopeOf(key.Key), documentWindow(&c, d.WindowRule, f.Decide(envelopeLike(full)).WindowRule)
+	if ledger.IsShared(key.Scope) { // see Keyer.Enforcing
+		key.Scope = ledger.SharedScope(key.Scope)
+	}
 	return key
 }

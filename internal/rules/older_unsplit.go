@@ -36,9 +36,13 @@ func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, h
 			lookFirst(keyed, linked)
 		}
 		if at := slices.IndexFunc(old.Aliases, NamesBatch); at >= 0 && k.set.Preset().Hub { // it may return on any channel
-			for _, channel := range before.set.channelScopes(of, old.Key) {
+			for i, channel := range before.set.sharing(k.set.inUse(), of) {
+				now, _ := k.set.Flow(channel.scope)
+				if i > 0 && now.Observes() != keyed.Observe {
+					continue
+				}
 				linked := byLastKey(old)
-				linked.Key.Scope, linked.Key.Key, linked.Aliases, linked.Both, linked.Observe = channel, old.Aliases[at], nil, true, keyed.Observe
+				linked.Key.Scope, linked.Key.Key, linked.Aliases, linked.Both, linked.Observe = channel.LedgerScopeOf(old.Key.Key), old.Aliases[at], nil, true, keyed.Observe
 				lookFirst(keyed, linked)
 			}
 		}

@@ -92,15 +92,6 @@ func envelopeLike(key string) string {
 	return msgkey.EDIFACT + ":" + a.Sender + "/" + a.Recipient + "/"
 }
 
-// documentScope returns the ledger scope of the flow's numbered documents. An observed flow stays apart:
-// nobody may be reading its clean topic, so it must not hold back another flow's copy.
-func (f *Flow) documentScope() string {
-	if _, name, _ := strings.Cut(f.scope, ":"); f.ownKeys && slices.Contains(f.set.preset.Channels, name) && !f.Observes() && f.set.rules[f.chosen.namespace].Namespace.Value == "" {
-		return ledger.SharedScope(f.scope)
-	}
-	return f.space
-}
-
 // What the log and the doctor say of a hub for which ByEnvelopeAlone holds.
 const (
 	EnvelopeAlone = "numbered documents are filtered by their envelope alone: an invoice that is resent under a new control number, in another batch or on another channel passes twice"

@@ -78,7 +78,8 @@ func TestAChannelThatIsEnforcedKeepsWhatItObserved(t *testing.T) {
 	earlier := NewKeyer(enforced).EarlierRules()
 	require.Len(t, earlier, 1)
 	was := presetKey(earlier[0].Keyer.(Keyer), "as2", "INVOIC", "380+7+9").Previous
-	require.Equal(t, "acme:as2", was.Key.Scope)
+	require.Equal(t, "acme:_observed", was.Key.Scope)
+	require.Equal(t, "acme:as2", was.Previous.Previous.Key.Scope, "where release 0.6.0 has observed it")
 	require.True(t, was.AnyPayload)
 	require.False(t, was.Observe)
 }

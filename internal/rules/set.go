@@ -25,11 +25,13 @@ type Set struct {
 	version msgkey.Version
 
 	preset          Preset
-	keyedNamespaces bool // a rule with key sets a namespace
+	modes           []int // the rules without key that set a mode
+	keyedNamespaces bool  // a rule with key sets a namespace
 
 	// These are set only for replaced rules that keepHolding applies to.
-	active        *Set
-	afterVersion3 bool
+	active         *Set
+	afterVersion3  bool
+	observedShared bool // as in Replaced
 
 	// These are set only by New.
 	own      []Rule
@@ -93,7 +95,9 @@ func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set
 	}
 	keys := make([]glob, len(s.rules))
 	for i := range s.rules {
-		keys[i] = s.rules[i].key
+		if keys[i] = s.rules[i].key; s.rules[i].Mode.Set && !s.rules[i].keyed {
+			s.modes = append(s.modes, i)
+		}
 		s.keyedNamespaces = s.keyedNamespaces || s.rules[i].keyed && s.rules[i].Namespace.Set
 	}
 	s.keys, s.grams = newKeyIndex(keys)
@@ -213,7 +217,8 @@ func (s *Set) resolve(scope string) *Flow {
 	f.PassesUnkeyed = s.rules[missing].OnMissingKey.Value == OnMissingKeyPass
 	f.space = LedgerScope(scope, s.rules[f.chosen.namespace].Namespace.Value)
 	f.ownKeys = s.preset.Hub && len(f.Aliases) > 0
-	f.documents = f.documentScope()
+	f.options = with
+	f.placeDocuments()
 	return f
 }
 

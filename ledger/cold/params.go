@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -270,7 +269,7 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 
 // documentText is what dedup_document_1 reads. No key has a bar.
 func documentText(d ledger.Document) string {
-	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number + "|" + d.File
+	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number + "|" + d.File + "|" + d.Observed
 }
 
 // offsetOf returns a record's offset. API requests use their index instead, to order
@@ -296,7 +295,7 @@ func (k *chunk) entries() (all *array, some bool) {
 	}
 	all = texts(len(both))
 	for i, b := range both {
-		if !b && !strings.HasSuffix(k.scopes[i], ":"+ledger.SharedNamespace) {
+		if !b && !ledger.IsShared(k.scopes[i]) {
 			all.null()
 			continue
 		}

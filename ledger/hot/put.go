@@ -118,7 +118,7 @@ func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) i
 	if limit > 0 {
 		left = min(left, limit)
 	}
-	if !f.Closed && strings.HasPrefix(f.HashMode, "body/3") || strings.HasSuffix(f.Scope, ":"+ledger.SharedNamespace) {
+	if !f.Closed && strings.HasPrefix(f.HashMode, "body/3") || ledger.IsShared(f.Scope) {
 		left = min(left, documentLife)
 	}
 	left -= elapsed

@@ -19,6 +19,7 @@ as $$
 declare
     -- What the chunk's earlier lines did is not stored yet. A version is a row's head and a hash.
     chunk_delivered bytea[] := '{}';
+    chunk_enforced  bytea[] := '{}'; -- those of them that were not observed, while a channel is
     chunk_in_review bytea[] := '{}';
     chunk_last      integer[];   -- per head: the last line that delivers a version of its document
     chunk_kinds     text[];      -- per head: the kinds of all such lines, separated by spaces
@@ -37,6 +38,7 @@ declare
     delivered       boolean;
     maybe_sent      boolean;     -- an equal copy or a release may have delivered the payload
     observed_again  boolean;     -- the line is the redelivery of an observed first copy
+    only_observed   boolean;     -- see dedup_only_observed_1
     replaced_at     timestamptz; -- the delivery that this line takes back, or null
     likely_resend   boolean;     -- see dedup_document_returns_1
     expected        boolean;     -- see dedup_document_differs_1
@@ -71,6 +73,11 @@ begin
         if not delivered and maybe_sent and not observed_again then
             delivered := exists (select from dedup_delivered_1(this.scope, message_key, verdict.row_first, this.payload, this.mode, this.canonical) d
                                  where p_gate <> 1 or d.raw <> concat_ws('/', this.topic, this.partition, this."offset"));
+        end if;
+        only_observed := false;
+        if delivered and verdict.status = 'DRIFT' and p_observed[verdict.line] is not true and dedup_document_1(this.reason, 'observed') is not null then
+            only_observed := not versions && chunk_enforced and dedup_only_observed_1(this, message_key, verdict.row_first);
+            delivered := not only_observed;
         end if;
 
         -- Does it come back in a new envelope, after another version?
@@ -111,6 +118,7 @@ begin
         end if;
         on_drift := case
             when other_document[verdict.line] then 'review'
+            when only_observed and this.scope not like '%:\_observed' then 'review' -- that channel may have been enforced then
             when setting = 'drop' and not expected then 'drop'
             when verdict.reason = 'drift.other_syntax' or this.mode <> any(release_modes) then 'review'
             when expected then 'declared'
@@ -132,6 +140,9 @@ begin
         p_verdicts[verdict.ordinality].reason := decision;
         if decision = 'correction' or p_observed[verdict.line] and decision is distinct from 'drift.repeated' then
             chunk_delivered := chunk_delivered || versions;
+            if p_observed[verdict.line] is not true and dedup_document_1(this.reason, 'observed') is not null then
+                chunk_enforced := chunk_enforced || versions;
+            end if;
             if decision = 'correction' or not other_document[verdict.line] then
                 chunk_last[verdict.head] := verdict.line;
                 chunk_kinds[verdict.head] := nullif(concat_ws(' ', chunk_kinds[verdict.head], own_kind), '');

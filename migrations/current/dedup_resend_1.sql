@@ -53,7 +53,8 @@ begin
           union
           select l.scope, coalesce(l.alias_of, l.key), l.first_seen_at
           from (select v_scope, k from unnest(array[p_doc->>'key', v_row_key]) k
-                union select p_doc#>>'{document,scope}', jsonb_array_elements_text(p_doc#>'{document,keys}')) k (scope, key),
+                union select p_doc#>>'{document,scope}', jsonb_array_elements_text(p_doc#>'{document,keys}')
+                union select o->>'scope', o->>'key' from jsonb_array_elements(p_doc#>'{document,elsewhere}') o) k (scope, key),
                dedup_rows_since_1(k.scope, k.key, p_doc) l
           where l.first_seen_at >= v_first or least(l.closed_at, l.expires_at) > coalesce(e.seen_at, v_first)) m,
          lateral (select distinct on (y.how, y.raw, y.id) y.*

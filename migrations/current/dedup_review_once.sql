@@ -3,7 +3,7 @@
 -- trigger it also covers recovery and the functions of earlier releases. All writers hold
 -- the scope lock.
 --
--- An item that cannot be released does not stand in for a Kafka record: one from the API,
+-- An item that cannot be released does not stand in for a Kafka record: one from the API, an observed one,
 -- or one whose record lies in a gap.
 create or replace function dedup_review_once() returns trigger
 language plpgsql volatile
@@ -15,7 +15,7 @@ begin
     -- A change back has the payload of an earlier item, and needs one of its own.
     if not dedup_reviewed_1(new.reason) or new.reason is distinct from 'drift.reverted' and exists (
         select from dedup_equal_drifts_2(new.scope, coalesce(new.row_key, new.key), new.row_first_seen_at, new.payload_sha256, null, null) e
-        where e.state is not null and (e.gate = 1 or new.origin_gate <> 1)
+        where e.state is not null and e.delivered_as is distinct from 'observed' and (e.gate = 1 or new.origin_gate <> 1)
           and (e.seen_at, e.topic, e.partition, e.epoch, e."offset", tg_op)
               is distinct from (new.seen_at, new.origin_topic, new.origin_partition, new.origin_epoch, new.origin_offset, 'UPDATE'))
     then

@@ -44,6 +44,12 @@ begin
           where again.version = v_version and again.new_envelope and (again.seen_at, again."offset") >= (x.seen_at, x."offset")
             and (x.delivered_at is null or not again.version_delivered))
     union all
+    select 'later', a.delivered_at -- in a row that other rules gave the document
+    from jsonb_array_elements(p_doc#>'{document,elsewhere}') o, dedup_rows_since_1(o->>'scope', o->>'key', p_doc) d,
+         lateral (select * from dedup_arrivals_1(d.scope, d.key, d.first_seen_at) offset 0) a
+    where d.closed_at is null and a.delivered_at is not null and (a.seen_at, coalesce(nullif(a."offset", -1), d.origin_offset)) > (p_seen_at, v_offset)
+      and (d.scope, d.key) is distinct from (p_doc#>>'{document,scope}', v_documents[1])
+    union all
     select 'document', d.first_seen_at
     from unnest(v_documents) k, dedup_rows_since_1(case when v_own_key then p_doc#>>'{document,scope}' else v_scope end, k, p_doc) d
     where d.closed_at is null and d.expires_at > now() and coalesce(d.alias_of, d.key) <> p_key and k is distinct from p_doc->>'matched'

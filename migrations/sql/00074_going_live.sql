@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: e41267a5f0b9e2f2
+-- functions: 21d0be0ed6791554

@@ -83,11 +83,18 @@ type Document struct {
 	Canonical string   `json:"canonical,omitempty"`
 	Kind      string   `json:"kind,omitempty"` // with Envelope, as in ledger.Document
 	Envelope  string   `json:"envelope,omitempty"`
+	Elsewhere []Row    `json:"elsewhere,omitempty"` // its keys under other rules
 
 	// Compared says, by their SHA-256, whether delivered payloads equal this one under these rules.
 	// An entry is nil if the payload is unreadable. Without the map, only stored hashes count.
 	Compared map[string]*bool `json:"-"`
 	Revised  bool             `json:"-"` // as ledger.Registration.HashRevised
+}
+
+// Row names the rows of a key.
+type Row struct {
+	Scope string `json:"scope"`
+	Key   string `json:"key"`
 }
 
 // Delivery is a record that went to clean.

@@ -20,7 +20,8 @@ const quickSearch = 1700 * time.Millisecond
 const inScope = ` and ($11::text in ('', d.scope) or d.flow = coalesce($12::text, split_part($11, ':', 2)))`
 
 // inScope3 selects the ledger scope $3, with the documents that its flow keeps in the tenant's shared scope.
-const inScope3 = `(d.scope = $3 or d.scope = split_part($3, ':', 1) || ':` + ledger.SharedNamespace + `' and d.flow = split_part($3, ':', 2))`
+const inScope3 = `(d.scope = $3 or d.flow = split_part($3, ':', 2)
+	and d.scope in (split_part($3, ':', 1) || ':` + ledger.SharedNamespace + `', split_part($3, ':', 1) || ':` + ledger.ObservedNamespace + `'))`
 
 // matches tests the cheapest condition first. $13: whole keys; $14, $15: LIKE and ILIKE
 // patterns; $16: regular expression, null for any key.
@@ -78,8 +79,10 @@ func searchedScopes(ctx context.Context, s snapshot, q *ledger.RegistrationsQuer
 	} else {
 		scopes, err = scopesOf(ctx, s, q.Tenants, q.Scope)
 	}
-	if shared := ledger.SharedScope(q.Scope); q.Scope != "" && !slices.Contains(scopes, shared) {
-		scopes = append(scopes, shared)
+	for _, shared := range []string{ledger.SharedScope(q.Scope), ledger.ObservedScope(q.Scope)} {
+		if q.Scope != "" && !slices.Contains(scopes, shared) {
+			scopes = append(scopes, shared)
+		}
 	}
 	if err != nil {
 		return nil, err

@@ -1,0 +1,150 @@
+package consumer
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/program"
+)
+
+const (
+	rounds        = 8 // each has a step of adoption, then copies, then releases
+	tenantsPerHub = 25
+)
+
+var lifeFlows = []string{"as2", "sftp", "van"}
+
+// tenant is the life that one seed draws. Its steps are numbers of rounds.
+type tenant struct {
+	partner
+	name                     string
+	imports                  bool
+	as2Enforces, allEnforce  int
+	dropsYear, takesYearBack int
+	papers                   []*paper
+}
+
+// paper is a numbered document, with all that was sent of it and all that its consumer has.
+type paper struct {
+	*tenant
+	id         string
+	write      writer
+	money      bool
+	copies     []*arrival
+	deliveries []delivery
+	told       []string
+}
+
+// arrival is one copy. The value of an invoice stands for its bank account.
+type arrival struct {
+	*kgo.Record
+	of      *paper
+	flow    string
+	purpose purpose
+	value   int
+	routine bool // it must not need a person
+	open    bool // it has a review item
+}
+
+func drawTenant(seed uint64) *tenant {
+	random := rand.New(rand.NewPCG(seed, 6))
+	n := &tenant{partner: partner{random: random}, name: fmt.Sprint("t", seed), imports: random.IntN(3) > 0, dropsYear: 1 + random.IntN(rounds)}
+	if n.takesYearBack = n.dropsYear + 1 + random.IntN(rounds); random.IntN(4) > 0 {
+		n.as2Enforces = 1 + random.IntN(3)
+		n.allEnforce = n.as2Enforces + random.IntN(3)
+	}
+	return n
+}
+
+func (n *tenant) observes(flow string, round int) bool {
+	return round < n.as2Enforces || flow != "as2" && round < n.allEnforce
+}
+
+func (n *tenant) rules(round int) (text string) {
+	for _, flow := range lifeFlows {
+		if n.observes(flow, round) {
+			text += fmt.Sprintf("- {match: '%s:%s', mode: observe}\n", n.name, flow)
+		}
+	}
+	if n.dropsYear <= round && round < n.takesYearBack {
+		text += fmt.Sprintf("- {match: '%s:*', invoice_date: none}\n", n.name)
+	}
+	return text
+}
+
+func invoiceTo(id string, _ purpose, account int, e envelope) []byte {
+	means := fmt.Sprintf("<a:PaymentMeans><a:PayeeFinancialAccount><b:ID>DE%020d</b:ID></a:PayeeFinancialAccount></a:PaymentMeans>", account)
+	return []byte(strings.Replace(string(peppolInvoice(id, 119, e)), "<a:LegalMonetaryTotal>", means+"<a:LegalMonetaryTotal>", 1))
+}
+
+// drawRound adds documents, and copies of the known ones.
+func (n *tenant) drawRound() (all []*arrival) {
+	for _, kind := range []int{0, 1 + n.random.IntN(3), 2 + n.random.IntN(2)} {
+		p := &paper{tenant: n, id: fmt.Sprint("D1-", len(n.papers)), write: []writer{invoiceTo, payment, purchaseOrders, ordersAndChanges}[kind], money: kind < 2}
+		n.papers, all = append(n.papers, p), append(all, p.add(original, 20, true))
+	}
+	for _, p := range n.papers {
+		for n.random.IntN(5) < 2 {
+			all = append(all, p.drawCopy())
+		}
+	}
+	return all
+}
+
+func (p *paper) drawCopy() *arrival {
+	last := slices.MaxFunc(p.copies, func(a, b *arrival) int { return a.value - b.value })
+	switch n := p.random.IntN(6); {
+	case n < 2: // in a new envelope
+		return p.add(last.purpose, last.value, last.routine)
+	case n == 2: // byte for byte, which may be an outdated version
+		old := p.copies[p.random.IntN(len(p.copies))]
+		again := p.add(old.purpose, old.value, old.routine && old.value == last.value)
+		again.Value = old.Value
+		return again
+	case n == 3 || p.money:
+		return p.add(original, last.value+1, false)
+	}
+	return p.add(amendment+purpose(p.random.IntN(2)), last.value+1, true)
+}
+
+func (p *paper) add(why purpose, value int, routine bool) *arrival {
+	a := &arrival{of: p, flow: lifeFlows[p.random.IntN(len(lifeFlows))], purpose: why, value: value, routine: routine}
+	a.Record = &kgo.Record{Key: []byte(p.name + ":" + a.flow), Value: p.write(p.id, why, value, envelope{control: p.nextControl(), minute: p.nextMinute()})}
+	p.copies = append(p.copies, a)
+	return a
+}
+
+// livesGoneWrong runs the lives of all seeds, and returns the broken laws by name.
+func livesGoneWrong(t *testing.T, path string, current bool) map[string][]string {
+	t.Helper()
+	found := map[string][]string{}
+	for first, end := *firstSeed, *firstSeed+*seeds; first < end; first += tenantsPerHub {
+		t.Run(fmt.Sprint("from seed ", first), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(first, 7))
+			h := &lifeHub{t: t, current: current, laws: laws{vanJoins: 1 + random.IntN(rounds-3), found: found}}
+			for seed := first; seed < min(first+tenantsPerHub, end); seed++ {
+				h.tenants = append(h.tenants, drawTenant(seed))
+			}
+			restore := 2 + random.IntN(rounds-3)
+			h.live(path, random.IntN(restore), restore)
+		})
+	}
+	for law, all := range found {
+		t.Logf("%d times %s, as in %s", len(all), law, slices.MinFunc(all, func(a, b string) int { return len(a) - len(b) }))
+	}
+	return found
+}
+
+//suite:full
+func TestAHubKeepsItsMemoryThroughItsLife(t *testing.T) {
+	t.Parallel()
+	path, err := program.Path()
+	require.NoError(t, err)
+	require.Zero(t, len(livesGoneWrong(t, path, true))) //nolint:testifylint // Empty would print all
+}

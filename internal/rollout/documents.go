@@ -1,0 +1,52 @@
+package rollout
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"dedupledger/internal/rules"
+	"dedupledger/ledger"
+)
+
+// noteEnforced finds the tenants that have observed documents, and whose channels leave observe mode.
+func (a *Activation) noteEnforced(c *change, set *rules.Set, live []ledger.LiveKeys) {
+	if c.set == nil || !c.set.Preset().Hub || !set.Preset().Hub {
+		return
+	}
+	tenants := map[string]bool{}
+	c.observedShared = !c.usage.Incomplete
+	for _, k := range live {
+		if tenant := ledger.Tenant(k.Scope); ledger.HasNumber(k.Scheme) && slices.Contains(c.set.ObservedChannels(tenant), k.Flow) {
+			tenants[tenant], c.observedShared = true, c.observedShared && ledger.IsShared(k.Scope)
+		}
+	}
+	for _, tenant := range slices.Sorted(maps.Keys(tenants)) {
+		left := set.ObservedChannels(tenant)
+		if len(left) == 0 {
+			a.Enforced = append(a.Enforced, tenant)
+		} else if len(left) < len(c.set.ObservedChannels(tenant)) {
+			for _, flow := range left {
+				a.StillObserved = append(a.StillObserved, tenant+":"+flow)
+			}
+		}
+	}
+}
+
+// printDocuments says what becomes of known documents when the rules of a hub with the preset change.
+func (a *Activation) printDocuments(w io.Writer) {
+	_, _ = fmt.Fprintf(w, "Until %s, old keys still count: resends are held, and versions join their documents (%d sets kept).\n", a.PreviousUntil.Format(time.RFC3339), a.Replaced)
+	if len(a.Enforced) > 0 {
+		_, _ = fmt.Fprintf(w, "All channels of %s enforce, so the documents that they observed count as delivered on every channel.\n", someOf(a.Enforced))
+	}
+	if len(a.StillObserved) > 0 {
+		_, _ = fmt.Fprintf(w, "Still observed: %s. A document that came only there passes again on an enforced channel.\n", someOf(a.StillObserved))
+	}
+	if len(a.Groups) > 0 || len(a.Enforced)+len(a.StillObserved) == 0 {
+		_, _ = fmt.Fprintln(w, "Where a document's key changes, another payload under its old key goes to review, also through the API.\n"+
+			"If the old key joined different documents, name the flows with --wrong-keys, so that those pass.\n"+
+			"For a type that changes its class, or a message without a number, another payload under a changed key is NEW.")
+	}
+}
