@@ -36,7 +36,7 @@ func TestTwoSetsOfRules(t *testing.T) {
 	second := other.launch(t, 1)
 	second.awaitReason(t, "flows[0] acme:as2 ("+other.config+":")
 	second.awaitReason(t, "extractors is header, x12 here and header, edifact in the active rules ("+b.config+":")
-	b.awaitSQL(t, `select count(*) > 0 from pg_stat_activity where datname = current_database() and application_name = 'dedup slot 0 rules ' || $1`, active)
+	b.awaitSQL(t, `select count(*) > 0 from pg_stat_activity where datname = current_database() and application_name similar to 'dedup slot 0 schema [0-9]+ rules ' || $1`, active)
 
 	shown := b.try(t, nil, "doctor").stdout
 	require.Contains(t, shown, "fingerprint "+active+" is active, and on 1 of 2 processes")

@@ -54,10 +54,18 @@ func (h *HotCaller) Reopen(ctx context.Context, store Reopener, r *Reopening) (*
 		return done, err
 	}
 	for i := range done.Rows {
-		// Only API entries decide verdicts. Others mislead a lookup until the retry succeeds.
-		if err := h.invalidate(ctx, &done.Rows[i]); err != nil && (done.Rows[i].Origin.Gate == IngressAPI || h.cfg.Tombs == nil) {
+		if err := h.Invalidate(ctx, &done.Rows[i]); err != nil {
 			return nil, err
 		}
 	}
 	return done, nil
+}
+
+// Invalidate writes a row's tombstone. It fails if the cache may still answer SEEN.
+func (h *HotCaller) Invalidate(ctx context.Context, row *Entry) error {
+	// Only API entries decide verdicts. Others mislead a lookup until the retry succeeds.
+	if err := h.invalidate(ctx, row); row.Origin.Gate == IngressAPI || h.cfg.Tombs == nil {
+		return err
+	}
+	return nil
 }

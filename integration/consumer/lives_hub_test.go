@@ -70,7 +70,8 @@ func (h *lifeHub) install(path string) {
 	require.NoError(h.t, err)
 	require.NoError(h.t, h.program.Install(ctx, h.config(), h.db.OwnerURL, h.id.Raw("edi")))
 	outputs := []string{h.id.Clean("edi"), h.id.Duplicates(), h.id.DeadLetter()}
-	h.kafka = bed.Kafka(h.t, kgo.ConsumeTopics(outputs...), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.DefaultProduceTopic(h.id.Raw("edi")))
+	h.kafka = bed.Kafka(h.t, kgo.ConsumeTopics(outputs...), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(200*time.Millisecond),
+		kgo.DefaultProduceTopic(h.id.Raw("edi")))
 	h.t.Cleanup(func() {
 		_, err := kadm.NewClient(h.kafka).DeleteTopics(ctx, append(outputs, h.id.Raw("edi"), "operator."+string(h.id))...)
 		require.NoError(h.t, errors.Join(err, h.db.Drop(ctx)))
@@ -80,6 +81,7 @@ func (h *lifeHub) install(path string) {
 func (h *lifeHub) config() rig.Config {
 	c := rig.Config{ID: h.id, Brokers: bed.KafkaBrokers, Redis: []string{bed.RedisAddr}, Postgres: h.db.AppURL, Partitions: 1, Settings: rig.Settings{
 		"preset": "hub", "channels": "[as2, sftp, rest]", "topics.operator": "operator." + string(h.id), "processor.sessions": "1", "processor.batch_records": "50",
+		"processor.slot": "0",
 	}}
 	if h.round >= h.vanJoins {
 		c.Settings["channels"] = "[as2, sftp, rest, van]"
@@ -120,16 +122,48 @@ func (h *lifeHub) importHistory() {
 
 // serve runs a filter for one round of copies and releases.
 func (h *lifeHub) serve() {
-	var err error
-	h.filter, err = h.program.Serve(filepath.Join(h.t.TempDir(), "log"), "run")
-	require.NoError(h.t, err)
+	h.start()
 	defer func() {
 		if require.NoError(h.t, h.filter.Terminate(h.t.Context())); h.t.Failed() {
 			h.t.Log(h.filter.Log())
 		}
 	}()
 	h.sendCopies()
-	h.releaseSome()
+	api, err := client.New(h.filter.URL, client.Options{Timeout: hung.Limit})
+	require.NoError(h.t, errors.Join(err, h.filter.Ready(h.t.Context())))
+	if h.releaseSome(api); h.current {
+		h.rejectSome(api)
+	}
+}
+
+func (h *lifeHub) start() {
+	var err error
+	h.filter, err = h.program.Serve(filepath.Join(h.t.TempDir(), "log"), "run")
+	require.NoError(h.t, err)
+}
+
+// rejectSome gives back deliveries that are no duplicates, and repeats some earlier rejections.
+func (h *lifeHub) rejectSome(api *client.Client) {
+	for _, n := range h.tenants {
+		for _, p := range n.papers {
+			all := slices.Concat(p.deliveries, p.rejected)
+			at := n.random.IntN(8*len(all) + 1)
+			if at >= len(all) || all[at].imported || h.observed(all[at].arrival) {
+				continue
+			}
+			d, repeats := all[at], at >= len(p.deliveries)
+			if !repeats && slices.ContainsFunc(p.deliveries, func(other delivery) bool { return other.id != d.id && other.value == d.value }) {
+				continue
+			}
+			done, err := api.Reject(h.t.Context(), &client.RejectRequest{Scope: string(d.Key), Key: d.key, ID: d.id, Reason: "unknown supplier"})
+			require.NoError(h.t, err, "#%d of %q", d.Offset, p.told)
+			require.Equal(h.t, repeats, done.Repeated)
+			require.Empty(h.t, done.Warning)
+			if h.note(d.arrival, "rejected", done.Item); !repeats {
+				p.deliveries, p.rejected = slices.Delete(p.deliveries, at, at+1), append(p.rejected, d)
+			}
+		}
+	}
 }
 
 func (h *lifeHub) sendCopies() {
@@ -142,7 +176,12 @@ func (h *lifeHub) sendCopies() {
 	}
 	require.NoError(h.t, h.kafka.ProduceSync(h.t.Context(), records...).FirstErr())
 	h.sent = append(h.sent, copies...)
-	outputs := h.next(len(copies))
+	outputs := h.next(1)
+	if h.round%3 == 1 && h.current { // most of the round's batches are still to come
+		require.NoError(h.t, h.filter.Kill())
+		h.start()
+	}
+	outputs = append(outputs, h.next(len(copies)-1)...)
 	slices.SortFunc(outputs, func(a, b *kgo.Record) int { return int(h.sourceOf(a).Offset - h.sourceOf(b).Offset) })
 	h.readItems()
 	for _, out := range outputs {
@@ -154,9 +193,7 @@ func (h *lifeHub) sendCopies() {
 }
 
 // releaseSome tries a plain release of some open items, at most one for each document.
-func (h *lifeHub) releaseSome() {
-	api, err := client.New(h.filter.URL, client.Options{Timeout: hung.Limit})
-	require.NoError(h.t, err)
+func (h *lifeHub) releaseSome(api *client.Client) {
 	chosen := map[*paper]bool{}
 	var places []string
 	for _, a := range h.sent {
@@ -166,6 +203,7 @@ func (h *lifeHub) releaseSome() {
 	}
 	for some := range slices.Chunk(places, 20) {
 		var answer *client.ResendResponse
+		var err error
 		testbed.Until(h.t, "the releases are decided", func() bool {
 			answer, err = api.Release(h.t.Context(), &client.ReleaseRequest{Places: some, Reason: "checked"})
 			require.NoError(h.t, err)
@@ -197,11 +235,10 @@ func (h *lifeHub) next(n int) (outputs []*kgo.Record) {
 	ctx, cancel := context.WithTimeout(h.t.Context(), hung.Limit)
 	defer cancel()
 	for len(outputs) < n {
-		fetches := h.kafka.PollFetches(ctx)
+		fetches := h.kafka.PollRecords(ctx, n-len(outputs))
 		require.NoError(h.t, fetches.Err(), "%d of %d outputs", len(outputs), n)
 		outputs = append(outputs, fetches.Records()...)
 	}
-	require.Len(h.t, outputs, n)
 	return outputs
 }
 

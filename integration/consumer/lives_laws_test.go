@@ -24,8 +24,9 @@ const (
 // delivery is a copy that went to clean, or was imported.
 type delivery struct {
 	*arrival
-	imported  bool
-	id, first string // its dedup-id, and the one by which the consumer knows the document
+	imported, released bool
+	key                string
+	id, first          string // its dedup-id, and the one by which the consumer knows the document
 }
 
 // laws judges outputs by what the consumer has. It knows nothing of the ledger.
@@ -34,21 +35,22 @@ type laws struct {
 	found           map[string][]string
 }
 
-// known returns the deliveries that must decide about a copy. All exceptions to the laws are here.
+// The next three functions are all the exceptions to the laws.
+
+// shared leaves out the deliveries of a flow that is no channel, or all others.
+func (l *laws) shared(a *arrival, all []delivery) []delivery {
+	return slices.DeleteFunc(slices.Clone(all), func(d delivery) bool { return l.round < l.vanJoins && (a.flow == "van") != (d.flow == "van") })
+}
+
+// known returns the deliveries that must decide about a copy. Nobody may be reading a flow while it is observed.
 func (l *laws) known(a *arrival) []delivery {
-	return slices.DeleteFunc(slices.Clone(a.of.deliveries), func(d delivery) bool {
-		// A flow that is no channel keeps its documents apart.
-		apart := l.round < l.vanJoins && (a.flow == "van") != (d.flow == "van")
-		// Nobody may be reading a flow while it is observed.
-		unread := l.observed(d.arrival) && !l.observed(a) && !d.imported
-		return apart || unread
-	})
+	return slices.DeleteFunc(l.shared(a, a.of.deliveries), func(d delivery) bool { return l.observed(d.arrival) && !l.observed(a) && !d.imported })
 }
 
 // inDoubt reports whether a tenant has both modes, and a copy's document has come in the other one. An
 // observed copy may then count as new, and an enforced one may need a person.
 func (l *laws) inDoubt(a *arrival) bool {
-	return slices.ContainsFunc(a.of.deliveries, func(d delivery) bool { return l.observed(d.arrival) != l.observed(a) })
+	return slices.ContainsFunc(slices.Concat(a.of.deliveries, a.of.rejected), func(d delivery) bool { return l.observed(d.arrival) != l.observed(a) })
 }
 
 func (l *laws) observed(a *arrival) bool { return a.of.observes(a.flow, l.round) }
@@ -77,15 +79,18 @@ func (l *laws) decided(a *arrival, out *kgo.Record, clean bool) {
 	h := headersOf(out)
 	l.note(a, h["dedup-status"], h["dedup-reason"], h["dedup-namespace"])
 	passes := h["dedup-status"] == "NEW" || h["dedup-reason"] == "correction"
+	rejected := l.shared(a, a.of.rejected)
+	wanted := slices.ContainsFunc(rejected, func(d delivery) bool { return d.value == a.value })
 	switch {
 	case l.observed(a):
 		l.forbid(!clean, lost, a)
 		l.forbid(passes && l.has(a) && !l.inDoubt(a), overlooked, a)
 	case clean:
 		l.forbid(l.has(a), doubled, a)
-		l.forbid(a.of.money && !l.has(a) && len(l.known(a)) > 0, unreviewed, a)
+		l.forbid(a.of.money && !l.has(a) && !wanted && len(l.known(a))+len(rejected) > 0, unreviewed, a)
 	default:
-		l.forbid(a.open && a.routine && !l.inDoubt(a) && l.inOrder(a), needlessly, a)
+		replaced := slices.ContainsFunc(slices.Concat(a.of.deliveries, rejected), func(d delivery) bool { return d.value != a.value || d.released })
+		l.forbid(a.open && a.routine && (!wanted || !replaced) && !l.inDoubt(a) && l.inOrder(a), needlessly, a)
 	}
 	if clean {
 		l.deliver(a, h, passes && (!l.observed(a) || !l.inDoubt(a)))
@@ -94,16 +99,18 @@ func (l *laws) decided(a *arrival, out *kgo.Record, clean bool) {
 
 // inOrder is false if the consumer has a copy's version, and got another after it.
 func (l *laws) inOrder(a *arrival) bool {
-	known := l.known(a)
+	known := l.shared(a, a.of.deliveries)
 	at := slices.IndexFunc(known, func(d delivery) bool { return d.value == a.value })
 	return at < 0 || !slices.ContainsFunc(known[at:], func(d delivery) bool { return d.value != a.value })
 }
 
 func (l *laws) deliver(a *arrival, h map[string]string, mustName bool) {
 	first := h["dedup-version-of"]
-	named := first != "" && slices.ContainsFunc(a.of.deliveries, func(d delivery) bool { return d.imported || d.first == first })
-	l.forbid(mustName && len(l.known(a)) > 0 && !l.has(a) && !named, unnamed, a)
-	a.of.deliveries = append(a.of.deliveries, delivery{arrival: a, id: h["dedup-id"], first: cmp.Or(first, h["dedup-id"])})
+	named := first != "" && slices.ContainsFunc(slices.Concat(a.of.deliveries, a.of.rejected), func(d delivery) bool { return d.imported || d.first == first })
+	l.forbid(mustName && len(l.known(a))+len(l.shared(a, a.of.rejected)) > 0 && !l.has(a) && !named, unnamed, a)
+	a.of.deliveries = append(a.of.deliveries, delivery{
+		arrival: a, released: h["dedup-status"] == "RELEASED", key: h["dedup-key"], id: h["dedup-id"], first: cmp.Or(first, h["dedup-id"]),
+	})
 }
 
 // accounted checks a copy once its round's copies are decided.

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	rounds        = 8 // each has a step of adoption, then copies, then releases
+	rounds        = 8 // each has a step of adoption, then copies, then releases and rejections
 	tenantsPerHub = 25
 )
 
@@ -38,6 +38,7 @@ type paper struct {
 	money      bool
 	copies     []*arrival
 	deliveries []delivery
+	rejected   []delivery
 	told       []string
 }
 

@@ -178,3 +178,59 @@ func TestOfOneCallOnlyDocumentsAreCorrections(t *testing.T) {
 		require.Equal(t, want, result(answer.Called[i].Verdict, answer.Called[i].Reason), i)
 	}
 }
+
+// Like TestCasesThroughTheAPI, it is not parallel.
+func TestAWithdrawnDocumentsHeldCopyGetsAnItem(t *testing.T) {
+	for _, hub := range []bool{true, false} {
+		for _, version := range []string{"", "quantity=10 function=5"} {
+			for _, releases := range []bool{true, false} {
+				t.Run(fmt.Sprint(hub, " ", version, " ", releases), func(t *testing.T) { withdrawAfterACopy(t, hub, version, releases) })
+			}
+		}
+	}
+}
+
+func withdrawAfterACopy(t *testing.T, hub bool, version string, releases bool) {
+	t.Helper()
+	cases, err := parseCases("case\nflow aliases: [document], entry: both\n" + strings.Repeat("send order.edi control=2 "+version+" -> SEEN\n", 3) + "send order.edi -> NEW")
+	require.NoError(t, err)
+	cases[0].hub = hub
+	r, s := newRun(t, &cases[0], postgres), newServer(t)
+	_, err = pool.Exec(t.Context(), "update dedup_position set known_by = dedup_server_1()")
+	require.NoError(t, err)
+	s.flow = r.flowOf(0)
+	processes := func(i int, attempt string) bool {
+		v, err := s.CheckDocument(t.Context(), &client.DocumentRequest{Scope: r.regs[0].Account, Document: r.sends[i].record.Value, Attempt: attempt})
+		require.NoError(t, err)
+		return *v.Process
+	}
+	withdraw := func(attempt string) {
+		_, err := postgres.Withdraw(t.Context(), ledger.Withdrawal{Key: r.regs[0].Keys[0], Client: auth.LocalName, Attempt: attempt})
+		require.NoError(t, err)
+	}
+	items := func() (offsets []int) {
+		const open = `select array(select origin_offset from dedup_sighting where scope = $1 and state = 'open')`
+		require.NoError(t, pool.QueryRow(t.Context(), open, r.regs[0].Account).Scan(&offsets))
+		return offsets
+	}
+	require.True(t, version == "" || processes(3, "order"))
+	require.True(t, processes(0, "a"))
+	r.regs = r.regs[:2]
+	r.register(0, 1)
+	require.Empty(t, items())
+	withdraw("a")
+	withdraw("a")
+	require.Equal(t, []int{1}, items(), "the newest copy")
+	require.True(t, processes(0, "b"))
+	require.Empty(t, items(), "a delivery closes it")
+	withdraw("b")
+	require.Equal(t, []int{1}, items(), "nobody has the document again")
+	if releases {
+		r.ids[r.results[1].Entry.FirstID()] = 0
+		require.Contains(t, r.release(1), "sent")
+	}
+	r.regs = r.regs[:3]
+	v, reason := s.flow.Decide(&r.regs[2], &r.register(2, 1).results[2])
+	require.Equal(t, !releases, v == ledger.New || ledger.IsCorrection(v, reason), "it is delivered once")
+	require.Empty(t, items())
+}

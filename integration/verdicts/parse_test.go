@@ -43,7 +43,9 @@ type send struct {
 	releases []release // that follow it
 }
 
+// release is a release, or a rejection.
 type release struct {
+	rejects  bool
 	of       int // the index of the record
 	want     string
 	underHub string
@@ -51,7 +53,7 @@ type release struct {
 
 var (
 	sendLine    = regexp.MustCompile("^(send +(`[^`]*`|[^` ]+)(.*?)) +-> +((?:NEW|SEEN|DRIFT|INVALID)(?: [^ +]+)?(?: \\+review| version-of=\\d+)?)$")
-	releaseLine = regexp.MustCompile(`^release +(\d+) +-> +(sent(?: version-of=\d+)?|refused \w+)$`)
+	releaseLine = regexp.MustCompile(`^re(?:lease|ject) +(\d+) +-> +(sent(?: version-of=\d+)?|refused \w+|done|repeated)$`)
 	placeholder = regexp.MustCompile(`\$\{(\w+)=([^}]*)\}`)
 )
 
@@ -71,7 +73,7 @@ func parseCases(text string) (cases []verdictCase, err error) {
 			cases[len(cases)-1].hub = true
 		case word == "hub" && len(cases[len(cases)-1].sends) > 0:
 			cases[len(cases)-1].differ(strings.TrimLeft(rest, " ->"))
-		case word == "release":
+		case word == "release", word == "reject":
 			err = cases[len(cases)-1].addRelease(line)
 		default:
 			err = cases[len(cases)-1].add(line, flow)
@@ -119,11 +121,13 @@ func (c *verdictCase) addRelease(line string) error {
 		return errors.New("no such record so far")
 	}
 	last := &c.sends[len(c.sends)-1]
-	last.releases = append(last.releases, release{of: n - 1, want: parts[2]})
+	last.releases = append(last.releases, release{rejects: strings.HasPrefix(line, "reject"), of: n - 1, want: parts[2]})
 	return nil
 }
 
-func (x release) line(result string) string { return fmt.Sprintf("\nrelease %d -> %s", x.of+1, result) }
+func (x release) line(result string) string {
+	return fmt.Sprintf("\n%s %d -> %s", map[bool]string{false: "release", true: "reject"}[x.rejects], x.of+1, result)
+}
 
 // differ gives the last line another result under the preset.
 func (c *verdictCase) differ(want string) {
@@ -171,12 +175,12 @@ func (c *verdictCase) verdicts() (all []string) {
 	return all
 }
 
-// untilReleased returns the records before the first release that is sent, for what has no review queue.
+// untilReleased returns the records before the first release or rejection that is carried out, for what has no review queue.
 func (c *verdictCase) untilReleased() *verdictCase {
 	head := *c
 	head.sends = nil
 	for _, s := range c.sends {
-		sent := slices.ContainsFunc(s.releases, func(x release) bool { return strings.HasPrefix(x.want, "sent") })
+		sent := slices.ContainsFunc(s.releases, func(x release) bool { return !strings.HasPrefix(x.want, "refused") })
 		s.releases = nil
 		if head.sends = append(head.sends, s); sent {
 			break

@@ -1,7 +1,9 @@
 package verdicts
 
 import (
+	"cmp"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"time"
 
@@ -16,8 +18,30 @@ import (
 // releaseAfter takes the steps of the releases that follow the ith record. A redelivery does not repeat them.
 func (r *run) releaseAfter(i int) {
 	for _, x := range r.sends[i].releases[len(r.released[i]):] {
-		r.released[i] = append(r.released[i], r.release(x.of))
+		act := r.release
+		if x.rejects {
+			act = r.reject
+		}
+		r.released[i] = append(r.released[i], act(x.of))
 	}
+}
+
+// reject gives back the last delivery of the ith record, by the headers of its clean record.
+func (r *run) reject(i int) string {
+	id := cmp.Or(r.releasedAs[i], r.regs[i].Origin.ID())
+	done, err := cold.ActionStore{Ledger: postgres}.GiveBack(r.t.Context(), &state.Rejection{
+		Tenant: r.topic.String(), Key: r.regs[i].Keys[0].Key, ID: id, Actor: "erp", Reason: "unknown supplier",
+	})
+	if errors.Is(err, state.ErrNotDelivered) {
+		return "refused undelivered"
+	}
+	switch require.NoError(r.t, err); {
+	case done.Repeated:
+		return "repeated"
+	case done.Item != "":
+		return "done item=" + done.Item
+	}
+	return "done"
 }
 
 // release asks the ledger as internal/actions does: for the request, and again for the sender.
@@ -39,6 +63,7 @@ func (r *run) release(i int) string {
 	require.NoError(r.t, pool.QueryRow(ctx, `select clock_timestamp()`).Scan(&request.SentAt))
 	_, err = actions.Apply(ctx, &state.Receipts{Resends: []state.Resend{*request}})
 	require.NoError(r.t, err)
+	r.releasedAs[i] = request.ID
 	require.NoError(r.t, actions.CloseReviews(ctx))
 	return "sent" + r.versionOf(held.VersionOf)
 }

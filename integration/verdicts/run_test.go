@@ -43,8 +43,9 @@ type run struct {
 	regs    []ledger.Registration
 	results []ledger.Result
 
-	released map[int][]string  // the results of the releases after a record
-	ids      map[uuid.UUID]int // the records by their dedup-id
+	released   map[int][]string // the results of the releases after a record
+	releasedAs map[int]uuid.UUID
+	ids        map[uuid.UUID]int // the records by their dedup-id
 }
 
 type flow struct {
@@ -57,6 +58,7 @@ func newRun(t *testing.T, c *verdictCase, s store) *run {
 	r := &run{
 		t: t, sends: c.sends, hub: c.hub, store: s, topic: ledger.TopicID(uuid.New()), token: ledger.NewFencingToken(),
 		flows: map[string]flow{}, results: make([]ledger.Result, len(c.sends)), released: map[int][]string{}, ids: map[uuid.UUID]int{},
+		releasedAs: map[int]uuid.UUID{},
 	}
 	streams := changes.Topic{}
 	for i, s := range c.sends {

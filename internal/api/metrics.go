@@ -14,7 +14,7 @@ const (
 
 // Acts lists the audit event kinds, for metric labels.
 func Acts() []string {
-	return []string{ActDismiss, ActPayload, state.KindRelease, state.KindRedrive, state.KindReopen, state.KindReplay}
+	return []string{ActDismiss, ActPayload, state.KindRelease, state.KindRedrive, state.KindReopen, state.KindReplay, state.KindReject}
 }
 
 // Outcomes of an audited request.

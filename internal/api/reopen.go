@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/sethvargo/go-retry"
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
@@ -36,16 +34,13 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reo
 	// A disconnect must not separate closing the row from invalidating the cache.
 	work, stop := context.WithTimeout(context.WithoutCancel(ctx), commitWait+s.cfg.CallTimeout)
 	defer stop()
-	done, err := retry.DoValue(work, retry.WithMaxDuration(commitWait, retry.NewConstant(200*time.Millisecond)), func(ctx context.Context) (*ledger.Reopened, error) {
+	done, err := onceCommitted(work, func(ctx context.Context) (*ledger.Reopened, error) {
 		done, err := s.cfg.Reopen(ctx, r)
 		for _, other := range s.documentScopes(scope, r.Key.Key) {
 			if errors.Is(err, ledger.ErrNotFound) && ledger.IsDocumentKey(r.Key.Key) { // any other key is another message there
 				r.Key.Scope, r.Claimed = other, false
 				done, err = s.cfg.Reopen(ctx, r)
 			}
-		}
-		if errors.Is(err, ledger.ErrUncommitted) {
-			err = retry.RetryableError(err)
 		}
 		return done, err
 	})

@@ -17,6 +17,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions"
+	"dedupledger/internal/actions/state"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/audit/explain"
 	"dedupledger/internal/audit/records"
@@ -55,7 +56,8 @@ type Config struct {
 
 	Actions *actions.Service // nil without Kafka
 	Reopen  func(context.Context, *ledger.Reopening) (*ledger.Reopened, error)
-	// Protect, if set, gets a reopen its receipt in Kafka, or returns a warning.
+	Reject  func(context.Context, *state.Rejection) (*state.RejectionResult, error)
+	// Protect, if set, gets a reopen or a rejection its receipt in Kafka, or returns a warning.
 	Protect func(context.Context) string
 
 	DefaultTenant string        // for a bare flow from a multi-tenant client; optional
@@ -182,6 +184,7 @@ func (s *server) routes() {
 	s.dismissRoute()
 	s.resendRoutes()
 	s.reopenRoute()
+	s.rejectRoute()
 	s.replayRoutes()
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions"
+	"dedupledger/internal/actions/state"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/installation"
@@ -94,5 +95,19 @@ func rulesOfLedger(ctx context.Context, cfg *config.Config, l *cold.Ledger) (*ru
 func (a *app) reopener(cache *ledger.HotCaller) func(context.Context, *ledger.Reopening) (*ledger.Reopened, error) {
 	return func(ctx context.Context, r *ledger.Reopening) (*ledger.Reopened, error) {
 		return cache.Reopen(ctx, a.cold, r)
+	}
+}
+
+func (a *app) rejecter(cache *ledger.HotCaller) func(context.Context, *state.Rejection) (*state.RejectionResult, error) {
+	return func(ctx context.Context, r *state.Rejection) (*state.RejectionResult, error) {
+		store := cold.ActionStore{Ledger: a.cold}
+		if err := store.MayGiveBack(ctx); err != nil {
+			return nil, err
+		}
+		done, err := store.GiveBack(ctx, r)
+		if err != nil || r.DryRun {
+			return done, err
+		}
+		return done, cache.Invalidate(ctx, &done.Row)
 	}
 }

@@ -108,6 +108,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Avro:    a.avroAsJSON,
 		Flows:   explain.Flows{Set: set, Input: input},
 		Actions: a.actions, Reopen: a.reopener(calls.HotCaller), Protect: a.journal.Protect, Lookup: calls.Lookup, Running: calls.Running,
+		Reject:        a.rejecter(calls.HotCaller),
 		Console:       a.consoleSources(),
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
 		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.CountReason, Trace: a.trace.Request,

@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"dedupledger/ledger/cold"
+	"dedupledger/migrations"
 )
 
 // slots acquires the process's slot from PostgreSQL, retrying during outages, and
@@ -46,9 +47,9 @@ func (s slots) named(slot int, err error) int {
 }
 
 // connectionName returns the application_name, from which doctor reads each process's
-// key rules.
+// key rules, and a rejection whether it is of an older release.
 func (a *app) connectionName(slot int) string {
-	return fmt.Sprintf("dedup slot %d rules %s", slot, a.keyRules.Fingerprint)
+	return fmt.Sprintf("dedup slot %d schema %d rules %s", slot, migrations.Version(), a.keyRules.Fingerprint)
 }
 
 // readSlot takes the slot from the configuration or the host name.

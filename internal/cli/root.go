@@ -60,6 +60,7 @@ func newCommands(p *program) []*cobra.Command {
 		newReport(p),
 		newActions(p),
 		newRelease(p),
+		newReject(p),
 		newReopen(p),
 		newRedrive(p),
 		newReplay(p),

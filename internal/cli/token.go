@@ -82,7 +82,7 @@ func newTokenNew(p *program) *cobra.Command {
 	}
 	c.Flags().SortFlags = false
 	c.Flags().StringSliceVar(&l.Tenants, "tenants", nil, "allowed tenants as `GLOBS`: acme,beta-*; '*' for all")
-	c.Flags().StringSliceVar(&l.Roles, "roles", nil, "`ROLES` to grant: register, read, operate, payload")
+	c.Flags().StringSliceVar(&l.Roles, "roles", nil, "`ROLES` to grant: register, read, operate, payload, reject")
 	c.Flags().StringVar(&l.Rate, "rate", "", "rate limit as `N/s`, such as 500/s")
 	c.Flags().StringVar(&expires, "expires", "", "expiry `TIME`: RFC 3339, or a duration such as 90d")
 	c.Flags().StringVar(&file, "add-to", "", "add the entry to this tokens `FILE`, which is created if necessary")

@@ -64,7 +64,7 @@ func TestTokenRefused(t *testing.T) {
 		"token new a/b":                         `NAME "a/b": must be 1 to 64 letters`,
 		"token new a":                           "--tenants is required",
 		"token new a --tenants :x":              "--tenants: \":x\": write the tenant alone",
-		"token new a --tenants x":               "--roles: an empty list; choose from register, read, operate, payload",
+		"token new a --tenants x":               "--roles: an empty list; choose from register, read, operate, payload, reject",
 		"token new a --tenants x --roles admin": "--roles: \"admin\": no such role",
 		"token new a --tenants x --roles read --rate 5":                       `--rate "5": must be a rate`,
 		"token new a --tenants x --roles read --expires never":                `--expires "never": write a time`,

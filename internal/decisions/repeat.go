@@ -207,6 +207,8 @@ func valid(d *state.Decision) bool {
 		return d.Place != "" && len(d.Place) <= 64 && len(d.Rules) > 0
 	case state.KindReopen:
 		return d.Place == "" && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970
+	case state.KindReject:
+		return len(d.Place) <= 300 && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970 && d.Rejected.Valid()
 	case state.KindErase, state.KindReinstate:
 		_, err := topics.ParseScope(d.Place + ":flow")
 		return err == nil && (d.Kind == state.KindErase || d.FirstSeenAt.Year() >= 1970)

@@ -29,6 +29,7 @@ var advices = []struct {
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareFirst}},
 	{codes(`hash\..*`), Advice{"Same number, different content or envelope", compareFirst}},
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Ask the partner which version counts. Release it if a change or a cancellation was taken back, and dismiss it if it is a late resend."}},
+	{codes(ledger.ReasonRejected), Advice{"A version that the receiver has rejected", "Release it if the cause of the rejection is fixed. Dismiss it if the receiver has a later version, which this one would replace."}},
 	{codes(ledger.ReasonCorrection), Advice{"A new version of the document", "It was delivered, and needs no decision."}},
 	{codes(ledger.ReasonRepeated), Advice{"A resend of an earlier version", "It needs no decision."}},
 	{codes(`drift\..*`), Advice{"Same number, different content", "The flow's rule has decided it."}},

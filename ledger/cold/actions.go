@@ -56,7 +56,8 @@ select jsonb_build_object(
         where r.id = any(array(select jsonb_array_elements_text($1::jsonb->'resends')::uuid)
             || array(select q.id from dedup_resend q where ($1::jsonb->>'pending')::boolean and q.state = 'queued' order by q.queued_at limit 100)
             || array(select q.id from dedup_resend q where q.doc->>'kind' = 'release'
-                     and q.doc->>'sha256' = any(array(select jsonb_array_elements_text($1::jsonb->'hashes'))))
+                     and q.doc->>'sha256' = any(array(select jsonb_array_elements_text($1::jsonb->'hashes')))
+                     and not exists (select from dedup_rejected_1(q.id::text, decode(q.doc->>'sha256', 'hex'))))
             || array(select q.id from dedup_resend q where $1::jsonb->>'from' is not null
                      and q.state = 'sent' and q.doc->>'kind' = 'release' and q.doc#>>'{raw,topic}' = $1::jsonb->>'from'))),
     'replays', array(

@@ -27,7 +27,9 @@ lateral (select from dedup_ledger d
                     else d.closed_at is null and case when x.stamp is null then d.expires_at
                          else coalesce(d.window_end, dedup_window_end_1(d.record_time, d.first_seen_at, d.expires_at)) end
                          > dedup_window_start_1(x.stamp, now()) end
-           and (x.any_payload or d.payload_sha256 = x.payload or d.hash_mode = x.mode and d.canonical_sha256 = x.canonical
+           and (x.any_payload or (d.payload_sha256 = x.payload or d.hash_mode = x.mode and d.canonical_sha256 = x.canonical)
+                   -- Another row of the document may have delivered what was rejected here.
+                   and not (x.own_key and exists (select from dedup_rejections_1(d.scope, d.key, d.first_seen_at) r where r.payload = d.payload_sha256))
                 or exists (select from dedup_delivered_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, x.payload, x.mode, x.canonical)))
            and case when x.observed = '' then true
                     -- An observed copy must not change what an enforced channel has delivered.

@@ -144,7 +144,7 @@ func storeRules(ctx context.Context, tx pgx.Tx, a *ledger.Action, was, r *ledger
 
 const filtersWithSQL = `
 select count(distinct application_name) from pg_stat_activity
-where datname = current_database() and substring(application_name from '^dedup slot [0-9]+ rules ([0-9a-f]+)$') = any($1::text[])`
+where datname = current_database() and substring(application_name from '^dedup slot [0-9]+(?: schema [0-9]+)? rules ([0-9a-f]+)$') = any($1::text[])`
 
 // FiltersWith counts the running filters whose connections are named after one of the
 // fingerprints.

@@ -5,7 +5,7 @@
 --   keys                     the copy's own, and the one that matched
 --   kind, envelope           see dedup_document_1
 --   payload, version         the hash of its bytes, and one that equal payloads share
---   delivered_at             when this very copy went to clean or was queued for it, or null
+--   delivered_at             when this very copy went to clean or was queued for it; null if not, or if the consumer has rejected it
 --   release                  the row of dedup_resend, for a release. Without an event it has no seen_at.
 create or replace function dedup_arrivals_1(p_scope text, p_key text, p_first timestamptz) returns table (
     seen_at timestamptz, "offset" bigint, keys text[], kind text, envelope text, payload bytea, version bytea, delivered_at timestamptz, release dedup_resend
@@ -16,15 +16,22 @@ as $$
         select d.document_kind, d.envelope, d.payload_sha256, coalesce(d.canonical_sha256, d.payload_sha256, '') as version
         from (select) even_if_purged left join public.dedup_ledger d
             on d.ctid = any(public.dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first limit 1)
-    select p_first, -1, array[p_key], o.document_kind, o.envelope, o.payload_sha256, o.version, p_first, null::public.dedup_resend from original o
+    select p_first, -1, array[p_key], o.document_kind, o.envelope, o.payload_sha256, o.version,
+           case when not exists (select from public.dedup_rejections_1(p_scope, p_key, p_first) x where x.payload = o.payload_sha256 and x.facts->>'equalBefore' = '0')
+                then p_first end, null::public.dedup_resend
+    from original o
     union all
     select s.seen_at, s.origin_offset, array[s.key, s.matched] || string_to_array((s.event).aliases, ' '),
            (s.event).document_kind, (s.event).envelope, (s.event).payload_sha256,
            case when s.status = 'SEEN' then o.version else coalesce((s.event).canonical_sha256, (s.event).payload_sha256) end,
-           case when s.reason = 'correction' or s.state = 'released' then s.seen_at end, null
+           case when (s.reason = 'correction' or s.state = 'released') and not exists (
+               select from public.dedup_rejections_1(p_scope, p_key, p_first) x
+               where case when s.reason = 'correction' then x.facts->>'delivery' = public.dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at)
+                          else x.version = coalesce((s.event).canonical_sha256, (s.event).payload_sha256) end) then s.seen_at end, null
     from original o, public.dedup_row_events_1(p_scope, p_key, p_first) s
     union all
     select (select e.seen_at from public.dedup_event_sent_1(q.doc) e), (q.doc#>>'{raw,offset}')::bigint, r.keys,
            q.doc#>>'{document,kind}', q.doc#>>'{document,envelope}', r.payload, coalesce(r.canonical, r.payload), r.at, q
     from public.dedup_releases_1(p_scope, p_key, p_first) r join public.dedup_resend q on q.id = r.id
+    where not exists (select from public.dedup_rejected_1(r.id::text, r.payload))
 $$;

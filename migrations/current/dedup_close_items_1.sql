@@ -32,7 +32,7 @@ begin
         return;
     end if;
     for v in
-        select distinct on (s.seen_at, s.ctid) s.ctid as place, s.seen_at, concat_ws('/', l.topic, l.partition, l."offset") as raw
+        select distinct on (s.seen_at, s.ctid) s.ctid as place, s.seen_at, coalesce('api:' || l.client || '/' || l.attempt, concat_ws('/', l.topic, l.partition, l."offset")) as raw
         from (select l.* from unnest(p_lines) l
               where (l.payload in (select unnest(v_hashes)) or l.canonical in (select unnest(v_hashes)))
                 and l.scope is not null and (l.line in (select x.line from unnest(p_verdicts) x where x.status <> 'NEW' and x.reason is distinct from 'correction'
@@ -45,6 +45,8 @@ begin
         where split_part(s.scope, ':', 1) = split_part(l.scope, ':', 1) and (s.payload_sha256 = l.payload or s.hash_mode = l.mode)
           -- A backlog or a recovery can bring an earlier delivery, which another version has replaced since.
           and ((s.origin_topic, s.origin_partition) = (l.topic, l.partition) and s.origin_offset > l."offset") is not true
+          and (l.client is null or s.reason = 'drift.rejected')
+          and not exists (select from dedup_rejected_1(dedup_delivery_1(l.topic, l.partition, l."offset", null), l.payload))
           and (s.reason is distinct from 'drift.reverted' or coalesce(s.row_key, s.key) is distinct from coalesce(l.alias_of, l.key))
           and (s.scope = l.scope and l.key = any(string_to_array(concat_ws(' ', s.key, s.row_key, s.aliases), ' '))
                or s.flow = split_part(l.account, ':', 2) and s.seen_at < (select m.rules_at from dedup_meta m)

@@ -31,7 +31,7 @@ begin
         update dedup_sighting s set state = case when v_release then 'released' else 'redriven' end, action = r.action, delivered_as = null
         where s.ctid = e.place and s.seen_at = e.seen_at and (s.state in ('open', 'dismissed') or s.delivered_as = 'equal');
         v_key := coalesce(r.doc->>'rowKey', e.row_key, e.key, r.doc->>'key');
-        if v_release then
+        if v_release and not exists (select from dedup_rejected_1(r.id::text, decode(r.doc->>'sha256', 'hex'))) then
             -- A change back that came after the release is still to be decided.
             update dedup_sighting s set state = 'released', delivered_as = 'equal', action = r.action
             from dedup_equal_drifts_2(coalesce(e.scope, r.doc->>'scope'), v_key, coalesce(e.row_first_seen_at, (r.doc->>'firstSeenAt')::timestamptz),

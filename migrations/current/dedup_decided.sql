@@ -9,6 +9,10 @@ begin
     insert into dedup_decision (id, kind, doc)
     select (d->>'id')::uuid, new.kind, d from dedup_decision_of_1(new) d where d is not null
     on conflict do nothing;
+    if new.kind = 'reject' and new.detail ? 'rejected' then
+        insert into dedup_handled (scope, hour, kind, count)
+        values (split_part(new.scope, ':', 1) || ':' || (new.detail#>>'{rejected,flow}'), date_trunc('hour', new.at, 'UTC'), 'rejected', 1);
+    end if;
     if new.kind in ('tenant.erase', 'tenant.reinstate') then
         -- Their receipts can arrive in either order.
         update dedup_decision d set doc = null, written_to = '', erase_table = null, erase_page = 0
@@ -19,7 +23,7 @@ begin
     if new.kind = 'tenant.erase' and new.detail->>'state' = 'done' and not dedup_reinstated_1(new.place, new.at) then
         -- These receipts name the tenant's keys, and its erasure makes them needless.
         update dedup_decision d set doc = null, written_to = ''
-        where d.kind = 'reopen' and split_part(d.doc->>'scope', ':', 1) = new.place and (d.doc->>'at')::timestamptz <= new.at;
+        where d.kind in ('reopen', 'reject') and split_part(d.doc->>'scope', ':', 1) = new.place and (d.doc->>'at')::timestamptz <= new.at;
     end if;
     return null;
 end

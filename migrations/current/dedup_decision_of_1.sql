@@ -13,6 +13,10 @@ as $$
            when p.kind = 'reopen' and p.detail->>'outcome' = 'done' then
                jsonb_build_object('reason', p.reason, 'scope', p.scope, 'key', p.key,
                                   'firstSeenAt', p.detail->'firstSeenAt', 'expiresAt', p.detail->'expiresAt')
+           when p.kind = 'reject' and p.detail ? 'rejected' then
+               jsonb_build_object('id', dedup_rejection_id_1(p.detail#>>'{rejected,delivery}', decode(p.detail#>>'{rejected,sha256}', 'hex')),
+                                  'reason', p.reason, 'scope', p.scope, 'key', p.key, 'place', p.place,
+                                  'firstSeenAt', p.detail->'firstSeenAt', 'rejected', p.detail->'rejected')
            when p.kind = 'config.activate' then
                (select jsonb_build_object('reason', p.reason, 'place', p.place, 'rules', m.rules)
                 from dedup_meta m where m.fingerprint = p.place)

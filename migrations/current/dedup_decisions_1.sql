@@ -53,12 +53,20 @@ begin
                 update dedup_ledger d set closed_at = v_at, closed_by = 'reopened'
                 where d.ctid = any(v_rows) and d.first_seen_at = v_row.first_seen_at and d.closed_at is null;
             end if;
+        elsif v_doc->>'kind' = 'reject' then
+            if v_doc#>>'{rejected,topic}' is null then -- a withdrawal, which has closed its row if that was the delivery
+                perform dedup_close_withdrawn_1(d, v_at) from dedup_ledger d
+                where d.h = dedup_digest_1(v_doc->>'scope', v_doc->>'key') and d.scope = v_doc->>'scope' and d.key = v_doc->>'key'
+                  and d.origin_gate = 2 and dedup_delivery_1(null, null, d.origin_offset, d.first_seen_at) = v_doc#>>'{rejected,delivery}';
+            end if;
+            -- An event that is yet to be recovered gets its item from dedup_learn_event_2.
+            perform dedup_offer_copy_1(v_doc->>'scope', v_doc->>'key', (v_doc->>'firstSeenAt')::timestamptz, v_doc->'rejected');
         end if;
         insert into dedup_action (at, actor, kind, scope, key, place, reason, detail)
         values (v_at, v_doc->>'actor', v_doc->>'kind', v_doc->>'scope', v_doc->>'key', v_doc->>'place',
                 coalesce(v_doc->>'reason', 'repeated from its receipt'),
                 jsonb_strip_nulls(jsonb_build_object('outcome', 'done', 'fromReceipt', true, 'firstSeenAt', v_doc->'firstSeenAt',
-                    'expiresAt', v_doc->'expiresAt', 'state', case when v_doc->>'kind' = 'tenant.erase' then 'done' end)));
+                    'expiresAt', v_doc->'expiresAt', 'rejected', v_doc->'rejected', 'state', case when v_doc->>'kind' = 'tenant.erase' then 'done' end)));
     end loop;
     return v_repeated;
 end

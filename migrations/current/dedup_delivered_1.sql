@@ -3,7 +3,7 @@
 -- The planner inlines it.
 --
 --   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
---   how                      original, correction, observed or release
+--   how                      original, correction, observed or release; none that the consumer has rejected
 --   id, queued               of a release
 --   raw                      the record's address; for an original or an event it has the topic ID
 create or replace function dedup_delivered_1(p_scope text, p_key text, p_first timestamptz, p_payload bytea, p_mode text, p_canonical bytea)
@@ -17,11 +17,13 @@ as $$
       and (d.payload_sha256 = p_payload or d.hash_mode = p_mode and d.canonical_sha256 = p_canonical)
       and (d.origin_gate = 1 or d.origin_gate = 3 and d.origin_client = 'release') and coalesce(d.closed_by, 'reopened') = 'reopened'
       and not exists (select from public.dedup_in_gap_1(d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset))
+      and not exists (select from public.dedup_rejections_1(p_scope, p_key, p_first) r where r.payload = d.payload_sha256 and r.facts->>'equalBefore' = '0')
     union all
     select coalesce(e.delivered_as, e.reason), e.seen_at, null, false, concat_ws('/', e.topic, e.partition, e."offset")
     from public.dedup_equal_drifts_2(p_scope, p_key, p_first, p_payload, p_mode, p_canonical) e
-    where e.reason = 'correction' or e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated'
+    where (e.reason = 'correction' or e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated')
+      and not exists (select from public.dedup_rejected_1(public.dedup_delivery_1(e.topic, e.partition, e."offset", e.seen_at), e.payload))
     union all
     select 'release', r.at, r.id, r.queued, r.raw from public.dedup_releases_1(p_scope, p_key, p_first) r
-    where r.payload = p_payload or r.mode = p_mode and r.canonical = p_canonical
+    where (r.payload = p_payload or r.mode = p_mode and r.canonical = p_canonical) and not exists (select from public.dedup_rejected_1(r.id::text, r.payload))
 $$;

@@ -9,7 +9,7 @@
 create or replace function dedup_drift_reason_1(
     p_difference text,         -- the reason from dedup_judge_2, or drift.other_document
     p_on_drift text,           -- review, drop, pass or declared
-    p_decided_as text,         -- of a redelivery: correction, drift.reverted, drift.dropped or difference; else null
+    p_decided_as text,         -- of a redelivery: correction, drift.reverted, drift.rejected, drift.dropped or difference; else null
     p_delivered boolean,       -- an equal payload went to clean
     p_changes_back boolean,    -- but another version followed, and this one has a new envelope
     p_in_review boolean,       -- an equal payload has an item; for a change back, since that version

@@ -16,8 +16,10 @@ as $$
        and (s.reason = 'correction' or s.reason is distinct from 'drift.repeated' and (p_document = any(string_to_array(s.aliases, ' '))
             or s.document_kind is not null and public.dedup_same_document_1(p_document, s.key)))
        and not exists (select from public.dedup_in_gap_1(s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset))
+       and not exists (select from public.dedup_rejected_1(public.dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at), s.payload_sha256))
      limit 1)
     union all
-    select r.at, r.payload, r.mode, r.canonical from public.dedup_releases_1(p_scope, p_key, p_first) r where p_document = any(r.keys)
+    select r.at, r.payload, r.mode, r.canonical from public.dedup_releases_1(p_scope, p_key, p_first) r
+    where p_document = any(r.keys) and not exists (select from public.dedup_rejected_1(r.id::text, r.payload))
     order by 1 desc limit 1
 $$;

@@ -34,7 +34,7 @@ begin
     end if;
 
     needs_event := ordinal <= p_keep or is_correction
-        or is_drift and (o.reason = 'drift.reverted' or o.observed and o.reason is distinct from 'drift.repeated') is true;
+        or is_drift and (o.reason in ('drift.reverted', 'drift.rejected') or o.observed and o.reason is distinct from 'drift.repeated') is true;
     if not needs_event and is_drift and dedup_reviewed_1(o.reason) then -- a payload's first copy
         needs_event := not exists (
             select from dedup_equal_drifts_2(o.scope, message_key, o.first_seen_at, o.payload, null, null) e where dedup_reviewed_1(e.reason));
@@ -49,6 +49,9 @@ begin
                 o.payload, case when o.key is not null then o.canonical end, case when is_drift then coalesce(o.mode, 'raw') end,
                 case when is_drift then nullif(array_to_string(o.aliases, ' '), '') end, dedup_document_1(p_document, 'kind'), dedup_document_1(p_document, 'envelope'), dedup_document_1(p_document, 'number'), decode(dedup_document_1(p_document, 'file'), 'hex'),
                 case when o.key is null then encode(o.canonical, 'escape') end); -- see dedup_store_duplicates_3
+        perform dedup_offer_copy_1(o.scope, message_key, o.first_seen_at, r.facts) from dedup_rejections_1(o.scope, message_key, o.first_seen_at) r
+        where case when r.facts->>'item' = dedup_delivery_1(o.topic, o.partition, o."offset", null)
+                   then (dedup_wanted_1(o.scope, message_key, o.first_seen_at, r.payload, r.version, null)).wanted <> 'no' end;
     end if;
 end
 $$;

@@ -23,6 +23,7 @@ declare
     chunk_in_review bytea[] := '{}';
     chunk_last      integer[];   -- per head: the last line that delivers a version of its document
     chunk_kinds     text[];      -- per head: the kinds of all such lines, separated by spaces
+    rejected_rows   integer[];   -- those of p_stored that have a rejection
     other_document  boolean[];   -- per line; null until it is needed
     aliases         text[];      -- likewise
 
@@ -38,6 +39,8 @@ declare
     delivered       boolean;
     maybe_sent      boolean;     -- an equal copy or a release may have delivered the payload
     observed_again  boolean;     -- the line is the redelivery of an observed first copy
+    wanted          text;        -- with rejected_at, from dedup_wanted_1
+    rejected_at     timestamptz;
     only_observed   boolean;     -- see dedup_only_observed_1
     replaced_at     timestamptz; -- the delivery that this line takes back, or null
     likely_resend   boolean;     -- see dedup_document_returns_1
@@ -46,6 +49,10 @@ declare
     on_drift        text;
     decision        text;
 begin
+    if exists (select from dedup_decision d where d.kind = 'reject') then
+        rejected_rows := array(select r.ordinality from unnest(p_stored) with ordinality r
+                               where exists (select from dedup_rejections_1(p_lines[r.nth].scope, r.key, r.first_seen_at)));
+    end if;
     for verdict in
         with versioned_rows as (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0),
              versioned_in_chunk as (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT')
@@ -53,6 +60,7 @@ begin
             select v.*, p_reverts and v.status = 'SEEN' and coalesce(v.matched, dedup_document_1(p_lines[v.line].reason, 'kind')) is not null as may_revert
             from unnest(p_verdicts) with ordinality v) x
         where x.status = 'DRIFT' or x.may_revert and (x.hit in (table versioned_rows) or x.head in (table versioned_in_chunk))
+           or x.status = 'SEEN' and x.hit = any(rejected_rows)
     loop
         this := p_lines[verdict.line];
         message_key := coalesce(verdict.row_key, this.key);
@@ -61,8 +69,16 @@ begin
         versions := array[int4send(verdict.head) || this.payload, int4send(verdict.head) || this.canonical || convert_to(this.mode, 'UTF8')];
         select * into copies from dedup_equal_copies_1(p_gate, this, message_key, verdict.row_first);
 
+        wanted := null;
+        if verdict.hit = any(rejected_rows) then
+            select * into wanted, rejected_at from dedup_wanted_1(this.scope, message_key, verdict.row_first, this.payload, coalesce(this.canonical, this.payload), array(
+                select substr(coalesce(chunk_delivered[n + 1], chunk_delivered[n]), 5, 32) from generate_series(1, cardinality(chunk_delivered), 2) n
+                where substr(chunk_delivered[n], 1, 4) = int4send(verdict.head)));
+        end if;
+
         -- Has the payload gone to clean? Without an equal copy, only a release can have sent it.
-        delivered := verdict.status = 'SEEN' or versions && chunk_delivered;
+        delivered := verdict.status = 'SEEN' or versions && chunk_delivered or wanted is not null;
+        wanted := case when verdict.fresh then nullif(wanted, 'no') end; -- a redelivery keeps its verdict
         release_modes := null;
         if not delivered and not copies.exist then
             release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
@@ -83,14 +99,14 @@ begin
         -- Does it come back in a new envelope, after another version?
         replaced_at := null;
         likely_resend := false;
-        if p_reverts and delivered and verdict.fresh then
+        if p_reverts and delivered and verdict.fresh and wanted is null then
             if own_kind is not null then
                 select * into replaced_at, likely_resend from dedup_document_returns_1(p_lines, p_verdicts, verdict.ordinality::integer, chunk_last[verdict.head]);
             elsif not copies.same_envelope then
                 replaced_at := dedup_alias_returns_1(p_lines, p_verdicts[verdict.ordinality], chunk_last[verdict.head]);
             end if;
         end if;
-        continue when verdict.status = 'SEEN' and replaced_at is null and not copies.own;
+        continue when verdict.status = 'SEEN' and replaced_at is null and not copies.own and wanted is null;
 
         -- How does it differ?
         if other_document is null then
@@ -135,6 +151,11 @@ begin
                            or copies.open_item_at = replaced_at, -- the events of one chunk have one time
             p_bytes_in_review => copies.bytes_in_review or versions[1] = any(chunk_in_review),
             p_has_record => p_gate = 1 or p_reverts);
+        if wanted is not null then
+            decision := dedup_after_rejection_1(
+                p_gate, this, message_key, verdict.row_first, rejected_at, p_in_review => items && chunk_in_review,
+                p_passes => wanted = 'pass' and p_reverts);
+        end if;
 
         p_verdicts[verdict.ordinality].status := 'DRIFT';
         p_verdicts[verdict.ordinality].reason := decision;

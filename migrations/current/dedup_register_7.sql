@@ -142,7 +142,7 @@ begin
     if cardinality(verdicts) > 0 then
         perform dedup_store_duplicates_3(p_gate, p_keep, at, p_lines, p_times, stored, verdicts, p_observed);
     end if;
-    if p_gate = 1 then
+    if p_gate = 1 or v_documents then
         perform dedup_close_items_1(p_lines, verdicts, p_observed);
     end if;
     if v_moved is not null then

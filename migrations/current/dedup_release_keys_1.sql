@@ -16,20 +16,24 @@ as $$
 declare
     v_scope constant text := p_doc#>>'{document,scope}';
     v_raw   constant text := right(concat_ws('/', p_doc#>>'{raw,topic}', p_doc#>>'{raw,partition}', p_doc#>>'{raw,offset}'), 200);
+    -- The copy of a document that its API client has withdrawn needs rows too.
+    v_withdrawn constant boolean := exists (
+        select from dedup_rows_since_1(p_doc->>'scope', coalesce(p_doc->>'matched', p_doc->>'key'), p_doc) d
+        where d.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz and d.closed_by = 'withdrawn' and (d.hash_mode <> 'raw' or d.document_kind is not null));
     v_free  text[];
     v_other boolean;
     v_made  timestamptz;
     v_ended timestamptz;
 begin
     select min(x.made), array_agg(k.key order by k.n) filter (where x.taken is not true),
-           bool_or(x.taken is not true and case when p_doc#>'{document,kind}' is not null then k.n = 1
+           bool_or(x.taken is not true and case when p_doc#>'{document,kind}' is not null or v_withdrawn then k.n = 1
                                                 when k.n > 1 then not dedup_envelope_1(k.key) else dedup_envelope_1(p_doc->>'matched') end)
     into v_made, v_free, v_other
     from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n),
-         lateral (select bool_or(d.closed_at is null and d.expires_at > p_at or d.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz)
+         lateral (select bool_or(d.closed_at is null and d.expires_at > p_at or not v_withdrawn and d.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz)
                          -- The copy has met its document under another alias.
-                         or k.key like 'document:%' and dedup_numbered_1(p_doc->>'matched')
-                         or k.key like 'document:%' and exists (
+                         or not v_withdrawn and k.key like 'document:%' and dedup_numbered_1(p_doc->>'matched')
+                         or not v_withdrawn and k.key like 'document:%' and exists (
                              select from dedup_ledger o
                              where o.h = dedup_digest_1(v_scope, k.key) and o.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz
                                and o.scope = v_scope and dedup_same_document_1(o.key, k.key)) as taken,

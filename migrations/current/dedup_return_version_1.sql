@@ -1,4 +1,4 @@
--- Takes back the correction that an API attempt was told to process, and returns its event, also when it is
+-- Lets a Kafka record take over the correction that an API attempt was told to process, and returns its event, also when it is
 -- called again. The payload then counts as not delivered, so its next copy passes. The event's attempt is
 -- renamed, so that it answers no retry. The caller holds the scope lock.
 --

@@ -12,8 +12,8 @@ set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 as $$
 begin
-    -- A change back has the payload of an earlier item, and needs one of its own.
-    if not dedup_reviewed_1(new.reason) or new.reason is distinct from 'drift.reverted' and exists (
+    -- A change back or a rejected version has the payload of an earlier item, and needs one of its own.
+    if not dedup_reviewed_1(new.reason) or coalesce(new.reason, '') not in ('drift.reverted', 'drift.rejected') and exists (
         select from dedup_equal_drifts_2(new.scope, coalesce(new.row_key, new.key), new.row_first_seen_at, new.payload_sha256, null, null) e
         where e.state is not null and e.delivered_as is distinct from 'observed' and (e.gate = 1 or new.origin_gate <> 1)
           and (e.seen_at, e.topic, e.partition, e.epoch, e."offset", tg_op)

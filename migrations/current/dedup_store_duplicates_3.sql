@@ -63,7 +63,7 @@ begin
           from unnest(p_verdicts) x where x.adds or x.status = 'INVALID') v,
          lateral (select (p_lines[v.line]).*) l
     where v.fresh and (v.ordinal + coalesce(p_stored[v.hit].retry_count, 0) <= p_keep or v.status = 'INVALID'
-                       or v.reason in ('correction', 'drift.reverted') or v.line = any(v_review)
+                       or v.reason in ('correction', 'drift.reverted', 'drift.rejected') or v.line = any(v_review)
                        or v.observed and v.status = 'DRIFT' and v.reason is distinct from 'drift.repeated');
 end
 $$;

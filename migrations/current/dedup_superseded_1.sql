@@ -44,15 +44,19 @@ begin
           where again.version = v_version and again.new_envelope and (again.seen_at, again."offset") >= (x.seen_at, x."offset")
             and (x.delivered_at is null or not again.version_delivered))
     union all
-    select 'later', a.delivered_at -- in a row that other rules gave the document
+    select 'later', a.at -- in a row that other rules gave the document
     from jsonb_array_elements(p_doc#>'{document,elsewhere}') o, dedup_rows_since_1(o->>'scope', o->>'key', p_doc) d,
-         lateral (select * from dedup_arrivals_1(d.scope, d.key, d.first_seen_at) offset 0) a
-    where d.closed_at is null and a.delivered_at is not null and (a.seen_at, coalesce(nullif(a."offset", -1), d.origin_offset)) > (p_seen_at, v_offset)
+         lateral (select * from dedup_deliveries_1(d.scope, d.key, d.first_seen_at) offset 0) a
+    where d.closed_at is null and not a.rejected
+      and case when (a.topic::text, a.partition::text) = (p_doc->>'rawTopicId', p_doc#>>'{raw,partition}') then a."offset" > v_offset
+               else a.at > least(p_seen_at, ( -- a recovered event has the time of its recovery
+                   select s.record_time from dedup_event_sent_1(p_doc) e, dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at)) end
       and (d.scope, d.key) is distinct from (p_doc#>>'{document,scope}', v_documents[1])
     union all
     select 'document', d.first_seen_at
     from unnest(v_documents) k, dedup_rows_since_1(case when v_own_key then p_doc#>>'{document,scope}' else v_scope end, k, p_doc) d
-    where d.closed_at is null and d.expires_at > now() and coalesce(d.alias_of, d.key) <> p_key and k is distinct from p_doc->>'matched'
+    where d.closed_at is null and d.expires_at > now() and (coalesce(d.alias_of, d.key) <> p_key and k is distinct from p_doc->>'matched'
+          or exists (select from dedup_rejections_1(v_scope, p_key, v_first)) and d.first_seen_at > v_first) -- it has followed a withdrawal
       and d.payload_sha256 <> decode(p_doc->>'sha256', 'hex')
       and not exists (select from dedup_rows_since_1(v_scope, k, p_doc) o where o.first_seen_at = v_first and o.alias_of = p_key)
     union all

@@ -1,5 +1,6 @@
 -- Closes an API registration at its client's request, so the next copy is NEW. That includes
--- the aliases of a document. A correction is taken back, and its event stands for the row.
+-- the aliases of a document. A document or a correction also counts as rejected; see dedup_give_back_1.
+-- A correction's event stands for the row. Its attempt is renamed, so that it answers no retry.
 --
 --   p_scope, p_key, p_h  ledger scope, key and digest
 --   p_client, p_attempt  the origin that must own the row
@@ -21,7 +22,10 @@ as $$
 declare
     v_window integer;
     v_row    record;
-    v_places tid[];
+    e        dedup_sighting;
+    c_reason constant text := 'withdrawn by its API client';
+    c_place  constant text := format('api:%s/%s', p_client, p_attempt);
+    c_back   constant text := left(p_attempt, 180) || ' (given back)';
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
         raise exception 'dedup_withdraw_1 works under read committed only, not %', current_setting('transaction_isolation')
@@ -43,8 +47,15 @@ begin
            or d.closed_by = 'withdrawn' and d.origin_gate = 2 and d.origin_client = p_client and d.origin_attempt = p_attempt)
     order by d.origin_gate = 2 and d.origin_client = p_client and d.origin_attempt = p_attempt desc, d.closed_at is null desc, d.first_seen_at desc limit 1;
     if not coalesce(v_row.own and v_row.live, false) then
-        select 1, e.row_first_seen_at, clock_timestamp(), e.payload_sha256, e.hash_mode, 0, 0 into state, first, expires, payload, mode, retry, drift
-        from dedup_return_version_1(p_scope, p_key, p_client || '/' || p_attempt) e;
+        for e in
+            update dedup_sighting s set origin_attempt = c_back
+            where s.scope = p_scope and s.key = p_key and s.origin_gate = 2 and s.origin_client = p_client
+              and ((s.reason, s.origin_attempt) = ('correction', p_attempt) or s.origin_attempt = c_back) returning s.*
+        loop
+            perform dedup_give_back_1(false, p_client, c_reason, p_scope, coalesce(e.row_key, e.key), e.row_first_seen_at,
+                                      dedup_delivery_1(null, null, e.origin_offset, e.seen_at), c_place, true) where e.reason = 'correction';
+            select 1, e.row_first_seen_at, clock_timestamp(), e.payload_sha256, e.hash_mode, 0, 0 into state, first, expires, payload, mode, retry, drift;
+        end loop;
         if found then
             return;
         end if;
@@ -59,9 +70,11 @@ begin
     end if;
     state := 2;
     if v_row.live then
-        v_places := dedup_record_rows_1(v_row.whole);
-        update dedup_ledger d set closed_at = at, closed_by = 'withdrawn'
-        where d.ctid = any(v_places) and d.first_seen_at = v_row.first_seen_at;
+        perform dedup_close_withdrawn_1(v_row.whole, at);
+        if v_row.hash_mode <> 'raw' or v_row.document_kind is not null then -- else it is a call with a key
+            perform dedup_give_back_1(false, p_client, c_reason, p_scope, coalesce(v_row.alias_of, p_key), v_row.first_seen_at,
+                                      dedup_delivery_1(null, null, v_row.origin_offset, v_row.first_seen_at), c_place, true);
+        end if;
         state := 1;
     end if;
     first := v_row.first_seen_at;

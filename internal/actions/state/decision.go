@@ -12,6 +12,7 @@ import (
 // Kinds of decision besides KindReopen, as in dedup_action.
 const (
 	KindActivate  = "config.activate"
+	KindReject    = "reject"
 	KindErase     = "tenant.erase"
 	KindReinstate = "tenant.reinstate"
 )
@@ -33,6 +34,8 @@ type Decision struct {
 	Key         string    `json:"key,omitempty"`
 	FirstSeenAt time.Time `json:"firstSeenAt,omitzero"`
 	ExpiresAt   time.Time `json:"expiresAt,omitzero"`
+
+	Rejected *Rejected `json:"rejected,omitempty"` // a delivery of that row
 
 	Foreign bool `json:"foreign,omitempty"` // made in a ledger that the group used before this one
 }

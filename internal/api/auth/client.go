@@ -16,10 +16,11 @@ const (
 	RoleRead     Role = "read"
 	RoleOperate  Role = "operate"
 	RolePayload  Role = "payload"
+	RoleReject   Role = "reject" // RoleOperate includes it
 )
 
 // Roles lists all roles.
-func Roles() []Role { return []Role{RoleRegister, RoleRead, RoleOperate, RolePayload} }
+func Roles() []Role { return []Role{RoleRegister, RoleRead, RoleOperate, RolePayload, RoleReject} }
 
 // Client is an authenticated caller.
 type Client struct {
@@ -52,7 +53,7 @@ func (c *Client) WhyNot(r Role) string {
 // Is reports whether the client has a role for all of its Tenants.
 func (c *Client) Is(r Role) bool {
 	if c.grants == nil {
-		return slices.Contains(c.Roles, r)
+		return slices.Contains(c.Roles, r) || r == RoleReject && slices.Contains(c.Roles, RoleOperate)
 	}
 	with := c.For(r)
 	missing := func(glob string) bool { return !slices.Contains(with.globs, glob) }
@@ -63,7 +64,7 @@ func (c *Client) Is(r Role) bool {
 // operate for acme and read for beta must not operate for beta.
 func (c *Client) For(r Role) *Client {
 	narrowed := *c
-	if c.grants != nil || !slices.Contains(c.Roles, r) {
+	if c.grants != nil || !c.Is(r) {
 		narrowed.limitTo(slices.DeleteFunc(slices.Clone(c.grants), func(e *entry) bool { return !e.client.Is(r) }))
 	}
 	return &narrowed

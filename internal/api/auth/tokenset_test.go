@@ -107,7 +107,7 @@ tenants: [x]
 	want := strings.ReplaceAll(`F:2: tokens[0].name: "a/b": must be 1 to 64 letters, digits and . _ @ + -, starting with a letter or digit
 F:2: tokens[0].sha256: must be 64 lower-case hexadecimal digits from dedup token hash, never the token itself
 F:2: tokens[0].tenants: "acme": write a list: [a, b] of tenants, such as [acme, beta-*]; ["*"] for all
-F:2: tokens[0].roles: ["register", "admin"]: "admin": no such role; choose from register, read, operate, payload
+F:2: tokens[0].roles: ["register", "admin"]: "admin": no such role; choose from register, read, operate, payload, reject
 F:2: tokens[0].rate: "500": must be a rate from 1/s to 1000000/s; omit it for no limit
 F:2: tokens[0].expires: "01/03/2027": must be a time such as 2027-03-01T00:00:00Z; omit it for a token that does not expire
 F:3: tokens[1].name: must be set: the client name stored with each registration
@@ -115,7 +115,7 @@ F:4: tokens[2]: needs sha256 of a bearer token (dedup token new makes one), cert
 F:5: tokens[3].cert: cannot be combined with sha256; use two entries with the same name
 F:6: tokens[4].cert: "CN=d,O=hub": must be only the certificate's common name, such as CN=as4-gateway
 F:6: tokens[4].tenants: ["acme:as2"]: "acme:as2": write the tenant alone, as acme or acme-*; a flow is not part of it
-F:6: tokens[4].roles: []: an empty list; choose from register, read, operate, payload
+F:6: tokens[4].roles: []: an empty list; choose from register, read, operate, payload, reject
 F:6: tokens[4].expire: unknown key; expected one of name, sha256, cert, user, group, claim, tenants, roles, rate, expires
 F:7: tokens[5].name: written twice in one section
 F:7: tokens[5].roles: ["read", "read"]: "read": named twice

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/actions/state"
 	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -68,6 +69,9 @@ func (in *Inspector) reevaluate(q *inspection) {
 	}
 	if q.Sighting != nil {
 		res.Matched, res.Drift = q.Sighting.Matched, recordedDrift(q.Sighting, q.reg, &res.Entry)
+		if q.followsRejection() {
+			res.Drift = q.Sighting.Reason
+		}
 		switch q.Sighting.Reason {
 		case ledger.CodeFedByAPI, topics.CodeLedgerRejected, topics.CodeOutputRejected:
 			res.Refused = q.Sighting.Reason
@@ -113,6 +117,12 @@ func recordedDrift(x *ledger.Sighting, reg *ledger.Registration, row *ledger.Ent
 		return ledger.ReasonReverted
 	}
 	return ""
+}
+
+// followsRejection reports whether a rejection, and not the rules, may have decided about a copy.
+func (q *inspection) followsRejection() bool {
+	return slices.Contains([]string{ledger.ReasonRejected, ledger.ReasonCorrection, ledger.ReasonRepeated}, q.Sighting.Reason) &&
+		(q.Sighting.Reason == ledger.ReasonRejected || slices.ContainsFunc(q.Events, func(e ledger.Event) bool { return e.Act != nil && e.Act.Kind == state.KindReject }))
 }
 
 func (q *inspection) comparedRow() *ledger.Found {

@@ -33,7 +33,7 @@ type Rules struct {
 // their rules have no slot and are counted by address.
 const askProcesses = `
 select substring(application_name from ' rules ([0-9a-f]+)$'), count(distinct application_name || coalesce(client_addr::text, ''))
-from pg_stat_activity where datname = current_database() and application_name ~ '^dedup( slot [0-9]+| api)? rules [0-9a-f]+$' group by 1`
+from pg_stat_activity where datname = current_database() and application_name ~ '^dedup( slot [0-9]+| api)?( schema [0-9]+)? rules [0-9a-f]+$' group by 1`
 
 // AskRules counts connected processes by fingerprint and checks whether the ledger is
 // empty.

@@ -1,0 +1,64 @@
+package state
+
+import (
+	"encoding/hex"
+	"errors"
+
+	"github.com/google/uuid"
+
+	"dedupledger/ledger"
+)
+
+// Rejection is a consumer's request to take back one delivery.
+type Rejection struct {
+	Tenant, Key string    // from the clean record's dedup-scope and dedup-key
+	ID          uuid.UUID // its dedup-id
+	ReplayID    string    // its dedup-replay-id, if it has one
+	// Raw selects the last delivery of a raw record in place of ID. Its epoch is ignored.
+	Raw ledger.Origin
+
+	Actor, Reason string
+	DryRun        bool
+}
+
+// RejectionResult is what a Rejection has done. Repeating it returns the same result.
+type RejectionResult struct {
+	Action   int64 // in dedup_action; 0 after a first dry run
+	Repeated bool
+	ID       uuid.UUID    // the dedup-id of the delivery
+	Place    string       // its raw record
+	Item     string       // the raw record that got a review item, "api" for an API request, or ""
+	Row      ledger.Entry // with what its tombstone needs
+}
+
+// Errors of a Rejection, besides ledger.ErrNotFound, ledger.ErrUncommitted and ledger.ErrBehind.
+var (
+	ErrNotDelivered = errors.New("the ledger knows the key, but no such delivery of it")
+	ErrWindowEnded  = errors.New("the key's window has ended, so its next copy is NEW anyway")
+	ErrOlderFilter  = errors.New("a filter of an older release is running, and would forget the rejection after a restore")
+)
+
+// Rejected holds the facts of dedup_give_back_1.
+type Rejected struct {
+	Delivery    string    `json:"delivery"`
+	SHA256      string    `json:"sha256"`
+	Version     string    `json:"version"`
+	Released    bool      `json:"released"`
+	Flow        string    `json:"flow"`
+	Topic       uuid.UUID `json:"topic,omitzero"`
+	Partition   int32     `json:"partition"`
+	Offset      int64     `json:"offset"`
+	Earlier     []string  `json:"earlier"`
+	EqualBefore int64     `json:"equalBefore"`
+	Item        string    `json:"item,omitempty"`
+	Mode        string    `json:"mode,omitempty"`
+}
+
+// Valid reports whether PostgreSQL accepts the facts.
+func (r *Rejected) Valid() bool {
+	if r == nil {
+		return false
+	}
+	_, err := hex.DecodeString(r.SHA256 + r.Version)
+	return err == nil && len(r.SHA256) == 64 && len(r.Version) == 64 && len(r.Mode) <= 40 && r.Delivery != ""
+}

@@ -1,0 +1,128 @@
+package cold
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/actions/state"
+	"dedupledger/ledger"
+)
+
+// Filters name their schema since they know rejections.
+const mayRejectSQL = `
+select exists (select from pg_stat_activity where datname = current_database() and application_name ~ '^dedup slot [0-9]+ rules'),
+       cardinality(dedup_behind_1('{any}', '{both}')) > 0 is true`
+
+// A release that made a row of its own is also one of the row that held it, so newer rows come first.
+const deliveriesSQL = `
+select d.scope, d.key, d.first_seen_at, d.expires_at, d.payload_sha256, d.hash_mode, d.origin_gate, d.origin_topic,
+       coalesce(d.origin_partition, 0), coalesce(d.origin_epoch, 0), coalesce(d.origin_offset, 0), coalesce(d.origin_attempt, ''),
+       v.delivery, v.topic, coalesce(v.partition, 0), coalesce(v.epoch, 0), coalesce(v."offset", 0), coalesce(p.topic, v.topic::text, ''),
+       v.rejected or d.closed_at is null and d.expires_at > now(),
+       case when v.released then exists (select from dedup_resend r where r.id = v.delivery::uuid and r.state = 'sent')
+            else ((p.w_epoch, p.w_offset) <= (v.epoch, v."offset")) is not true end
+from (select s.scope::text, k.* from dedup_scope s, lateral (
+          select coalesce(d.alias_of, d.key)::text as key, d.first_seen_at as first from dedup_ledger d
+          where d.h = dedup_digest_1(s.scope, $2) and d.scope = s.scope and d.key = $2
+          union select coalesce(e.row_key, e.key), e.row_first_seen_at from dedup_sighting e where e.scope = s.scope and e.key = $2 and e.status <> 'INVALID') k
+      where s.scope > $1 || ':' and s.scope < $1 || ';'
+      union
+      select r.doc#>>'{document,scope}', jsonb_array_elements_text(r.doc#>'{document,keys}'), (r.doc->>'registeredAt')::timestamptz
+      from dedup_resend r where r.id = $3 and split_part(r.doc->>'scope', ':', 1) = $1 and r.doc ? 'registeredAt'
+      order by 3 desc limit 20) m
+cross join lateral (select d.* from dedup_ledger d
+                    where d.h = dedup_digest_1(m.scope, m.key) and d.first_seen_at = m.first and d.scope = m.scope and d.key = m.key and d.alias_of is null offset 0) d
+cross join lateral dedup_deliveries_1(m.scope, m.key, m.first) v
+left join dedup_position p on p.topic_id = v.topic and p.partition = v.partition
+where v.released or v.topic is not null
+order by m.first desc, v.at desc`
+
+const giveBackSQL = `
+select coalesce(g.action, 0), g.repeated, case when g.facts ? 'item' then coalesce((
+    select min(p.topic) || substr(g.facts->>'item', 37) from dedup_position p where p.topic_id::text = left(g.facts->>'item', 36)), 'api') else '' end
+from dedup_give_back_1($1, $2, $3, $4, $5, $6, $7, $8, false) g`
+
+// delivery is a record that went to clean.
+type delivery struct {
+	row             ledger.Entry
+	name, topic     string
+	raw             ledger.Origin
+	live, committed bool
+}
+
+func scanDelivery(from pgx.CollectableRow) (d delivery, err error) {
+	var payload []byte
+	var first, raw uuid.NullUUID
+	e, o := &d.row, &d.row.Origin
+	err = from.Scan(&e.Scope, &e.Key, &e.FirstSeenAt, &e.ExpiresAt, &payload, &e.HashMode, &o.Gate, &first, &o.Partition, &o.Epoch, &o.Offset, &o.Attempt,
+		&d.name, &raw, &d.raw.Partition, &d.raw.Epoch, &d.raw.Offset, &d.topic, &d.live, &d.committed)
+	o.Topic, d.raw.Topic, d.raw.Gate = ledger.TopicID(first.UUID), ledger.TopicID(raw.UUID), ledger.IngressKafka
+	copy(e.PayloadSHA256[:], payload)
+	return d, err
+}
+
+// id returns the dedup-id. A release is named by it.
+func (d *delivery) id() uuid.UUID {
+	if id, err := uuid.Parse(d.name); err == nil {
+		return id
+	}
+	return d.raw.ID()
+}
+
+func (d *delivery) matches(r *state.Rejection) bool {
+	if r.ID == uuid.Nil {
+		return d.raw.Topic == r.Raw.Topic && d.raw.Partition == r.Raw.Partition && d.raw.Offset == r.Raw.Offset
+	}
+	return r.ID == d.id() || r.ReplayID != "" && r.ID == uuid.NewSHA1(d.id(), []byte(r.ReplayID))
+}
+
+// GiveBack takes back one delivery, so that its version is wanted again.
+func (l ActionStore) GiveBack(ctx context.Context, r *state.Rejection) (*state.RejectionResult, error) {
+	d, err := l.findDelivery(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	done := &state.RejectionResult{ID: d.id(), Place: fmt.Sprintf("%s/%d/%d", d.topic, d.raw.Partition, d.raw.Offset), Row: d.row}
+	answer := l.pool.QueryRow(ctx, giveBackSQL, r.DryRun, r.Actor, r.Reason, d.row.Scope, d.row.Key, d.row.FirstSeenAt, d.name, done.Place)
+	if err := answer.Scan(&done.Action, &done.Repeated, &done.Item); err != nil {
+		return nil, l.failed(ctx, "rejecting a delivery", err)
+	}
+	return done, nil
+}
+
+// MayGiveBack fails while an older filter runs, or PostgreSQL may lack deliveries.
+func (l ActionStore) MayGiveBack(ctx context.Context) error {
+	var older, behind bool
+	switch err := l.pool.QueryRow(ctx, mayRejectSQL).Scan(&older, &behind); {
+	case err != nil:
+		return l.failed(ctx, "listing the filters", err)
+	case older:
+		return state.ErrOlderFilter
+	case behind:
+		return ledger.ErrBehind
+	}
+	return nil
+}
+
+func (l ActionStore) findDelivery(ctx context.Context, r *state.Rejection) (*delivery, error) {
+	rows, _ := l.pool.Query(ctx, deliveriesSQL, r.Tenant, r.Key, r.ID) // CollectRows returns the error
+	all, err := pgx.CollectRows(rows, scanDelivery)
+	switch at := slices.IndexFunc(all, func(d delivery) bool { return d.matches(r) }); {
+	case err != nil:
+		return nil, l.failed(ctx, "listing a key's deliveries", err)
+	case len(all) == 0:
+		return nil, ledger.ErrNotFound
+	case at < 0:
+		return nil, state.ErrNotDelivered
+	case !all[at].live:
+		return nil, state.ErrWindowEnded
+	case !all[at].committed && r.ID == uuid.Nil: // whoever has the ID has read the record
+		return nil, ledger.ErrUncommitted
+	default:
+		return &all[at], nil
+	}
+}
