@@ -39,7 +39,7 @@ func (s *stage) runBatches(ctx context.Context) error {
 	return nil
 }
 
-func (s *stage) measureBatches(ctx context.Context, name string, size int64) (figures, error) {
+func (s *stage) measureBatches(ctx context.Context, name string, size int64, env ...string) (figures, error) {
 	raw := "raw-ingest." + name
 	set, err := s.prepareFor(ctx, name, name, partitions, s.create, raw)
 	if err != nil {
@@ -72,7 +72,7 @@ func (s *stage) measureBatches(ctx context.Context, name string, size int64) (fi
 		took = time.Since(began)
 		return n
 	}}
-	f, err := d.run(ctx, set.program, set.log, "run")
+	f, err := d.run(ctx, set.program.With(env...), set.log, "run")
 	if f.PerSecond = float64(s.o.messages) / took.Seconds(); err != nil {
 		return f, err
 	}

@@ -60,6 +60,9 @@ func bench(ctx context.Context, o *options) (err error) {
 	if o.commit > 0 {
 		return s.runSlowCommits(ctx)
 	}
+	if o.imports > 0 {
+		return s.runImport(ctx)
+	}
 	if o.batches {
 		return s.runBatches(ctx)
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 //suite:full
-func TestInvoicesImportedAsTheHelpSaysAreHeld(t *testing.T) {
+func TestInvoicesImportedByTheirKeysAreHeld(t *testing.T) {
 	t.Parallel()
 	b, env := newBundle(t, setup{Partitions: 1}), []string{"DEDUP_PRESET=hub"}
 	list := filepath.Join(t.TempDir(), "keys.csv")

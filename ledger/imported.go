@@ -21,7 +21,7 @@ type ImportLine struct {
 type Imported uint8
 
 const (
-	// Entered means that a row was created. No other outcome writes anything.
+	// Entered means that a row was created.
 	Entered Imported = 1
 	// Known means that the key has a live row, or any row first seen at or after this time.
 	// Only a key's first line is entered.
@@ -34,4 +34,13 @@ const (
 	Future Imported = 5
 	// MonthGone means that the line's month partition has been removed.
 	MonthGone Imported = 6
+	// EnteredVersion is a document that was stored as a later version of an imported one.
+	EnteredVersion Imported = 7
 )
+
+// ImportResult is what has become of a processed document. It is zero for one without a key.
+type ImportResult struct {
+	Outcome  Imported
+	Reason   string   // of KnownOtherHash: the DRIFT's reason code
+	Original [32]byte // of KnownOtherHash: the payload hash of the version before it
+}

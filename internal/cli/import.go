@@ -18,15 +18,17 @@ import (
 
 func newImport(p *program) *cobra.Command {
 	var o importer.Order
-	window := ""
+	var window, documents string
 	c := &cobra.Command{
-		Use:   "import FILE|DIRECTORY|- --reason WHY",
-		Short: "import keys that another system has accepted",
-		Long: "Registers messages that another system has accepted, so that their resends are duplicates. The input\n" +
-			"is CSV with the header scope,key,sha256,first_seen and optionally window, in any order, or JSON\n" +
+		Use:   "import --documents FOLDER... --scope SCOPE | FILE|DIRECTORY|- --reason WHY",
+		Short: "import documents or keys that another system has accepted",
+		Long: "Registers messages that another system has accepted, so that their resends are duplicates.\n\n" +
+			"--documents reads processed files as `dedup try` does, and registers what the filter would have\n" +
+			"delivered, in the order of the files' times, which also start the windows. It sends nothing. Other\n" +
+			"changed copies are only listed. So are unreadable files, and the exit code is then 1.\n\n" +
+			"FILE is CSV with the header scope,key,sha256,first_seen and optionally window, in any order, or JSON\n" +
 			"with these fields. Exports from psql and Excel are read as they are, also with gzip.\n\n" +
-			"scope is TENANT:FLOW. key is the member key of `dedup key --scope SCOPE -o jsonl FILE...` under this\n" +
-			"configuration, for a batch after `dedup split`; any other text becomes hdr:TEXT. sha256 is the\n" +
+			"scope is TENANT:FLOW. key is a message key; any other text becomes hdr:TEXT. sha256 is the\n" +
 			"payload hash in 64 hex digits. first_seen is a time, a date or Unix time. window is a duration\n" +
 			"counted from first_seen; it defaults to --window, then to the flow's rules.\n\n" +
 			"Expired, future and already known keys are counted and skipped. Invalid lines are reported and\n" +
@@ -34,11 +36,15 @@ func newImport(p *program) *cobra.Command {
 			"running.\n\n" +
 			"A DIRECTORY from `dedup tenant export` moves that tenant here, with its hashes, aliases and versions.\n\n" +
 			"Needs postgres.url and flows. The key rules must match the active ones.",
-		Example: "  dedup import --dry-run legacy-as2.csv -c /etc/dedup.yaml\n" +
+		Example: "  dedup import --documents processed/ --scope acme:as2 -c /etc/dedup.yaml\n" +
+			"  dedup import --dry-run legacy-as2.csv -c /etc/dedup.yaml\n" +
 			"  dedup import cache.jsonl.gz --window 90d --reason 'cache of the old AS4 gateway' -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
 		Args:        arguments(oneFile),
 		RunE: func(c *cobra.Command, args []string) error {
+			if c.Flags().Changed("documents") {
+				return p.importDocuments(c, append([]string{documents}, args...), &o)
+			}
 			if err := checkReason(c, o.Reason, o.DryRun); err != nil {
 				return err
 			}
@@ -52,17 +58,22 @@ func newImport(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().SortFlags = false
+	c.Flags().StringVar(&documents, "documents", "", "`FOLDER` of files that were processed")
+	c.Flags().StringVar(&o.Scope, "scope", "", "`TENANT:FLOW` that receives such files")
 	c.Flags().StringVar(&window, "window", "", "`DURATION` of the window for lines without one, 1s to 400d")
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "count what would be done, change nothing")
 	return c
 }
 
-func oneFile(_ *cobra.Command, args []string) error {
+func oneFile(c *cobra.Command, args []string) error {
+	if c.Flags().Changed("documents") {
+		return nil
+	}
 	if len(args) != 1 {
 		return fmt.Errorf("expected one FILE, or - for stdin, got %d arguments", len(args))
 	}
-	return nil
+	return refuseFlags(c, "needs --documents FOLDER", "scope")
 }
 
 func readWindow(c *cobra.Command, text string, longest time.Duration, into *time.Duration) error {

@@ -19,6 +19,7 @@ import (
 	"dedupledger/internal/command/files"
 	"dedupledger/internal/command/setup"
 	"dedupledger/internal/command/try"
+	"dedupledger/internal/config"
 	"dedupledger/internal/intake"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
@@ -124,20 +125,29 @@ func (t *tryCommand) configureFiles() (*try.FileOptions, error) {
 	if err = cmp.Or(err, setup.ForFiles(t.cfg, scope, rule, t.lenient)); err != nil {
 		return nil, err
 	}
-	set, err1 := t.cfg.Rules()
+	o, err1 := fileOptions(t.cfg, scope, splits)
 	topic, err2 := tryOptions(t.cfg, setup.FilesTopic)
 	if err := cmp.Or(err1, err2); err != nil {
+		return nil, err
+	}
+	o.Rules = topic.Rules
+	return o, nil
+}
+
+// fileOptions says how a flow's files are read.
+func fileOptions(cfg *config.Config, scope topics.Scope, splits bool) (*try.FileOptions, error) {
+	set, err := cfg.Rules()
+	if err != nil {
 		return nil, err
 	}
 	flow, known := set.Flow(scope.String())
 	if !known {
 		return nil, fmt.Errorf("no rule matches the flow %s; name another with --scope", scope)
 	}
-	o := &try.FileOptions{Scope: scope, Keyer: rules.NewKeyer(set)}
+	o := &try.FileOptions{Scope: scope, Keyer: rules.NewKeyer(set), Flow: flow, Reader: files.NewReader(cfg.Topics.MaxRecordBytes, flow)}
 	if splits && flow.Splits() {
-		o.Stage = &intake.Planner{Rules: set, MaxRecord: t.cfg.Topics.MaxRecordBytes}
+		o.Stage = &intake.Planner{Rules: set, MaxRecord: cfg.Topics.MaxRecordBytes}
 	}
-	o.Rules, o.Reader, o.Flow = topic.Rules, files.NewReader(t.cfg.Topics.MaxRecordBytes, flow), flow
 	return o, nil
 }
 

@@ -25,15 +25,20 @@ type ImportGuard struct {
 	checked  time.Time
 }
 
-// Import rechecks the rules once per Interval, because they can change during a long
-// import.
+// Import calls Recheck first.
 func (r *ImportGuard) Import(ctx context.Context, in *ledger.Import) ([]ledger.Imported, error) {
-	if time.Since(r.checked) > r.Interval {
-		if err := r.Check(ctx); err != nil {
-			return nil, err
-		}
+	if err := r.Recheck(ctx); err != nil {
+		return nil, err
 	}
 	return r.Ledger.Import(ctx, in)
+}
+
+// Recheck calls Check once per Interval, because the rules can change during a long import.
+func (r *ImportGuard) Recheck(ctx context.Context) error {
+	if time.Since(r.checked) > r.Interval {
+		return r.Check(ctx)
+	}
+	return nil
 }
 
 // AdmitTenant fails unless the rules of another ledger give a tenant the same keys. It adds their

@@ -235,7 +235,7 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.int4If(keyed, k.scope[i])
 	c.int8If(keyed, key.Digest())
 	c.int8(r.Bytes)
-	c.int8If(kafka || k.calls, k.offsetOf(i))
+	c.int8If(k.Gate != ledger.IngressAPI || k.calls, k.offsetOf(i))
 	c.int4If(keyed, seconds(key.Window))
 	c.int4If(kafka, r.Origin.Epoch)
 	c.int4If(kafka, r.Origin.Partition)

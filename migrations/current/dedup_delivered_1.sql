@@ -1,6 +1,6 @@
 -- Returns when a payload, or an equal one, has gone to clean for a message. This is the one answer to that
 -- question. A record that is decided or queued counts, because a redelivery or the next sender sends it.
--- The planner inlines it.
+-- So does an import. The planner inlines it.
 --
 --   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
 --   how                      original, correction, observed or release; none that the consumer has rejected
@@ -15,7 +15,8 @@ as $$
     from public.dedup_ledger d
     where d.ctid = any(public.dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first
       and (d.payload_sha256 = p_payload or d.hash_mode = p_mode and d.canonical_sha256 = p_canonical)
-      and (d.origin_gate = 1 or d.origin_gate = 3 and d.origin_client = 'release') and coalesce(d.closed_by, 'reopened') = 'reopened'
+      -- A key from a list has no attempt, and no record that dedup_resend_1, which then gives no mode, could hash again.
+      and (d.origin_gate = 1 or d.origin_gate = 3 and coalesce(d.origin_attempt, p_mode) is not null) and coalesce(d.closed_by, 'reopened') = 'reopened'
       and not exists (select from public.dedup_in_gap_1(d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset))
       and not exists (select from public.dedup_rejections_1(p_scope, p_key, p_first) r where r.payload = d.payload_sha256 and r.facts->>'equalBefore' = '0')
     union all

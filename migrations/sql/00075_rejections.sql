@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 612fc3b5810dc0c8
+-- functions: 9381d79fe26efbb2
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

@@ -5,6 +5,7 @@ package files
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -54,14 +55,15 @@ type Progress func(step string, done, total int64)
 // Listing is the files to read, in order.
 type Listing struct {
 	Paths   []string
-	Order   string // in words
+	Times   []int64 // per path, under ByTime: its modification in Unix microseconds
+	Order   string  // in words
 	Skipped []Skipped
 }
 
 // List expands folders. A named file is always listed, even if it is hidden or named twice.
 // Inside folders, links are followed and nothing is listed twice, which would look like a resend.
 func List(ctx context.Context, names []string, order Order, progress Progress) (*Listing, error) {
-	w := walker{listed: map[string]bool{}, progress: progress}
+	w := walker{listed: map[[16]byte]bool{}, progress: progress}
 	w.Order = order.describe(len(names))
 	for _, name := range names {
 		if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) {
@@ -71,15 +73,15 @@ func List(ctx context.Context, names []string, order Order, progress Progress) (
 			return nil, err
 		}
 	}
-	if order == ByTime {
-		sortByTime(w.Paths)
+	if w.listed = nil; order == ByTime {
+		w.Times = sortByTime(ctx, w.Paths, progress)
 	}
-	return new(w.Listing), nil
+	return new(w.Listing), context.Cause(ctx)
 }
 
 type walker struct {
 	Listing
-	listed   map[string]bool // by absolute path without links
+	listed   map[[16]byte]bool // by a hash of the absolute path without links
 	progress Progress
 }
 
@@ -101,8 +103,9 @@ func (w *walker) follow(ctx context.Context, path, parent string) error {
 }
 
 func (w *walker) visit(ctx context.Context, path, target string, mode fs.FileMode, named bool) error {
-	again := w.listed[target]
-	w.listed[target] = true
+	sum := sha256.Sum256([]byte(target))
+	again := w.listed[[16]byte(sum[:])]
+	w.listed[[16]byte(sum[:])] = true
 	switch {
 	case len(w.Paths)+len(w.Skipped) >= MaxFiles:
 		return fmt.Errorf("more than %d files: name fewer folders", MaxFiles)
@@ -125,7 +128,8 @@ func (w *walker) folder(ctx context.Context, path, target string) error {
 		w.Skipped = append(w.Skipped, Unreadable(path, err))
 	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return compareNames(a.Name(), b.Name()) })
-	for _, e := range entries {
+	for i, e := range entries {
+		entries[i] = nil // a million of them take 100 MB
 		var err error
 		switch child := filepath.Join(path, e.Name()); {
 		case hidden(e.Name()):

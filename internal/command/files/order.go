@@ -2,12 +2,12 @@ package files
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 )
 
 // Order decides which copy counts as the original. It is a flag's value.
@@ -43,15 +43,25 @@ func (o *Order) describe(arguments int) string {
 	}
 }
 
-// sortByTime keeps the order of files with equal modification times.
-func sortByTime(paths []string) {
-	modified := make(map[string]time.Time, len(paths))
-	for _, path := range paths {
-		if info, err := os.Stat(path); err == nil { // reading it will report the error
-			modified[path] = info.ModTime()
+// sortByTime returns the modification times, and keeps the order of files with equal ones.
+func sortByTime(ctx context.Context, paths []string, progress Progress) []int64 {
+	type file struct {
+		path     string
+		modified int64
+	}
+	all, times := make([]file, len(paths)), make([]int64, len(paths))
+	for i := 0; i < len(paths) && ctx.Err() == nil; i++ {
+		progress("reading the files' times", int64(i), int64(len(paths)))
+		all[i].path = paths[i]
+		if info, err := os.Stat(paths[i]); err == nil { // reading it will report the error
+			all[i].modified = info.ModTime().UnixMicro()
 		}
 	}
-	slices.SortStableFunc(paths, func(a, b string) int { return modified[a].Compare(modified[b]) })
+	slices.SortStableFunc(all, func(a, b file) int { return cmp.Compare(a.modified, b.modified) })
+	for i, f := range all {
+		paths[i], times[i] = f.path, f.modified
+	}
+	return times
 }
 
 // compareNames puts 9.edi before 10.edi, and a.edi before its copy "a (1).edi", in every locale.

@@ -24,7 +24,8 @@ type Ledger interface {
 type Order struct {
 	Terms
 	In            io.Reader
-	Size          int64 // of the file in bytes; 0: unknown
+	Size          int64  // of the file in bytes; 0: unknown
+	Scope         string // of an import of documents
 	Actor, Reason string
 	DryRun        bool
 	Ledger        Ledger
@@ -50,25 +51,22 @@ func Run(ctx context.Context, o *Order) (*Report, error) {
 		return nil, err
 	}
 	w := &work{Order: o, report: Report{File: o.Name, DryRun: o.DryRun}, began: time.Now()}
-	if err := w.record(ctx, stateBegun); err != nil {
+	if err := o.Begin(ctx); err != nil {
 		return nil, err
 	}
 	err = w.all(ctx, r)
-	switch {
-	case err == nil:
-		w.report.State, w.report.SHA256 = stateDone, hex.EncodeToString(sum.Sum(nil))
+	switch w.report.State = StateAfter(ctx, err); w.report.State {
+	case stateDone:
+		w.report.SHA256 = hex.EncodeToString(sum.Sum(nil))
 		if w.report.Lines == 0 {
 			w.warn(setting.Problem{At: setting.Place{Name: o.Name}, Why: "the file has no records: did the export fail?"})
 		}
-	case ctx.Err() != nil:
-		w.report.State = stateInterrupted
+	case stateInterrupted:
 		err = fmt.Errorf("interrupted after %d lines: import the file again; lines already imported are skipped", w.report.Lines)
-	default:
-		w.report.State = stateFailed
 	}
 	w.report.AtMost = w.repeats.full
 	w.report.took(time.Since(w.began))
-	if recorded := w.record(ctx, w.report.State); err == nil {
+	if recorded := o.Record(ctx, w.report.State, w.report); err == nil {
 		err = recorded
 	}
 	return &w.report, err
@@ -184,21 +182,37 @@ func (w *work) progress(bytes int64) {
 	w.Say("import: %s:%s %d lines, %.0f/s", w.Name, part, w.report.Lines, float64(w.report.Lines)/now.Sub(w.began).Seconds())
 }
 
-// record writes an audit event. The first is written before any row, so that a killed
-// import leaves a trace.
-func (w *work) record(ctx context.Context, state string) error {
-	if w.DryRun {
+// StateAfter returns the state of an import that has ended with err.
+func StateAfter(ctx context.Context, err error) string {
+	switch {
+	case err == nil:
+		return stateDone
+	case ctx.Err() != nil:
+		return stateInterrupted
+	}
+	return stateFailed
+}
+
+// Begin writes an audit event before any row, so that a killed import leaves a trace.
+func (o *Order) Begin(ctx context.Context) error { return o.Record(ctx, stateBegun, nil) }
+
+// Record writes an audit event.
+func (o *Order) Record(ctx context.Context, state string, counts any) error {
+	if o.DryRun {
 		return nil
 	}
 	detail := map[string]any{"state": state}
-	if w.Window > 0 {
-		detail["window"] = setting.FormatDuration(w.Window)
+	if o.Window > 0 {
+		detail["window"] = setting.FormatDuration(o.Window)
 	}
-	if state != stateBegun {
-		detail["counts"] = w.report
+	if o.Scope != "" {
+		detail["scope"] = o.Scope
 	}
-	a := ledger.Action{Actor: w.Actor, Kind: kindImport, Place: kept(w.Name), Reason: w.Reason, Detail: detail}
-	if err := w.Ledger.Repair(ctx, a, nil); err != nil {
+	if counts != nil {
+		detail["counts"] = counts
+	}
+	a := ledger.Action{Actor: o.Actor, Kind: kindImport, Place: kept(o.Name), Reason: o.Reason, Detail: detail}
+	if err := o.Ledger.Repair(ctx, a, nil); err != nil {
 		return fmt.Errorf("recording the import: %w", err)
 	}
 	return nil

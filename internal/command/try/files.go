@@ -173,16 +173,20 @@ func (t *fileTrial) decide(d *Document, i int, rec *kgo.Record) {
 		d.Original = &cmp.Or(t.changed[payload], t.first[found]).Source
 		return
 	}
-	original := cmp.Or(t.latest[found], t.first[found])
-	d.Original, d.Fields, t.changed[payload] = &original.Source, &Fields{Summary: notCompared, BankAccount: client.BankUnchecked}, d
+	t.pairs, t.changed[payload] = d.changes(cmp.Or(t.latest[found], t.first[found]), t.pairs), d
 	if v.reason == ledger.ReasonCorrection {
 		t.latest[found] = d
 	}
-	if v.reason == ledger.ReasonOtherDocument {
+}
+
+// changes gives d its original, and adds the two to the pairs that are compared.
+func (d *Document) changes(original *Document, pairs []pair) []pair {
+	d.Original, d.Fields = &original.Source, &Fields{Summary: notCompared, BankAccount: client.BankUnchecked}
+	if d.Reason == ledger.ReasonOtherDocument {
 		d.Summary = "Different documents are not compared."
-	} else {
-		t.pairs = append(t.pairs, pair{original, d})
+		return pairs
 	}
+	return append(pairs, pair{original, d})
 }
 
 // matchLinked gives an unsplit batch the keys under which one of its documents is known, as the

@@ -1,6 +1,7 @@
 package try
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -18,20 +19,13 @@ const shownFields = 10
 // Print writes the report as text. The counts come last, where a terminal leaves them in view.
 // It has no columns, which one long name would widen for all.
 func (r *FileReport) Print(w io.Writer) error {
-	var resent, bank, changed, invalid []*Document
+	var resent []*Document
 	var counts review.OutcomeCounts
 	verdicts := map[string]ledger.Verdict{"NEW": ledger.New, "SEEN": ledger.Seen, "DRIFT": ledger.Drift, "INVALID": ledger.Invalid}
 	for _, d := range r.Documents {
 		counts[ledger.OutcomeOf(verdicts[d.Verdict], d.Reason)]++
-		switch {
-		case d.Fields != nil && d.BankAccount == client.BankChanged:
-			bank = append(bank, d)
-		case d.Fields != nil:
-			changed = append(changed, d)
-		case d.Original != nil:
+		if d.Fields == nil && d.Original != nil {
 			resent = append(resent, d)
-		case d.Verdict == ledger.Invalid.String():
-			invalid = append(invalid, d)
 		}
 	}
 	section(w, "Resent", resent, func(d *Document) {
@@ -41,9 +35,7 @@ func (r *FileReport) Print(w io.Writer) error {
 			fmt.Fprintf(w, "  %s repeats %s of %s\n", d.Source, files.Quote(d.Number), d.Original)
 		}
 	})
-	section(w, "Changed", slices.Concat(bank, changed), func(d *Document) { d.printChanges(w) })
-	section(w, "Unreadable", invalid, func(d *Document) { fmt.Fprintf(w, "  %s: %s (%s)\n", d.Source, d.Cause, d.Reason) })
-	section(w, "Skipped", r.Skipped, func(s files.Skipped) { fmt.Fprintf(w, "  %s\n", s) })
+	printFindings(w, r.Documents, r.Skipped)
 	fmt.Fprintf(w, "%s in %s, read %s", files.Counted(len(r.Documents), "document"), files.Counted(r.Files, "file"), r.Order)
 	if len(r.Skipped) > 0 {
 		fmt.Fprintf(w, "; %d skipped", len(r.Skipped))
@@ -51,6 +43,36 @@ func (r *FileReport) Print(w io.Writer) error {
 	v := r.Verdicts
 	_, err := fmt.Fprintf(w, "\n%s\n%d NEW, %d SEEN, %d DRIFT, %d INVALID\n", counts.Outcomes(), v.New, v.Seen, v.Drift, v.Invalid)
 	return err
+}
+
+// The ranks of documents, by how urgently someone should look at them.
+const (
+	rankBank = iota
+	rankChanged
+	rankUnreadable
+	rankOther
+)
+
+func (d *Document) rank() int {
+	switch {
+	case d.Fields != nil && d.BankAccount == client.BankChanged:
+		return rankBank
+	case d.Fields != nil:
+		return rankChanged
+	case d.Verdict == ledger.Invalid.String():
+		return rankUnreadable
+	}
+	return rankOther
+}
+
+func printFindings(w io.Writer, documents []*Document, skipped []files.Skipped) {
+	var by [rankOther + 1][]*Document
+	for _, d := range documents {
+		by[d.rank()] = append(by[d.rank()], d)
+	}
+	section(w, "Changed", slices.Concat(by[rankBank], by[rankChanged]), func(d *Document) { d.printChanges(w) })
+	section(w, "Unreadable", by[rankUnreadable], func(d *Document) { fmt.Fprintf(w, "  %s: %s (%s)\n", d.Source, d.Cause, d.Reason) })
+	section(w, "Skipped", skipped, func(s files.Skipped) { fmt.Fprintf(w, "  %s\n", s) })
 }
 
 func section[T any](w io.Writer, title string, items []T, show func(T)) {
@@ -65,17 +87,17 @@ func section[T any](w io.Writer, title string, items []T, show func(T)) {
 }
 
 func (d *Document) printChanges(w io.Writer) {
-	format := "  %s changes %s of %s\n"
+	format, original := "  %s changes %s of %s\n", cmp.Or(d.Original, &files.Source{File: "an earlier delivery"})
 	switch d.Reason {
 	case ledger.ReasonOtherDocument:
-		fmt.Fprintf(w, "  %s is another document, %s, under the control number of %s\n", d.Source, files.Quote(d.Number), d.Original)
+		fmt.Fprintf(w, "  %s is another document, %s, under the control number of %s\n", d.Source, files.Quote(d.Number), original)
 		return
 	case ledger.ReasonCorrection:
 		format = "  %s is a new version of %s of %s, and passes without a review\n"
 	case ledger.ReasonReverted:
 		format = "  %s takes %s of %s back to an earlier version\n"
 	}
-	fmt.Fprintf(w, format, d.Source, files.Quote(d.Number), d.Original)
+	fmt.Fprintf(w, format, d.Source, files.Quote(d.Number), original)
 	if d.BankAccount == client.BankUnchecked {
 		fmt.Fprintf(w, "    %s\n", diff.Unchecked)
 	}

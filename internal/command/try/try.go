@@ -1,5 +1,6 @@
 // Package try implements `dedup try`. It reads a range of a topic and gives each record the
 // verdict that a filter with an empty ledger would. It joins no group and writes nothing.
+// Only Import, for `dedup import --documents`, gives files to the real ledger.
 package try
 
 import (

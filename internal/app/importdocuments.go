@@ -1,0 +1,53 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/command/importer"
+	"dedupledger/internal/command/setup"
+	"dedupledger/internal/command/try"
+	"dedupledger/internal/config"
+	"dedupledger/internal/rollout"
+	"dedupledger/internal/rules"
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+)
+
+// ImportDocuments runs `dedup import --documents`. The report is nil if the import did not start.
+func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order, from *try.FileOptions, log *slog.Logger) (*try.ImportReport, error) {
+	return withImportGuard(ctx, cfg, o.DryRun, log, func(l *cold.Ledger, set *rules.Set, guard *rollout.ImportGuard) (*try.ImportReport, error) {
+		ofFiles := *cfg
+		if err := setup.ForFiles(&ofFiles, from.Scope, setup.Rule{}, false); err != nil {
+			return nil, err
+		}
+		e, err := NewEvaluator(&ofFiles, set)
+		if err != nil {
+			return nil, err
+		}
+		e.Keyer, o.Ledger = rules.NewKeyer(set).Enforcing(), guard
+		if err := o.Begin(ctx); err != nil {
+			return nil, ExplainPostgres(cfg.Postgres, err)
+		}
+		report, err := try.Import(ctx, &try.ImportOptions{
+			FileOptions: from, From: o.Name, DryRun: o.DryRun,
+			Decode: func(ctx context.Context, recs []*kgo.Record, origins []ledger.Origin) ([]ledger.Registration, error) {
+				return e.Topic(setup.FilesTopic).Registrations(ctx, l, recs, origins)
+			},
+			Register: func(ctx context.Context, regs []ledger.Registration, dryRun bool) ([]ledger.ImportResult, error) {
+				if err := guard.Recheck(ctx); err != nil {
+					return nil, err
+				}
+				return l.ImportDocuments(ctx, regs, dryRun)
+			},
+		})
+		report.State = importer.StateAfter(ctx, err)
+		if err = cmp.Or(err, o.Record(ctx, report.State, report.ImportCounts)); err != nil && ctx.Err() == nil {
+			err = ExplainPostgres(cfg.Postgres, err)
+		}
+		return report, err
+	})
+}
