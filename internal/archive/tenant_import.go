@@ -46,6 +46,10 @@ with positions as (
     insert into dedup_resend (id, queued_at, state, reviewed, doc)
     select id, queued_at, 'sent', true, case when state = 'sent' then doc else doc || jsonb_build_object('sentAt', queued_at) end
     from json_populate_recordset(null::dedup_resend, $1::json->'releases') on conflict do nothing
+), rejections as (
+    insert into dedup_action (at, actor, kind, scope, key, place, reason, detail)
+    select at, actor, kind, scope, key, place, reason, detail || '{"moved": true}' from json_populate_recordset(null::dedup_action, $1::json->'rejections') a
+    where kind = 'reject' and not exists (select from dedup_action o where (o.scope, o.key, o.kind, o.at) = (a.scope, a.key, a.kind, a.at))
 )
 insert into dedup_scope (scope, gate) select scope, gate from json_populate_recordset(null::dedup_scope, $1::json->'scopes') order by scope on conflict do nothing`
 

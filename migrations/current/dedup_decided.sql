@@ -9,7 +9,7 @@ begin
     insert into dedup_decision (id, kind, doc)
     select (d->>'id')::uuid, new.kind, d from dedup_decision_of_1(new) d where d is not null
     on conflict do nothing;
-    if new.kind = 'reject' and new.detail ? 'rejected' then
+    if new.kind = 'reject' and new.detail ? 'rejected' and not new.detail ? 'moved' then -- a tenant's counts stay behind
         insert into dedup_handled (scope, hour, kind, count)
         values (split_part(new.scope, ':', 1) || ':' || (new.detail#>>'{rejected,flow}'), date_trunc('hour', new.at, 'UTC'), 'rejected', 1);
     end if;

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 9381d79fe26efbb2
+-- functions: e27a19c9af1cfe82
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE
