@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
+	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
 	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
@@ -43,6 +44,9 @@ func (h *lifeHub) live(path string, backUp, restore int) {
 	h.install(path)
 	var backup *devservices.Database
 	for h.round = range rounds {
+		if h.current = h.round >= h.olderRounds; h.round == h.olderRounds {
+			h.upgrade()
+		}
 		require.NoError(h.t, h.config().Write(h.program.Config))
 		h.command("config", "activate", "--reason", fmt.Sprint("round ", h.round))
 		if h.round == 0 && h.current {
@@ -56,6 +60,7 @@ func (h *lifeHub) live(path string, backUp, restore int) {
 			require.NoError(h.t, h.db.Drop(h.t.Context()))
 			h.db = h.copyOf(backup, h.db.Name)
 			require.NoError(h.t, backup.Drop(h.t.Context()))
+			require.NoError(h.t, h.program.Migrate(h.t.Context(), h.db.OwnerURL))
 			h.serve()
 		}
 	}
@@ -78,6 +83,12 @@ func (h *lifeHub) install(path string) {
 	})
 }
 
+func (h *lifeHub) upgrade() {
+	var err error
+	h.program.Path, err = program.Path()
+	require.NoError(h.t, errors.Join(err, h.program.Migrate(h.t.Context(), h.db.OwnerURL)))
+}
+
 func (h *lifeHub) config() rig.Config {
 	c := rig.Config{ID: h.id, Brokers: bed.KafkaBrokers, Redis: []string{bed.RedisAddr}, Postgres: h.db.AppURL, Partitions: 1, Settings: rig.Settings{
 		"preset": "hub", "channels": "[as2, sftp, rest]", "topics.operator": "operator." + string(h.id), "processor.sessions": "1", "processor.batch_records": "50",
@@ -92,9 +103,10 @@ func (h *lifeHub) config() rig.Config {
 	return c
 }
 
-func (h *lifeHub) command(args ...string) {
-	_, err := h.program.Command(h.t.Context(), args...)
+func (h *lifeHub) command(args ...string) string {
+	said, err := h.program.Command(h.t.Context(), args...)
 	require.NoError(h.t, err)
+	return said
 }
 
 func (h *lifeHub) copyOf(db *devservices.Database, name string) *devservices.Database {

@@ -25,6 +25,7 @@ const (
 type delivery struct {
 	*arrival
 	imported, released bool
+	round              int
 	key                string
 	id, first          string // its dedup-id, and the one by which the consumer knows the document
 }
@@ -32,6 +33,7 @@ type delivery struct {
 // laws judges outputs by what the consumer has. It knows nothing of the ledger.
 type laws struct {
 	round, vanJoins int
+	olderRounds     int // those before the upgrade from release 0.6.0
 	found           map[string][]string
 }
 
@@ -48,9 +50,12 @@ func (l *laws) known(a *arrival) []delivery {
 }
 
 // inDoubt reports whether a tenant has both modes, and a copy's document has come in the other one. An
-// observed copy may then count as new, and an enforced one may need a person.
+// observed copy may then count as new, and an enforced one may need a person. The same goes for an
+// observed copy of what an upgraded hub had observed, which was kept by flow.
 func (l *laws) inDoubt(a *arrival) bool {
-	return slices.ContainsFunc(slices.Concat(a.of.deliveries, a.of.rejected), func(d delivery) bool { return l.observed(d.arrival) != l.observed(a) })
+	return slices.ContainsFunc(slices.Concat(a.of.deliveries, a.of.rejected), func(d delivery) bool {
+		return l.observed(d.arrival) != l.observed(a) || l.observed(a) && d.round < l.olderRounds && l.olderRounds < rounds
+	})
 }
 
 func (l *laws) observed(a *arrival) bool { return a.of.observes(a.flow, l.round) }
@@ -109,7 +114,7 @@ func (l *laws) deliver(a *arrival, h map[string]string, mustName bool) {
 	named := first != "" && slices.ContainsFunc(slices.Concat(a.of.deliveries, a.of.rejected), func(d delivery) bool { return d.imported || d.first == first })
 	l.forbid(mustName && len(l.known(a))+len(l.shared(a, a.of.rejected)) > 0 && !l.has(a) && !named, unnamed, a)
 	a.of.deliveries = append(a.of.deliveries, delivery{
-		arrival: a, released: h["dedup-status"] == "RELEASED", key: h["dedup-key"], id: h["dedup-id"], first: cmp.Or(first, h["dedup-id"]),
+		arrival: a, round: l.round, released: h["dedup-status"] == "RELEASED", key: h["dedup-key"], id: h["dedup-id"], first: cmp.Or(first, h["dedup-id"]),
 	})
 }
 

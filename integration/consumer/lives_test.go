@@ -121,14 +121,15 @@ func (p *paper) add(why purpose, value int, routine bool) *arrival {
 	return a
 }
 
-// livesGoneWrong runs the lives of all seeds, and returns the broken laws by name.
-func livesGoneWrong(t *testing.T, path string, current bool) map[string][]string {
+// livesGoneWrong runs the lives of all seeds, and returns the broken laws by name. The program at
+// path runs the first rounds, and this one the others.
+func livesGoneWrong(t *testing.T, path string, olderRounds int) map[string][]string {
 	t.Helper()
 	found := map[string][]string{}
 	for first, end := *firstSeed, *firstSeed+*seeds; first < end; first += tenantsPerHub {
 		t.Run(fmt.Sprint("from seed ", first), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(first, 7))
-			h := &lifeHub{t: t, current: current, laws: laws{vanJoins: 1 + random.IntN(rounds-3), found: found}}
+			h := &lifeHub{t: t, laws: laws{olderRounds: olderRounds, vanJoins: 1 + random.IntN(rounds-3), found: found}}
 			for seed := first; seed < min(first+tenantsPerHub, end); seed++ {
 				h.tenants = append(h.tenants, drawTenant(seed))
 			}
@@ -147,5 +148,5 @@ func TestAHubKeepsItsMemoryThroughItsLife(t *testing.T) {
 	t.Parallel()
 	path, err := program.Path()
 	require.NoError(t, err)
-	require.Zero(t, len(livesGoneWrong(t, path, true))) //nolint:testifylint // Empty would print all
+	require.Zero(t, len(livesGoneWrong(t, path, 0))) //nolint:testifylint // Empty would print all
 }

@@ -50,8 +50,15 @@ func TestTheOracleFindsTheFaultsOfRelease060(t *testing.T) {
 	t.Parallel()
 	path, err := released.V060.Program(t.Context())
 	require.NoError(t, err)
-	found := livesGoneWrong(t, path, false)
+	found := livesGoneWrong(t, path, rounds)
 	for _, law := range []string{overlooked, doubled, unnamed, unreviewed} {
 		require.NotEmpty(t, found[law], law)
 	}
+}
+
+func TestAHubOfRelease060GoesLiveAfterItsUpgrade(t *testing.T) {
+	t.Parallel()
+	path, err := released.V060.Program(t.Context())
+	require.NoError(t, err)
+	require.Zero(t, len(livesGoneWrong(t, path, 1))) //nolint:testifylint // Empty would print all
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -27,16 +28,18 @@ func TestDrawnCases(t *testing.T) {
 					t.Log("\n" + c.with(c.wanted()))
 				}
 			}()
-			orders := c.drawRecords(t, random)
+			orders := c.drawRecords(t, random, seed%4 == 3)
 			c.drawRelease(t, random, random.IntN(len(orders)))
 			c.drawRelease(t, random, len(orders)-1)
 			c.checkLastWord(t, orders)
+			c.checkVersions(t, orders)
 			c.check(t)
 		})
 	}
 }
 
-func (c *verdictCase) drawRecords(t *testing.T, random *rand.Rand) (orders []drawnOrder) {
+// drawRecords also draws each record's issuer and dedup-key if named is set.
+func (c *verdictCase) drawRecords(t *testing.T, random *rand.Rand, named bool) (orders []drawnOrder) {
 	t.Helper()
 	oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
 	flow := "aliases: [document], " + oneOf("on_drift: review", "on_drift: review", "on_drift: drop", "on_drift: pass", "on_drift: pass", "mode: observe")
@@ -53,6 +56,10 @@ func (c *verdictCase) drawRecords(t *testing.T, random *rand.Rand) (orders []dra
 			made := " date=20261102" + oneOf("0800", "0900")
 			o.envelope, o.version = o.envelope+made, fmt.Sprintf("quantity=%d0 type=%s+%s+%s", 1+random.IntN(quantities), oneOf(types...), o.number[len("number="):], oneOf("9", "9", "5", "1"))
 			line = fmt.Sprintf("send message.edi %s %s format=203 @flow=%s", o.envelope, o.version, oneOf("as2", "sftp"))
+		}
+		if named {
+			party := " party=" + map[bool]string{false: "BY+", true: "SU+"}[len(types) == 1] + oneOf("1", "1", "2")
+			o.number, line = o.number+party, line+party+oneOf("", "", " @dedup-key=a", " @dedup-key=b")
 		}
 		require.NoError(t, c.add(line+" -> NEW", flow))
 		orders = append(orders, o)
@@ -104,6 +111,20 @@ func (c *verdictCase) checkLastWord(t *testing.T, orders []drawnOrder) {
 				last := lastWord[sent.number]
 				require.False(t, last > x.of && orders[last].version == consumer[sent.number], "release %d undoes record %d", x.of+1, last+1)
 				consumer[sent.number] = sent.version
+			}
+		}
+	}
+}
+
+// checkVersions fails if two numbers, or two named issuers, share a dedup-version-of.
+func (c *verdictCase) checkVersions(t *testing.T, orders []drawnOrder) {
+	t.Helper()
+	for i, s := range c.sends {
+		for _, x := range append([]release{{of: i, want: s.want}}, s.releases...) {
+			if _, first, names := strings.Cut(x.want, namesFirst); names {
+				n, err := strconv.Atoi(first)
+				require.NoError(t, err)
+				require.Equal(t, orders[n-1].number, orders[x.of].number, "record %d", x.of+1)
 			}
 		}
 	}

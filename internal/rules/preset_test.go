@@ -110,3 +110,22 @@ func TestWholeKeyHasTheKeysOfABatchButNoHash(t *testing.T) {
 	require.NotZero(t, hashed.CanonicalSHA256)
 	require.Zero(t, whole.CanonicalSHA256)
 }
+
+func TestABatchFindsItsRowFromTwoChangesBeforeThePreset(t *testing.T) {
+	t.Parallel()
+	const message = "UNH+%d+INVOIC:D:96A:UN'BGM+380+%[1]d+9'DTM+137:20261102:102'UNT+4+%[1]d'"
+	batch := []byte("UNB+UNOC:3+ALPHA+HUB+261102:0800+9'" + fmt.Sprintf(message, 1) + fmt.Sprintf(message, 2) + "UNZ+2+9'")
+	set, err := Preset{Hub: true, Splits: true, Channels: []string{"as2", "sftp"}}.New(nil, true)
+	require.NoError(t, err)
+	now := time.Unix(1e9, 0)
+	var history []Replaced
+	for _, rule := range []string{"match=*:* aliases=[document]", "match=*:* aliases=[document] namespace=first"} {
+		history = append(history, Replaced{Rules: newSet(t, true, rule).KeyRules(), At: now, Until: now.Add(time.Hour)})
+	}
+	require.NoError(t, set.Follow(set.KeyRules().WithHistory(history), now))
+	var scopes []string
+	for k := NewKeyer(set).WholeKey(topics.Scope{Tenant: "acme", Flow: "as2"}, batch, nil).Previous; k != nil; k = k.Previous {
+		scopes = append(scopes, k.Key.Scope)
+	}
+	require.Subset(t, scopes, []string{"acme:first", "acme:as2", "acme:sftp"})
+}
