@@ -64,6 +64,9 @@ func (s *Service) addDocument(ctx context.Context, payload *kgo.Record, r *state
 	_, flow, _ := strings.Cut(reg.Account, ":")
 	r.Document = &state.Document{Scope: reg.Keys[0].Scope, Flow: flow, Seconds: int64(reg.Keys[0].Window / time.Second), Mode: reg.HashMode}
 	r.Document.Kind, r.Document.Envelope, r.Document.Elsewhere = reg.Document.Kind, reg.Document.Envelope, elsewhere
+	if !reg.Observe {
+		r.Document.Observed = strings.Fields(reg.Document.Observed)
+	}
 	for _, k := range reg.Keys {
 		r.Document.Keys = append(r.Document.Keys, k.Key)
 	}

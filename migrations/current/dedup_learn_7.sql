@@ -127,7 +127,7 @@ begin
         select row(null, k.i, null, null, null, null, l_offset[k.i], null, null, p_partition, p_topic, l_account[k.i], l_scope[k.i], k.key,
                    l_payload[k.i], l_mode[k.i], l_canonical[k.i], null, null, null, null, nullif(l_key[k.i], k.key))::dedup_line_1
         from (select generate_subscripts(l_key, 1), unnest(l_key) union all select unnest(k_line), unnest(k_key)) k (i, key)
-        where l_status[k.i] = 'NEW' or l_reason[k.i] = 'correction' or l_observed[k.i]), null, null);
+        where l_status[k.i] = 'NEW' or l_reason[k.i] = 'correction' or l_observed[k.i]), null, l_observed);
     insert into dedup_gap (found_at, topic_id, partition, from_epoch, from_offset, to_epoch, to_offset, kind)
     select v_now, p_topic, p_partition, g.*, 'no_output'
     from unnest(g_from_epoch, g_from_offset, g_to_epoch, g_to_offset) g

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: e27a19c9af1cfe82
+-- functions: b28fa780c3c99159
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

@@ -84,6 +84,7 @@ type Document struct {
 	Kind      string   `json:"kind,omitempty"` // with Envelope, as in ledger.Document
 	Envelope  string   `json:"envelope,omitempty"`
 	Elsewhere []Row    `json:"elsewhere,omitempty"` // its keys under other rules
+	Observed  []string `json:"observed,omitempty"`  // the channels in observe mode, unless its own is
 
 	// Compared says, by their SHA-256, whether delivered payloads equal this one under these rules.
 	// An entry is nil if the payload is unreadable. Without the map, only stored hashes count.
