@@ -57,7 +57,7 @@ func TestServeSharedScope(t *testing.T) {
 // fact was there.
 func TestServeWithdrawn(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{NoTopics: true})
 	f, other := b.serve(t), b.serve(t)
 	a, err := f.post(t.Context(), checkPath, "", map[string]any{"scope": "acme:as4", "key": "k", "payloadSha256": shaOne, "attempt": "a1"})
 	require.NoError(t, err)

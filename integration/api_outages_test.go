@@ -67,7 +67,7 @@ func TestServeWithoutPostgres(t *testing.T) {
 // call that got no verdict is made again with its attempt, as every caller should.
 func TestTwoServesRace(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{NoTopics: true})
 	both := []*filter{b.serve(t), b.serve(t)}
 	const callers, keys = 16, 50
 	var (

@@ -65,7 +65,7 @@ func (f *filter) batch(t *testing.T, items ...map[string]any) (results []map[str
 // TestServeSizes: the largest body and batch that are taken, and the first that are not.
 func TestServeSizes(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{NoTopics: true})
 	f := b.serve(t)
 	const most = 10 << 20
 	padded := func(key string, size int) string {
@@ -115,7 +115,7 @@ func TestServeSizes(t *testing.T) {
 // is answered.
 func TestServeForms(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{NoTopics: true})
 	f := b.serve(t)
 	for name, c := range map[string]struct {
 		body string
@@ -165,7 +165,7 @@ func TestServeForms(t *testing.T) {
 // TestServePipelined: requests that are sent before their answers come get them in order.
 func TestServePipelined(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{NoTopics: true})
 	f := b.serve(t)
 	c := f.dial(t)
 	var all bytes.Buffer
@@ -190,7 +190,7 @@ func TestServePipelined(t *testing.T) {
 // TestServeOneAttemptManyTimes: 64 callers of one attempt at once have one answer.
 func TestServeOneAttemptManyTimes(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{NoTopics: true})
 	both := []*filter{b.serve(t), b.serve(t)}
 	body := map[string]any{"scope": "acme:as4", "key": "k", "payloadSha256": shaOne, "attempt": "sqs:1"}
 	answers := make([]answered, 64)

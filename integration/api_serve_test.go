@@ -103,7 +103,7 @@ var (
 // too. It opens no Kafka, and what it needs is counted.
 func TestServe(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{NoTopics: true})
 	f := b.serve(t)
 	first := f.check(t, "", "acme:as4", "5f6b@c2.example", shaOne)
 	require.Equal(t, "NEW", first.verdict())
