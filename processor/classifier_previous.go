@@ -122,7 +122,12 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 			}
 			wrong := rules.Wrong != nil && rules.Wrong(r.Account)
 			r.RecordTime, r.Observe = it.reg.RecordTime, it.reg.Observe
-			if c.add(ctx, it, &r, &keyed, wrong); keyed.Previous != nil && (keyed.Previous.AnyIssuer || keyed.Previous.Fallback) {
+			holds := keyed.Previous != nil && (keyed.Previous.AnyIssuer || keyed.Previous.Fallback)
+			// For a document with one key, rivalsOf asks about the payload once a row is found.
+			if !holds || wrong || len(keyed.Aliases) > 0 || r.Document.Kind == "" || it.reg.Document.Kind == "" {
+				c.add(ctx, it, &r, &keyed, wrong)
+			}
+			if holds {
 				c.addAll(ctx, it, &r, keyed.Previous, rules.Input, wrong)
 			}
 		}
