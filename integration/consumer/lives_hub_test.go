@@ -227,7 +227,7 @@ func (h *lifeHub) releaseSome(api *client.Client) {
 			case item.Problem != nil:
 				require.Equal(h.t, client.CodeActionConflict, item.Problem.Code, item.Problem.Detail)
 				h.refused(a, item.Problem.Detail)
-			case !slices.ContainsFunc(a.of.deliveries, func(d delivery) bool { return d.id == item.DedupID }):
+			case !slices.ContainsFunc(slices.Concat(a.of.deliveries, a.of.rejected), func(d delivery) bool { return d.id == item.DedupID }):
 				sent++
 			}
 		}

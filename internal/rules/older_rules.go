@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -106,6 +107,10 @@ func (s *Set) documentLookups(was *ledger.Keyed, of topics.Scope, observes bool,
 			}
 		}
 	}
+	// Every channel must prefer the same row, or two copies in one batch would each be a new version.
+	slices.SortFunc(all, func(a, b *ledger.Keyed) int {
+		return cmp.Or(cmp.Compare(a.Key.Scope, b.Key.Scope), cmp.Compare(a.Key.Key, b.Key.Key))
+	})
 	return all
 }
 

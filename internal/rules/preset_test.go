@@ -77,9 +77,9 @@ func TestAChannelThatIsEnforcedKeepsWhatItObserved(t *testing.T) {
 	require.NoError(t, enforced.Follow(enforced.KeyRules().WithHistory([]Replaced{{Rules: observed, At: now, Until: now.Add(time.Hour)}}), now))
 	earlier := NewKeyer(enforced).EarlierRules()
 	require.Len(t, earlier, 1)
-	was := presetKey(earlier[0].Keyer.(Keyer), "as2", "INVOIC", "380+7+9").Previous
+	was := presetKey(earlier[0].Keyer.(Keyer), "as2", "INVOIC", "380+7+9").Previous.Previous // after the imported documents
 	require.Equal(t, "acme:_observed", was.Key.Scope)
-	require.Equal(t, "acme:as2", was.Previous.Previous.Key.Scope, "where release 0.6.0 has observed it")
+	require.Equal(t, "acme:as2", was.Previous.Key.Scope, "where release 0.6.0 has observed it")
 	require.True(t, was.AnyPayload)
 	require.False(t, was.Observe)
 }
@@ -128,4 +128,15 @@ func TestABatchFindsItsRowFromTwoChangesBeforeThePreset(t *testing.T) {
 		scopes = append(scopes, k.Key.Scope)
 	}
 	require.Subset(t, scopes, []string{"acme:first", "acme:as2", "acme:sftp"})
+}
+
+func TestAllChannelsPreferTheSameOlderRow(t *testing.T) {
+	t.Parallel()
+	apart, err := Preset{Hub: true, Channels: []string{"rest"}}.New(nil, true)
+	require.NoError(t, err)
+	set, now := presetSet(t), time.Unix(1e9, 0)
+	require.NoError(t, set.Follow(set.KeyRules().WithHistory([]Replaced{{Rules: apart.KeyRules(), At: now, Until: now.Add(time.Hour)}}), now))
+	for _, flow := range []string{"as2", "sftp"} {
+		require.Equal(t, "acme:as2", presetKey(NewKeyer(set).EarlierRules()[0].Keyer.(Keyer), flow, "ORDCHG", "230+7+4").Previous.Key.Scope)
+	}
 }
