@@ -21,7 +21,7 @@ func CorrectionsOnce(o *Observation) (faults []error) {
 	excused := map[payload]bool{}
 	for p, s := range o.Sent {
 		if o.Gone[p] || s.Want.Code != "" || !s.Want.Pass {
-			excused[payload{s.LedgerScope(), string(s.Value)}] = true
+			excused[payload{s.LedgerScope(), string(s.content())}] = true
 		}
 	}
 	passed, due := map[change]*Output{}, map[change]Place{}
@@ -30,7 +30,7 @@ func CorrectionsOnce(o *Observation) (faults []error) {
 		if s == nil || out.Status() != "DRIFT" {
 			continue
 		}
-		c := change{payload{s.LedgerScope(), string(s.Value)}, s.Want.Key, Header(out.Record, "dedup-first-seen-at")}
+		c := change{payload{s.LedgerScope(), string(s.content())}, s.Want.Key, Header(out.Record, "dedup-first-seen-at")}
 		switch before := passed[c]; {
 		case out.correction() && before != nil:
 			faults = append(faults, &Fault{Of: out.Origin, Err: fmt.Errorf("law 2: %s and %s are the same correction of %s %s", before, out, c.scope, c.key)})

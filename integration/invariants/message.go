@@ -116,7 +116,7 @@ func (s *Sent) keys() []scopedKey {
 
 // content is what decides between SEEN and DRIFT: the value, without the envelope if a document is its own key.
 func (s *Sent) content() []byte {
-	from, to := bytes.Index(s.Value, []byte("UNH+")), bytes.LastIndex(s.Value, []byte("UNZ+"))
+	from, to := bytes.Index(s.Value, []byte("BGM+")), bytes.LastIndex(s.Value, []byte("UNT+"))
 	if !docalias.Is(s.Want.Key) || from < 0 || to < from {
 		return s.Value
 	}
