@@ -41,15 +41,15 @@ func (l *lane) hours(ctx context.Context, scopes ...string) (map[account]tally, 
 // audit holds the accounts in PostgreSQL against the outputs. All that was sent
 // has its output now, so both are exact.
 func (l *lane) audit(ctx context.Context) error {
-	hours, err := l.hours(ctx, l.scopes...)
+	hours, err := l.hours(ctx, l.audited()...)
 	if err != nil {
 		return err
 	}
-	if want := l.books.of(l.scopes...); !maps.Equal(hours, want) {
+	if want := l.books.of(l.audited()...); !maps.Equal(hours, want) {
 		return fmt.Errorf("wrong: accounts: dedup_hour has %v, outputs are %v", hours, want)
 	}
 	var sightings int64
-	if err := l.admin.QueryRow(ctx, `select count(*) from dedup_sighting where scope = any($1)`, l.scopes).Scan(&sightings); err != nil {
+	if err := l.admin.QueryRow(ctx, `select count(*) from dedup_sighting where scope = any($1)`, l.audited()).Scan(&sightings); err != nil {
 		return fmt.Errorf("counting sightings: %w", err)
 	}
 	want := int64(0)
@@ -126,7 +126,7 @@ func (l *lane) positions(ctx context.Context) (map[ledger.Partition]position, er
 func (l *lane) auditRows(ctx context.Context) error {
 	open, closed := map[uuid.UUID]bool{}, map[uuid.UUID]bool{}
 	rows, err := l.admin.Query(ctx, `select origin_topic, origin_partition, origin_epoch, origin_offset, coalesce(closed_by, ''),
-		retry_count, drift_count from dedup_ledger where scope = any($1)`, l.scopes)
+		retry_count, drift_count from dedup_ledger where scope = any($1)`, l.audited())
 	if err != nil {
 		return fmt.Errorf("reading rows: %w", err)
 	}

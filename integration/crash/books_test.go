@@ -22,6 +22,7 @@ type books struct {
 	accounts map[account]tally
 	open     map[topics.RecordAddress]bool // sent, without an output
 	lasts    map[string]map[int32]int64
+	firstIDs map[string]string // by the key of a document
 }
 
 type scopedKey struct{ scope, key string }
@@ -58,6 +59,7 @@ func newBooks() books {
 	return books{
 		sent: map[topics.RecordAddress]message{}, outs: map[topics.RecordAddress]*outcome{}, accepted: map[scopedKey][]*outcome{},
 		accounts: map[account]tally{}, open: map[topics.RecordAddress]bool{}, lasts: map[string]map[int32]int64{},
+		firstIDs: map[string]string{},
 	}
 }
 
@@ -111,6 +113,9 @@ func (b *books) take(r *kgo.Record) error {
 func (b *books) judge(r *kgo.Record, o *outcome, m *message) error {
 	at := fmt.Sprintf("%s in %s", o.of, r.Topic)
 	clean := "clean." + strings.TrimPrefix(o.of.Topic, "raw-ingest.")
+	if m.version != nil {
+		return b.judgeVersion(r, o, m, clean)
+	}
 	switch o.Verdict {
 	case ledger.Invalid:
 		if o.Reason != m.code || r.Topic != m.unless(clean, "dead-letter") {
@@ -173,7 +178,7 @@ func prefixed(keys []string) (all []string) {
 func (b *books) repeats() (faults []error) {
 	for at, o := range b.outs {
 		m := b.sent[at]
-		if m.code != "" {
+		if m.code != "" || m.version != nil {
 			continue
 		}
 		by := m.key

@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -22,10 +24,6 @@ const (
 	group    = "dedup"
 	rawTopic = "raw-ingest.a"
 )
-
-// patience is how long a lane waits for what must come, on a machine that is
-// busy. What the filter has passed by is lost at once.
-const patience = 3 * time.Minute
 
 // lane is one broker with its topics and a filter on it that is broken again and
 // again. Lanes run beside each other and share PostgreSQL and Redis, each with
@@ -50,6 +48,9 @@ type lane struct {
 
 	rngMu sync.Mutex
 	rng   *rand.Rand
+
+	copies      int   // of documents, so far
+	documentsIn int32 // the partition of the latest
 
 	keys  int
 	known []message
@@ -112,14 +113,12 @@ func (l *lane) limit(topic string, bytes int) error {
 // addRaw makes a raw topic and its clean one.
 func (l *lane) addRaw(name string, partitions int32) error {
 	raw, clean := "raw-ingest."+name, "clean."+name
-	rs, err := l.adm.CreateTopics(l.ctx, partitions, 1, nil, raw, clean)
-	for _, r := range rs {
-		err = errors.Join(err, r.Err)
+	_, cleanErr := testtopic.Create(l.ctx, l.adm, partitions, 1, nil, clean)
+	made, err := testtopic.Create(l.ctx, l.adm, partitions, 1, nil, raw)
+	if err := errors.Join(cleanErr, err); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("making topic %s: %w", raw, err)
-	}
-	l.ids[raw] = ledger.TopicID(rs[raw].ID)
+	l.ids[raw] = ledger.TopicID(made.ID)
 	l.raws = append(l.raws, raw)
 	l.reader.AddConsumeTopics(clean)
 	return l.limit(clean, cleanMax)
@@ -167,7 +166,7 @@ func (l *lane) send(topic string, ms []message) error {
 	}
 	for i, m := range ms {
 		l.books.book(topics.RecordAddress{Topic: topic, Partition: rs[i].Partition, Offset: rs[i].Offset}, m)
-		if m.code == "" && windowOf(m.key) == longWindow {
+		if m.code == "" && m.version == nil && windowOf(m.key) == longWindow {
 			l.known = append(l.known, m)
 		}
 	}
@@ -211,7 +210,7 @@ func (l *lane) ensure() {
 // settle waits until every record has its output, starting a filter whenever the
 // one before has ended.
 func (l *lane) settle(what string) error {
-	ctx, cancel := context.WithTimeout(l.ctx, patience)
+	ctx, cancel := context.WithTimeout(l.ctx, hung.Limit)
 	defer cancel()
 	look := time.NewTicker(time.Second)
 	defer look.Stop()

@@ -17,7 +17,7 @@ import (
 	"dedupledger/processor"
 )
 
-// transactionTimeout is longer than a lane's patience: what a process leaves open
+// transactionTimeout is longer than hung.Limit: what a process leaves open
 // must be ended by its successor.
 const transactionTimeout = 10 * time.Minute
 
@@ -71,7 +71,7 @@ func (l *lane) start(slot int) *process {
 		Rebalance: 4 * time.Second, Transaction: transactionTimeout, Session: 10 * time.Second,
 		FetchMax: 16 << 20, Compression: "none", MaxRecord: maxRecord, PayloadCopies: 1000, BatchRecords: 40, ChunkRecords: chunkRecords,
 		BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.number(2)) * 2 * time.Second,
-		Router: l.router, Keyer: keyer{},
+		Router: l.router, Keyer: l.world.keyer,
 		Ledger:   processor.Ledger{ID: l.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Rights: led, Memory: p.tiers, Previous: led},
 		Log:      l.log.With("process", slot),
 		Registry: prometheus.NewRegistry(),

@@ -19,7 +19,7 @@ const (
 
 func isReport(scope string) bool { return strings.HasSuffix(scope, ":"+reportsFlow) }
 
-func (l *lane) reportsScope() string { return fmt.Sprintf("lane%d:%s", l.n, reportsFlow) }
+func (l *lane) reportsScope() string { return l.scope(reportsFlow) }
 
 // reports are four windows of one key, each on any partition and with a resend. They differ, so
 // a report that is taken for a duplicate is a DRIFT.

@@ -194,7 +194,11 @@ func (l *lane) sendShape(topic, shape string) error {
 			return err
 		}
 	}
-	return l.send(topic, l.batch(shape))
+	ms := l.batch(shape)
+	if !slices.Contains([]string{"one record", "empty", versionsShape}, shape) && l.chance(2) { // so that a short run has them at most points
+		ms = append(ms, l.nextVersions(1+l.number(len(versions)/2))...)
+	}
+	return l.send(topic, ms)
 }
 
 // provokeLearning makes the group's offsets be ahead of what PostgreSQL knows, or
@@ -233,13 +237,13 @@ func (l *lane) provokeLearning(r round, left []*trap) error {
 }
 
 // resendElsewhere repeats the latest messages, whose rows may be lost, on other partitions.
-// Those must wait for the recovery of the first.
+// Those must wait for the recovery of the first, and so must the next copies of a document.
 func (l *lane) resendElsewhere() error {
 	ms := slices.Clone(l.known[len(l.known)-partitions:])
 	for i := range ms {
 		ms[i].partition = (ms[i].partition + 1) % partitions
 	}
-	return l.send(rawTopic, ms)
+	return l.send(rawTopic, append(ms, l.nextVersions(len(versions)/2)...))
 }
 
 // provokeLock holds the scope locks for longer than the filter takes to pause their partitions.

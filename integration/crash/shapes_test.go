@@ -2,11 +2,13 @@ package crash
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"
 	"dedupledger/topics"
@@ -42,16 +44,19 @@ type message struct {
 	value      string
 	code       string    // why it is INVALID, or ""
 	time       time.Time // zero: when it is sent
+	version    *version  // nil unless it is a numbered document, whose key is in its value
 }
 
-// keyer takes the key from a header, so that no rules are needed. Keys that begin
-// so have a window that a run outlives.
-type keyer struct{}
+// keyer leaves the channels to the preset. In other flows it takes the key from a header.
+type keyer struct{ preset rules.Keyer }
 
+// shortKey begins the keys whose window a run outlives.
 const shortKey = "short"
 
-// Key is the header's value in the scope.
-func (k keyer) Key(s topics.Scope, _ []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
+func (k keyer) Key(s topics.Scope, value []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
+	if slices.Contains(channels, s.Flow) {
+		return k.preset.Key(s, value, header)
+	}
 	v, ok := header(topics.HeaderKey, 0)
 	if !ok {
 		return ledger.Keyed{Code: noKey, HashMode: ledger.HashRaw, Observe: k.Observes(s)}
@@ -63,7 +68,7 @@ func (k keyer) Key(s topics.Scope, _ []byte, header func(string, int) ([]byte, b
 	}
 }
 
-// keyPrefix is of all keys.
+// keyPrefix is of all keys from a header.
 const keyPrefix = "hdr:"
 
 // aliasHeader has the aliases of a record, a blank between two.
@@ -84,8 +89,8 @@ const watched = "watched"
 // Observes is of mode: observe.
 func (keyer) Observes(s topics.Scope) bool { return s.Flow == watched }
 
-// LedgerScope is the scope itself.
-func (keyer) LedgerScope(s topics.Scope, _ string) string { return s.String() }
+// LedgerScope is the scope itself, except for a channel's documents.
+func (k keyer) LedgerScope(s topics.Scope, key string) string { return k.preset.LedgerScope(s, key) }
 
 var (
 	_ processor.RuleHistory = keyer{}
@@ -126,7 +131,7 @@ func windowOf(key string) time.Duration {
 
 func (m *message) record(topic string) *kgo.Record {
 	r := &kgo.Record{Topic: topic, Partition: m.partition, Key: []byte(m.scope), Value: []byte(m.value), Timestamp: m.time}
-	if m.key != "" {
+	if m.key != "" && m.version == nil {
 		r.Headers = []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte(m.key)}, {Key: aliasHeader, Value: []byte(m.aliases)}}
 	}
 	return r
@@ -138,7 +143,7 @@ func (m *message) keys() []string { return append([]string{m.key}, strings.Field
 // shapes are what can be in a batch, by name.
 var shapes = []string{
 	"one record", "several of one key", "duplicates", "DRIFT", "INVALID", "several chunks", "mixed partitions", "window over",
-	"empty", "redelivered", "aliases", "aliases of those before", oversize, reference, rejectedShape, reportsShape,
+	"empty", "redelivered", "aliases", "aliases of those before", oversize, reference, rejectedShape, reportsShape, versionsShape,
 }
 
 const (
@@ -203,6 +208,8 @@ func (l *lane) batch(shape string) (ms []message) {
 		for i := range 3 {
 			ms = append(ms, message{scope: l.scopes[0], key: shortKey + fmt.Sprint(i), value: "of a window", partition: l.part(i)})
 		}
+	case versionsShape:
+		ms = l.nextVersions(2 * len(versions)) // one document whole, wherever the last batch ended
 	case reportsShape:
 		ms = l.reports()
 	case oversize:

@@ -32,6 +32,7 @@ type world struct {
 	redis    string // host:port
 	log      *slog.Logger
 	table    *table
+	keyer    keyer
 
 	mu     sync.Mutex
 	faults []error
@@ -76,6 +77,8 @@ func newWorld(t *testing.T) *world {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, template.Drop(ctx)) })
 	w := &world{template: template, redis: services.RedisAddr, table: newTable(), log: slog.New(slog.DiscardHandler)}
+	w.keyer, err = newKeyer()
+	require.NoError(t, err)
 	if to := os.Getenv("CRASH_LOG"); to != "" {
 		f, err := os.Create(to)
 		require.NoError(t, err)
