@@ -16,6 +16,9 @@
 // if it needs to, and does nothing where it makes no sense, so any step can be left out.
 // If a partition blocks, the run follows the runbook. At the end it resends every message.
 //
+// Half of the seeds begin with the operation preset (preset.go). They have a new hub's rules, a
+// batch waits for the split stage at each stop, and the last resends come in new envelopes.
+//
 // # Oracle
 //
 // Every raw record has one output, with the verdict that model.go gives. Releases, redrives

@@ -31,7 +31,8 @@ func (r *run) stop(ctx context.Context) error {
 		return fmt.Errorf("stopping the filter: %w", err)
 	}
 	if r.split {
-		err = r.sendFile(ctx)
+		_, err = r.takeParts(ctx)
+		err = errors.Join(err, r.sendFile(ctx))
 	}
 	return errors.Join(err, r.observe(ctx))
 }
@@ -116,7 +117,7 @@ func (r *run) await(ctx context.Context) error {
 			_, err := r.mustSucceed(ctx, []string{"config", "activate"})
 			return false, err
 		}
-		if split && len(state.Held) > 0 {
+		if len(state.Held) > 0 {
 			return false, r.unblock(ctx, state)
 		}
 		if !split || state.Status != "ready" || len(state.Running) < int(r.kafka.topics[raw].partitions) {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/testtopic"
 	"dedupledger/internal/kafkarange"
 	"dedupledger/internal/rig"
 )
@@ -56,7 +57,7 @@ func openCluster(ctx context.Context, brokers []string, id string, partitions ma
 	for role, n := range partitions {
 		err = errors.Join(err, c.create(ctx, role, n))
 	}
-	return c, errors.Join(err, c.awaitTopics(ctx))
+	return c, err
 }
 
 // connect replaces the client, which would go on using a deleted topic's ID.
@@ -91,9 +92,9 @@ func (c *cluster) create(ctx context.Context, role string, partitions int32) err
 	if role == operator {
 		settings = map[string]*string{"cleanup.policy": new("compact")}
 	}
-	made, err := c.admin.CreateTopic(ctx, partitions, -1, settings, c.names(role)[0])
+	made, err := testtopic.Create(ctx, c.admin, partitions, -1, settings, c.names(role)[0])
 	if err != nil {
-		return fmt.Errorf("creating %s: %w", role, err)
+		return err
 	}
 	c.topics[role] = &topic{made.Topic, uuid.UUID(made.ID).String(), partitions, map[int32]int64{}}
 	return nil

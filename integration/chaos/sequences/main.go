@@ -50,7 +50,7 @@ func parse() *options {
 	flag.StringVar(&o.release, "release", "", "test this released `version`, from 0.2.0 on, instead of the working tree")
 	flag.StringVar(&o.program, "program", "", "test this `file` instead of the working tree")
 	flag.BoolVar(&o.campaign.noRedis, "no-redis", false, "run the filters without Redis")
-	flag.BoolVar(&o.campaign.split, "split", false, "run the split stage too: a file waits at each stop, and a reset covers both groups; not with -steady")
+	flag.BoolVar(&o.campaign.split, "split", false, "run the split stage without the preset too: a file waits at each stop, and a reset covers both groups; not with -steady")
 	flag.StringVar(&o.campaign.logs, "logs", "", "write each sequence's outputs, commands and filter log to this `directory`")
 	flag.DurationVar(&o.campaign.shorten, "shorten", 3*time.Minute, "time to spend on shortening each failed sequence")
 	flag.Usage = func() {
@@ -96,6 +96,9 @@ func (o *options) draw(seed uint64, steps int) sequence {
 	}
 	if o.release != released.V020.Version {
 		q = withHazards(seed, q)
+	}
+	if o.release == "" {
+		q = withPreset(seed, q)
 	}
 	return q
 }

@@ -62,7 +62,8 @@ func (m message) payload(revision int) []byte {
 	if m.flow == invoice {
 		return fmt.Appendf(nil, invoiceText, "urn:oasis:names:specification:ubl:schema:xsd:", m.number, revision)
 	}
-	return invariants.Order(m.scope(), strconv.Itoa(m.number), revision+1).Value
+	// The number names the flow, because a tenant's channels share their documents.
+	return invariants.Order(m.scope(), m.flow+strconv.Itoa(m.number), revision+1).Value
 }
 
 func (m message) record(revision, tag int) *kgo.Record {

@@ -52,6 +52,7 @@ type record struct {
 	tag      int
 	message  message
 	revision int
+	value    []byte
 	at       address
 	out      *output // the filter's
 	releases []*output
@@ -90,6 +91,7 @@ type entry struct {
 type model struct {
 	rules       int  // index in ruleSets
 	version1    bool // the ledger makes keys of version 1
+	preset      bool // a document is its own key
 	records     []*record
 	entries     map[key]*entry
 	unexplained []*output       // see judge
@@ -160,7 +162,7 @@ func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
 	switch msg := r.message; {
 	case !m.hasKey(r):
 		old, invalid = m.entry(msg, 0), true
-	case msg.flow == dated:
+	case msg.flow == dated && !m.preset:
 		old, entries = m.entry(msg, 1-m.rules), []*entry{m.entry(msg, m.rules)}
 	case msg.flow == invoice && !m.version1:
 		old, entries = m.entry(msg, 0), []*entry{m.entry(msg, 1)}

@@ -90,7 +90,7 @@ func (m *model) redrive(tenant string, succeeded bool, appended []*record) error
 		case !r.is(statusInvalid):
 			return violated("redriven twice", "%s is no open dead letter", r)
 		}
-		r.redriven, c.message, c.revision = true, r.message, r.revision
+		r.redriven, c.message, c.revision, c.value = true, r.message, r.revision, r.value
 		m.records = append(m.records, c)
 		m.counts["redriven"]++
 	}

@@ -51,7 +51,7 @@ func (r *run) outputOf(role string, rec *kgo.Record) (*output, error) {
 	if of == nil {
 		return nil, violated("unknown output", "%s has record %d from %s", role, tagOf(rec), header("origin"))
 	}
-	if string(rec.Key) != of.message.scope() || header("payload") == "" && !bytes.Equal(rec.Value, of.message.payload(of.revision)) {
+	if string(rec.Key) != of.message.scope() || header("payload") == "" && !bytes.Equal(rec.Value, of.value) {
 		return nil, violated("altered", "%s has another key or value in %s", of, role)
 	}
 	return &output{
@@ -119,7 +119,7 @@ func (r *run) openItems(ctx context.Context) (map[*record]string, error) {
 		of := r.model.last(func(x *record) bool {
 			return x.at.topic == item.Origin.TopicID && x.at.number == *item.Origin.Partition && fmt.Sprint(x.at.offset) == item.Origin.Offset
 		})
-		if of == nil || of.message.scope() != item.Scope {
+		if of == nil || of.message.scope() != strings.Replace(item.Scope, "_documents", item.Flow, 1) {
 			return nil, violated("unknown item", "the review list has %s at %s", item.Scope, item.Place)
 		}
 		listed, places[of] = append(listed, of), item.Place

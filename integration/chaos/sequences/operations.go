@@ -25,6 +25,7 @@ func operations() []operation {
 	delivery := []string{"", "", "", "", "", "unread"} // unread: while the filter is stopped
 	topics := []string{raw, raw, clean, clean, duplicates, deadLetter}
 	return []operation{
+		{name: preset, do: func(r *run, ctx context.Context, _ step) error { return r.addIntake(ctx) }},
 		{name: "version1", do: (*run).useVersion1},
 		{name: "clock", variants: []string{"record", "ledger"}, do: (*run).clock},
 		{name: "send", weight: 7, message: true, partition: true, variants: delivery, do: (*run).send},

@@ -71,6 +71,8 @@ type mode interface {
 func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end result) {
 	r := &run{worker: w, id: "seq-" + strings.ToLower(rand.Text()[:10]), trace: trace, model: newModel(), gaps: map[gap]bool{}, consumed: map[figure]int64{}}
 	r.archiving = slices.ContainsFunc(q, step.needsArchive)
+	r.model.preset = slices.ContainsFunc(q, step.isPreset)
+	r.split = r.split || r.model.preset
 	end.counts = r.model.counts
 	var m mode = r
 	if w.steady != nil {
@@ -153,6 +155,9 @@ func (r *run) config() rig.Config {
 			"postgres.pool": "{max: 4}",
 		},
 	}
+	if r.model.preset {
+		r.addPreset(&c)
+	}
 	if !r.noRedis {
 		c.Redis, c.Settings["redis.timeout"] = []string{r.services.RedisAddr}, "2s"
 		c.Settings["redis.ttl_cap"] = "15m" // entries expire by themselves soon after the run
@@ -219,7 +224,7 @@ func (r *run) finish(ctx context.Context) error {
 	for _, old := range r.model.records {
 		if p := (payload{old.message, old.revision}); !resent[p] {
 			resent[p] = true
-			if err := r.produce(ctx, old.message, old.revision, int(old.at.number)+1); err != nil {
+			if err := r.produceAs(ctx, old.message, old.revision, int(old.at.number)+1, r.model.lastCopy(old)); err != nil {
 				return err
 			}
 		}

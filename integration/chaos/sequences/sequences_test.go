@@ -16,16 +16,17 @@ func written(t *testing.T, name, text string) *job {
 
 func TestPrintedSequencesParse(t *testing.T) {
 	t.Parallel()
-	drawn := map[string]bool{}
+	drawn := map[string]int{}
 	for seed := range uint64(200) {
-		q := withHazards(seed, withRecordClock(seed, withCustody(seed, draw(seed, 20))))
-		require.Equal(t, q.String(), withHazards(seed, withRecordClock(seed, withCustody(seed, draw(seed, 20)))).String())
+		q := new(options).draw(seed, 20)
+		require.Equal(t, q.String(), new(options).draw(seed, 20).String())
 		require.Equal(t, q.String(), written(t, "", q.String()).sequence.String())
 		for _, s := range q {
-			drawn[s.operation.name] = true
+			drawn[s.operation.name]++
 		}
 	}
 	require.Len(t, drawn, len(operations()))
+	require.Equal(t, 100, drawn[preset])
 	for _, text := range []string{"fly", "send", "send acme/keyed 0", "send acme/keyed1 -1", "reset", "backup twice"} {
 		_, err := parseSequence(operations(), text)
 		require.ErrorContains(t, err, text)

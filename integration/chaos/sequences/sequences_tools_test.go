@@ -28,23 +28,24 @@ func TestShortSequences(t *testing.T) {
 	t.Parallel()
 	c := hired(t, campaign{}, 3)
 
-	// A failed command is an excuse, so this one shows that each action takes effect.
-	actions := written(t, "actions", "send acme/strict1 0; backup; activate rules; redrive acme; correct acme/strict1 1; "+
+	// A failed command is an excuse, so this one shows that each action takes effect. Its replay includes six parts.
+	actions := written(t, "actions", "preset; send acme/strict1 0; backup; activate rules; redrive acme; correct acme/strict1 1; "+
 		"release acme/strict1 listed; restore; replay; reopen acme/strict1")
 	custody := written(t, "custody", "history acme; history beta; backup; archive; hold acme; erase beta; restore; erase acme")
 	jobs := []*job{
 		actions, custody,
 		written(t, "replaced rules", "send acme/dated1 0; activate rules; send acme/dated1 1; send acme/strict1 0; activate rules; send acme/strict1 0"),
-		written(t, "delivered while held", "send acme/keyed1 0; correct acme/keyed1 0; reopen acme/keyed1; resend acme/keyed1 0; release acme/keyed1 raw"),
+		written(t, "delivered while held", "preset; send acme/keyed1 0; correct acme/keyed1 0; reopen acme/keyed1; resend acme/keyed1 0; release acme/keyed1 raw"),
 		// The backup is older than the raw partition's position.
 		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
-		written(t, "only clean has the record", "backup; send acme/keyed1 0; expire raw; restore"),
+		written(t, "only clean has the record", "preset; backup; send acme/keyed1 0; expire raw; restore"),
 	}
-	jobs = append(jobs, &job{name: "seed-0", sequence: draw(0, 10)}) // make sequences draws more
+	jobs = append(jobs, &job{name: "seed-0", sequence: withPreset(0, draw(0, 10))}) // make sequences draws more
 	require.NoError(t, c.conduct(t.Context(), jobs))
-	for name, want := range map[string]int{"redriven": 1, "released": 1, "replayed": 2, "failed command: reopen": 0} {
+	for name, want := range map[string]int{"redriven": 1, "released": 1, "replayed": 2 + 6, "failed command: reopen": 0} {
 		require.Equal(t, want, actions.counts[name], name)
 	}
+	require.Positive(t, actions.counts["resends in a new envelope"])
 	require.Positive(t, actions.counts["figures of the report"])
 	for _, name := range []string{"archive runs", "adopted", "erasures refused under hold"} {
 		require.Equal(t, 1, custody.counts[name], name)

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -17,6 +16,7 @@ const intake = raw + ".intake"
 type files struct {
 	sent    int
 	waiting map[message]bool
+	parts   map[message][]byte
 	rawLost bool // with it goes the last proof that a file was split
 }
 
@@ -25,7 +25,9 @@ func (r *run) sendFile(ctx context.Context) error {
 	f := &r.kafka.files
 	one, two := message{probeTenant, batch, 2*f.sent + 1}, message{probeTenant, batch, 2*f.sent + 2}
 	rec := one.record(0, -one.number)
-	rec.Topic, rec.Value = r.kafka.topics[intake].name, slices.Concat(rec.Value, two.payload(0))
+	file, parts := invariants.Batch(fmt.Sprint("file", f.sent), rec.Value, two.payload(0))
+	rec.Topic, rec.Value = r.kafka.topics[intake].name, file
+	f.parts[one], f.parts[two] = parts[0], parts[1]
 	f.sent, f.waiting[one], f.waiting[two] = f.sent+1, true, true
 	return r.kafka.client.ProduceSync(ctx, rec).FirstErr()
 }
@@ -47,7 +49,7 @@ func (r *run) takeParts(ctx context.Context) (bool, error) {
 		}
 		delete(f.waiting, m)
 		r.model.counts["parts"]++
-		r.model.records = append(r.model.records, &record{tag: tagOf(rec), message: m, at: r.kafka.addressOf(raw, rec)})
+		r.model.records = append(r.model.records, &record{tag: tagOf(rec), message: m, value: f.parts[m], at: r.kafka.addressOf(raw, rec)})
 		return nil
 	}, raw)
 	return len(f.waiting) == 0, err
@@ -58,11 +60,8 @@ func (r *run) addIntake(ctx context.Context) error {
 	if !r.split || r.kafka.topics[intake] != nil {
 		return nil
 	}
-	r.kafka.files.waiting = map[message]bool{}
+	r.kafka.files.waiting, r.kafka.files.parts = map[message]bool{}, map[message][]byte{}
 	if err := r.kafka.create(ctx, intake, 1); err != nil {
-		return err
-	}
-	if err := r.kafka.awaitTopics(ctx); err != nil {
 		return err
 	}
 	return r.sendFile(ctx)

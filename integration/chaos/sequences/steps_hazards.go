@@ -34,7 +34,7 @@ func (r *run) operateOnCopy(ctx context.Context, s step) (err error) {
 		refused, err = staging.Erase(ctx, s.variant)
 	}
 	r.model.counts[fmt.Sprint("copies, refused until declared: ", refused)]++
-	_, undeleted := r.kafka.admin.DeleteTopics(ctx, staging.Topics()...)
+	_, undeleted := r.kafka.admin.DeleteTopics(ctx, append(staging.Topics(), staging.Name+"."+intake)...)
 	if err := errors.Join(err, undeleted, staging.Copy.Drop(ctx)); err != nil {
 		return err
 	}
@@ -74,6 +74,11 @@ func (r *run) slowCommits(ctx context.Context, _ step) (err error) {
 	}
 	if err := r.awaitSharing(ctx, pair); err != nil {
 		return err
+	}
+	if r.model.preset { // then the pair runs the split stage
+		if err := until(ctx, func() (bool, error) { return r.takeParts(ctx) }); err != nil {
+			return err
+		}
 	}
 	if err := r.exec(ctx, hazard.SlowCommits); err != nil {
 		return err

@@ -31,14 +31,18 @@ func (r *run) traffic(ctx context.Context, _ step) error {
 }
 
 func (r *run) produce(ctx context.Context, m message, revision, partition int) error {
+	return r.produceAs(ctx, m, revision, partition, m.payload(revision))
+}
+
+func (r *run) produceAs(ctx context.Context, m message, revision, partition int, value []byte) error {
 	t, tag := r.kafka.topics[raw], len(r.model.records)+1
 	rec := m.record(revision, tag)
-	rec.Topic, rec.Partition = t.name, int32(partition)%t.partitions
+	rec.Topic, rec.Partition, rec.Value = t.name, int32(partition)%t.partitions, value
 	if err := r.kafka.client.ProduceSync(ctx, rec).FirstErr(); err != nil {
 		return fmt.Errorf("producing: %w", err)
 	}
 	t.read[rec.Partition] = rec.Offset + 1
-	r.model.records = append(r.model.records, &record{tag: tag, message: m, revision: revision, at: r.kafka.addressOf(raw, rec)})
+	r.model.records = append(r.model.records, &record{tag: tag, message: m, revision: revision, value: value, at: r.kafka.addressOf(raw, rec)})
 	return nil
 }
 

@@ -12,7 +12,7 @@ import (
 
 // useVersion1 gives an unused ledger the key rules that release 0.1.0 would have stored.
 func (r *run) useVersion1(ctx context.Context, _ step) error {
-	if r.commands > 0 || len(r.model.positions) > 0 || r.backup != "" {
+	if r.model.preset || r.commands > 0 || len(r.model.positions) > 0 || r.backup != "" {
 		return nil
 	}
 	cfg, _, err := config.Load(r.configFile(), nil)
