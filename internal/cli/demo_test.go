@@ -19,32 +19,34 @@ import (
 // What differs from run to run: pids, ports, versions, times, hashes, and how
 // far a kill found the work. Verdicts and sums do not.
 const transcript = `dedup {version} demo. Everything runs on this machine, in a temporary folder, and is removed on exit.
-  kafka     {addr}   built-in stand-in (kfake): raw-ingest.demo clean.demo duplicates dead-letter
+  kafka     {addr}   built-in stand-in (kfake): intake.raw-ingest.demo raw-ingest.demo clean.demo duplicates dead-letter
   redis     {addr}   built-in stand-in (miniredis)
   postgres  {addr}   PostgreSQL {version} ({from}), schema {n}
   filter    pid {pid}   a process of its own, so that it can be killed
   health    http://{addr}/readyz and /metrics
 
-1. What it does                                                     sent as key   verdict   went to
-   invoice interchange 77001                                        acme:edifact  NEW       clean.demo/0/0
-   the same bytes again (partner got no receipt)                    acme:edifact  SEEN      duplicates/0/{n}  duplicate 1 of {time}
-   the same invoice as interchange 77003                            acme:edifact  SEEN      duplicates/0/{n}  duplicate 2 of {time}
-   77001 again, but quantity 5 is now 6                             acme:edifact  DRIFT     duplicates/0/{n}  {hash} -> {hash}
-   77002, cut off in transit: no UNZ                                acme:edifact  INVALID   dead-letter/0/{n} edifact.no_unz
-   77001 from another tenant                                        beta:edifact  NEW       clean.demo/2/0
+1. What it does                                   scope         outcome     went to
+   invoice RE77001                                acme:edifact  delivered   clean.demo/0/0
+   the same bytes again (partner got no receipt)  acme:edifact  resend      duplicates/0/{n}  duplicate 1 of {time}
+   the same invoice under a new control number    acme:edifact  resend      duplicates/0/{n}  duplicate 2 of {time}
+   RE77001 again, but quantity 5 is now 6         acme:edifact  review      duplicates/0/{n}  {hash} -> {hash}
+   RE77002, cut off in transit: no UNZ            acme:edifact  unreadable  dead-letter/0/{n} edifact.no_unz
+   RE77001 from another tenant                    beta:edifact  delivered   clean.demo/2/0
+   a batch is split: 1 of 2 is RE77001 once more  acme:edifact  resend      duplicates/0/{n}  duplicate 4 of {time}
+                     2 of 2 is the new RE77004    acme:edifact  delivered   clean.demo/0/{n}
 
-2. Crash. 10,000 messages, 2,000 of them duplicates; kill -9 in the middle, twice
+2. Crash. 10,000 messages, 2,000 of them resends; kill -9 in the middle, twice
    killed pid {pid}   {n} outputs committed; the ledger had already registered {n} more
    killed pid {pid}   {n} outputs committed; the ledger had already registered {n} more
    pid {pid} back at work {seconds} s after the kill
-   in 10,000 = NEW 8,000 + SEEN 2,000 + DRIFT 0 + INVALID 0         lost 0   doubled 0   PASS
+   in 10,000 = delivered 8,000 + resend 2,000 + review 0 + unreadable 0     lost 0   doubled 0   PASS
    ({ahead})
 
 3. Rewind. The group is set back to offset 0, as kafka-consumer-groups --reset-offsets --to-earliest does
-   12 partitions: not our offsets, reported and not obeyed          re-emitted 0   doubled 0   PASS
+   12 partitions: not our offsets, reported and not obeyed                  re-emitted 0   doubled 0   PASS
 
 4. Redis emptied and stopped, then every message sent once more
-   8,000 answered by PostgreSQL alone   NEW 0   SEEN 8,000          PASS
+   8,000 answered by PostgreSQL alone                                       delivered 0   resend 8,000   PASS
 `
 
 // varying are the placeholders of the transcript.

@@ -12,15 +12,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/config"
+	"dedupledger/internal/payload/split"
 	"dedupledger/topics"
 )
 
 const (
-	rawTopic   = "raw-ingest.demo"
-	partitions = 12
-	group      = "dedup-ledger" // the product's default
-	sessions   = 2
-	slot       = 0
+	rawTopic    = "raw-ingest.demo"
+	intakeTopic = "intake." + rawTopic
+	partitions  = 12
+	group       = "dedup-ledger" // the product's default
+	sessions    = 2
+	slot        = 0
 )
 
 // instances are the static members of the filter's sessions: <group>-<slot>-<i>.
@@ -32,8 +35,8 @@ func instances() []string {
 	return ids
 }
 
-// router has the product's default names. intake is topics.intake.
-func router(intake string) (*topics.Router, error) {
+// router has the product's default names.
+func router() (*topics.Router, error) {
 	r, err := topics.New(topics.Names{
 		Raw: `^raw-ingest\.(.+)$`, Operator: "dedup-operator",
 		Clean: "clean.$1", Duplicates: "duplicates", DeadLetter: "dead-letter",
@@ -41,7 +44,7 @@ func router(intake string) (*topics.Router, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the topic names: %w", err)
 	}
-	return r.WithIntake(intake)
+	return r.WithIntake(config.DefaultIntake)
 }
 
 // broker holds the demo's producer and consumer.
@@ -54,14 +57,14 @@ type broker struct {
 }
 
 // openBroker makes the topics and connects to them.
-func openBroker(ctx context.Context, addr, intake string) (*broker, error) {
+func openBroker(ctx context.Context, addr string) (*broker, error) {
 	sender, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.ClientID("dedup-demo-sender"),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
 	if err != nil {
 		return nil, fmt.Errorf("creating the producer: %w", err)
 	}
 	b := &broker{client: sender, admin: kadm.NewClient(sender), tracker: newTracker()}
-	if err := b.ensure(ctx, intake); err != nil {
+	if err := b.ensure(ctx); err != nil {
 		b.close()
 		return nil, err
 	}
@@ -78,8 +81,8 @@ func openBroker(ctx context.Context, addr, intake string) (*broker, error) {
 }
 
 // ensure does what `dedup topics ensure raw-ingest.demo` does.
-func (b *broker) ensure(ctx context.Context, intake string) error {
-	r, err := router(intake)
+func (b *broker) ensure(ctx context.Context) error {
+	r, err := router()
 	if err != nil {
 		return err
 	}
@@ -120,6 +123,18 @@ func (b *broker) send(ctx context.Context, messages []message) error {
 	}
 	for i, r := range records {
 		b.tracker.addSent(messages[i], topics.RecordAddress{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset})
+	}
+	return nil
+}
+
+// sendBatch produces a file to the intake topic, and tracks the parts that it must become.
+func (b *broker) sendBatch(ctx context.Context, file []byte, parts []message) error {
+	r := &kgo.Record{Topic: intakeTopic, Partition: parts[0].partition, Key: []byte(parts[0].scope), Value: file}
+	if err := b.client.ProduceSync(ctx, r).FirstErr(); err != nil {
+		return fmt.Errorf("sending a batch: %w", err)
+	}
+	for i, m := range parts {
+		b.tracker.addSent(m, partPlace(split.Position(i+1, len(parts))))
 	}
 	return nil
 }
@@ -178,8 +193,8 @@ func (b *broker) stable(ctx context.Context) (map[string]map[int32]int64, error)
 }
 
 // committed are the group's offsets by partition. An offset is committed in one
-// transaction with the outputs, and every raw record has one output: so their
-// sum is the number of committed outputs, also while another session's open
+// transaction with the outputs, and every raw record has one output: so they
+// tell the number of committed outputs, also while another session's open
 // transaction still hides some of them from readers.
 func (b *broker) committed(ctx context.Context) ([]int64, error) {
 	answer, err := b.admin.FetchOffsets(ctx, group)

@@ -19,7 +19,7 @@ func openTestBroker(t *testing.T) *broker {
 	c, err := kfake.NewCluster(kfake.NumBrokers(1))
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
-	b, err := openBroker(t.Context(), c.ListenAddrs()[0], "")
+	b, err := openBroker(t.Context(), c.ListenAddrs()[0])
 	require.NoError(t, err)
 	t.Cleanup(b.close)
 	return b

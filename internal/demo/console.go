@@ -64,8 +64,8 @@ func consoleTraffic() (all []message) {
 		all = append(all, slices.Repeat([]message{{from.scope, from.partition, key, first, ledger.Seen}}, repeats)...)
 		all = append(all, message{from.scope, from.partition, key, corrected, ledger.Drift})
 	}
-	add(p[3], x12Key("PARTNER1", 550120), x12Invoice("PARTNER1", 550120, 40), x12Invoice("PARTNER1", 550120, 44), 86)
-	add(p[4], edifactKey(gln(2), "88310"), orders(gln(2), "88310", 120), orders(gln(2), "88310", 12), 41)
-	add(p[7], x12Key("PARTNER3", 550377), purchaseOrder("PARTNER3", 550377, 8), purchaseOrder("PARTNER3", 550377, 18), 23)
+	add(p[3], x12Key("PARTNER1", 550120, "IN", "810"), x12Invoice("PARTNER1", 550120, 40), x12Invoice("PARTNER1", 550120, 44), 86)
+	add(p[4], edifactKey(gln(2), "88310", "1:ORDERS"), orders(gln(2), "88310", 120), orders(gln(2), "88310", 12), 41)
+	add(p[7], x12Key("PARTNER3", 550377, "PO", "850"), purchaseOrder("PARTNER3", 550377, 8), purchaseOrder("PARTNER3", 550377, 18), 23)
 	return append(all, message{p[8].scope, p[8].partition, "", cut(orders(gln(4), "91004", 3)), ledger.Invalid})
 }

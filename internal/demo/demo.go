@@ -51,14 +51,6 @@ func (o *Options) say(format string, args ...any) {
 	}
 }
 
-// intake is topics.intake. Only a user's files can hold batches.
-func (o *Options) intake() string {
-	if o.Files == nil {
-		return ""
-	}
-	return "intake.{raw}"
-}
-
 // demo is one run.
 type demo struct {
 	Options
@@ -134,7 +126,7 @@ func (d *demo) start(ctx context.Context) error {
 	if d.registry, err = openRegistry(ctx, d.services.Database); err != nil {
 		return err
 	}
-	if d.broker, err = openBroker(ctx, d.services.KafkaAddr, d.intake()); err != nil {
+	if d.broker, err = openBroker(ctx, d.services.KafkaAddr); err != nil {
 		return err
 	}
 	if d.front, err = openFront(ctx); err != nil {
@@ -153,7 +145,7 @@ func (d *demo) start(ctx context.Context) error {
 
 func (d *demo) introduce() {
 	s := d.services
-	topics := rawTopic + " " + strings.Join(d.broker.outputs, " ")
+	topics := intakeTopic + " " + rawTopic + " " + strings.Join(d.broker.outputs, " ")
 	d.line("  %-9s %-17s built-in stand-in (kfake): %s", "kafka", s.KafkaAddr, topics)
 	d.line("  %-9s %-17s built-in stand-in (miniredis)", "redis", s.RedisAddr)
 	d.line("  %-9s %-17s PostgreSQL %s (%s), schema %d", "postgres", s.PostgresAddr, s.PostgresVersion, s.PostgresFrom, migrations.Version())
@@ -200,12 +192,12 @@ func (d *demo) hints(sample, archived string) {
 	}
 	d.line("")
 	d.line("Look around (the demo stays up; Ctrl-C ends it)")
-	hint("why?", d.Command+" explain "+d.drift+server, "the DRIFT of part 1")
+	hint("why?", d.Command+" explain "+d.drift+server, "the changed invoice of part 1")
 	hint("search", d.Command+" search --file "+sample+server, "was this invoice here before?")
 	hint("archive", d.Command+" search --archive --file "+archived+server, "an invoice of 2019, from Parquet files")
 	hint("audit", d.Command+" archive verify -c "+d.filter.config, "are those files intact?")
 	hint("review", d.Command+" search --open drift"+server, "items that need review")
-	hint("accounts", d.Command+" report"+server, "in = NEW + SEEN + DRIFT + INVALID")
+	hint("accounts", d.Command+" report"+server, "in = delivered + resend + review + unreadable")
 	hint("your own", d.Command+" try "+sample, "or any folder of yours")
 	hint("topic", d.Command+" topics tail duplicates -c "+d.filter.config, "headers first, payload with -v")
 	hint("health", "http://"+d.front.addr+"/readyz", "and /metrics, /openapi.json")
@@ -214,7 +206,7 @@ func (d *demo) hints(sample, archived string) {
 	hint("for real", "docker compose up", "see README")
 	d.line("")
 	d.line("Open the console: http://%s/", d.front.addr)
-	d.line("   The DRIFT of part 1 waits under Review: compare it with the original, then release it.")
+	d.line("   The changed invoice of part 1 waits under Review: compare it with the original, then release it.")
 	d.line("   The charts' earlier hours and the archived month %s are generated.", oldMonth)
 }
 

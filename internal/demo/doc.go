@@ -1,4 +1,4 @@
-// Package demo shows the filter's verdicts, and that it loses and doubles nothing
+// Package demo shows the filter's outcomes, and that it loses and doubles nothing
 // when it is killed, when its group offsets are reset, or when Redis is down.
 //
 // The filter is the real program in a child process, and PostgreSQL is real. Kafka

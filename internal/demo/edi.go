@@ -75,15 +75,26 @@ func renumbered(interchange []byte, was, is string) []byte {
 	return []byte(strings.ReplaceAll(string(interchange), "+"+was+"'", "+"+is+"'"))
 }
 
+// batch is one interchange with the invoices of those numbers, and the parts that it is split into.
+func batch(sender, control string, numbers ...string) (file []byte, parts [][]byte) {
+	head, _, _ := strings.Cut(string(invoice(sender, control, 5)), "UNH+")
+	file = []byte(head)
+	for i, number := range numbers {
+		_, body, _ := strings.Cut(string(cut(invoice(sender, number, 5))), "UNH+1")
+		message := fmt.Sprintf("UNH+%d%s%[1]d'\n", i+1, strings.TrimSuffix(body, "1'\n"))
+		file, parts = append(file, message...), append(parts, []byte(head+message+"UNZ+1+"+control+"'\n"))
+	}
+	return fmt.Appendf(file, "UNZ+%d+%s'\n", len(numbers), control), parts
+}
+
 // cut is an interchange that lost its end in transit, the UNZ segment.
 func cut(interchange []byte) []byte {
 	return interchange[:strings.LastIndex(string(interchange), "UNZ+")]
 }
 
-// edifactKey is the dedup key of an interchange: sender, receiver, control
-// reference.
-func edifactKey(sender, control string) string {
-	return "edifact:" + sender + ":14/" + hubGLN + ":14/" + control
+// edifactKey is the key of a message's envelope. message is its reference and type, as in 1:INVOIC.
+func edifactKey(sender, control, message string) string {
+	return "edifact:" + sender + ":14/" + hubGLN + ":14/" + control + "/" + message
 }
 
 // x12 is an interchange with one group and one transaction set (ANSI X12
@@ -122,7 +133,7 @@ func x12Invoice(sender string, control, quantity int) []byte {
 	)
 }
 
-// x12Key is the dedup key of an interchange: sender, receiver, control number.
-func x12Key(sender string, control int) string {
-	return fmt.Sprintf("x12:ZZ:%s/ZZ:%s/%09d", sender, hubID, control)
+// x12Key is the key of a transaction set's envelope.
+func x12Key(sender string, control int, group, set string) string {
+	return fmt.Sprintf("x12:ZZ:%s/ZZ:%s/%09d/%s:%[1]s:%[2]s:%[3]d/%[5]s:0001", sender, hubID, control, group, set)
 }

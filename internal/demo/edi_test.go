@@ -13,7 +13,7 @@ import (
 // extract finds the key as the filter does.
 func extract(t *testing.T, value []byte) (key, code string) {
 	t.Helper()
-	chain, err := msgkey.NewChain(msgkey.Auto)
+	chain, err := msgkey.Options{EDIFACTMessages: true, X12Level: msgkey.X12Transactions}.NewChain(msgkey.Auto)
 	require.NoError(t, err)
 	found, c := chain.Extract(&msgkey.Message{
 		Value: value, Header: func(string, int) ([]byte, bool) { return nil, false },

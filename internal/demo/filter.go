@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/config"
 	"dedupledger/internal/devservices"
 )
 
@@ -59,7 +60,7 @@ redis: {addrs: [%q]}
 postgres: {url: %q}
 archive: {enabled: true, dir: %q, allow_ephemeral: true, postgres_url: %q}
 topics: {intake: %q}
-%s`, e.KafkaAddr, group, sessions, slot, e.RedisAddr, e.Database.AppURL, f.archive, e.Database.OwnerURL, o.intake(), flows)
+%s`, e.KafkaAddr, group, sessions, slot, e.RedisAddr, e.Database.AppURL, f.archive, e.Database.OwnerURL, config.DefaultIntake, flows)
 	if err := os.WriteFile(f.config, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("writing the filter's configuration: %w", err)
 	}

@@ -23,33 +23,52 @@ func examples() []example {
 	all := partners()
 	acme, beta := all[0], all[2]
 	first := invoice(gln(0), firstControl, 5)
-	key := edifactKey(gln(0), firstControl)
+	key := edifactKey(gln(0), firstControl, "1:INVOIC")
 	return []example{
-		{message{acme.scope, acme.partition, key, first, ledger.New}, "invoice interchange 77001"},
+		{message{acme.scope, acme.partition, key, first, ledger.New}, "invoice RE77001"},
 		{message{acme.scope, acme.partition, key, first, ledger.Seen}, "the same bytes again (partner got no receipt)"},
-		{message{acme.scope, acme.partition, edifactKey(gln(0), "77003"), renumbered(first, firstControl, "77003"), ledger.Seen}, "the same invoice as interchange 77003"},
-		{message{acme.scope, acme.partition, key, invoice(gln(0), firstControl, 6), ledger.Drift}, "77001 again, but quantity 5 is now 6"},
-		{message{acme.scope, acme.partition, "", cut(invoice(gln(0), "77002", 5)), ledger.Invalid}, "77002, cut off in transit: no UNZ"},
-		{message{beta.scope, beta.partition, key, first, ledger.New}, "77001 from another tenant"},
+		{message{acme.scope, acme.partition, edifactKey(gln(0), "77003", "1:INVOIC"), renumbered(first, firstControl, "77003"), ledger.Seen}, "the same invoice under a new control number"},
+		{message{acme.scope, acme.partition, key, invoice(gln(0), firstControl, 6), ledger.Drift}, "RE77001 again, but quantity 5 is now 6"},
+		{message{acme.scope, acme.partition, "", cut(invoice(gln(0), "77002", 5)), ledger.Invalid}, "RE77002, cut off in transit: no UNZ"},
+		{message{beta.scope, beta.partition, key, first, ledger.New}, "RE77001 from another tenant"},
 	}
 }
 
-// whatItDoes is part 1: each verdict once.
-func (d *demo) whatItDoes(ctx context.Context) error {
-	d.line("1. %-65s%-14s%-10s%s", "What it does", "sent as key", "verdict", "went to")
-	var messages []message
-	all := examples()
+// batchExample is a file with the first example's invoice and a new one.
+func batchExample() (file []byte, parts []example) {
+	acme := partners()[0]
+	file, values := batch(gln(0), "77004", firstControl, "77004")
+	return file, []example{
+		{message{acme.scope, acme.partition, edifactKey(gln(0), "77004", "1:INVOIC"), values[0], ledger.Seen}, "a batch is split: 1 of 2 is RE77001 once more"},
+		{message{acme.scope, acme.partition, edifactKey(gln(0), "77004", "2:INVOIC"), values[1], ledger.New}, "                  2 of 2 is the new RE77004"},
+	}
+}
+
+func messagesOf(all []example) (messages []message) {
 	for _, e := range all {
 		messages = append(messages, e.message)
 	}
-	if err := d.sendAndDrain(ctx, messages); err != nil {
+	return messages
+}
+
+// whatItDoes is part 1: each outcome, and a batch.
+func (d *demo) whatItDoes(ctx context.Context) error {
+	d.line("1. %-47s%-14s%-12s%s", "What it does", "scope", "outcome", "went to")
+	file, parts := batchExample()
+	if err := d.broker.send(ctx, messagesOf(examples())); err != nil {
 		return err
 	}
-	for i, e := range all {
+	if err := d.broker.sendBatch(ctx, file, messagesOf(parts)); err != nil {
+		return err
+	}
+	if err := d.drain(ctx, 0); err != nil {
+		return err
+	}
+	for i, e := range append(examples(), parts...) {
 		d.line("   %s", d.exampleLine(e, i))
 	}
 	t := d.broker.tracker.count(0)
-	if !t.is(2, 2, 1, 1) {
+	if !t.is(3, 3, 1, 1) {
 		d.line("   %s", d.verdict(false))
 		d.explain(t.faults)
 	}
@@ -59,7 +78,7 @@ func (d *demo) whatItDoes(ctx context.Context) error {
 func (d *demo) exampleLine(e example, i int) string {
 	outs := d.broker.tracker.outputs[d.broker.tracker.sent[i].place]
 	if len(outs) == 0 {
-		return fmt.Sprintf("%-65s%-14s%-10s", e.what, e.scope, "none")
+		return fmt.Sprintf("%-47s%-14s%-12s", e.what, e.scope, "none")
 	}
 	o := &outs[0]
 	note := ""
@@ -73,7 +92,7 @@ func (d *demo) exampleLine(e example, i int) string {
 		note = o.Reason
 	default:
 	}
-	return strings.TrimRight(fmt.Sprintf("%-65s%-14s%-10s%-15s %s", e.what, e.scope, o.Verdict, o.place, note), " ")
+	return strings.TrimRight(fmt.Sprintf("%-47s%-14s%-12s%-15s %s", e.what, e.scope, ledger.OutcomeOf(o.Verdict, o.Reason), o.place, note), " ")
 }
 
 // sendAndDrain sends messages and waits for their outputs. A missing output is not

@@ -25,7 +25,7 @@ type killed struct {
 
 // crash is part 2.
 func (d *demo) crash(ctx context.Context) error {
-	d.line("2. Crash. %s messages, %s of them duplicates; kill -9 in the middle, twice", thousands(distinct+resends), thousands(resends))
+	d.line("2. Crash. %s messages, %s of them resends; kill -9 in the middle, twice", thousands(distinct+resends), thousands(resends))
 	from := len(d.broker.tracker.sent)
 	if err := d.broker.send(ctx, traffic()); err != nil {
 		return err
@@ -51,7 +51,7 @@ func (d *demo) crash(ctx context.Context) error {
 		t.fault("a kill came after the work was done")
 	}
 	v := t.verdicts
-	d.line("   %-65slost %d   doubled %d   %s", fmt.Sprintf("in %s = NEW %s + SEEN %s + DRIFT %s + INVALID %s", thousands(t.in),
+	d.line("   %-73slost %d   doubled %d   %s", fmt.Sprintf("in %s = delivered %s + resend %s + review %s + unreadable %s", thousands(t.in),
 		thousands(v[ledger.New]), thousands(v[ledger.Seen]), thousands(v[ledger.Drift]), thousands(v[ledger.Invalid])),
 		t.lost, t.repeated+t.doubled, d.verdict(t.is(distinct, resends, 0, 0)))
 	d.explain(t.faults)
@@ -83,7 +83,7 @@ func (d *demo) killAt(ctx context.Context, from, decided, latest int) (killed, e
 	if err != nil {
 		return k, err
 	}
-	k.committed = sum(committed) - from
+	k.committed = d.broker.tracker.below(from, committed)
 	if k.ahead, err = d.registry.ahead(ctx, committed); err != nil {
 		return k, err
 	}
@@ -91,7 +91,7 @@ func (d *demo) killAt(ctx context.Context, from, decided, latest int) (killed, e
 		return k, err
 	}
 	k.next = d.filter.pid()
-	err = d.awaitCommitted(ctx, sum(committed)+1)
+	err = d.awaitCommitted(ctx, from, k.committed+1)
 	k.back = time.Since(at)
 	return k, err
 }
@@ -116,10 +116,9 @@ func (d *demo) awaitMoment(ctx context.Context, from, decided, latest int) error
 	})
 }
 
-// awaitCommitted returns when so many outputs are committed, counted from the
-// start of the topic.
-func (d *demo) awaitCommitted(ctx context.Context, n int) error {
-	if n > len(d.broker.tracker.sent) {
+// awaitCommitted returns when so many outputs are committed, counted from the record at from.
+func (d *demo) awaitCommitted(ctx context.Context, from, n int) error {
+	if from+n > len(d.broker.tracker.sent) {
 		return nil // the work was done already
 	}
 	ctx, cancel := d.filter.alive(ctx)
@@ -128,6 +127,6 @@ func (d *demo) awaitCommitted(ctx context.Context, n int) error {
 	defer done()
 	return await(ctx, func() (bool, error) {
 		offsets, err := d.broker.committed(ctx)
-		return sum(offsets) >= n, err
+		return d.broker.tracker.below(from, offsets) >= n, err
 	})
 }

@@ -34,7 +34,7 @@ func (d *demo) rewind(ctx context.Context) error {
 	if reported < partitions {
 		t.fault("only %d of %d foreign offsets were reported", reported, partitions)
 	}
-	d.line("   %-65sre-emitted %d   doubled %d   %s", fmt.Sprintf("%d partitions: not our offsets, reported and not obeyed", partitions),
+	d.line("   %-73sre-emitted %d   doubled %d   %s", fmt.Sprintf("%d partitions: not our offsets, reported and not obeyed", partitions),
 		t.repeated, t.doubled, d.verdict(len(t.faults) == 0))
 	d.explain(t.faults)
 	return nil
@@ -50,7 +50,7 @@ func (d *demo) withoutRedis(ctx context.Context) error {
 		return err
 	}
 	t := d.broker.tracker.count(from)
-	d.line("   %-36s NEW %d   SEEN %-13s  %s", thousands(t.in-t.lost)+" answered by PostgreSQL alone",
+	d.line("   %-73sdelivered %d   resend %s   %s", thousands(t.in-t.lost)+" answered by PostgreSQL alone",
 		t.verdicts[ledger.New], thousands(t.verdicts[ledger.Seen]), d.verdict(t.is(0, distinct, 0, 0)))
 	d.explain(t.faults)
 	return nil

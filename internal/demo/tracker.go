@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -50,6 +51,11 @@ func (b *tracker) addSent(m message, place topics.RecordAddress) {
 	b.sent = append(b.sent, sent{m, place})
 }
 
+// partPlace stands for the raw address of a part of the tour's one batch, which its sender cannot know.
+func partPlace(position string) topics.RecordAddress {
+	return topics.RecordAddress{Topic: "part " + position}
+}
+
 // addOutput tracks a record of an output topic.
 func (b *tracker) addOutput(r *kgo.Record) {
 	if b.last[r.Topic] == nil {
@@ -64,6 +70,9 @@ func (b *tracker) addOutput(r *kgo.Record) {
 	if err != nil {
 		b.unexpected = append(b.unexpected, fmt.Sprintf("%s: %s", place, err))
 		return
+	}
+	if position, isPart := topics.Last(r.Headers, split.HeaderPart); isPart {
+		read.Origin = partPlace(string(position))
 	}
 	i, ok := b.known[read.Origin]
 	if !ok {
@@ -87,6 +96,16 @@ func (b *tracker) missing(from int) int {
 	n := 0
 	for i := from; i < len(b.sent); i++ {
 		if len(b.outputs[b.sent[i].place]) == 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// below counts the records from index on that lie below their partition's offset.
+func (b *tracker) below(from int, offsets []int64) (n int) {
+	for i := from; i < len(b.sent); i++ {
+		if at := b.sent[i].place; at.Offset < offsets[at.Partition] {
 			n++
 		}
 	}

@@ -39,15 +39,15 @@ func partners() []partner {
 			partner{tenant + ":edifact", int32(2 * i), func(n int) (string, []byte) {
 				control := fmt.Sprintf("D%07d", n)
 				if n%2 == 0 {
-					return edifactKey(number, control), invoice(number, control, 1+n%9)
+					return edifactKey(number, control, "1:INVOIC"), invoice(number, control, 1+n%9)
 				}
-				return edifactKey(number, control), orders(number, control, 1+n%9)
+				return edifactKey(number, control, "1:ORDERS"), orders(number, control, 1+n%9)
 			}},
 			partner{tenant + ":x12", int32(2*i + 1), func(n int) (string, []byte) {
 				if n%2 == 0 {
-					return x12Key(name, n), x12Invoice(name, n, 1+n%9)
+					return x12Key(name, n, "IN", "810"), x12Invoice(name, n, 1+n%9)
 				}
-				return x12Key(name, n), purchaseOrder(name, n, 1+n%9)
+				return x12Key(name, n, "PO", "850"), purchaseOrder(name, n, 1+n%9)
 			}},
 		)
 	}
