@@ -16,7 +16,7 @@ import (
 func TestKilledTenTimes(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
-	b := newBundle(t, setup{Partitions: 4})
+	b := newBundle(t, setup{Hub: true, Partitions: 4})
 	l := b.startLoad(t, rng, "k", 8)
 	for i := range 10 {
 		f := b.launch(t, 0, "DEDUP_PROCESSOR_BATCH_RECORDS="+fmt.Sprint(20+rng.IntN(200)), "DEDUP_PROCESSOR_CHUNK_RECORDS="+fmt.Sprint(10+rng.IntN(100)))
@@ -33,6 +33,7 @@ func TestKilledTenTimes(t *testing.T) {
 	}
 	l.end(t)
 	f := b.start(t, 0)
+	b.awaitParts(t)
 	b.awaitOutputs(t)
 	b.produce(t, b.markers("last")...)
 	b.check(t)
@@ -45,7 +46,7 @@ func TestKilledTenTimes(t *testing.T) {
 func TestProcessesComeAndGo(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
-	b := newBundle(t, setup{Topics: []string{"as2", "as4"}, Partitions: 3})
+	b := newBundle(t, setup{Hub: true, Topics: []string{"as2", "as4"}, Partitions: 3})
 	l := b.startLoad(t, rng, "p", 6)
 	var fs []*filter
 	for slot := range 3 {
@@ -59,10 +60,11 @@ func TestProcessesComeAndGo(t *testing.T) {
 	l.passMore(t, 500)
 	fs[1].awaitPartitions(t, 6)
 	l.end(t)
+	b.awaitParts(t)
 	b.check(t)
 	// One that comes back takes its place again.
 	again := b.start(t, 2)
-	b.produce(t, traffic(rng, "again", 500)...)
+	b.ingest(t, traffic(rng, "again", 500)...)
 	b.check(t)
 	again.term(t)
 	fs[1].term(t)
@@ -74,7 +76,7 @@ func TestProcessesComeAndGo(t *testing.T) {
 func TestStoppedUnderLoad(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
-	b := newBundle(t, setup{Partitions: 4})
+	b := newBundle(t, setup{Hub: true, Partitions: 4})
 	l := b.startLoad(t, rng, "s", 8)
 	for range 4 {
 		// One session: while a second one joins, the first throws a decided batch
@@ -96,6 +98,7 @@ func TestStoppedUnderLoad(t *testing.T) {
 	}
 	l.end(t)
 	f := b.start(t, 0)
+	b.awaitParts(t)
 	b.check(t)
 	f.term(t)
 	b.checkStopped(t)

@@ -55,8 +55,8 @@ func (l *load) run(ctx context.Context, rng *rand.Rand, name string, each int) e
 	for round := 0; ; round++ {
 		if sent < l.allowed.Load() {
 			// What was begun is finished and booked.
-			if err := l.send(context.WithoutCancel(ctx), traffic(rng, fmt.Sprintf("%s%d.", name, round/10), each)); err != nil {
-				return err
+			if err := l.b.submitWith(context.WithoutCancel(ctx), l.client, traffic(rng, fmt.Sprintf("%s%d.", name, round/10), each)); err != nil {
+				return fmt.Errorf("producing traffic: %w", err)
 			}
 			sent += int64(each)
 		}
@@ -73,17 +73,6 @@ func (l *load) passMore(t *testing.T, n int) {
 	t.Helper()
 	l.allowed.Store(int64(len(l.k.seen) + n + loadAhead))
 	l.k.awaitCount(t, len(l.k.seen)+n)
-}
-
-// send is produce for goroutines that are not the test's own.
-func (l *load) send(ctx context.Context, messages []message) error {
-	at := time.Now()
-	records := l.b.records(messages)
-	if err := l.client.ProduceSync(ctx, records...).FirstErr(); err != nil {
-		return fmt.Errorf("producing traffic: %w", err)
-	}
-	l.b.book(at, messages, records)
-	return nil
 }
 
 // end stops the load and waits for its last batch.
@@ -112,7 +101,7 @@ func (k *tracker) follow(t *testing.T, within time.Duration) {
 func TestSameSlotTwice(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{Hub: true})
 	l := b.startLoad(t, rng, "d", 8)
 	first := b.start(t, 0)
 	l.passMore(t, 300)
@@ -123,6 +112,7 @@ func TestSameSlotTwice(t *testing.T) {
 	second.awaitReady(t)
 	l.passMore(t, 300)
 	l.end(t)
+	b.awaitParts(t)
 	b.produce(t, b.markers("last")...)
 	b.check(t)
 	second.term(t)

@@ -7,11 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/invariants"
 )
 
 func TestFirstCopyResendChangedResend(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{Hub: true})
 	f := b.start(t, 0)
 	first := order("acme:edifact", "77001", 5)
 	first.Headers = []kgo.RecordHeader{
@@ -21,10 +23,12 @@ func TestFirstCopyResendChangedResend(t *testing.T) {
 		{Key: "dedup-id", Value: []byte("forged")},
 		{Key: "Dedup-Status", Value: []byte("NEW")},
 	}
-	b.produce(t,
+	b.ingest(t,
 		first,
 		order("acme:edifact", "77001", 5),
 		order("acme:edifact", "77001", 6),
+		invariants.OrderChange("acme:edifact", "77001", 7),
+		invariants.OrderChange("acme:edifact", "77001", 7),
 		cutOrder("acme:edifact", "77002"),
 		order("beta:edifact", "77001", 5),
 		purchaseOrder("acme:x12", 12, 1),
@@ -42,7 +46,7 @@ func TestFirstCopyResendChangedResend(t *testing.T) {
 func TestKillAndRestart(t *testing.T) {
 	t.Parallel()
 	const n, each = 2000, 5
-	b := newBundle(t, setup{})
+	b := newBundle(t, setup{Hub: true})
 	k := b.track(t)
 	f := b.start(t, 0, "DEDUP_PROCESSOR_BATCH_RECORDS=100")
 	for from := 0; from < n; from += 500 {
@@ -51,7 +55,7 @@ func TestKillAndRestart(t *testing.T) {
 			scope := fmt.Sprintf("t%d:edifact", i%3)
 			batch = append(batch, order(scope, fmt.Sprint(i-i%each), 5))
 		}
-		b.produce(t, batch...)
+		b.submit(t, batch...)
 	}
 	k.awaitCount(t, n/10)
 	f.kill(t)
@@ -64,8 +68,9 @@ func TestKillAndRestart(t *testing.T) {
 	for partition := range b.partitions {
 		last := order("t0:edifact", "last", 5)
 		last.Partition = int32(partition)
-		b.produce(t, last)
+		b.submit(t, last)
 	}
+	b.awaitParts(t)
 	b.check(t)
 	f.term(t)
 	b.checkStopped(t)
@@ -73,17 +78,17 @@ func TestKillAndRestart(t *testing.T) {
 
 func TestOneKeyInTwoTopicsAndTwoProcesses(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Topics: []string{"as2", "sftp"}, Partitions: 2})
+	b := newBundle(t, setup{Hub: true, Topics: []string{"as2", "sftp"}, Partitions: 2})
 	f, g := b.start(t, 0), b.start(t, 1)
 	var batch []message
 	for i := range 300 {
-		for topic := range b.raw {
-			m := order("acme:edifact", fmt.Sprint(i), 5)
+		for topic, scope := range []string{"acme:edifact", "acme:sftp"} {
+			m := order(scope, fmt.Sprint(i), 5)
 			m.Topic, m.Partition = topic, int32(i%2)
 			batch = append(batch, m)
 		}
 	}
-	b.produce(t, batch...)
+	b.ingest(t, batch...)
 	b.check(t)
 	f.term(t)
 	g.term(t)

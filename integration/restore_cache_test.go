@@ -19,7 +19,7 @@ const patientRedis = "DEDUP_REDIS_TIMEOUT=5s"
 // and sends the resends to partition 1 while an open transaction delays recovery.
 func (b *bundle) resendDuringRecovery(t *testing.T, f *filter, first, resends []message, lose func()) {
 	t.Helper()
-	b.produce(t, first...)
+	b.submit(t, first...)
 	b.awaitDrained(t)
 	cache := redis.NewClient(&redis.Options{Addr: shared.services.RedisAddr})
 	defer cache.Close()
@@ -30,7 +30,7 @@ func (b *bundle) resendDuringRecovery(t *testing.T, f *filter, first, resends []
 	})
 	end := b.openTransaction(t, b.duplicates, 0)
 	lose()
-	b.produce(t, in(1, resends...)...)
+	b.resendRaw(t, in(1, resends...)...)
 	b.awaitCacheCheck(t, f, len(first))
 	end(kgo.TryAbort)
 	b.awaitDrained(t)
@@ -62,12 +62,12 @@ func (b *bundle) startForRestore(t *testing.T, pg *devservices.Postgres) (f *fil
 // The positions are intact, so there is nothing to recover and PostgreSQL's NEW stands.
 func TestStaleCacheChangesNoVerdict(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2})
+	b := newBundle(t, setup{Hub: true, Partitions: 2})
 	f := b.start(t, 0, oneSession, patientRedis)
-	b.produce(t, distinctOrders("a", 50)...)
+	b.submit(t, distinctOrders("a", 50)...)
 	b.awaitDrained(t)
 	b.asOwner(t, `delete from dedup_ledger`)
-	b.produce(t, in(1, distinctOrders("a", 50)...)...)
+	b.resendRaw(t, in(1, distinctOrders("a", 50)...)...)
 	b.awaitDrained(t)
 	b.requireClean(t, 100)
 	b.awaitSQL(t, `select witness_kafka = 50 from dedup_meta`)
@@ -91,7 +91,7 @@ func TestCachePreventsDoublesThroughAliases(t *testing.T) {
 //suite:full
 func TestCachePreventsDoublesAfterRestore(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 2})
 	f, restore := b.startForRestore(t, pg)
 	b.resendDuringRecovery(t, f, distinctOrders("a", 50), distinctOrders("a", 50), restore)
 	b.check(t)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
 )
 
@@ -24,7 +25,7 @@ func operateOnOwnPostgres(t *testing.T, s setup) (*operated, *devservices.Postgr
 func (b *bundle) verdictsOf(t *testing.T, messages ...message) (verdicts []string) {
 	t.Helper()
 	before := len(b.books())
-	b.produce(t, messages...)
+	b.submit(t, messages...)
 	b.awaitDrained(t)
 	outputs := map[place]string{}
 	for _, out := range b.observeOnly(t).Outputs {
@@ -76,29 +77,29 @@ func forRestores(t *testing.T, s setup, test func(t *testing.T, o *operated, bac
 // the partitions.
 func TestRestoreKeepsAReopen(t *testing.T) {
 	t.Parallel()
-	forRestores(t, setup{Partitions: 2}, func(t *testing.T, o *operated, backUp func() func()) {
-		copyOf := func(partition int, key, text string) message {
-			return in(partition, keyed("acme:rest", key, []byte(text)))[0]
+	forRestores(t, setup{Hub: true, Partitions: 2}, func(t *testing.T, o *operated, backUp func() func()) {
+		copyOf := func(partition int, number string, quantity int) message {
+			return in(partition, order("acme:edifact", number, quantity))[0]
 		}
-		o.verdictsOf(t, copyOf(0, "saved", "old"))
+		o.verdictsOf(t, copyOf(0, "saved", 5))
 		restore := backUp()
-		o.verdictsOf(t, copyOf(0, "a", "old"), copyOf(1, "b", "old"), copyOf(0, "awaited", "old"))
-		for _, key := range []string{"a", "b", "awaited", "saved"} {
-			actDone[client.Reopening](t, o, "reopen", "acme:rest", key)
+		o.verdictsOf(t, copyOf(0, "a", 5), copyOf(1, "b", 5), copyOf(0, "awaited", 5))
+		for _, number := range []string{"a", "b", "awaited", "saved"} {
+			actDone[client.Reopening](t, o, "reopen", "acme:edifact", invariants.DocumentKey(number))
 		}
-		again := []message{copyOf(1, "a", "new"), copyOf(0, "b", "new")}
+		again := []message{copyOf(1, "a", 6), copyOf(0, "b", 6)}
 		require.Equal(t, []string{"NEW", "NEW"}, o.verdictsOf(t, again...))
 		restore()
-		again = append(again, copyOf(0, "awaited", "old"), copyOf(1, "saved", "old"))
+		again = append(again, copyOf(0, "awaited", 5), copyOf(1, "saved", 5))
 		require.Equal(t, []string{"SEEN", "SEEN", "NEW", "NEW"}, o.verdictsOf(t, again...))
-		o.refused(t, "already reopened", "reopen", "acme:rest", "a")
+		o.refused(t, "already reopened", "reopen", "acme:edifact", invariants.DocumentKey("a"))
 	})
 }
 
 //suite:full
 func TestRestoreKeepsAnActivation(t *testing.T) {
 	t.Parallel()
-	forRestores(t, setup{Partitions: 1, Flows: readsX12}, func(t *testing.T, o *operated, backUp func() func()) {
+	forRestores(t, setup{Hub: true, Partitions: 1, Flows: readsX12}, func(t *testing.T, o *operated, backUp func() func()) {
 		restore := backUp()
 		o.changeRules(t, readsX12, readsEDIFACT)
 		active := ask[string](t, o.bundle, `select fingerprint from dedup_meta`)
@@ -132,7 +133,7 @@ func TestActivationBetweenARestoreAndTheFirstFilter(t *testing.T) {
 //suite:full
 func TestRestoreKeepsAnErasure(t *testing.T) {
 	t.Parallel()
-	forRestores(t, setup{Partitions: 1}, func(t *testing.T, o *operated, backUp func() func()) {
+	forRestores(t, setup{Hub: true, Partitions: 1}, func(t *testing.T, o *operated, backUp func() func()) {
 		traffic := func(name string) (all []message) {
 			for _, scope := range []string{"acme:edifact", "acme2:edifact"} {
 				all = append(all, in(0, order(scope, name, 5), order(scope, name, 6), cutOrder(scope, name))...)
@@ -170,7 +171,7 @@ func TestRestoreKeepsAnErasure(t *testing.T) {
 //suite:full
 func TestOnlyTheFilteredDatabaseWritesReceipts(t *testing.T) {
 	t.Parallel()
-	o, pg := operateOnOwnPostgres(t, setup{Partitions: 1})
+	o, pg := operateOnOwnPostgres(t, setup{Hub: true, Partitions: 1})
 	backup := o.copyData(t, pg)
 	o.verdictsOf(t, in(0, order("acme:edifact", "1", 5), order("beta:edifact", "1", 5))...)
 	o.f.term(t)
@@ -212,9 +213,10 @@ func TestDecisionsWithoutTheOperatorTopic(t *testing.T) {
 //suite:full
 func TestActionsSendNothingOfAnErasedTenant(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
+	o := operate(t, newBundle(t, setup{Hub: true, Partitions: 1, NoTopics: true}), true)
 	o.f = o.start(t, 0, oneSession)
-	o.verdictsOf(t, in(0, order("acme:edifact", "1", 5), order("acme:edifact", "1", 6), order("acme:edifact", "1", 7), order("beta:edifact", "1", 5))...)
+	o.produce(t, in(0, order("acme:edifact", "1", 5), order("acme:edifact", "1", 6), order("acme:edifact", "1", 7), order("beta:edifact", "1", 5))...)
+	o.awaitDrained(t)
 	o.resent(t, "release", o.raw[0]+"/0/1")
 	o.erase(t, "acme")
 

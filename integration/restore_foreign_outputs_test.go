@@ -73,6 +73,7 @@ func withoutTopicID(records []*kgo.Record) []*kgo.Record {
 // awaitDrained waits until the ledger's committed offsets reach the raw log's end.
 func (b *bundle) awaitDrained(t *testing.T) {
 	t.Helper()
+	b.awaitParts(t)
 	until(t, "the raw topic is drained", func(ctx context.Context) (bool, error) { return b.isDrained(ctx, t) })
 }
 
@@ -105,14 +106,14 @@ func TestRestoreAfterRecreatedTopic(t *testing.T) {
 	for name, legacy := range map[string]bool{"with topic ID": false, "without": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1})
-			b.produce(t, orders("acme:edifact", 0, 100)...)
+			b, pg := bundleOnOwnPostgres(t, setup{Hub: !legacy, Partitions: 1})
+			b.submit(t, orders("acme:edifact", 0, 100)...)
 			f := b.start(t, 0, oneSession)
 			b.awaitDrained(t)
 			f.term(t)
 			backup := b.copyData(t, pg)
 			b.recreate(t, b.raw[0])
-			b.produce(t, append(distinctOrders("new", 10), distinctOrders("new", 200)...)...)
+			b.submit(t, append(distinctOrders("new", 10), distinctOrders("new", 200)...)...)
 			f = b.start(t, 0, oneSession)
 			b.awaitDrained(t)
 			f.term(t)
@@ -122,7 +123,7 @@ func TestRestoreAfterRecreatedTopic(t *testing.T) {
 				b.copyIn(t, old, true)
 			}
 			b.putBack(t, pg, backup)
-			b.produce(t, distinctOrders("new", 200)...)
+			b.resendRaw(t, distinctOrders("new", 200)...)
 			b.start(t, 0, oneSession)
 			b.awaitDrained(t)
 			b.requireClean(t, 100+200)
@@ -143,8 +144,8 @@ func TestRecoveryIgnoresMirroredOutputs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBundle(t, setup{Partitions: 1})
-			b.produce(t, append(orders("acme:edifact", 0, 100), cutOrder("acme:edifact", "cut"))...)
+			b := newBundle(t, setup{Hub: !c.legacy, Partitions: 1})
+			b.submit(t, append(orders("acme:edifact", 0, 100), cutOrder("acme:edifact", "cut"))...)
 			f := b.start(t, 0, oneSession)
 			b.awaitDrained(t)
 			f.term(t)
@@ -158,7 +159,7 @@ func TestRecoveryIgnoresMirroredOutputs(t *testing.T) {
 			if c.sameRaw {
 				b.copyIn(t, raw, false)
 			}
-			b.produce(t, distinctOrders("new", 300)...)
+			b.submit(t, distinctOrders("new", 300)...)
 			b.start(t, 0, oneSession)
 			b.awaitDrained(t)
 			b.requireClean(t, 100+300)

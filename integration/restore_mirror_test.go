@@ -25,12 +25,12 @@ func TestRetireWithoutMirroredOutputs(t *testing.T) {
 //suite:full
 func TestRetireWithALaggingMirror(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1})
+	b := newBundle(t, setup{Hub: true, Partitions: 1})
 	b.produce(t, distinctOrders("a", 30)...)
 	f := b.start(t, 0, oneSession)
 	b.awaitDrained(t)
 	f.term(t)
-	old := ask[string](t, b, `select topic || '@' || topic_id from dedup_position`)
+	old := ask[string](t, b, `select topic || '@' || topic_id from dedup_position where not intake`)
 	records := append(b.committedIn(t, b.raw[0]), b.committedIn(t, b.clean[0])[:20]...)
 	b.recreate(t, b.raw[0], b.clean[0])
 	b.copyIn(t, records, false)
@@ -58,7 +58,7 @@ func (b *bundle) crashWithUnknownOutcome(t *testing.T) string {
 	f := b.start(t, 0, oneSession, "DEDUP_PROCESSOR_BATCH_RECORDS=1")
 	b.awaitDrained(t)
 	f.term(t)
-	outputs := ask[string](t, b, `select outputs::text from dedup_position where partition = 0`)
+	outputs := ask[string](t, b, `select outputs::text from dedup_position where not intake and partition = 0`)
 	b.produce(t, distinctOrders("unsaved", unsavedCommits)...)
 	f = b.start(t, 0, oneSession)
 	b.awaitDrained(t)
@@ -73,10 +73,10 @@ func (b *bundle) crashWithUnknownOutcome(t *testing.T) string {
 	b.awaitSQL(t, `select count(*) > 0 from pg_stat_activity where datname = current_database() and wait_event = 'PgSleep'`)
 	f.freeze(t)
 	b.asOwner(t, `insert into proceed default values`)
-	b.awaitSQL(t, `select d_offset > w_offset from dedup_position where partition = 0`)
+	b.awaitSQL(t, `select d_offset > w_offset from dedup_position where not intake and partition = 0`)
 	f.kill(t)
-	b.asOwner(t, `update dedup_position set w_offset = $1, outputs = $2::text::jsonb where partition = 0`, savedCommits, outputs)
-	return ask[string](t, b, `select topic || '@' || topic_id from dedup_position where partition = 0`)
+	b.asOwner(t, `update dedup_position set w_offset = $1, outputs = $2::text::jsonb where not intake and partition = 0`, savedCommits, outputs)
+	return ask[string](t, b, `select topic || '@' || topic_id from dedup_position where not intake and partition = 0`)
 }
 
 // failOver follows the runbook on the new cluster and requires each message to be in
@@ -112,10 +112,10 @@ func TestFailoverToMirroredTopics(t *testing.T) {
 	for name, startFirst := range map[string]bool{"start first": true, "retire first": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBundle(t, setup{Partitions: 2})
+			b := newBundle(t, setup{Hub: true, Partitions: 2})
 			old := b.crashWithUnknownOutcome(t)
 			// The stored output offset is meaningless on the mirror. Here it is the log end.
-			b.asOwner(t, `update dedup_position set outputs = jsonb_set(outputs, array[$1, '0'], to_jsonb($2::int)) where partition = 0`,
+			b.asOwner(t, `update dedup_position set outputs = jsonb_set(outputs, array[$1, '0'], to_jsonb($2::int)) where not intake and partition = 0`,
 				b.clean[0], savedCommits+unsavedCommits)
 			records := b.committedIn(t, b.raw[0], b.clean[0])
 			b.recreate(t, b.raw[0], b.clean[0])

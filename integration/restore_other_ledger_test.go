@@ -23,7 +23,7 @@ func (b *bundle) awaitBlockedOrDrained(t *testing.T, f *filter, reason string) {
 
 func TestDatabaseReplacedUnderARunningFilter(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1})
+	b := newBundle(t, setup{Hub: true, Partitions: 1})
 	f := b.start(t, 0, oneSession)
 	b.asOwner(t, `update dedup_meta set ledger_id = gen_random_uuid(); truncate dedup_position`)
 	code, log := f.ends(t)
@@ -37,7 +37,7 @@ func TestDatabaseReplacedUnderARunningFilter(t *testing.T) {
 //suite:full
 func TestEmptyDatabaseWaitsForTheOperator(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2})
+	b := newBundle(t, setup{Hub: true, Partitions: 2})
 	b.produce(t, distinctOrders("a", 50)...)
 	f := b.start(t, 0, oneSession)
 	b.awaitDrained(t)
@@ -62,7 +62,7 @@ func TestEmptyDatabaseWaitsForTheOperator(t *testing.T) {
 	require.Equal(t, "maria adopt "+b.raw[0]+" "+reason, b.acts(t))
 
 	b.start(t, 0, oneSession)
-	b.produce(t, in(1, distinctOrders("a", 51)...)...)
+	b.submit(t, in(1, distinctOrders("a", 51)...)...)
 	b.awaitDrained(t)
 	b.requireClean(t, 51)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
 )
 
@@ -38,15 +39,30 @@ func (b *bundle) putBack(t *testing.T, pg *devservices.Postgres, copied string) 
 func (b *bundle) forgotten(t *testing.T) float64 {
 	t.Helper()
 	lost := append(b.everywhere("b", 20), b.everywhere("a", 10)...)
-	b.produce(t, lost...)
+	if b.hub {
+		lost = append(lost, in(0, order("t0:edifact", "changed", 5), invariants.OrderChange("t0:edifact", "changed", 6))...)
+	}
+	b.ingest(t, lost...)
 	b.awaitOutputs(t)
 	return float64(len(lost))
+}
+
+// resendForgotten repeats the new messages of forgotten, and adds some. In a hub, the order
+// change comes again too, and then a further one.
+func (b *bundle) resendForgotten(t *testing.T) {
+	t.Helper()
+	again := b.everywhere("b", 25)
+	if b.hub {
+		again = append(again, in(1, invariants.OrderChange("t0:edifact", "changed", 6), invariants.OrderChange("t0:edifact", "changed", 7))...)
+	}
+	b.resendRaw(t, again...)
 }
 
 // judgeLearned requires that all that was forgotten was learned, that nothing is
 // doubled or lost, and that the accounts are those of the outputs.
 func (b *bundle) judgeLearned(t *testing.T, f *filter, lost float64) {
 	t.Helper()
+	b.awaitParts(t)
 	b.checkHandled(t)
 	f.awaitMetric(t, "dedup_learned_records_total", nil, func(v float64) bool { return v >= lost })
 	f.term(t)
@@ -58,14 +74,15 @@ func (b *bundle) judgeLearned(t *testing.T, f *filter, lost float64) {
 // filter learns from the outputs before it decides anything.
 func TestPostgresPutBackUnderARunningFilter(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 2})
 	f := b.start(t, 0)
-	b.produce(t, b.everywhere("a", 20)...)
+	b.ingest(t, b.everywhere("a", 20)...)
 	b.awaitOutputs(t)
 	copied := b.copyData(t, pg)
 	lost := b.forgotten(t)
 	b.putBack(t, pg, copied)
-	b.produce(t, append(b.everywhere("b", 25), b.everywhere("a", 20)...)...)
+	b.resendForgotten(t)
+	b.submit(t, b.everywhere("a", 20)...)
 	b.judgeLearned(t, f, lost)
 }
 
@@ -78,7 +95,7 @@ func TestPositionsLost(t *testing.T) {
 	for name, running := range map[string]bool{"under a running filter": true, "between": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
+			b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 2})
 			copied := b.copyData(t, pg)
 			f := b.start(t, 0)
 			lost := b.forgotten(t)
@@ -86,7 +103,7 @@ func TestPositionsLost(t *testing.T) {
 				f.term(t)
 			}
 			b.putBack(t, pg, copied)
-			b.produce(t, b.everywhere("b", 25)...)
+			b.resendForgotten(t)
 			if !running {
 				f = b.start(t, 0)
 			}
@@ -104,18 +121,19 @@ func TestPostgresPutBackBetween(t *testing.T) {
 	for name, c := range map[string]struct {
 		end   func(*filter, *testing.T)
 		reset func(*bundle, *testing.T)
+		older bool // without the preset
 	}{
 		"stopped":                             {end: (*filter).term},
 		"killed":                              {end: (*filter).kill},
-		"stopped, offset set to the start":    {(*filter).term, resets["to the start"].do},
-		"killed, offset deleted":              {(*filter).kill, resets["deleted"].do},
-		"stopped, offset set to where it was": {(*filter).term, resets["to the current one"].do},
+		"stopped, offset set to the start":    {end: (*filter).term, reset: resets["to the start"].do},
+		"killed, offset deleted":              {end: (*filter).kill, reset: resets["deleted"].do},
+		"stopped, offset set to where it was": {end: (*filter).term, reset: resets["to the current one"].do, older: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
+			b, pg := bundleOnOwnPostgres(t, setup{Hub: !c.older, Partitions: 2})
 			f := b.start(t, 0)
-			b.produce(t, b.everywhere("a", 20)...)
+			b.ingest(t, b.everywhere("a", 20)...)
 			b.awaitOutputs(t)
 			copied := b.copyData(t, pg)
 			lost := b.forgotten(t)
@@ -125,7 +143,8 @@ func TestPostgresPutBackBetween(t *testing.T) {
 				b.vacate(t)
 				c.reset(b, t)
 			}
-			b.produce(t, append(b.everywhere("b", 25), b.everywhere("a", 20)...)...)
+			b.resendForgotten(t)
+			b.submit(t, b.everywhere("a", 20)...)
 			b.judgeLearned(t, b.start(t, 0), lost)
 		})
 	}

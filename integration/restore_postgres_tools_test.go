@@ -51,7 +51,7 @@ func TestPgRestoreUnderAnIdleFilter(t *testing.T) {
 
 func TestCachePreventsDoublesAfterAsyncFailover(t *testing.T) {
 	t.Parallel()
-	b, primary, standby := bundleOnPair(t, setup{Partitions: 2})
+	b, primary, standby := bundleOnPair(t, setup{Hub: true, Partitions: 2})
 	both := strings.Replace(b.db.AppURL, primary.Addr(), primary.Addr()+","+standby.Addr(), 1) + "&target_session_attrs=read-write"
 	f := b.start(t, 0, oneSession, patientRedis, "DEDUP_POSTGRES_URL="+both)
 	require.NoError(t, standby.Stop(t.Context()))

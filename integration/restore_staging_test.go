@@ -14,7 +14,7 @@ import (
 // production has filtered a message and a changed copy of it, and is stopped.
 func production(t *testing.T) (o *operated, changed place) {
 	t.Helper()
-	o = operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: readsX12}), true)
+	o = operate(t, newBundle(t, setup{Hub: true, Partitions: 1, NoTopics: true, Flows: readsX12}), true)
 	o.f = o.start(t, 0, oneSession)
 	changed = o.feed(t, order("acme:edifact", "1", 5), order("acme:edifact", "1", 6))[1]
 	require.Equal(t, "NEW", o.f.check(t, "", "acme:api", "known", shaOne).verdict())
@@ -42,7 +42,7 @@ func (o *operated) moveTo(t *testing.T, db *devservices.Database) {
 // stagingOn has its own group and topics, and production's Redis prefix and operator topic.
 func (o *operated) stagingOn(t *testing.T, db *devservices.Database) *operated {
 	t.Helper()
-	s := &operated{bundle: newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: readsX12}), topic: o.topic}
+	s := &operated{bundle: newBundle(t, setup{Hub: o.hub, Partitions: 1, NoTopics: true, Flows: readsX12}), topic: o.topic}
 	s.moveTo(t, db)
 	s.edit(t, "topics:\n", "topics:\n  operator: "+o.topic+"\n")
 	s.edit(t, s.redisPrefix, o.redisPrefix)

@@ -29,20 +29,20 @@ func (b *bundle) awaitWaitOrClean(t *testing.T, f *filter, n int) {
 func TestProcessesRecoverForEachOther(t *testing.T) {
 	t.Parallel()
 	const partitions, each = 4, 150
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: partitions})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: partitions})
 	first, second := b.start(t, 0, withoutRedis()...), b.start(t, 1, withoutRedis()...)
 	backup := b.copyData(t, pg)
-	send := func(shift int) {
+	send := func(shift int, by func(*testing.T, ...message)) {
 		for p := range partitions {
-			b.produce(t, in((p+shift)%partitions, distinctOrders(string(rune('a'+p)), each)...)...)
+			by(t, in((p+shift)%partitions, distinctOrders(string(rune('a'+p)), each)...)...)
 		}
 	}
-	send(0)
+	send(0, b.submit)
 	b.awaitDrained(t)
 	first.term(t)
 	second.term(t)
 	b.putBack(t, pg, backup)
-	send(1)
+	send(1, b.resendRaw)
 	b.launch(t, 0, withoutRedis()...)
 	b.launch(t, 1, withoutRedis()...)
 	b.awaitDrained(t)
@@ -59,7 +59,7 @@ func TestRunningFilterWaitsForRecoveryWithoutRedis(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, Flows: flows})
+			b, pg := bundleOnOwnPostgres(t, setup{Hub: flows == "", Partitions: 2, Flows: flows})
 			orders := func(primary string) []message {
 				all := distinctOrders("a", 50)
 				for i := 0; flows != "" && i < len(all); i++ {
@@ -69,11 +69,11 @@ func TestRunningFilterWaitsForRecoveryWithoutRedis(t *testing.T) {
 			}
 			f := b.start(t, 0, withoutRedis()...)
 			backup := b.copyData(t, pg)
-			b.produce(t, orders("first")...)
+			b.submit(t, orders("first")...)
 			b.awaitDrained(t)
 			end := b.openTransaction(t, b.duplicates, 0)
 			b.putBack(t, pg, backup)
-			b.produce(t, in(1, orders("second")...)...)
+			b.resendRaw(t, in(1, orders("second")...)...)
 			b.awaitWaitOrClean(t, f, 50)
 			end(kgo.TryAbort)
 			b.awaitDrained(t)
@@ -88,10 +88,10 @@ func TestRunningFilterWaitsForRecoveryWithoutRedis(t *testing.T) {
 //suite:full
 func TestDoctorFindsKeysThatRecoveryFoundDelivered(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 2})
 	f := b.start(t, 0, withoutRedis()...)
 	backup := b.copyData(t, pg)
-	b.produce(t, distinctOrders("a", 12)...)
+	b.submit(t, distinctOrders("a", 12)...)
 	b.awaitDrained(t)
 	f.term(t)
 	b.putBack(t, pg, backup)
@@ -99,9 +99,9 @@ func TestDoctorFindsKeysThatRecoveryFoundDelivered(t *testing.T) {
 		create trigger forge before update on dedup_position for each row execute function forge();
 		update dedup_position set seq = seq`)
 	end := b.openTransaction(t, b.duplicates, 0)
-	b.produce(t, in(1, distinctOrders("a", 12)...)...)
+	b.resendRaw(t, in(1, distinctOrders("a", 12)...)...)
 	b.launch(t, 0, withoutRedis()...)
-	b.awaitSQL(t, `select w_offset = 12 from dedup_position where partition = 1`)
+	b.awaitSQL(t, `select w_offset = 12 from dedup_position where not intake and partition = 1`)
 	end(kgo.TryAbort)
 	b.awaitDrained(t)
 	b.requireClean(t, 24)
@@ -115,23 +115,23 @@ func TestDoctorFindsKeysThatRecoveryFoundDelivered(t *testing.T) {
 //suite:full
 func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 3})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 3})
 	f := b.start(t, 0, withoutRedis()...)
 	backup := b.copyData(t, pg)
-	b.produce(t, distinctOrders("a", 10)...)
+	b.submit(t, distinctOrders("a", 10)...)
 	b.awaitDrained(t)
 	f.term(t)
 	b.putBack(t, pg, backup)
 	b.deleteRecords(t, b.clean[0], 0, 1)
-	b.produce(t, in(1, distinctOrders("a", 10)[1:]...)...)
-	b.produce(t, in(2, order("beta:edifact", "a1", 5), order("acme:other", "a1", 5))...)
+	b.resendRaw(t, in(1, distinctOrders("a", 10)[1:]...)...)
+	b.resendRaw(t, in(2, order("beta:edifact", "a1", 5), order("acme:other", "a1", 5))...)
 
 	f = b.launch(t, 0, withoutRedis()...)
-	b.awaitSQL(t, `select w_offset = 2 from dedup_position where partition = 2`)
+	b.awaitSQL(t, `select w_offset = 2 from dedup_position where not intake and partition = 2`)
 	b.awaitWaitOrClean(t, f, 9+2)
 	b.requireClean(t, 9+2)
 	f.awaitLog(t, fmt.Sprintf(`awaited="%s/0 (outputs_gone)"`, b.raw[0]))
-	b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where partition = 0`)
+	b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where not intake and partition = 0`)
 	f.term(t) // a start is quicker than the next check of a blocked partition
 	b.act(t, 0, "recovers from the remaining outputs", withoutRedis(), "repair", b.raw[0]+"/0", "--accept-gap")
 	b.launch(t, 0, withoutRedis()...)
@@ -145,15 +145,15 @@ func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
 //suite:full
 func TestResendsWaitForRecoveryWithoutRedis(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 2})
 	backup := b.copyData(t, pg)
 	f := b.start(t, 0, withoutRedis()...)
-	b.produce(t, distinctOrders("a", 50)...)
+	b.submit(t, distinctOrders("a", 50)...)
 	b.awaitDrained(t)
 	f.term(t)
 	b.putBack(t, pg, backup)
 	end := b.openTransaction(t, b.duplicates, 0)
-	b.produce(t, in(1, distinctOrders("a", 50)...)...)
+	b.resendRaw(t, in(1, distinctOrders("a", 50)...)...)
 	b.awaitWaitOrClean(t, b.launch(t, 0, withoutRedis()...), 50)
 	end(kgo.TryAbort)
 	b.awaitDrained(t)

@@ -39,7 +39,7 @@ func (o *operated) switchOver(t *testing.T, from, to *devservices.Postgres) {
 
 func TestSwitchoverAndBackWithRollingURLChange(t *testing.T) {
 	t.Parallel()
-	b, one, two := bundleOnPair(t, setup{Partitions: 2, Flows: readsX12})
+	b, one, two := bundleOnPair(t, setup{Hub: true, Partitions: 2, Flows: readsX12})
 	o, env := &operated{bundle: b}, expiresSoon(oneSession)
 	filters := []*filter{o.start(t, 0, env...), o.start(t, 1, env...)}
 	first := order("acme:edifact", "first", 5)

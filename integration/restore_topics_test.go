@@ -18,10 +18,10 @@ func TestRestoreToBeforeTheRawTopic(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1})
+			b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 1})
 			b.takeOutputs(t, b.duplicates, 0) // as in any hub that is older than its retention
 			backup := b.copyData(t, pg)
-			b.produce(t, orders("acme:edifact", 0, 100)...)
+			b.submit(t, orders("acme:edifact", 0, 100)...)
 			f := b.start(t, 0, oneSession)
 			b.awaitDrained(t)
 			f.term(t)
@@ -30,7 +30,7 @@ func TestRestoreToBeforeTheRawTopic(t *testing.T) {
 			b.putBack(t, pg, backup)
 			reset(t, b)
 
-			b.produce(t, in0(order("acme:edifact", "0", 5)))
+			b.resendRaw(t, in0(order("acme:edifact", "0", 5)))
 			b.start(t, 0, oneSession)
 			b.awaitDrained(t)
 			b.requireClean(t, 150)
@@ -45,9 +45,9 @@ func TestRestoreToBeforeTheRawTopic(t *testing.T) {
 //suite:full
 func TestRestoreAfterCleanWasRecreated(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 1})
 	filter := func(messages []message) {
-		b.produce(t, messages...)
+		b.submit(t, messages...)
 		f := b.start(t, 0, oneSession)
 		b.awaitDrained(t)
 		f.term(t)

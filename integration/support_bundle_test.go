@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -29,6 +30,7 @@ const deleteWithin = 5 * time.Second
 
 // setup says how a bundle differs from the usual one.
 type setup struct {
+	Hub        bool     // the preset with splitting, as support_hub_test.go describes
 	Topics     []string // last parts of the raw topics' names; default "as2"
 	Partitions int      // of every topic; default 4
 	Flows      string   // YAML list items, one a line, put before the built-in rules
@@ -56,6 +58,7 @@ type bundle struct {
 	restricted  string   // host:port for the program, which is held to its rights there; "": brokers
 	redisUser   string   // ACL user of the filter; "": default
 	partitions  int
+	hub         bool
 	config      string // path of dedup.yaml
 	dir         string
 	db          *devservices.Database
@@ -63,8 +66,10 @@ type bundle struct {
 	client *kgo.Client // produces
 	admin  *kadm.Client
 
-	mu   sync.Mutex
-	sent []sent
+	mu      sync.Mutex
+	sent    []sent
+	waiting []part
+	batches atomic.Int32 // numbers their interchanges
 }
 
 func newBundle(t *testing.T, s setup) *bundle {
@@ -74,7 +79,7 @@ func newBundle(t *testing.T, s setup) *bundle {
 		id: string(id), group: id.Group(), redisPrefix: id.RedisPrefix(),
 		duplicates: id.Duplicates(), deadLetter: id.DeadLetter(),
 		partitions: max(s.Partitions, 0), dir: t.TempDir(), brokers: shared.services.KafkaBrokers,
-		restricted: shared.services.KafkaRestricted,
+		restricted: shared.services.KafkaRestricted, hub: s.Hub,
 	}
 	if b.partitions == 0 {
 		b.partitions = 4
@@ -91,6 +96,9 @@ func newBundle(t *testing.T, s setup) *bundle {
 	}
 	b.connect(t)
 	b.grantRights(t, s)
+	if b.hub {
+		b.prepareHub(t)
+	}
 	t.Cleanup(func() { b.deleteTopics(t) })
 	b.createDatabase(t, s)
 	b.writeConfig(t, s)
@@ -162,6 +170,9 @@ func (b *bundle) writeConfig(t *testing.T, s setup) {
 		c.Brokers = []string{b.restricted}
 		c.Settings["kafka.sasl"] = fmt.Sprintf("{mechanism: PLAIN, username: %s, password: %s}",
 			devservices.UserFilter, devservices.RestrictedPassword(devservices.UserFilter))
+	}
+	if b.hub {
+		maps.Copy(c.Settings, rig.Settings{"preset": "hub", "channels": "[" + strings.Join(hubChannels, ", ") + "]", "topics.intake": "'intake.{raw}'"})
 	}
 	if b.redisUser != "" {
 		maps.Copy(c.Settings, rig.Settings{"redis.username": b.redisUser, "redis.password": redisPassword, "redis.timeout": "3s"})
