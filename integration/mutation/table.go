@@ -21,10 +21,49 @@ const (
 	contract    = "./ledger"
 	bothTiers   = "./ledger/ledgertest"
 	crash       = "./integration/crash"
+	splitStage  = "./internal/intake"
+	verdicts    = "./integration/verdicts"
+	presetCase  = "TestCases/8-preset.txt/"
 	everyStep   = "TestCrashAtEveryStep"
 )
 
 var controls = []control{
+	{
+		name:    "split stage: all parts of a file have one number",
+		file:    "internal/intake/file.go",
+		changes: []change{{`split.Position(i+1, `, `split.Position(1, `}},
+		in:      splitStage, test: "TestPartsShareNoKey", says: `should have \d item`,
+	},
+	{
+		name:    "split stage: a restored position counts, although the group is further",
+		file:    "internal/intake/position.go",
+		changes: []change{{`p.W = row.W.Max(at);`, `p.W = row.W;`}},
+		in:      integration, test: "TestPostgresPutBackBetween/stopped", says: `was split twice`,
+	},
+	{
+		name:    "preset: each channel keeps its own documents",
+		file:    "internal/rules/key_channels.go",
+		changes: []change{{`= ledger.SharedScope(f.scope),`, `= f.scope,`}},
+		in:      integration, test: "TestOneKeyInTwoTopicsAndTwoProcesses", says: `law 2: .* are both in clean`,
+	},
+	{
+		name:    "preset: an undeclared change passes as a version",
+		file:    "internal/rules/key_document.go",
+		changes: []change{{`if c.Declared && keyed.OnDrift`, `if keyed.OnDrift`}},
+		in:      crash, test: everyStep, says: `doubled: law 2: .* "correction"`,
+	},
+	{
+		name:    "preset: a version passes twice within one chunk",
+		file:    "migrations/current/dedup_on_drift_3.sql",
+		changes: []change{{`'SEEN' or versions && chunk_delivered`, `'SEEN'`}},
+		in:      verdicts, test: presetCase + "A regenerated change does not set a quantity back", says: `\+send .* DRIFT correction`,
+	},
+	{
+		name:    "preset: an order passes behind its cancellation",
+		file:    "migrations/current/dedup_follows_1.sql",
+		changes: []change{{`'change' = all(p_delivered)`, `'change' = any(p_delivered)`}},
+		in:      verdicts, test: presetCase + "An order does not pass behind a cancellation, a replacement or an unknown code", says: `\+send .* DRIFT correction`,
+	},
 	{
 		name:    "an original in the committing batch counts as compacted",
 		file:    "processor/classifier_checks.go",
