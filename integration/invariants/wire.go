@@ -98,9 +98,9 @@ func isOurs(name string) bool { return strings.HasPrefix(strings.ToLower(name), 
 // allowed are the filter's headers by output topic (docs/reference/headers.md).
 var allowed = map[Kind]string{
 	Clean: " dedup-key dedup-scope dedup-id dedup-status dedup-origin dedup-first-seen-at dedup-expires-at dedup-payload-sha256" +
-		" dedup-reason dedup-matched dedup-envelope dedup-aliases dedup-replay-id dedup-version-of ",
+		" dedup-reason dedup-matched dedup-envelope dedup-namespace dedup-aliases dedup-replay-id dedup-version-of ",
 	Duplicates: " dedup-topic-id dedup-key dedup-scope dedup-status dedup-origin dedup-first-seen-at dedup-expires-at dedup-first-origin dedup-first-id" +
-		" dedup-first-payload-sha256 dedup-payload-sha256 dedup-retry-count dedup-reason dedup-matched dedup-envelope dedup-aliases dedup-payload dedup-payload-bytes ",
+		" dedup-first-payload-sha256 dedup-payload-sha256 dedup-retry-count dedup-reason dedup-matched dedup-envelope dedup-namespace dedup-aliases dedup-payload dedup-payload-bytes ",
 	DeadLetter: " dedup-input-key dedup-input-scope dedup-input-attempt dedup-topic-id dedup-key dedup-scope dedup-status dedup-origin dedup-payload-sha256 dedup-reason dedup-payload dedup-payload-bytes dedup-timestamp ",
 }
 
@@ -173,6 +173,9 @@ func headerFaults(o *Observation, out *Output, s *Sent) (faults []error) {
 	}
 	if got := Header(out.Record, "dedup-scope"); seen["dedup-scope"] && got != s.Account() {
 		faults = append(faults, fmt.Errorf("dedup-scope %q, wanted %q", got, s.Account()))
+	}
+	if got := Header(out.Record, "dedup-namespace"); seen["dedup-namespace"] && !strings.HasSuffix(s.LedgerScope(), ":"+got) {
+		faults = append(faults, fmt.Errorf("dedup-namespace %q, wanted that of %s", got, s.LedgerScope()))
 	}
 	if got, want := Header(out.Record, "dedup-id"), o.IDOf(out.Origin); out.Kind == Clean && got != want {
 		faults = append(faults, fmt.Errorf("dedup-id %q, wanted %q", got, want))
