@@ -26,7 +26,7 @@ func (s *stage) runImport(ctx context.Context) error {
 	return nil
 }
 
-// measureImport spreads the files over a year, because each month adds to a lookup.
+// measureImport spreads the files over the window, because each month adds to a lookup.
 func (s *stage) measureImport(ctx context.Context, name string) (f figures, err error) {
 	set, err := s.prepareFor(ctx, name, name, partitions, s.create, "raw-ingest."+name)
 	if err != nil {
@@ -36,7 +36,7 @@ func (s *stage) measureImport(ctx context.Context, name string) (f figures, err 
 	defer s.drop(ctx, set.db)
 	folder, err := os.MkdirTemp(s.dir, "")
 	for n := int64(0); n < s.o.messages && err == nil; n += s.o.imports {
-		path, at := filepath.Join(folder, fmt.Sprint(n, ".x12")), time.Now().AddDate(-1, 0, int(360*n/s.o.messages))
+		path, at := filepath.Join(folder, fmt.Sprint(n, ".x12")), time.Now().AddDate(0, 0, int(170*n/s.o.messages)-170)
 		err = cmp.Or(os.WriteFile(path, invoiceFile(&s.flows[0], n, min(s.o.imports, s.o.messages-n)), 0o600), os.Chtimes(path, at, at))
 	}
 	if err != nil {
