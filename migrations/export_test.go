@@ -41,5 +41,5 @@ func ReplacePayloadIndex(ctx context.Context, url string) error {
 		return err
 	}
 	defer db.Close()
-	return buildIndexes(ctx, db, slog.New(slog.DiscardHandler))
+	return buildIndexes(ctx, db, slog.New(slog.DiscardHandler), false)
 }

@@ -49,9 +49,20 @@ do $$ begin
     end if;
 end $$`
 
+// A new ledger has no writers to spare, and concurrent builds would be most of its migration.
+const indexNewLedgerSQL = `
+do $$ declare u record; begin
+    for u in select * from (` + unindexedMonthsSQL + `) m where to_regclass(quote_ident(part)) is null loop
+        execute format('create index %I on %I %s', u.part, u.month, u.definition);
+        if u.parent <> '' then
+            execute format('alter index %I attach partition %I', u.parent, u.part);
+        end if;
+    end loop;
+end $$`
+
 // buildIndexes builds the online indexes month by month without blocking writes, and then
 // drops the hash index that one of them replaces. An interrupted run is resumed by the next.
-func buildIndexes(ctx context.Context, db *sql.DB, log *slog.Logger) error {
+func buildIndexes(ctx context.Context, db *sql.DB, log *slog.Logger, newLedger bool) error {
 	conn, err := db.Conn(ctx)
 	if err != nil {
 		return err
@@ -64,6 +75,9 @@ func buildIndexes(ctx context.Context, db *sql.DB, log *slog.Logger) error {
 		return err
 	}
 	_, err = conn.ExecContext(ctx, dropEmptyTreeSQL)
+	if err == nil && newLedger {
+		_, err = conn.ExecContext(ctx, indexNewLedgerSQL)
+	}
 	for err == nil {
 		err = indexNextMonth(ctx, conn, log)
 	}

@@ -103,7 +103,7 @@ func (u *upgrade) attempt(ctx context.Context) error {
 		err = fmt.Errorf("applying migrations: %w", Brief(err))
 	} else if !u.grantsDue {
 		// Running programs keep their functions until the indexes that the new ones need are built.
-		if err = buildIndexes(ctx, db, o.Logger); err != nil {
+		if err = buildIndexes(ctx, db, o.Logger, false); err != nil {
 			err = fmt.Errorf("building indexes (running processes go on; run `dedup migrate up` again to finish): %w", err)
 		}
 	}
@@ -118,7 +118,7 @@ func (u *upgrade) attempt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := buildIndexes(ctx, db, o.Logger); err != nil {
+	if err := buildIndexes(ctx, db, o.Logger, len(applied) > 0 && applied[0].Source.Version == 1); err != nil {
 		return fmt.Errorf("building indexes (the schema is usable; run `dedup migrate up` again to finish): %w", err)
 	}
 	return nil
