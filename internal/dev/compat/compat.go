@@ -52,26 +52,7 @@ func Check(ctx context.Context, dir string, w io.Writer) error {
 	if err := released.Build(ctx, now.dir, now.program); err != nil {
 		return err
 	}
-	var failures []error
-	for i, r := range releases {
-		fmt.Fprintln(w, "release", r)
-		program, err := r.Program(ctx)
-		if err != nil {
-			return err
-		}
-		if err := report(ctx, version{dir: sources[i], program: program}, now, w); err != nil {
-			failures = append(failures, fmt.Errorf("release %s: %w", r, err))
-		}
-	}
-	return errors.Join(failures...)
-}
-
-func report(ctx context.Context, old, now version, w io.Writer) error {
-	broken := 0
-	for _, area := range []struct {
-		name    string
-		compare comparison
-	}{
+	areas := []area{
 		{"Go packages", compareGoAPI},
 		{"commands and flags", keepsAll(commands)},
 		{"settings", keepsAll(settings)},
@@ -79,7 +60,29 @@ func report(ctx context.Context, old, now version, w io.Writer) error {
 		{"OpenAPI", compareOpenAPI},
 		{"names", compareNames},
 		{"migrations", keepsAll(migrationHashes)},
-	} {
+	}
+	var failures []error
+	for i, r := range releases {
+		fmt.Fprintln(w, "release", r)
+		program, err := r.Program(ctx)
+		if err != nil {
+			return err
+		}
+		if err := report(ctx, areas, version{dir: sources[i], program: program}, now, w); err != nil {
+			failures = append(failures, fmt.Errorf("release %s: %w", r, err))
+		}
+	}
+	return errors.Join(failures...)
+}
+
+type area struct {
+	name    string
+	compare comparison
+}
+
+func report(ctx context.Context, areas []area, old, now version, w io.Writer) error {
+	broken := 0
+	for _, area := range areas {
 		r, err := area.compare(ctx, old, now)
 		if err != nil {
 			return fmt.Errorf("%s: %w", area.name, err)
@@ -99,14 +102,18 @@ func report(ctx context.Context, old, now version, w io.Writer) error {
 	return nil
 }
 
-// keepsAll requires every item of the release to be in the working tree too.
+// keepsAll requires every item of the release to be in the working tree too. It lists that
+// tree once for all releases.
 func keepsAll(list func(context.Context, version) ([]string, error)) comparison {
+	var after []string
 	return func(ctx context.Context, old, now version) (result, error) {
 		before, err := list(ctx, old)
 		if err != nil {
 			return result{}, err
 		}
-		after, err := list(ctx, now)
+		if after == nil {
+			after, err = list(ctx, now)
+		}
 		return missing(before, after), err
 	}
 }
