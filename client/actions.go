@@ -74,7 +74,7 @@ type ResendResponse struct {
 
 // ReopenRequest is the body of POST /v1/reopen.
 type ReopenRequest struct {
-	Scope  string `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:edifact" doc:"tenant:flow; the tenant is optional as in check-and-register"`
+	Scope  string `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:as2" doc:"tenant:flow; the tenant is optional as in check-and-register"`
 	Key    string `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" example:"order-1" doc:"dedup key; a non-canonical key becomes hdr:<encoded>"`
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"partner will resend" doc:"why you are doing this, for the audit log"`
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`

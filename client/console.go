@@ -87,6 +87,13 @@ type GroupMember struct {
 	Partitions int    `json:"partitions"`
 }
 
+// FlowWarnings is the response of GET /v1/flows/warnings.
+type FlowWarnings struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Items []Finding `json:"items" nullable:"false"`
+}
+
 // Names is the response of GET /v1/names.
 type Names struct {
 	_ struct{} `additionalProperties:"true"`

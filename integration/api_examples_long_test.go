@@ -92,7 +92,7 @@ func sendExampleInvoices(t *testing.T, b *bundle, env []string) {
 		runIn(t, dir, env, pythonTool(t, "python"), "python/sender.py", "INV-41", "inbox/1-invoice.edi")
 	}
 	require.Equal(t, 2, ask[int](t, b, "select count(*) from sent_invoice"))
-	runIn(t, dir, env, dedup, "outbox", "relay", "--once", "--database", b.db.OwnerURL, "--topic", "intake."+b.raw[0], "--scope", "acme:edifact")
+	runIn(t, dir, env, dedup, "outbox", "relay", "--once", "--database", b.db.OwnerURL, "--topic", "intake."+b.raw[0], "--scope", "acme:as2")
 }
 
 // redeliverFirst waits for n clean records, appends the first one again and returns its offset.

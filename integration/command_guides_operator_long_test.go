@@ -165,7 +165,7 @@ func audit(term *terminal) {
 	const invoice = "UNB+UNOC:3+NORDWIND:14+ACME:14+261102:0930+77001'UNH+1+INVOIC:D:96A:UN'BGM+380+INV-42+9'DTM+137:20261102:102'MOA+77:1687.40'UNT+5+1'UNZ+1+77001'"
 	for _, edits := range [][]string{nil, {":0930", ":1015"}, {"1687", "1787", "77001", "77002"}} {
 		term.write("invoice.edi", invoice, edits...)
-		term.run(produceEDI + "-p 0 invoice.edi")
+		term.run(produceEDI+"-p 0 invoice.edi", "acme:edi", "acme:as2")
 	}
 	term.drained()
 	term.run("DEDUP_TOKEN_FILE=maria dedup release raw-ingest.edi/0/2 --reason 'INC-88: corrected invoice' && cp auditor token")
@@ -173,7 +173,7 @@ func audit(term *terminal) {
 	term.follow("export", "https://dedup.example.com", "http://"+term.listen)
 	term.followAll("dedup search", "dedup explain raw")
 	term.compare("evidence.html", "This message arrived 3 times\n1787.40\nmaria", term.read("evidence.html"))
-	term.followAll("dedup actions", "dedup actions --since", "dedup explain acme:edi", "dedup report")
+	term.followAll("dedup actions", "dedup actions --since", "dedup explain acme:as2", "dedup report")
 	term.says("INC-88", "dedup actions --tenant acme")
 	term.exits(1, "dedup actions --tenant globex")
 	for _, search := range []string{"INV-42 --since 2024-01-01 --archive", "INV-42 --thorough", "--file invoice.edi"} {

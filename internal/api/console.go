@@ -9,6 +9,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/review"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
 
@@ -20,6 +21,7 @@ type Console struct {
 	Doctor func(context.Context) (*client.Findings, error) // nil without Kafka
 
 	Archived      func(context.Context) ([]client.ArchivedMonth, error)
+	KeptApart     func(context.Context, *rules.Set, ledger.Tenants) ([]client.Finding, error)
 	Reviews       Reviews
 	Trail         func(context.Context, []ledger.Event) (*review.Trail, error)               // optional
 	Deadlines     func(context.Context, []ledger.Sighting) (map[int]*client.Deadline, error) // optional
@@ -32,6 +34,9 @@ func (s *server) consoleRoutes() {
 	s.fileKeysRoute()
 	s.reviewRoutes()
 	s.partnerRoutes()
+	handle(s, &huma.Operation{
+		OperationID: "flowWarnings", Method: http.MethodGet, Path: "/v1/flows/warnings", Summary: "List the flows whose numbered documents are kept apart",
+	}, auth.RoleRead, s.flowWarnings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
 		OperationID: "names", Method: http.MethodGet, Path: "/v1/names", Summary: "List known scopes and raw topics, for suggestions",
 	}, auth.RoleRead, s.names, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)

@@ -53,6 +53,28 @@ func (s *server) flows(ctx context.Context, in *flowsInput) (*output[client.Flow
 	return &output[client.Flow]{Body: flow}, nil
 }
 
+func (s *server) flowWarnings(ctx context.Context, in *TenantInput) (*output[client.FlowWarnings], error) {
+	tenants, problem := in.tenants(clientOf(ctx))
+	if problem != nil {
+		return nil, problem
+	}
+	out := &output[client.FlowWarnings]{client.FlowWarnings{Items: []client.Finding{}}}
+	if !s.cfg.Flows.Set.Preset().Hub {
+		return out, nil
+	}
+	found, err := s.cfg.Console.KeptApart(ctx, s.cfg.Flows.Set, tenants)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	for _, f := range found {
+		if !clientOf(ctx).AllTenants() { // the settings name other tenants and their flows
+			f.Repair = "ask the hub's operator to run dedup doctor"
+		}
+		out.Body.Items = append(out.Body.Items, f)
+	}
+	return out, nil
+}
+
 // invalidField reports one invalid field.
 func invalidField(code, at, message string) *Problem {
 	return newProblem(code, at+": "+message, client.FieldError{Location: at, Message: message})

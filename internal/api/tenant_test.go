@@ -45,6 +45,7 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"POST /v1/review/dismiss":           {"", `{"tenant":"beta","until":"2026-11-29T14:02:11Z","reason":"x"}`, client.CodeScopeForbidden},
 		"GET /v1/partners":                  {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/partners/messages":         {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/flows/warnings":            {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/names":                     {"", "", "own data"},
 		"GET /v1/archive":                   {"", "", client.CodeScopeForbidden},
 		"POST /v1/replays/{id}/resume":      {"", `{"reason":"x"}`, client.CodeScopeForbidden},

@@ -115,7 +115,7 @@ func newExplain(p *program) *cobra.Command {
 			"ledger between --since and --until.\n\n" +
 			"-o html writes evidence for auditors: one printable file with the parties, copies, differences and\n" +
 			"decisions. Differences need the role payload. It exits with 1 if the file says that it is incomplete.",
-		Example:     "  dedup explain duplicates/3/1290\n  dedup explain acme:edifact 'edifact:4098765000014:14/4012345000023:14/77001'\n  dedup explain duplicates/3/1290 -o html > evidence.html",
+		Example:     "  dedup explain duplicates/3/1290\n  dedup explain acme:as2 'edifact:4098765000014:14/4012345000023:14/77001'\n  dedup explain duplicates/3/1290 -o html > evidence.html",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer, formats: "table json jsonl csv html"},
 		Args:        arguments(cobra.RangeArgs(1, 2)),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -37,7 +37,7 @@ func newSearch(p *program) *cobra.Command {
 			"and by every key in its content, so a modified copy finds the original. A month that the search did not\n" +
 			"finish is named on stderr; the exit code is then 1, unless the argument was found as a whole key. --open\n" +
 			"lists items of any age that await review instead. Needs `dedup run` or `dedup serve`.",
-		Example: "  dedup search RE-2026-0042\n  dedup search 'edifact:4098765000014:14/*' --scope acme:edifact\n" +
+		Example: "  dedup search RE-2026-0042\n  dedup search 'edifact:4098765000014:14/*' --scope acme:as2\n" +
 			"  dedup search --scope 'acme:*' --file invoice.xml --since 400d -o csv\n  dedup search --open drift",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.MaximumNArgs(1)),

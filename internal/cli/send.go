@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/app"
 	"dedupledger/internal/command/files"
 	"dedupledger/internal/command/send"
 	"dedupledger/internal/connect/clients"
@@ -31,7 +32,7 @@ func newSend(p *program) *cobra.Command {
 			"is a record. If a filter runs, it prints each verdict, the raw record's address and its output topic.\n\n" +
 			"It exits with 1 if a file was not sent or an awaited verdict did not come, not for a duplicate or an\n" +
 			"INVALID file. To see the verdicts without delivering anything, use `dedup try`.",
-		Example: "  dedup send invoice.edi --scope acme:edi\n" +
+		Example: "  dedup send invoice.edi --scope acme:as2\n" +
 			"  dedup send ./inbox --scope acme:sftp --topic raw-ingest.sftp -o csv",
 		Annotations: map[string]string{heading: underRun, opens: opensAll, formats: "table json jsonl csv"},
 		Args:        arguments(cobra.MinimumNArgs(1)),
@@ -47,7 +48,7 @@ func newSend(p *program) *cobra.Command {
 }
 
 func (s *sendCommand) options() (*send.Options, error) {
-	o := &send.Options{Topic: s.topic, Wait: 30 * time.Second, MustWait: s.wait != ""}
+	o := &send.Options{Topic: s.topic, Wait: 30 * time.Second, MustWait: s.wait != "", KeptApart: app.KeptApart}
 	if _, err := lookUp(s.headers); err != nil {
 		return nil, err
 	}

@@ -34,10 +34,11 @@ type Config struct {
 
 	SchemaRegistry SchemaRegistry
 
-	Preset       string // rules.PresetAuto counts as rules.PresetHub until FollowLedger
-	Channels     []string
-	BuiltinRules bool         // the built-in rules follow Flows
-	Flows        []rules.Rule // the user's own
+	Preset        string // rules.PresetAuto counts as rules.PresetHub until FollowLedger
+	Channels      []string
+	SeparateFlows []string     // globs
+	BuiltinRules  bool         // the built-in rules follow Flows
+	Flows         []rules.Rule // the user's own
 
 	Places map[string]setting.Place // source of each explicitly set key
 }

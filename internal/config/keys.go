@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"dedupledger/internal/rules"
@@ -36,7 +37,14 @@ func (c *Config) keys() []key {
 		return nil
 	})
 	channels.defaultValue = rules.DefaultChannels
-	return append(all, choice("preset", &c.Preset, rules.PresetNone, rules.PresetNone, rules.PresetHub, rules.PresetAuto), channels, flag("builtin_rules", &c.BuiltinRules, "true"))
+	separate := list("separate_flows", &c.SeparateFlows, func(glob string) error {
+		if !strings.Contains(glob, ":") {
+			return errors.New(`write tenant:flow or a glob, as ["acme:test", "*:archive"]`)
+		}
+		_, err := rules.MatchScopes(glob)
+		return err
+	})
+	return append(all, choice("preset", &c.Preset, rules.PresetNone, rules.PresetNone, rules.PresetHub, rules.PresetAuto), channels, separate, flag("builtin_rules", &c.BuiltinRules, "true"))
 }
 
 func (c *Config) logKeys() []key {

@@ -158,6 +158,7 @@ func meanings() map[string]string {
 		"otel.endpoint":              "URL of an OTLP/HTTP receiver for [traces](monitoring.md#tracing), such as `http://collector:4318`. Unset disables tracing",
 		"otel.sample_ratio":          "Fraction of batches, and of requests without `traceparent`, to trace: 0 to 1",
 		"preset":                     "`hub` makes each numbered document [its own key](documents.md#preset), whatever envelope or channel brought it. `auto` is `hub` with splitting for a new ledger, and otherwise what the ledger has. A change needs an activation",
+		"separate_flows":             "Globs of the `tenant:flow` whose numbered documents are kept apart on purpose. It only ends the warning, and needs no activation",
 		"channels":                   "Under `preset: hub`, the flows of a tenant that share the keys of numbered documents. A change needs an activation",
 		"builtin_rules":              "Apply the built-in rules after yours. If `false`, records of a flow without a rule are INVALID `flow.unknown`",
 	}

@@ -17,6 +17,7 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/monitor"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
@@ -57,8 +58,9 @@ type checker struct {
 	who     acl.Principal
 	kafka   *kgo.Client
 	adm     *kadm.Client
-	conn    *pgx.Conn // nil: PostgreSQL does not answer
-	ledger  uuid.UUID // zero if the ledger is missing or unusable
+	conn    *pgx.Conn  // nil: PostgreSQL does not answer
+	ledger  uuid.UUID  // zero if the ledger is missing or unusable
+	inUse   *rules.Set // nil if the active rules were not read
 	report  topics.Report
 	found   Findings
 	clocks  []Reading
@@ -80,7 +82,7 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 	areas := []func(context.Context){
 		p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkSnapshots, p.onLedger(p.checkRegistration), p.onLedger(p.checkRules),
 		p.checkRedis, p.checkRegistry, p.checkSignIn, p.checkClocks, p.checkGroup, p.checkPositions, p.checkSplitStage, p.checkBatches,
-		p.onLedger(p.checkLedger), p.onLedger(p.checkReview), p.onLedger(p.checkDecisions), p.onLedger(p.checkArchive), p.checkDeep,
+		p.onLedger(p.checkLedger), p.onLedger(p.checkReview), p.onLedger(p.checkDecisions), p.onLedger(p.checkArchive), p.checkChannels, p.checkDeep,
 	}
 	if o.Drained {
 		areas = []func(context.Context){p.connect, p.checkSplitStage, p.checkDrained}

@@ -77,6 +77,7 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 		theirs, _ := stored.Rules()
 		set = cmp.Or(theirs, set)
 	}
+	p.inUse = set
 	for _, rule := range set.Observing() {
 		r.Observing = append(r.Observing, strings.TrimSpace(rule.Match.Value+" "+rule.Key.Value)+" ("+rule.Mode.At.String()+")")
 	}

@@ -16,6 +16,7 @@ import (
 	"dedupledger/internal/command/files"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/rules"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
@@ -42,21 +43,24 @@ type Options struct {
 	Wait     time.Duration
 	MustWait bool
 	Progress files.Progress
+	// KeptApart, if set, warns of the tenant's flows after documents were sent.
+	KeptApart func(ctx context.Context, c *config.Config, set *rules.Set, scope string, numbered bool) []string
 }
 
 // sender is the state of one run.
 type sender struct {
 	*Options
 	target
-	client *kgo.Client
-	admin  *kadm.Client
-	report *Report
-	sent   []Result // without verdicts, in order
+	client  *kgo.Client
+	admin   *kadm.Client
+	report  *Report
+	traffic rules.Traffic
+	sent    []Result // without verdicts, in order
 }
 
 // Run sends the files in order. The report is nil if it failed before the first one.
 func Run(ctx context.Context, o *Options) (*Report, error) {
-	s := &sender{Options: o}
+	s := &sender{Options: o, traffic: rules.Traffic{}}
 	if err := s.connect(); err != nil {
 		return nil, err
 	}
@@ -78,6 +82,9 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 		err = s.await(ctx, outputs, verdicts)
 	}
 	s.report.add(s.sent, verdicts)
+	for scope, numbered := range s.traffic {
+		s.report.Warnings = append(s.report.Warnings, o.KeptApart(ctx, o.Config, s.set, scope, numbered)...)
+	}
 	if n := files.Failures(s.report.Skipped); n > 0 {
 		err = errors.Join(err, fmt.Errorf("%s could not be sent", files.Counted(n, "file")))
 	}
@@ -123,6 +130,9 @@ func (s *sender) produceAll(ctx context.Context) error {
 			}
 			chunk = append(chunk, rec)
 			s.warnOfBatch(&rec)
+			if s.KeptApart != nil && s.set.Preset().Hub && rec.Line == 0 {
+				s.traffic.Add(s.set, s.scope, rec.Value)
+			}
 		}
 	}
 	return s.produce(ctx, chunk)

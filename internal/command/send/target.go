@@ -28,6 +28,7 @@ type target struct {
 	scope    topics.Scope
 	key      []byte
 	headers  []kgo.RecordHeader
+	set      *rules.Set
 	flow     *rules.Flow // nil if no rule matches
 	reader   *files.Reader
 	existing []string // the topics that this login sees
@@ -96,14 +97,14 @@ func (s *sender) nameScope() error {
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
-	s.scope, s.headers = s.Scope, s.Headers
+	s.set, s.scope, s.headers = set, s.Scope, s.Headers
 	switch r, given := s.route, s.Scope != (topics.Scope{}); {
 	case r.Fixed() && given && s.Scope != r.Scope:
 		return badChoice("--scope: every record of %s belongs to %s", r.Raw, r.Scope)
 	case r.Fixed():
 		s.scope = r.Scope
 	case !given:
-		return badChoice("name the files' tenant and flow, as in --scope acme:edi")
+		return badChoice("name the files' tenant and flow, as in --scope acme:as2")
 	case r.Tenant != "" && r.Tenant != s.Scope.Tenant:
 		return badChoice("--scope: %s belongs to the tenant %s", r.Raw, r.Tenant)
 	default:

@@ -99,7 +99,7 @@ func requireMade(t *testing.T, name, want string) {
 
 // settingsSections are the headings of the reference, each with the first parts of its keys.
 var settingsSections = [][2]string{
-	{"General", "preset channels log http"},
+	{"General", "preset channels separate_flows log http"},
 	{"Kafka", "kafka"},
 	{"Topics", "topics schema_registry"},
 	{"Processor", "processor"},

@@ -17,9 +17,16 @@ export async function flows(view) {
   const totals = () => get("/v1/totals", { since: hoursAgo(6 * 24), by: "day" });
   return [
     heading("Flows", "Open a flow to see its rules or to try a file against them", filters(view, { scope: "tenant:flow" }, "Open")),
+    later(warnings()),
     card("Active in the last 7 days", live(30, totals, flowTable)),
     view.me.allTenants && card("Lag", live(STATUS_SECONDS, () => get("/v1/status"), lagTable)),
   ];
+}
+
+/** @param {string} [tenant] */
+async function warnings(tenant) {
+  const { items } = await get("/v1/flows/warnings", { tenant });
+  return items.map((f) => notice("warn", f.text, f.repair && h("div", {}, "Repair: ", code(f.repair))));
 }
 
 /** @param {Api["Totals"]["windows"]} windows @returns {Column<Api["HourItem"]>} */
@@ -70,6 +77,7 @@ async function flow(name, file) {
   const trial = [h("div", "column", dropZone(file, "See which key it gets. Nothing is registered.")), file && later(tryFile(scope, file))];
   return [
     heading(scope, `Keys are unique within ${ledgerScope}`, link(url("/", { tenant, flow, range: "30d" }), "Show traffic", "button")),
+    later(warnings(tenant)),
     h(
       "div",
       "pair start",

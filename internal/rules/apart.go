@@ -1,0 +1,73 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// Traffic has the scopes that carry EDI or numbered documents. The value is false if only the
+// envelopes were read. A tenant's shared ledger scope stands for any of its channels.
+type Traffic map[string]bool
+
+// Add notes what a record holds.
+func (t Traffic) Add(set *Set, scope topics.Scope, value []byte) {
+	if name := scope.String(); !t[name] {
+		keyed := NewKeyer(set).WholeKey(scope, value, func(string, int) ([]byte, bool) { return nil, false })
+		numbered := slices.ContainsFunc(append(keyed.Aliases, keyed.Key.Key), ledger.HasNumber)
+		if scheme, _, _ := strings.Cut(keyed.Key.Key, ":"); numbered || scheme == msgkey.EDIFACT || scheme == msgkey.X12 {
+			t[name] = numbered
+		}
+	}
+}
+
+// Apart is a cause for which some flows do not share their numbered documents.
+type Apart struct{ Cause, Remedy string }
+
+// KeptApart returns the scopes whose documents can pass twice, by cause. It ignores modes, so that
+// a misnamed flow shows while it is still observed.
+func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[Apart][]string {
+	var flows []*Flow
+	first, several := map[string]string{}, map[string]bool{} // the ledger scopes of each tenant
+	for scope, numbered := range traffic {
+		tenant, place := ledger.Tenant(scope), ledger.SharedScope(scope)
+		if scope != place {
+			f, known := s.Flow(scope)
+			if !known || intended(scope) || f.ownKeys && !numbered {
+				continue
+			}
+			if f.whyApart() != (Apart{}) {
+				flows, place = append(flows, f), f.space
+			}
+		}
+		if first[tenant] == "" {
+			first[tenant] = place
+		}
+		several[tenant] = several[tenant] || first[tenant] != place
+	}
+	all := map[Apart][]string{}
+	for _, f := range flows {
+		if why := f.whyApart(); several[ledger.Tenant(f.scope)] || !f.ownKeys && !traffic[f.scope] {
+			all[why] = append(all[why], f.scope)
+		}
+	}
+	return all
+}
+
+func (f *Flow) whyApart() Apart {
+	const passes = ", so a copy on another flow of the tenant passes again"
+	_, name, _ := strings.Cut(f.scope, ":")
+	switch channels := f.set.preset.Channels; {
+	case !f.ownKeys:
+		return Apart{"a flow without aliases is outside the preset, so a copy in a new envelope or on another flow can pass again", "set aliases: [document] in its rule, in place of aliases: []"}
+	case f.set.rules[f.chosen.namespace].Namespace.Value != "":
+		return Apart{"the flow has a namespace" + passes, "remove namespace from its rule"}
+	case !slices.Contains(channels, name):
+		return Apart{name + " is not a channel" + passes, fmt.Sprintf("set channels: [%s]", strings.Join(append(slices.Clip(channels), name), ", "))}
+	}
+	return Apart{}
+}
