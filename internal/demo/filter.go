@@ -46,7 +46,7 @@ func newFilter(folder string, o *Options, at *front, e *devservices.Embedded) (*
 	if err := os.Mkdir(f.archive, 0o750); err != nil {
 		return nil, fmt.Errorf("creating the archive directory: %w", err)
 	}
-	flows := "preset: hub\n"
+	flows := "preset: hub\nseparate_flows: ['*:edifact', '*:x12']\n"
 	if o.Lenient {
 		flows += "flows: [{match: '*:*', lenient: true}]\n"
 	}
