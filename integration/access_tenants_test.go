@@ -101,6 +101,8 @@ func (h *hub) actionProbes() map[string]string {
 		`POST /v1/redrive {"places":["` + h.raw[0] + `/0/3","` + h.deadLetter + `/0/0"]` + dry:              `^200 .*no_unz.*no_unz`,
 
 		`POST /v1/redrive {"reasonCode":"edifact.no_unz"` + dry:                  `^200 .*no_unz`,
+		`POST /v1/reject {"place":"` + h.raw[0] + `/0/0"` + dry:                  `^200 .*acme`,
+		`POST /v1/reject {"place":"` + h.clean[0] + `/0/0"` + dry:                `^200 .*acme`,
 		`POST /v1/reopen {"scope":"acme:as4","key":"k"` + dry:                    `^200 .*acme`,
 		`POST /v1/replays {"topic":"` + h.raw[0] + `","offsets":["0:0-3"]` + dry: `^200 .*"new":1,"seen":1,"drift":1,"invalid":1`,
 

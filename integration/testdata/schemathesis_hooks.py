@@ -9,7 +9,7 @@ from schemathesis.openapi.checks import RejectedPositiveData
 # Details of a 422 to a request that fits the schema.
 BEYOND_A_SCHEMA = [
     # Parameters that exclude or need each other.
-    r"one of q, key|must have either places|cannot be combined with (scope|status|format|q, key)|required unless scope|requires (place|groupBy)",
+    r"one of q, key|must have either places|needs place, or|cannot be combined with (scope|status|format|q, key)|required unless scope|requires (place|groupBy)",
     # The attempt comes in the body or in a header, and format=json needs a header.
     r"send the attempt that registered|differs from attempt in the body|header\.x-dedup-pointers",
     # The limit depends on since, until and by together.
@@ -19,7 +19,7 @@ BEYOND_A_SCHEMA = [
     # The limit counts bytes, maxLength characters.
     r"key: has \d+ bytes",
     # The braces of a glob must match; partition and offset must fit 32 and 64 bits.
-    r"query\.tenant: must be|query\.(place|original): must be",
+    r"query\.tenant: must be|(query|body)\.(place|original): must be",
 ]
 
 # A selection is free text, checked against the configuration and the other fields.

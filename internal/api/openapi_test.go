@@ -52,7 +52,7 @@ func TestEveryDocumentedMemberIsAccepted(t *testing.T) {
 	t.Parallel()
 	b := setup(t, func(c *Config) { c.Actions = &actions.Service{} }) // the surplus member keeps each request from it
 	document := newServer(Config{}).api.OpenAPI()
-	for _, path := range []string{"/v1/release", "/v1/redrive", "/v1/dismiss", "/v1/reopen", "/v1/replays"} {
+	for _, path := range []string{"/v1/release", "/v1/redrive", "/v1/dismiss", "/v1/reject", "/v1/reopen", "/v1/replays"} {
 		members := map[string]any{"surplus": 1}
 		for name := range document.Components.Schemas.SchemaFromRef(document.Paths[path].Post.RequestBody.Content["application/json"].Schema.Ref).Properties {
 			members[name] = nil

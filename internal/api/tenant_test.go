@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/actions/state"
 	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 )
@@ -54,6 +55,7 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/actions/{id}":              {"", "", client.CodeNotFound},
 		"POST /v1/dismiss":                  {"", `{"places":["raw/0/1"],"reason":"x"}`, "in items"},
 		"POST /v1/reopen":                   {"", `{"scope":"beta:as4","key":"1@x","reason":"x"}`, client.CodeScopeForbidden},
+		"POST /v1/reject":                   {"", `{"scope":"beta:as4","key":"hdr:1@x","id":"0f5b0a3e-0000-5000-8000-000000000001","reason":"x"}`, client.CodeScopeForbidden},
 		"GET /v1/replays":                   {"", "", "no items"},
 		"GET /v1/replays/{id}":              {"", "", client.CodeScopeForbidden},
 		"POST /v1/replays":                  {"", `{"topic":"raw-ingest.as2","offsets":["0:0-1"],"reason":"x"}`, client.CodeScopeForbidden},
@@ -85,6 +87,9 @@ func TestTenantsAreApart(t *testing.T) {
 	kafka.put(t, "duplicates/0/1", "beta:as4", "x", copyHeaders("SEEN", "beta:as4", "raw-ingest.as2/0/1", "x")...)
 	b := setup(t, func(c *Config) {
 		c.Records, c.Record = kafka, &fakeRecorder{}
+		c.Reject = func(context.Context, *state.Rejection) (*state.RejectionResult, error) {
+			return nil, ledger.ErrNotFound
+		}
 		c.Reopen = func(context.Context, *ledger.Reopening) (*ledger.Reopened, error) { return nil, ledger.ErrNotFound }
 		c.Auth.(fakeAuth)["acme"] = auth.Client{Name: "acme", Tenants: bound(t, "acme"), Roles: auth.Roles()}
 		c.Console = Console{Totals: c.Ask.Hours, Reviews: &fakeReviews{}, Status: func(context.Context) *client.Findings { return &client.Findings{} }}
