@@ -26,6 +26,7 @@ type PeriodCounts struct {
 	Reviews  *ReviewResults `json:"reviews,omitempty" doc:"only in /v1/hours; absent if an older release counted a DRIFT of the period"`
 	Clean    *CleanRecords  `json:"clean,omitempty" doc:"only in /v1/hours; absent if an older release counted a part of the period"`
 	WholeDay bool           `json:"wholeDay,omitempty" doc:"the hours of this old day were merged into this one"`
+	Rejected int64          `json:"rejected,omitempty" doc:"only in /v1/hours: deliveries that consumers rejected or withdrew in this period. They still count as delivered"`
 }
 
 // CountsPage is a response of GET /v1/hours.

@@ -19,6 +19,14 @@ const (
 // Describe says in plain words what became of the copy. It returns "" for a server that
 // sends no outcome, and a code that it does not know unchanged.
 func (s *Sighting) Describe() string {
+	switch {
+	case s.Rejected != "":
+		return "delivered, then rejected: " + s.Rejected
+	case s.AfterRejection != "" && s.Outcome == OutcomeCorrection:
+		return "delivered again after a rejection"
+	case s.AfterRejection != "" && s.Outcome == OutcomeReview:
+		return "awaits review after a rejection"
+	}
 	switch s.Outcome {
 	case OutcomeDuplicate:
 		return "held as a duplicate"

@@ -55,6 +55,7 @@ type Registration struct {
 	Origin          Origin    `json:"origin"`
 	Place           string    `json:"place,omitempty" doc:"address of the origin, for explain"`
 	Forwarded       string    `json:"forwarded,omitempty" enum:"committed,pending,never,unknown" doc:"for Kafka records, whether the clean record is committed. pending: may already be committed. never: the record is in a gap, or an output topic rejected it"`
+	Rejected        string    `json:"rejected,omitempty" doc:"why the consumer rejected or withdrew this delivery"`
 }
 
 // RegistrationPage is a response of GET /v1/registrations.
@@ -95,6 +96,9 @@ type Sighting struct {
 	Result      string `json:"result,omitempty" enum:"new version,resend,review,unreadable" doc:"what the filter did with it; outcome also covers later decisions"`
 	Aliases     string `json:"aliases,omitempty" doc:"the other keys of a DRIFT, separated by spaces"`
 	DeliveredAt *Time  `json:"deliveredAt,omitempty" doc:"when this very copy went to clean, as a correction, by a release or in observe mode"`
+
+	Rejected       string `json:"rejected,omitempty" doc:"why the consumer rejected or withdrew this delivery"`
+	AfterRejection string `json:"afterRejection,omitempty" doc:"why the consumer rejected another delivery: of the same version for a correction, of the same message for a review item"`
 }
 
 // RetryLoop is a key with many duplicates.

@@ -1,5 +1,6 @@
 -- The examples' own tables. A doubled message would show as a second row, or as a further version.
 create table if not exists sent_invoice (number text not null);
+create table if not exists pending_supplier (id bytea primary key); -- not set up yet; the Go consumer rejects their documents
 create table if not exists received_invoice (
     consumer text,
     document text,    -- the dedup-id of its first version
@@ -9,7 +10,7 @@ create table if not exists received_invoice (
 
 -- Keeps every version of a document, because an order change may hold only the lines that it changes.
 -- id and version_of are the headers dedup-id and dedup-version-of. A first version goes to the front,
--- because a replay can bring it after a later one.
+-- because a replay can bring it after a later one. An unknown version_of, as after a rejection, starts the document.
 create or replace procedure receive_invoice(name text, id text, version_of text, value bytea)
 language sql
 as $$

@@ -74,19 +74,43 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// sendExampleInvoices puts two invoices twice each and relays them to the intake topic.
-func sendExampleInvoices(t *testing.T, b *bundle, env []string) {
+func TestTheGoExampleRejects(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 1})
+	b.createTopic(t, "failed."+b.id, nil)
+	installExampleTables(t, b)
+	b.asOwner(t, "insert into pending_supplier values ('ALPHA')")
+	runIn(t, inRepository(t, "examples"), nil, "go", "build", "-ldflags=-w", "-o", b.dir, "./go/consumer")
+	awaitCommit := startConsumer(t, b, "go-"+b.id, []string{filepath.Join(b.dir, "consumer")}, []string{
+		"CONSUMER=go-" + b.id, "DATABASE_URL=" + b.db.OwnerURL, "BROKERS=" + strings.Join(b.brokers, ","),
+		"TOPIC=" + b.clean[0], "FAILED_TOPIC=failed." + b.id, "DEDUP_SERVER=" + b.start(t, 0).url,
+	})
+	for i := range 2 {
+		b.produce(t, keyed("acme:as2", "k", []byte("invoice of ALPHA")))
+		awaitCommit(awaitCleanRecords(t, b, i+1)[i].Offset)
+		require.Equal(t, i, ask[int](t, b, "select count(*) from received_invoice where cardinality(versions) = 1"))
+		b.asOwner(t, "delete from pending_supplier")
+	}
+}
+
+func installExampleTables(t *testing.T, b *bundle) {
 	t.Helper()
-	dir := inRepository(t, "examples")
-	dedup, err := program.Path()
-	require.NoError(t, err)
-	runIn(t, dir, env, dedup, "outbox", "migrate", "--database", b.db.OwnerURL)
+	b.command(t, nil, "outbox", "migrate", "--database", b.db.OwnerURL)
 	for _, file := range []string{"inbox/migrations/00001_inbox.sql", "examples/schema.sql"} {
 		sql, err := os.ReadFile(inRepository(t, file))
 		require.NoError(t, err)
 		b.asOwner(t, string(sql))
 	}
 	b.asOwner(t, "grant select on sent_invoice, received_invoice to public")
+}
+
+// sendExampleInvoices puts two invoices twice each and relays them to the intake topic.
+func sendExampleInvoices(t *testing.T, b *bundle, env []string) {
+	t.Helper()
+	dir := inRepository(t, "examples")
+	dedup, err := program.Path()
+	require.NoError(t, err)
+	installExampleTables(t, b)
 	for range 2 {
 		runIn(t, dir, env, filepath.Join(b.dir, "sender"), "RE-1", "invoice.edi")
 		runIn(t, dir, env, pythonTool(t, "python"), "python/sender.py", "INV-41", "inbox/1-invoice.edi")

@@ -33,7 +33,7 @@ func dailyActions(term *terminal) {
 	term.open("actions")
 	term.follow("dedup release raw-ingest.as2/0/2")
 	term.followExit(1, "dedup release raw-ingest.as2/0/1")
-	term.followAll("dedup replay", "dedup reopen")
+	term.followAll("dedup replay", "dedup reject", "dedup reopen")
 	term.says("INC-91", "dedup replay --list")
 	term.run("dedup release raw-ingest.as2/0/1 --again --reason 'INC-92'")
 	term.delivered("clean.as2", 5)

@@ -98,6 +98,7 @@ type Found struct {
 	Forwarded     Forwarded
 	NameReused    bool      // Topic does not identify the record: address it by topic ID
 	RecordTime    time.Time // timestamp of the Kafka record; zero if unknown
+	Rejected      string    // why the consumer gave this delivery back, or ""
 }
 
 // Live reports whether the row's window is open at a time.

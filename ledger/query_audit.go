@@ -60,6 +60,8 @@ type Sighting struct {
 	Envelope       string    // as in Document
 	DeliveredAs    string    // DeliveredObserved, DeliveredEqual or ""
 	ReleasedAt     time.Time // of this copy's first release, or zero
+	Rejected       string    // as Found.Rejected
+	AfterRejection string    // the same of the delivery that a correction repeats, or of one of a review item's message
 
 	CanonicalSHA256 [32]byte // of a DRIFT, unless its hash mode is raw
 }
@@ -172,6 +174,7 @@ type Hour struct {
 	Observed   int64                                            // records that observe mode sent to clean
 	Items      struct{ Open, Released, Dismissed, Equal int64 } // the review items of these DRIFT records, today
 	Sent       struct{ Released, Redriven, Replayed int64 }     // by operators in this period
+	Rejected   int64                                            // deliveries that consumers gave back in this period
 }
 
 // In returns the total: NEW + SEEN + DRIFT + INVALID.

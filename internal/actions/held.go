@@ -93,7 +93,7 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 		return nil, err
 	}
 	if raw == nil && (h.out.Reference || sha256.Sum256(h.Value) != h.out.PayloadSHA256) {
-		return nil, refuse(client.CodePayloadExpired, "the held copy has no payload and the raw record %s has expired; ask the partner to resend, for a duplicate after dedup reopen", h.out.Origin)
+		return nil, refuse(client.CodePayloadExpired, "the held copy has no payload and the raw record %s has expired; ask the partner to resend, and release that copy", h.out.Origin)
 	}
 	route, err := s.cfg.Router.Route(r.Raw.Topic)
 	if err != nil {

@@ -51,12 +51,13 @@ func (s *server) nextStep(ctx context.Context, x *ledger.Sighting) explain.NextS
 	defer cancel()
 	switch {
 	case x.Origin.Gate != ledger.IngressKafka:
-		remedy := "reopen the key and have it sent again under a new attempt"
-		if ledger.IsShared(x.Scope) { // after a reopening it would pass as a second document
-			remedy = "tell that client to apply it, or have the file sent through Kafka and release that copy"
+		facts, _ := s.inspector.ByRejection(ctx, clientOf(ctx), x)
+		remedy := "tell that client to apply it"
+		if ledger.IsShared(x.Scope) {
+			remedy += ", or have the file sent through Kafka and release that copy"
 		}
-		return explain.NextStep{Advice: "An API request has no file to release: the client " + x.Origin.Client + " has it, as its attempt " + x.Origin.Attempt +
-			". If the change is needed, " + remedy + ". Then dismiss this one."}
+		return explain.NextStep{Advice: facts + "An API request has no file to release: the client " + x.Origin.Client + " has it, as its attempt " + x.Origin.Attempt +
+			". If it is needed, " + remedy + ". Then dismiss this one."}
 	case s.cfg.Actions == nil:
 	case x.Verdict == ledger.Invalid:
 		if row, err := s.inspector.Repaired(ctx, clientOf(ctx), x); err == nil && row != nil {
@@ -88,7 +89,12 @@ func (s *server) driftStep(ctx context.Context, x *ledger.Sighting) explain.Next
 			changes, _ = s.compareWithOriginal(ctx, resend) // an error leaves it unchecked
 		}
 	}
-	step.Advice = withAccount(explain.ByChanges(step.Advice, x, &changes), explain.ByReason(x).Advice, changes.Bank) // a release checks again
+	general := explain.ByReason(x).Advice
+	facts, instead := s.inspector.ByRejection(ctx, clientOf(ctx), x)
+	if instead != "" {
+		step.Advice, general = strings.Replace(step.Advice, general, instead, 1), instead
+	}
+	step.Advice = withAccount(facts+explain.ByChanges(step.Advice, x, &changes), general, changes.Bank) // a release checks again
 	return step
 }
 

@@ -51,7 +51,7 @@ func tally(t ledger.Tally) client.Tally {
 func countsOf(h *ledger.Hour) client.PeriodCounts {
 	return client.PeriodCounts{
 		At: client.Time(h.At), Scope: h.Scope, In: tally(h.In()), New: tally(h.New), Seen: tally(h.Seen), Drift: tally(h.Drift), Invalid: tally(h.Invalid),
-		Outcomes: new(review.OutcomesOf(*h)), WholeDay: h.WholeDay,
+		Outcomes: new(review.OutcomesOf(*h)), WholeDay: h.WholeDay, Rejected: h.Rejected,
 	}
 }
 

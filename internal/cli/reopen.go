@@ -9,14 +9,17 @@ import (
 	"dedupledger/client"
 )
 
+const reopenWarning = "A reopen forgets the document and its versions: the next copy passes unchecked, even with another\n" +
+	"bank account. If a consumer did not process a delivery, use `dedup reject`."
+
 func newReopen(p *program) *cobra.Command {
 	var f actionFlags
 	c := &cobra.Command{
 		Use:   "reopen SCOPE KEY --reason WHY",
 		Short: "end a key's window, so that its next copy is NEW",
 		Long: "Closes the registration of a key and its aliases. Nothing is sent. Repeating the command with the\n" +
-			"same reason never ends a later window. Needs `dedup run` or `dedup serve`.",
-		Example:     "  dedup reopen acme:as4 order-1 --reason 'INC-90: partner will resend'",
+			"same reason never ends a later window. Needs `dedup run` or `dedup serve`.\n\n" + reopenWarning,
+		Example:     "  dedup reopen acme:as4 order-1 --reason 'INC-90: key used by a test'",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.ExactArgs(2)),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -29,6 +32,7 @@ func newReopen(p *program) *cobra.Command {
 				return err
 			}
 			defer p.warnUnprotected(r.Warning)
+			defer p.note("%s", reopenWarning)
 			return p.printAnswer(r, func(w io.Writer) error {
 				outcome := "reopened: the next copy is NEW"
 				if r.State == client.StateOpen {

@@ -20,7 +20,7 @@ func newReport(p *program) *cobra.Command {
 		columns: "at scope in.count new.count seen.count drift.count invalid.count in.bytes " +
 			"outcomes.delivered outcomes.versions outcomes.resends outcomes.review outcomes.unreadable outcomes.unknown " +
 			"reviews.open reviews.released reviews.dismissed reviews.equal reviews.noItem " +
-			"clean.total clean.delivered clean.observed clean.released clean.replayed clean.redriven wholeDay",
+			"clean.total clean.delivered clean.observed clean.released clean.replayed clean.redriven wholeDay rejected",
 	}
 	c := &cobra.Command{
 		Use:   "report [flags]",

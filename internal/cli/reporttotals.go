@@ -39,6 +39,9 @@ func printTotals(w io.Writer, rows []reportRow, monthly bool) error {
 			text, from = append(text, monthTotals(rows[from:i])...), i
 		}
 	}
+	if !monthly {
+		text = append(text, rejectedIn(rows, "\n")...)
+	}
 	if slices.ContainsFunc(rows, func(r reportRow) bool { return r.read.Clean == nil }) {
 		text = append(text, "\nAn older release counted some hours by verdict only. What clean got in them is unknown, and + marks a figure that lacks their DRIFT.\n"...)
 	}
@@ -81,5 +84,16 @@ func monthTotals(rows []reportRow) string {
 	if clean == "" && c.Redriven > 0 {
 		text += fmt.Sprintf("  Redriven, and so received once more: %d\n", c.Redriven)
 	}
-	return text
+	return text + rejectedIn(rows, "  ")
+}
+
+func rejectedIn(rows []reportRow, lead string) string {
+	var n int64
+	for i := range rows {
+		n += rows[i].read.Rejected
+	}
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%sDelivered, then rejected or withdrawn: %d\n", lead, n)
 }

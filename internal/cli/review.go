@@ -138,7 +138,7 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 			}
 			return []string{x.SeenAt.String(), x.Scope, x.Partner, review.Decoded(x.Document), strings.TrimSpace(x.Status + " " + state), x.Place, deadlineText(x.Deadline), s.of(c.Context(), x)}
 		},
-		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary deadline.at",
+		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary deadline.at afterRejection",
 	}
 	if r.all {
 		list.fetch = pagesOf((*client.Client).PartnerMessages)

@@ -24,6 +24,13 @@ type summaries struct {
 }
 
 func (s *summaries) of(ctx context.Context, x *client.ReviewItem) string {
+	if x.AfterRejection == "" {
+		return s.change(ctx, x)
+	}
+	return strings.TrimSuffix(s.change(ctx, x), ".") + ". Rejected before: " + x.AfterRejection
+}
+
+func (s *summaries) change(ctx context.Context, x *client.ReviewItem) string {
 	if x.Origin.Gate != "kafka" {
 		return x.Summary
 	}
@@ -35,7 +42,7 @@ func (s *summaries) of(ctx context.Context, x *client.ReviewItem) string {
 	case err != nil:
 		s.unread = fmt.Errorf("not every change could be read: %w", err)
 		return x.Summary
-	case x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonOtherSyntax: // no comparison shows these
+	case x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonRejected, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonOtherSyntax: // no comparison shows these
 		return x.Summary + ". " + cmp.Or(d.Summary, strings.Join(d.Notes, " "))
 	case x.Reason != ledger.ReasonOtherDocument:
 		return cmp.Or(d.Summary, strings.Join(d.Notes, " "))

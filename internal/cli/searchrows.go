@@ -19,10 +19,14 @@ func recordTime(t *client.Time, from *client.Origin) string {
 }
 
 func registrationRow(r *client.Registration) []string {
-	return []string{
+	cells := []string{
 		r.FirstSeenAt.String(), r.Scope, r.Key, fmt.Sprint(r.RetryCount), fmt.Sprint(r.DriftCount),
 		cmp.Or(r.ClosedBy, r.ExpiresAt.String()), r.Place, fmt.Sprintf("%.12s", r.PayloadSHA256), recordTime(r.RecordTime, &r.Origin),
 	}
+	if r.Rejected != "" {
+		cells = append(cells, "delivered, then rejected: "+r.Rejected)
+	}
+	return cells
 }
 
 // firstTime returns a function that reports whether a row is new. Only overlapping queries
@@ -44,7 +48,7 @@ func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listi
 	return &listing[client.Registration]{
 		fetch: pagesOf((*client.Client).Search), limit: limit, row: registrationRow,
 		head:    []string{"FIRST SEEN", "SCOPE", "KEY", "DUPLICATES", "DRIFTS", "UNTIL", "PLACE", "SHA256", "RECORD TIME"},
-		columns: "firstSeenAt scope flow key retryCount driftCount lastSeenAt expiresAt closedBy place sourceService payloadSha256 id recordTime tenant partner",
+		columns: "firstSeenAt scope flow key retryCount driftCount lastSeenAt expiresAt closedBy place sourceService payloadSha256 id recordTime tenant partner rejected",
 		wanted: func(r *client.Registration) bool {
 			return isNew([4]string{r.ID.String(), r.Scope, r.Key, r.FirstSeenAt.String()}) && inFlow(r.Flow)
 		},
@@ -52,7 +56,7 @@ func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listi
 	}
 }
 
-const sightingColumns = "seenAt status scope flow key reason place sourceService payloadSha256 recordTime tenant partner outcome"
+const sightingColumns = "seenAt status scope flow key reason place sourceService payloadSha256 recordTime tenant partner outcome rejected"
 
 func copyHead() []string {
 	return []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "OUTCOME", "REASON", "PLACE", "SHA256", "RECORD TIME"}

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { checkText, DedupError, isProblem, isTemporary, retry, send, textProblem, type ClientOptions } from "./http.js";
-import type { BatchResult, CheckOptions, CheckRequest, DocumentOptions, DocumentVerdict, Entry, LookupResult, SearchPage, SearchQuery, Verdict } from "./types.js";
+import type { BatchResult, CheckOptions, CheckRequest, DocumentOptions, DocumentVerdict, Entry, LookupResult, Rejection, RejectRequest, SearchPage, SearchQuery, Verdict } from "./types.js";
 
 /** Calls one dedup-ledger server. Retries reuse the attempt, so a lost NEW is answered NEW again. */
 export class DedupClient {
@@ -65,6 +65,13 @@ export class DedupClient {
     const entry = await this.#call<Entry>("/v1/withdraw", { scope, key, attempt });
     if (!entry.id) throw new DedupError("the response does not confirm the withdrawal");
     return entry as Entry;
+  }
+
+  /** Says that a clean record was not processed, and is wanted if it comes again. Not for a duplicate or a fraud. */
+  async reject(request: RejectRequest): Promise<Rejection> {
+    const rejection = await this.#call<Rejection>("/v1/reject", request);
+    if (!rejection.state) throw new DedupError("the response does not confirm the rejection");
+    return rejection as Rejection;
   }
 
   /** Returns one page of accepted messages. */

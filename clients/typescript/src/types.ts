@@ -69,6 +69,24 @@ export type BatchResult =
   | { verdict: Verdict; problem?: undefined }
   | { verdict?: undefined; problem: Problem; attempt: string };
 
+/** Names a clean record by its headers `dedup-scope`, `dedup-key`, `dedup-id` and `dedup-replay-id`, or as topic/partition/offset. */
+export type RejectRequest = ({ scope: string; key: string; id: string; replayId?: string } | { place: string }) & { reason: string; dryRun?: boolean };
+
+export interface Rejection {
+  /** `open` after a dry run. */
+  state: "rejected" | "open";
+  /** It was rejected before, so nothing has changed. */
+  repeated?: boolean;
+  action?: string;
+  id: string;
+  place: string;
+  scope: string;
+  key: string;
+  /** A held copy that now awaits review. */
+  item?: string;
+  warning?: string;
+}
+
 /** Set exactly one of `key`, `keyPrefix`, `q` and `payloadSha256`. */
 export interface SearchQuery {
   key?: string;
@@ -93,6 +111,8 @@ export interface Registration extends Entry {
   driftCount: number;
   closedAt?: string;
   closedBy?: string;
+  /** Why the consumer rejected or withdrew this delivery. */
+  rejected?: string;
   sourceService?: string;
   place?: string;
 }

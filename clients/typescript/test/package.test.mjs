@@ -68,6 +68,7 @@ test("an error is never a verdict", async () => {
     const proxied = new DedupClient({ ...options, tries: 2, fetch: () => new Response(body, { status }) });
     await assert.rejects(proxied.checkAndRegister("as4", "1", hash), DedupError);
     await assert.rejects(proxied.checkAndRegisterBatch([item("1")]), DedupError);
+    await assert.rejects(proxied.reject({ place: "clean/0/0", reason: "x" }), DedupError);
     await assert.rejects(proxied.withdraw("as4", "1", "x"), DedupError);
     await assert.rejects(proxied.search({ key: "1" }), DedupError);
   }

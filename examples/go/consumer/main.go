@@ -1,4 +1,5 @@
 // Command consumer keeps the versions of each document of a clean topic in order.
+// It rejects the documents of suppliers that are not set up yet.
 package main
 
 import (
@@ -13,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/client"
 	"dedupledger/inbox"
 )
 
@@ -39,17 +41,33 @@ func run() error {
 		DeadLetterTopic: os.Getenv("FAILED_TOPIC"),
 		Kafka:           []kgo.Opt{kgo.SeedBrokers(strings.Split(os.Getenv("BROKERS"), ",")...)},
 	}, func(ctx context.Context, tx pgx.Tx, m *inbox.Message) error {
-		var versionOf *string
+		headers := map[string]string{}
 		for _, h := range m.Headers {
-			if h.Key == "dedup-version-of" {
-				versionOf = new(string(h.Value))
-			}
+			headers[h.Key] = string(h.Value)
 		}
-		_, err := tx.Exec(ctx, "call receive_invoice($1, $2, $3, $4)", name, m.ID, versionOf, m.Value)
+		var pending bool
+		if err := tx.QueryRow(ctx, "select exists (select from pending_supplier where position(id in $1) > 0)", m.Value).Scan(&pending); err != nil {
+			return err
+		} else if pending {
+			return reject(ctx, headers, "unknown supplier")
+		}
+		_, err := tx.Exec(ctx, "call receive_invoice($1, $2, nullif($3, ''), $4)", name, m.ID, headers["dedup-version-of"], m.Value)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	return runner.Run(ctx)
+}
+
+// reject lets the partner's resend pass. That has a new dedup-id, so this record's mark can stay.
+func reject(ctx context.Context, headers map[string]string, reason string) error {
+	hub, err := client.New(os.Getenv("DEDUP_SERVER"), client.Options{TokenFile: os.Getenv("DEDUP_TOKEN_FILE")})
+	if err != nil {
+		return err
+	}
+	_, err = hub.Reject(ctx, &client.RejectRequest{
+		Scope: headers["dedup-scope"], Key: headers["dedup-key"], ID: headers["dedup-id"], ReplayID: headers["dedup-replay-id"], Reason: reason,
+	})
+	return err
 }

@@ -69,6 +69,11 @@ func (p *page) listCopies(s *Source) {
 		p.Copies = append(p.Copies, c)
 	}
 	p.summarize(s)
+	for _, c := range p.Copies {
+		if r, x := c.event.Row, c.event.Sighting; r != nil && r.Rejected != "" || x != nil && x.Rejected != "" && !c.foreign && c.Result != heldResult {
+			p.Summary += fmt.Sprintf(" The receiver rejected copy %d.", c.Number)
+		}
+	}
 	if slices.ContainsFunc(p.Copies, func(c *arrival) bool { return c.Received == "" }) {
 		p.Unknown = append(p.Unknown, "Where the time of receipt is unknown, the copy was reported by another system, or checked before this time was recorded.")
 	}
@@ -153,9 +158,9 @@ func (p *page) summarize(s *Source) {
 		case c.Result == heldResult && x.Outcome() == client.OutcomeReleased: // the row of its release counts
 		case c.redriven:
 			redriven++
-		case x.Outcome() == client.OutcomeCorrection:
+		case x.Outcome() == client.OutcomeCorrection && !explain.RepeatsRejected(x):
 			sent, versions = sent+1, versions+1
-		case x.Outcome() == client.OutcomeReleased, x.Outcome() == client.OutcomeObserved:
+		case x.Outcome() == client.OutcomeCorrection, x.Outcome() == client.OutcomeReleased, x.Outcome() == client.OutcomeObserved:
 			sent++
 		case x.Outcome() == client.OutcomeLost:
 			accepted++

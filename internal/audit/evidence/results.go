@@ -26,11 +26,15 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 	default:
 		detail = explain.Delivery(r.Forwarded)
 	}
+	if r.Rejected != "" {
+		detail += " " + explain.GivenBack(r.Rejected)
+	}
 	switch {
 	case r.ClosedBy == ledger.ClosedDoubled:
 		detail += " Another copy had been accepted already; a fault kept this one from being recognised."
 	case !r.ClosedAt.IsZero():
 		detail += " The acceptance ended at " + formatTime(r.ClosedAt) + ": " + whyClosed(r.ClosedBy) + "."
+	case r.Rejected != "": // its next copy is no duplicate
 	case r.Live(now):
 		detail += " Copies count as duplicates until " + formatTime(r.ExpiresAt) + " UTC."
 	default:
@@ -65,11 +69,13 @@ func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail strin
 	switch {
 	case x.Verdict == ledger.Invalid:
 		detail = explain.Rejection(x.Reason)
+	case explain.RepeatsRejected(x):
+		detail = "It repeats a version that the receiver has rejected."
 	case x.Reason == ledger.ReasonReverted:
 		detail = "It takes a change back, and returns to an earlier version."
 	case x.Reason == ledger.ReasonSameBody:
 		detail = "Only the envelope differs from " + of + "."
-	case x.Verdict == ledger.Drift:
+	case x.Verdict == ledger.Drift && (original == nil || original.event.Row.PayloadSHA256 != x.PayloadSHA256):
 		detail = "The content differs from " + of + "."
 	case original == nil:
 		detail = "The same content as " + of + "."
@@ -81,6 +87,9 @@ func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail strin
 	result = map[ledger.Outcome]string{
 		ledger.OutcomeVersion: "New version", ledger.OutcomeResend: "Resend", ledger.OutcomeReview: "Sent to review", ledger.OutcomeUnreadable: "Unreadable",
 	}[ledger.OutcomeOf(x.Verdict, x.Reason)]
+	if x.Reason == ledger.ReasonCorrection && explain.RepeatsRejected(x) {
+		result = "Delivered again"
+	}
 	if x.Key != "" && x.RowKey != "" && x.Key != x.RowKey {
 		detail += " It came as " + x.Key + " and was recognised by another identifier."
 	}
@@ -134,6 +143,7 @@ func (p *page) describeDecision(a *ledger.AuditEvent) string {
 		"dismiss": "Set aside " + what,
 		"redrive": "Check " + what + " again",
 		"close":   "Close the review of " + what,
+		"reject":  "Take back the delivery of " + what,
 		"reopen":  "Accept the next copy as new",
 	}[a.Kind], a.Kind)
 	if outcome := (&client.Action{Detail: a.Detail}).Outcome(); outcome != "done" {

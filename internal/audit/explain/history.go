@@ -99,14 +99,14 @@ func Next(events []ledger.Event, now time.Time) string {
 		return "The next copy is NEW: the record registered at " + formatTime(last.FirstSeenAt) + " will never reach the clean topic."
 	}
 	return "The next copy is compared with " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(endOf(last)) +
-		": SEEN with the same payload, DRIFT with another." + changeBack(events, last)
+		": SEEN with the same payload, DRIFT with another." + awaited(deliveries(events, last.FirstSeenAt)) + changeBack(events, last)
 }
 
 // changeBack qualifies the prediction once a later version has reached clean.
 func changeBack(events []ledger.Event, row *ledger.Found) string {
 	for i := range events {
 		x := events[i].Sighting
-		if x != nil && x.RowFirstSeenAt.Equal(row.FirstSeenAt) && (ledger.IsCorrection(x.Verdict, x.Reason) || x.Verdict == ledger.Drift && !x.ReleasedAt.IsZero()) {
+		if x != nil && x.Rejected == "" && !RepeatsRejected(x) && x.RowFirstSeenAt.Equal(row.FirstSeenAt) && (ledger.IsCorrection(x.Verdict, x.Reason) || x.Verdict == ledger.Drift && !x.ReleasedAt.IsZero()) {
 			return " A later version was delivered. If the first version comes again in a new envelope, it may be a change back, which is DRIFT."
 		}
 	}
@@ -145,7 +145,10 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 	if row.RetryCount > 0 {
 		text += fmt.Sprintf("; later copies so far: %d, of which DRIFT: %d", row.RetryCount, row.DriftCount)
 	}
-	return text + "." + stamp(&row.Origin, row.RecordTime)
+	if text += "."; row.Rejected != "" {
+		text += " " + GivenBack(row.Rejected)
+	}
+	return text + stamp(&row.Origin, row.RecordTime)
 }
 
 // whyNew explains a NEW from the previous registration.
@@ -183,9 +186,12 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 		return lead(x.Verdict, x.Reason) + "INVALID " + x.Reason + ": " + from + " was not accepted" + ending(x)
 	}
 	text := x.Verdict.String() + ": " + from + " is a duplicate of "
-	if ledger.IsCorrection(x.Verdict, x.Reason) {
+	switch {
+	case RepeatsRejected(x):
+		text = "DRIFT: " + from + " repeats a rejected version of "
+	case ledger.IsCorrection(x.Verdict, x.Reason):
 		text = "DRIFT: " + from + " is a later version of "
-	} else if x.Reason == ledger.ReasonOtherDocument {
+	case x.Reason == ledger.ReasonOtherDocument:
 		text = "DRIFT: " + from + " is another document, " + review.DocumentKey(x) + ", under the key of "
 	}
 	row := comparedWith(x, before)
@@ -201,6 +207,9 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	}
 	if x.Envelope != "" {
 		text += "; it came in the envelope " + x.Envelope
+	}
+	if x.Reason == ledger.ReasonCorrection && RepeatsRejected(x) {
+		return "Delivered again, " + text + ending(x)
 	}
 	return lead(x.Verdict, x.Reason) + text + ending(x)
 }

@@ -17,6 +17,8 @@ import (
 // Fate says what became of a copy, or "" for a duplicate about which there is nothing to add.
 func Fate(x *ledger.Sighting) string {
 	switch outcome := x.Outcome(); {
+	case x.Rejected != "":
+		return GivenBack(x.Rejected)
 	case outcome == client.OutcomeCorrection:
 		return "It needs no review. " + Delivery(x.Forwarded)
 	case outcome == client.OutcomeDuplicate && x.Reason == ledger.ReasonRepeated:
@@ -64,6 +66,8 @@ func (p *Report) Summary() string {
 	switch {
 	case x == nil && p.Row == nil:
 		return ""
+	case x == nil && p.Row.Rejected != "":
+		return "It was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + GivenBack(p.Row.Rejected)
 	case x == nil && p.Row.Origin.Gate == ledger.IngressKafka:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded)
 	case x == nil:
@@ -71,6 +75,8 @@ func (p *Report) Summary() string {
 	case x.Reason == ledger.ReasonOtherDocument:
 		return strings.TrimSpace("This is no resend: it has its own document number, but the control number or transport ID of a document that was accepted on " +
 			plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
+	case RepeatsRejected(x):
+		return "This copy repeats a version that the receiver has rejected. " + Fate(x)
 	case ledger.IsCorrection(x.Verdict, x.Reason):
 		return "This is a new version of a document that was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + Fate(x)
 	case x.Verdict == ledger.Invalid:
@@ -81,7 +87,7 @@ func (p *Report) Summary() string {
 		difference = cmp.Or(map[string]string{
 			ledger.ReasonNotComparable: "This copy's file differs. The rules have changed since, so its content could not be compared.",
 			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
-			ledger.ReasonRepeated:      "This copy repeats a later version.",
+			ledger.ReasonRepeated:      "This copy repeats an earlier one.",
 			ledger.ReasonSameBody:      "Only this copy's envelope differs.",
 		}[x.Reason], "This copy's file differs.")
 	}

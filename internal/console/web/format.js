@@ -98,3 +98,6 @@ export function csv(rows) {
   const quote = (/** @type {string} */ text) => `"${noFormula(text).replaceAll('"', '""')}"`;
   return rows.map((row) => row.map((cell) => quote(String(cell ?? ""))).join(",") + "\r\n").join("");
 }
+
+/** Whether a DRIFT is no change, but a rejected version once more. @param {{reason?: string, afterRejection?: string}} copy */
+export const repeatsRejected = ({ reason, afterRejection }) => reason === "drift.rejected" || (reason === "correction" && Boolean(afterRejection));

@@ -152,12 +152,44 @@ function summary(all, { common }, items = []) {
   ];
 }
 
+/**
+ * The button that takes back a copy's delivery, if it has one.
+ * @param {Api["Identity"]} me @param {{registration?: Api["Registration"], sighting?: Api["SightingItem"]}} copy @param {string} [kind]
+ */
+export function rejectButton(me, { registration: row, sighting }, kind) {
+  const { place, rejected, origin } = sighting ?? row ?? {};
+  const sent = sighting ? sighting.deliveredAt && !(sighting.outcome === "observed" && sighting.result === "resend") : row && isOpen(row) && row.forwarded !== "never";
+  if (!sent || rejected || origin?.gate !== "kafka" || !me.roles.some((role) => role === "operate" || role === "reject")) return null;
+  return button("Reject", () => reject(place), kind);
+}
+
+/** @param {Api["Registration"]} row */
+export const isOpen = (row) => !row.closedAt && Date.parse(row.expiresAt) > Date.now();
+
+/** @param {string} [place] */
+function reject(place) {
+  confirm({
+    title: "Reject this delivery",
+    verb: "Reject",
+    effect: "Records that the receiver did not process it, and wants it if it comes again. Do not use this for a duplicate or a fraud. This cannot be undone.",
+    irreversible: true,
+    subject: code(place),
+    async send({ common }) {
+      const { repeated, item, warning } = await post("/v1/reject", { place, ...common });
+      if (repeated) return notice("info", "Already rejected. Nothing was changed.");
+      if (common.dryRun) return notice("info", "Dry run: this delivery would be taken back.");
+      return [notice("ok", "Done: the next copy of this version is delivered, or goes to review.", item && " A copy that was held now awaits review."), warning && notice("warn", warning)];
+    },
+  });
+}
+
 /** @param {string} scope @param {string} key */
 export function reopen(scope, key) {
   confirm({
     title: "Reopen this key",
     verb: "Reopen",
     effect: "The next copy of this message will count as new, and be delivered. Copies that are already held stay held.",
+    subject: notice("warn", "This forgets the document and its versions: the next copy passes unchecked, even with another bank account. If the receiver did not process a delivery, use Reject in the timeline."),
     async send({ common }) {
       const { expiresAt } = await post("/v1/reopen", { scope, key, ...common });
       if (common.dryRun) return notice("info", "Dry run: the window would end now instead of ", time(expiresAt), ".");

@@ -98,8 +98,12 @@ const outcomes = {
   lost: "Accepted as a new version, but lost through a fault",
 };
 
-/** What became of a copy. @param {{outcome?: string}} copy */
-export const outcome = ({ outcome: name = "" }) => outcomes[name] ?? name;
+/** What became of a copy. @param {{outcome?: string, rejected?: string, afterRejection?: string}} copy */
+export function outcome({ outcome: name = "", rejected, afterRejection }) {
+  if (rejected) return `Delivered, then rejected: ${rejected}`;
+  if (afterRejection && name === "correction") return "Delivered again after a rejection";
+  return afterRejection && name === "review" ? "Awaits review after a rejection" : (outcomes[name] ?? name);
+}
 
 /** Lets a key wrap between its fields. @param {string} key */
 export const keyText = (key) => h("code", {}, key.split(/(?<=\/)/).map((part) => [part, h("wbr")]));

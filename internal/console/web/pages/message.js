@@ -1,10 +1,10 @@
 import { get } from "../api.js";
 import { archiveNotices, purgeNotice } from "../archive.js";
 import { h } from "../dom.js";
-import { isOtherDocument, number } from "../format.js";
+import { isOtherDocument, number, repeatsRejected } from "../format.js";
 import { live } from "../live.js";
 import { url } from "../navigation.js";
-import { operationButtons, reopen } from "../operations.js";
+import { isOpen, operationButtons, rejectButton, reopen } from "../operations.js";
 import { listing } from "../table.js";
 import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, technical, time, timeFacts, verdict } from "../ui.js";
 
@@ -26,21 +26,18 @@ export async function message({ me, query: { scope, key, archive, reads } }) {
     const mayReopen = me.roles.includes("operate") && (first.next || (row && isOpen(row)));
     const none = empty("search", "No events", "The ledger has nothing under this scope and key.");
     const timeline = await listing("timeline", source, columns(me, first, archive), none, { first });
-    const tools = [first.items.length > 0 && evidenceLink({ scope, key, archive }), mayReopen && button("Reopen", () => reopen(scope, key))];
     return [
-      heading(keyText(first.key), `Message in ${first.scope}`, tools),
+      heading(keyText(first.key), `Message in ${first.scope}`, first.items.length > 0 && evidenceLink({ scope, key, archive })),
       archiveNotices(first.skippedMonths),
       purgeNotice(first.purgedUntil),
       explanation?.next && notice("info", explanation.next),
       row && card("Accepted copy", details(row)),
       card("Timeline", h("div", "timeline", timeline), link(url("/m", { scope, key, archive, reads: !reads && "show" }), reads ? "Hide payload reads" : "Show payload reads")),
       explanation?.items[0] && h("section", "card", technical(explanation.items.map((item) => item.words), false)),
+      mayReopen && h("div", "tools", button("Reopen", () => reopen(scope, key), "quiet")),
     ];
   });
 }
-
-/** @param {Api["Registration"]} row */
-const isOpen = (row) => !row.closedAt && Date.parse(row.expiresAt) > Date.now();
 
 /** @param {Api["Registration"]} row */
 function details(row) {
@@ -65,6 +62,7 @@ function columns(me, { scope, key }, archive) {
   const place = (/** @type {HistoryEvent} */ e) => (e.registration ?? e.sighting ?? e.action)?.place;
   const buttons = (/** @type {HistoryEvent} */ e) => [
     !e.action && place(e) && link(url("/review", { place: place(e), archive }), kind(e) === "DRIFT" ? "Compare" : "Inspect", "button small"),
+    rejectButton(me, e, "small"),
     e.sighting && operationButtons(me, e.sighting, true),
   ];
   return [
@@ -87,11 +85,11 @@ function describe({ registration, sighting, action }) {
   const source = (registration ?? sighting)?.sourceService;
   const what = { SEEN: "Resent", DRIFT: `${sighting?.result === "new version" ? "Changed" : "Resent with a different payload"} (${sighting?.payloadSha256.slice(0, 8)})`, INVALID: "Rejected" };
   const parts = [
-    sighting ? (isOtherDocument(sighting) ? `Another document under this number (${sighting.aliases ?? sighting.key})` : what[sighting.status]) : "Accepted as the first copy",
+    sighting ? (isOtherDocument(sighting) ? `Another document under this number (${sighting.aliases ?? sighting.key})` : what[repeatsRejected(sighting) ? "SEEN" : sighting.status]) : "Accepted as the first copy",
     source && `from ${source}`,
     sighting?.matched && `matched by ${sighting.matched}`,
     sighting?.status === "INVALID" && sighting.reason,
-    sighting && outcome(sighting).toLowerCase(),
+    outcome(sighting ?? registration ?? {}).replace(/^./, (first) => first.toLowerCase()),
   ];
   return parts.filter(Boolean).join(", ");
 }

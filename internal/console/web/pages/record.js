@@ -3,10 +3,10 @@ import { archiveNotices, purgeNotice } from "../archive.js";
 import { readsPayloads } from "../change.js";
 import { diff } from "../diff.js";
 import { fill, h } from "../dom.js";
-import { atLeast, isOtherDocument, messageName, number, scopeName } from "../format.js";
+import { atLeast, isOtherDocument, messageName, number, repeatsRejected, scopeName } from "../format.js";
 import { poll } from "../live.js";
 import { currentQuery, refresh, remember, replace, url } from "../navigation.js";
-import { operationButtons } from "../operations.js";
+import { operationButtons, rejectButton } from "../operations.js";
 import { contextOf, filterOf, itemUrl, loadQueue, positionOf } from "../queue.js";
 import { badge, button, card, code, deadline, empty, evidenceLink, facts, failure, heading, later, messageLink, notice, shortcut, technical, timeFacts } from "../ui.js";
 
@@ -32,7 +32,7 @@ export async function record({ me, query }, place) {
     { className: "actionbar", role: "group", ariaLabel: "Review actions" },
     queue && h("strong", {}, queue.position),
     h("div", "tools moves", shortcut("Review queue", "u", back, "quiet"), queue && [shortcut("Previous", "k", queue.previous, "quiet"), shortcut("Next", "j", queue.next, "quiet")]),
-    h("div", "tools", item && operationButtons(me, item, false, queue && (queue.next ?? back))),
+    h("div", "tools", rejectButton(me, r), item && operationButtons(me, item, false, queue && (queue.next ?? back))),
   );
   if (item?.state === "open") watch(bar, item);
   const parts = [payload(me, r), why(explanation, r, archive)];
@@ -53,6 +53,7 @@ export async function record({ me, query }, place) {
 /** @param {Api["PlaceExplained"]} r */
 function titleOf(r) {
   if (r.status === "DRIFT" && r.settled) return "Resend, already delivered";
+  if (r.sighting && repeatsRejected(r.sighting)) return "Resend of a rejected version";
   if (r.sighting?.result === "new version") return "New version";
   if (r.reason === "drift.repeated") return "Resend of a changed copy";
   if (isOtherDocument(r)) return "Another document";

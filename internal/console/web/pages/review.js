@@ -67,7 +67,7 @@ function items({ me, query }) {
     ...work.columns,
     { name: "Document", value: (s) => decoded(s.document), cell: (s) => link(itemUrl(query, s.place, rows.indexOf(s)), decoded(s.document) || code(s.place), "document") },
     { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, scopeName(s.scope))] },
-    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && h("small", {}, code(s.reason))] },
+    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), s.afterRejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && h("small", {}, code(s.reason))] },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
     { name: drift ? "Release by" : "Redrive by", kind: "time", cell: (s) => deadline(s.deadline) },
     { name: "Tenant", kind: "csv", value: (s) => s.scope.split(":")[0] },

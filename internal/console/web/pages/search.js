@@ -123,7 +123,7 @@ const match = (row, fileSha256) =>
 /** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["Registration"]>[]} */
 function columns(archive, fileSha256) {
   return [
-    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), match(r, fileSha256)] },
+    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), r.rejected && h("small", "warn", outcome(r)), match(r, fileSha256)] },
     { name: "Scope", value: (r) => r.scope },
     ...partyColumns((/** @type {Api["Registration"]} */ r) => r),
     ...timeColumns((/** @type {Api["Registration"]} */ r) => [r.recordTime, r.firstSeenAt]),
@@ -133,6 +133,7 @@ function columns(archive, fileSha256) {
     { name: "Record", kind: "csv", value: (r) => r.place },
     { name: "dedup-id", kind: "csv", value: (r) => r.id },
     { name: "SHA-256", kind: "csv", value: (r) => r.payloadSha256 },
+    { name: "Rejected", kind: "csv", value: (r) => r.rejected },
   ];
 }
 

@@ -28,13 +28,18 @@ func (r *Reader) ResolveOrigins(ctx context.Context, events []ledger.Event) erro
 		if err != nil {
 			return err
 		}
+		var rows []*ledger.Found
 		var sightings []*ledger.Sighting
 		for i, e := range events {
 			if e.Row != nil {
+				rows = append(rows, e.Row)
 				e.Row.Topic, e.Row.Forwarded = s.names[origins[i].Topic], s.forwarded(&origins[i], e.Row.ClosedBy)
 			} else if e.Sighting != nil {
 				sightings = append(sightings, e.Sighting)
 			}
+		}
+		if err := markRejected(ctx, q, rows, nil); err != nil {
+			return err
 		}
 		return s.describe(ctx, q, sightings)
 	})

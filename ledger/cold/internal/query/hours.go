@@ -38,7 +38,7 @@ func countsOf(unit, since, till string) string {
 var hoursSQL = countedScopes + `
 select x.at, x.scope, ` + talliesSQL + `,
        coalesce(sum(x.unknown) > 0, false), coalesce($3 = 'hour' and bool_or(x.whole_day), false),
-       coalesce(sum(x.requests), 0)::bigint, coalesce(sum(x.observed), 0)::bigint, ` + sums("count", "open released dismissed equal release redrive replay") + `
+       coalesce(sum(x.requests), 0)::bigint, coalesce(sum(x.observed), 0)::bigint, ` + sums("count", "open released dismissed equal release redrive replay rejected") + `
 from (select date_trunc($3, d.hour, 'UTC') as at, d.* from (
       select ` + hourColumns + `, d.requests, d.observed, d.whole_day from ` + countsOf("hour", "$4", "$5") + `
       union all
@@ -72,7 +72,7 @@ func readHour(r pgx.CollectableRow) (h ledger.Hour, err error) {
 	into := []any{
 		&h.At, &h.Scope, &h.New.Count, &h.New.Bytes, &h.Seen.Count, &h.Seen.Bytes, &h.Drift.Count, &h.Drift.Bytes, &h.Invalid.Count, &h.Invalid.Bytes,
 		&h.Versions, &h.Repeats, &h.Unknown, &h.Incomplete, &h.WholeDay, &h.Requests, &h.Observed,
-		&h.Items.Open, &h.Items.Released, &h.Items.Dismissed, &h.Items.Equal, &h.Sent.Released, &h.Sent.Redriven, &h.Sent.Replayed,
+		&h.Items.Open, &h.Items.Released, &h.Items.Dismissed, &h.Items.Equal, &h.Sent.Released, &h.Sent.Redriven, &h.Sent.Replayed, &h.Rejected,
 	}
 	if err = r.Scan(into[:len(r.RawValues())]...); err != nil {
 		return h, fmt.Errorf("reading an hourly count: %w", err)

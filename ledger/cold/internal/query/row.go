@@ -168,7 +168,7 @@ const (
 	closedByOutput = ledger.CodeOutputRejected
 )
 
-// finish adds the topic name and forwarding state to rows.
+// finish adds the topic name, forwarding state and rejection to rows.
 func finish(ctx context.Context, q snapshot, rows []found) ([]ledger.Found, error) {
 	origins := make([]ledger.Origin, len(rows))
 	for i := range rows {
@@ -178,11 +178,11 @@ func finish(ctx context.Context, q snapshot, rows []found) ([]ledger.Found, erro
 	if err != nil {
 		return nil, err
 	}
-	all := make([]ledger.Found, len(rows))
+	all, each := make([]ledger.Found, len(rows)), make([]*ledger.Found, len(rows))
 	for i := range rows {
-		all[i] = rows[i].Found
+		all[i], each[i] = rows[i].Found, &all[i]
 		all[i].Topic, all[i].NameReused = s.names[all[i].Origin.Topic], s.nameReused(&all[i].Origin)
 		all[i].Forwarded = s.forwarded(&all[i].Origin, all[i].ClosedBy)
 	}
-	return all, nil
+	return all, markRejected(ctx, q, each, nil)
 }

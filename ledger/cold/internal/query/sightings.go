@@ -180,5 +180,8 @@ func (s sources) describe(ctx context.Context, q snapshot, events []*ledger.Sigh
 			x.Forwarded = s.forwarded(&x.Origin, "")
 		}
 	}
-	return markResent(ctx, q, events)
+	if err := markResent(ctx, q, events); err != nil {
+		return err
+	}
+	return markRejected(ctx, q, nil, events)
 }
