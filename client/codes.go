@@ -28,6 +28,7 @@ const (
 	CodeQueryMalformed     = "query.malformed"           // 422: invalid parameters
 	CodeQueryTooWide       = "query.too_wide"            // 422: invalid parameters
 	CodeRejected           = "ledger.rejected"           // 422: PostgreSQL rejected a value
+	CodeAttemptReused      = "attempt.reused"            // 422: the attempt has sent this document with other content; use a new attempt
 	CodeDocumentBatch      = "document.batch"            // 422: the document holds several messages; send each by itself
 	CodeRateLimited        = "rate.limited"              // 429: exceeds the token's rate
 	CodeInternal           = "internal"                  // 500: search the log for the request ID

@@ -78,5 +78,8 @@ const (
 	CodeBehindKafka = "ledger.behind_kafka"
 )
 
+// CodeAttemptReused refuses a document that its attempt has sent before with other content.
+const CodeAttemptReused = "attempt.reused"
+
 // CodeOutputRejected is the reason code of a record that its output topic refused.
 const CodeOutputRejected = "output.rejected"

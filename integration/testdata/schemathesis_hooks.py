@@ -15,7 +15,7 @@ BEYOND_A_SCHEMA = [
     # The limit depends on since, until and by together.
     r"has more than 2000 periods",
     # The rules of the flow decide.
-    r"durability: must be strict|would send this document to dead-letter",
+    r"durability: must be strict|same document with other content|would send this document to dead-letter",
     # The limit counts bytes, maxLength characters.
     r"key: has \d+ bytes",
     # The braces of a glob must match; partition and offset must fit 32 and 64 bits.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -15,12 +14,14 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/payload/container"
+	"dedupledger/internal/payload/split"
 	"dedupledger/internal/review"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// Decoder is the filter's code for a document; see processor.Evaluator.Request.
+// Decoder is the filter's code for a document; see processor.Evaluator.Request. It limits its own
+// lookups, because the time for parsing must not count against them.
 type Decoder func(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error)
 
 // checkSchema is the body of a single registration.
@@ -73,29 +74,47 @@ func (o *object) record() *kgo.Record {
 
 // decode refuses what the filter would call INVALID, and a batch, which has no one verdict.
 func (s *server) decode(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (r ledger.Registration, problem *Problem) {
-	release, problem := s.awaitUnpacking(ctx, rec.Value)
+	header := func(name string, back int) ([]byte, bool) { return s.cfg.Flows.Input.Lookup(rec, name, back) }
+	release, problem := s.awaitUnpacking(ctx, rec.Value, header)
 	if problem != nil {
 		return r, problem
 	}
 	defer release()
-	if n := container.Batch(rec.Value).Messages; n > 1 {
-		return r, newProblem(client.CodeDocumentBatch, fmt.Sprintf("It has %d messages, and nothing was registered. "+
-			"Cut it with `dedup split` and send each part, or produce it to the hub's intake topic.", n))
+	if problem = s.checkSingle(scope, rec.Value, header); problem != nil {
+		return r, problem
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.CallTimeout)
-	defer cancel()
 	r, err := s.cfg.Decode(ctx, scope, rec, o)
 	if err != nil {
 		s.log.ErrorContext(ctx, "A document's key could not be determined", "request_id", requestInfoOf(ctx).id, "error", err)
 		return r, newProblem(client.CodeLedgerUnavailable, "PostgreSQL or the Schema Registry did not answer. Nothing was registered. Retry with the same attempt.")
 	}
 	if len(r.Keys) == 0 {
-		problem = newProblem(r.Reason, "Nothing was registered. The filter would send this document to dead-letter.")
-		if problem.Title, problem.Status = review.Advise(r.Reason).Summary, http.StatusUnprocessableEntity; r.Reason == topics.CodeRecordTooLarge {
-			problem.Status = http.StatusRequestEntityTooLarge
-		}
+		problem = deadLetter(r.Reason)
 	}
 	return r, problem
+}
+
+// checkSingle reads a file as the split stage does, and refuses what that would cut or refuse.
+func (s *server) checkSingle(scope topics.Scope, value []byte, header split.Lookup) *Problem {
+	content, damage := container.Content(value, header)
+	if batch := split.Read(content, true); batch.Messages > 1 || batch.Len() > 0 || damage == split.CodeAttachments {
+		return newProblem(client.CodeDocumentBatch, "It has several messages, and nothing was registered. "+
+			"Cut it with `dedup split` and send each part, or produce it to the hub's intake topic.")
+	}
+	if damage != "" && s.cfg.Flows.Set != nil { // it may hide a batch
+		if flow, known := s.cfg.Flows.Set.Flow(scope.String()); known && flow.Splits() {
+			return deadLetter(string(damage))
+		}
+	}
+	return nil
+}
+
+func deadLetter(code string) *Problem {
+	problem := newProblem(code, "Nothing was registered. The filter would send this document to dead-letter.")
+	if problem.Title, problem.Status = review.Advise(code).Summary, http.StatusUnprocessableEntity; code == topics.CodeRecordTooLarge {
+		problem.Status = http.StatusRequestEntityTooLarge
+	}
+	return problem
 }
 
 // completeVerdict says what the filter would do with a document. The id of a first version is the

@@ -26,7 +26,7 @@ func (s *server) fileKeysRoute() {
 }
 
 func (s *server) fileKeys(ctx context.Context, in *fileKeysInput) (*output[client.FileKeys], error) {
-	release, busy := s.awaitUnpacking(ctx, in.RawBody)
+	release, busy := s.awaitUnpacking(ctx, in.RawBody, nil)
 	if busy != nil {
 		return nil, busy
 	}

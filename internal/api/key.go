@@ -35,12 +35,12 @@ func (s *server) keyRoute() {
 }
 
 func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
-	release, busy := s.awaitUnpacking(ctx, in.RawBody)
+	header := recordHeaders(requestInfoOf(ctx).header)
+	release, busy := s.awaitUnpacking(ctx, in.RawBody, header)
 	if busy != nil {
 		return nil, busy
 	}
 	defer release()
-	header := recordHeaders(requestInfoOf(ctx).header)
 	if in.Scope == "" {
 		return s.keyOfFormat(in, header)
 	}

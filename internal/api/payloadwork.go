@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"context"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -10,6 +11,8 @@ import (
 	"dedupledger/internal/audit/records"
 	"dedupledger/internal/fair"
 	"dedupledger/internal/payload/container"
+	"dedupledger/internal/payload/split"
+	"dedupledger/topics/msgkey"
 )
 
 // Limits of simultaneous requests. One client gets half of each.
@@ -68,8 +71,12 @@ func (s *server) readsRecords(slots *fair.Limiter) huma.Middlewares {
 }
 
 // awaitUnpacking lets one request at a time open a container: 32 KB of gzip can hold 32 MiB.
-func (s *server) awaitUnpacking(ctx context.Context, body []byte) (release func(), problem *Problem) {
-	if !container.Is(body) {
+func (s *server) awaitUnpacking(ctx context.Context, body []byte, header split.Lookup) (release func(), problem *Problem) {
+	var contentType []byte
+	if header != nil {
+		contentType, _ = header(msgkey.HeaderContentType, 0)
+	}
+	if !container.Is(body) && !bytes.Contains(bytes.ToLower(contentType), []byte("multipart/")) {
 		return func() {}, nil
 	}
 	return waitForSlot(ctx, s.work.unpacking)

@@ -93,6 +93,7 @@ func kindOfMember(code string) kind {
 		client.CodeReasonMissing:  "The reason is missing",
 		client.CodeQueryMalformed: "A query parameter is invalid",
 		client.CodeQueryTooWide:   "The query is too wide",
+		client.CodeAttemptReused:  "The attempt was used for other content",
 		client.CodeDocumentBatch:  "The document is a batch",
 		client.CodeRejected:       "The ledger rejected a value",
 	}

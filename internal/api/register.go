@@ -130,6 +130,8 @@ func refused(q *request, code string) *Problem {
 	switch {
 	case code == client.CodeBehindKafka:
 		return behindKafka(q.scope)
+	case code == client.CodeAttemptReused:
+		return newProblem(code, "This attempt has sent the same document with other content. Nothing was registered. Send it under a new attempt; each part of a file needs its own.")
 	case kindOf(code).status == 0:
 		code = client.CodeInternal
 	}

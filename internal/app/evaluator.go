@@ -60,5 +60,14 @@ func (a *app) avroAsJSON(ctx context.Context, payload []byte) []byte {
 
 // decodeDocument is the API's decoder.
 func (a *app) decodeDocument(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
-	return a.evaluator.Request(ctx, a.cold, scope, rec, o)
+	return a.evaluator.Request(ctx, timedFinder{a}, scope, rec, o)
+}
+
+// timedFinder gives each of a document's lookups http.call_timeout.
+type timedFinder struct{ a *app }
+
+func (f timedFinder) SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+	ctx, cancel := context.WithTimeout(ctx, f.a.Config.HTTP.CallTimeout)
+	defer cancel()
+	return f.a.cold.SamePayload(ctx, regs)
 }

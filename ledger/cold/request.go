@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
@@ -25,6 +27,8 @@ var callFunction = function{
 		where $17::bigint is null or dedup_deadline_1($17)`,
 }
 
+const codeAttemptReused = "22DL1" // see dedup_check_attempts_1
+
 // Call registers API requests, usually in one statement. Retried attempts, refused scopes
 // and a miss on the single-key path each add another. Errors are as for Register; requests
 // with a named attempt are safe to retry.
@@ -39,19 +43,19 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 	}
 	out := &ledger.Response{Called: make([]ledger.RequestResult, len(calls))}
 	open, twins := distinct(calls)
+	registered := false
 	for rounds := len(calls) + 1; len(open) > 0; rounds-- {
 		if rounds == 0 {
 			return nil, fmt.Errorf("registering requests: %w: requests still rejected at the retry limit", ledger.ErrUnavailable)
 		}
-		// A statement takes either documents or keys.
-		same := func(j int) bool { return calls[open[j]].ByDocument == calls[open[0]].ByDocument }
-		left, err := l.callRound(ctx, calls, without(open, func(j int) bool { return !same(j) }), out)
-		if err != nil && calls[open[0]].ByDocument != calls[0].ByDocument {
+		now, later := nextRound(calls, open)
+		left, err := l.callRound(ctx, calls, now, out)
+		if err != nil && registered {
 			return nil, fmt.Errorf("%w: only some requests were registered: %s", ledger.ErrUnavailable, err.Error())
 		} else if err != nil {
 			return nil, err
 		}
-		open = slices.Concat(left, without(open, same))
+		open, registered = slices.Concat(left, later), registered || len(left) == 0
 	}
 	for i := range out.Called {
 		if c := &out.Called[i]; c.Reason == ledger.ReasonCorrection {
@@ -69,14 +73,28 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 	return out, nil
 }
 
+// nextRound selects the requests of one statement: either keys, or documents of different attempts.
+func nextRound(calls []ledger.Request, open []int) (now, later []int) {
+	attempts := map[ledger.Origin]bool{}
+	for _, i := range open {
+		c := &calls[i]
+		if c.ByDocument != calls[open[0]].ByDocument || attempts[c.Origin] {
+			later = append(later, i)
+		} else if now = append(now, i); c.ByDocument {
+			attempts[c.Origin] = true
+		}
+	}
+	return now, later
+}
+
 // distinct returns the requests to register, and maps repeats of the same attempt and key
-// to the first.
+// to the first. PostgreSQL recognizes those of a document.
 func distinct(calls []ledger.Request) (open []int, twins map[int]int) {
 	type scopedKey struct{ scope, key, client, attempt string }
 	first := make(map[scopedKey]int, len(calls))
 	for i := range calls {
 		c := &calls[i]
-		if len(c.Keys) == 0 {
+		if len(c.Keys) == 0 || c.ByDocument {
 			open = append(open, i)
 			continue
 		}
@@ -128,6 +146,11 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	err = l.callBeforeDeadline(ctx, calls, callFunction, p, func(r *row) { a.read(r); known.read(r); r.scan(&sole.reused) })
 	if errors.Is(err, ledger.ErrBehind) {
 		return l.refuseBehind(ctx, k, calls, open, out)
+	}
+	if e, is := errors.AsType[*pgconn.PgError](err); is && e.Code == codeAttemptReused {
+		line, _ := strconv.Atoi(e.Detail)
+		out.Called[open[line-1]].Refused = ledger.CodeAttemptReused
+		return slices.Delete(open, line-1, line), nil
 	}
 	if err != nil {
 		return nil, err

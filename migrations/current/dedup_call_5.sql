@@ -2,7 +2,7 @@
 -- parameters and results. A request's origin is (client, attempt).
 --
 --   l_named  per line: the client chose the attempt ID, so it may retry with it
---   p_documents  all lines are documents, which their callers process
+--   p_documents  all lines are documents, which their callers process; no two have one attempt
 --   retries  the original answers to retried attempts. If there are any, nothing is
 --            registered, and the caller sends the other lines again.
 create or replace function dedup_call_5(
@@ -29,6 +29,9 @@ begin
         -- A retry is answered even if its scope now belongs to Kafka.
         select s.windows into v_windows from dedup_lock_scopes_1(3::smallint, p_scopes, null, null) s;
         at := clock_timestamp();
+        if p_documents then
+            perform dedup_check_attempts_1(at, p_lines, v_windows, l_named);
+        end if;
         retries := dedup_retries_1(at, p_lines, v_windows, l_named);
         if cardinality(retries) > 0 then
             return;

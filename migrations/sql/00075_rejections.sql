@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 2fce505c9c7f4485
+-- functions: d95bce76d838d040
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

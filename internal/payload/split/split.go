@@ -81,7 +81,9 @@ func Read(value []byte, lenient bool) *Batch {
 			b.text, b.wide = text, wide
 		}
 	}
-	b.scan(lenient)
+	if b.scan(lenient); b.tooMany() { // the scan has stopped within an interchange
+		b.Messages = max(b.Messages, len(b.parts))
+	}
 	return b
 }
 
