@@ -32,7 +32,7 @@ const (
 	HeaderMatched     = "dedup-matched"              // duplicates matched by an alias; in clean, corrections and observed copies: the key that matched
 	HeaderAliases     = "dedup-aliases"              // clean; duplicates if they fit: the record's other keys, separated by spaces
 	HeaderEnvelope    = "dedup-envelope"             // numbered documents under the preset hub, in clean and duplicates, if it fits: the key of the transmission, with its control number
-	HeaderNamespace   = "dedup-namespace"            // the ledger scope of the record's row, without the tenant. It may be absent if that is the flow's own
+	HeaderNamespace   = "dedup-namespace"            // clean, duplicates: the ledger scope of the record's row, without the tenant. It may be absent if that is the flow's own
 	HeaderPayload     = "dedup-payload"              // outputs without their value: omitted in duplicates, reference in dead-letter. The value is at dedup-origin while raw retains it
 	HeaderBytes       = "dedup-payload-bytes"        // outputs without their value: the raw value's size, in decimal
 	HeaderReplayID    = "dedup-replay-id"            // replayed records: the replay that sent this copy
