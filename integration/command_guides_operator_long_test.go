@@ -47,7 +47,7 @@ func dailyActions(term *terminal) {
 	term.says("key.not_found", "dedup topics tail dead-letter -v")
 	term.run("dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'")
 
-	term.write("new.yaml", term.read("dedup.yaml")+"flows:\n  - {match: acme:notes, extractors: [content]}\n  - {match: acme:edi, with_date: true}\n")
+	term.write("new.yaml", term.read("dedup.yaml")+"flows:\n  - {match: acme:notes, extractors: [content]}\n  - {match: acme:as2, with_date: true}\n")
 	term.open("rule-changes")
 	term.follow("dedup config activate --dry-run", "(new.yaml:19): with_date true is not among the active rules", "(new.yaml:")
 	term.run("dedup config activate -c new.yaml --reason 'why' && cp new.yaml dedup.yaml")

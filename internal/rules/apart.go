@@ -59,15 +59,15 @@ func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[A
 }
 
 func (f *Flow) whyApart() Apart {
-	const passes = ", so a copy on another flow of the tenant passes again"
+	const effect = ", so a copy on another flow of the tenant passes again"
 	_, name, _ := strings.Cut(f.scope, ":")
 	switch channels := f.set.preset.Channels; {
 	case !f.ownKeys:
 		return Apart{"a flow without aliases is outside the preset, so a copy in a new envelope or on another flow can pass again", "set aliases: [document] in its rule, in place of aliases: []"}
 	case f.set.rules[f.chosen.namespace].Namespace.Value != "":
-		return Apart{"the flow has a namespace" + passes, "remove namespace from its rule"}
+		return Apart{"the flow has a namespace" + effect, "remove namespace from its rule"}
 	case !slices.Contains(channels, name):
-		return Apart{name + " is not a channel" + passes, fmt.Sprintf("set channels: [%s]", strings.Join(append(slices.Clip(channels), name), ", "))}
+		return Apart{name + " is not a channel" + effect, fmt.Sprintf("set channels: [%s]", strings.Join(append(slices.Clip(channels), name), ", "))}
 	}
 	return Apart{}
 }

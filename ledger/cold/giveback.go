@@ -81,25 +81,25 @@ func (d *delivery) matches(r *state.Rejection) bool {
 }
 
 // GiveBack takes back one delivery, so that its version is wanted again.
-func (l ActionStore) GiveBack(ctx context.Context, r *state.Rejection) (*state.RejectionResult, error) {
-	d, err := l.findDelivery(ctx, r)
+func (s ActionStore) GiveBack(ctx context.Context, r *state.Rejection) (*state.RejectionResult, error) {
+	d, err := s.findDelivery(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	done := &state.RejectionResult{ID: d.id(), Place: fmt.Sprintf("%s/%d/%d", d.topic, d.raw.Partition, d.raw.Offset), Row: d.row}
-	answer := l.pool.QueryRow(ctx, giveBackSQL, r.DryRun, r.Actor, r.Reason, d.row.Scope, d.row.Key, d.row.FirstSeenAt, d.name, done.Place)
+	answer := s.pool.QueryRow(ctx, giveBackSQL, r.DryRun, r.Actor, r.Reason, d.row.Scope, d.row.Key, d.row.FirstSeenAt, d.name, done.Place)
 	if err := answer.Scan(&done.Action, &done.Repeated, &done.Item); err != nil {
-		return nil, l.failed(ctx, "rejecting a delivery", err)
+		return nil, s.failed(ctx, "rejecting a delivery", err)
 	}
 	return done, nil
 }
 
 // MayGiveBack fails while an older filter runs, or PostgreSQL may lack deliveries.
-func (l ActionStore) MayGiveBack(ctx context.Context) error {
+func (s ActionStore) MayGiveBack(ctx context.Context) error {
 	var older, behind bool
-	switch err := l.pool.QueryRow(ctx, mayRejectSQL).Scan(&older, &behind); {
+	switch err := s.pool.QueryRow(ctx, mayRejectSQL).Scan(&older, &behind); {
 	case err != nil:
-		return l.failed(ctx, "listing the filters", err)
+		return s.failed(ctx, "listing the filters", err)
 	case older:
 		return state.ErrOlderFilter
 	case behind:
@@ -108,12 +108,12 @@ func (l ActionStore) MayGiveBack(ctx context.Context) error {
 	return nil
 }
 
-func (l ActionStore) findDelivery(ctx context.Context, r *state.Rejection) (*delivery, error) {
-	rows, _ := l.pool.Query(ctx, deliveriesSQL, r.Tenant, r.Key, r.ID) // CollectRows returns the error
+func (s ActionStore) findDelivery(ctx context.Context, r *state.Rejection) (*delivery, error) {
+	rows, _ := s.pool.Query(ctx, deliveriesSQL, r.Tenant, r.Key, r.ID) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, scanDelivery)
 	switch at := slices.IndexFunc(all, func(d delivery) bool { return d.matches(r) }); {
 	case err != nil:
-		return nil, l.failed(ctx, "listing a key's deliveries", err)
+		return nil, s.failed(ctx, "listing a key's deliveries", err)
 	case len(all) == 0:
 		return nil, ledger.ErrNotFound
 	case at < 0:

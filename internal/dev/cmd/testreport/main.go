@@ -40,7 +40,7 @@ func main() {
 	flag.IntVar(&r.packages, "packages", 0, "how many packages will run")
 	flag.Parse()
 	var err error
-	if r.names, err = os.OpenFile(cmp.Or(os.Getenv("DEDUP_TEST_PASSED"), os.DevNull), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600); err == nil {
+	if r.names, err = os.OpenFile(cmp.Or(os.Getenv("DEDUP_TEST_PASSED"), os.DevNull), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600); err == nil { //nolint:gosec // the developer names the file
 		err = r.read(os.Stdin)
 	}
 	if err != nil {

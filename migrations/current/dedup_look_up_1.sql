@@ -1,0 +1,55 @@
+-- Returns the lines that have a live key with an equal payload; see cold.Ledger.SamePayload. A hub that has
+-- changed its rules calls it for every batch, and planning it would cost more than running it.
+--
+--   l_topic … l_offset  the record
+--   l_time              its timestamp under window_clock: record, or null
+--   l_own_key           it is a document under its own key
+--   l_any_issuer, l_any_payload  as in ledger.Registration
+--   l_observed          with its OtherMode, the channels in observe mode; otherwise empty
+--   l_observes          the record's is one of them
+create or replace function dedup_look_up_1(
+    l_line integer[], l_h bigint[], l_scope text[], l_key text[], l_payload bytea[], l_mode text[],
+    l_canonical bytea[], l_primary_key text[], l_topic uuid[], l_partition integer[], l_epoch integer[], l_offset bigint[],
+    l_time timestamptz[], l_any_issuer boolean[], l_own_key boolean[], l_any_payload boolean[], l_observed text[], l_observes boolean[]
+) returns setof integer
+language plpgsql stable
+set search_path = pg_catalog, public, pg_temp
+set plan_cache_mode = force_generic_plan
+set enable_seqscan = off
+set enable_bitmapscan = off
+set enable_mergejoin = off
+set enable_hashjoin = off
+set jit = off
+as $$
+begin
+    return query
+    select distinct x.i
+    from unnest(l_line, l_h, l_scope, l_key, l_payload, l_mode, l_canonical,
+                l_primary_key, l_topic, l_partition, l_epoch, l_offset, l_time, l_any_issuer, l_own_key,
+                l_any_payload, l_observed, l_observes)
+             x(i, h, scope, key, payload, mode, canonical, primary_key, topic, part, epoch, o, stamp, any_issuer, own_key, any_payload, observed, observes)
+    join dedup_scope s on s.scope = x.scope,
+    lateral (select from dedup_ledger d
+             where d.h = x.h and d.scope = x.scope
+               and case when x.any_issuer then dedup_same_document_1(d.key, x.key) and (d.origin_gate, d.hash_mode) <> (2, 'raw') else d.key = x.key end
+               -- With and without the preset, one text can be the key of rows whose hashes cannot be compared.
+               and ((d.document_kind is not null) = x.own_key or x.own_key and d.origin_gate = 3 or x.any_payload and not x.any_issuer)
+               and d.first_seen_at >= dedup_window_start_1(x.stamp, now()) - make_interval(secs => s.max_window) - interval '1 hour'
+               and case when (d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset) = (x.topic, x.part, x.epoch, x.o)
+                        then coalesce(d.alias_of, d.key) = x.primary_key
+                        else d.closed_at is null and case when x.stamp is null then d.expires_at
+                             else coalesce(d.window_end, dedup_window_end_1(d.record_time, d.first_seen_at, d.expires_at)) end
+                             > dedup_window_start_1(x.stamp, now()) end
+               and (x.any_payload or (d.payload_sha256 = x.payload or d.hash_mode = x.mode and d.canonical_sha256 = x.canonical)
+                       -- Another row of the document may have delivered what was rejected here.
+                       and not (x.own_key and exists (select from dedup_rejections_1(d.scope, d.key, d.first_seen_at) r where r.payload = d.payload_sha256))
+                    or exists (select from dedup_delivered_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, x.payload, x.mode, x.canonical)))
+               and case when x.observed = '' then true
+                        -- An observed copy must not change what an enforced channel has delivered.
+                        when x.observes then d.flow = any(string_to_array(x.observed, ' ')) or d.drift_count = 0 and d.canonical_sha256 = x.canonical
+                        else d.flow <> all(string_to_array(x.observed, ' ')) or exists (
+                            select from dedup_row_events_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) e
+                            where (e.event).flow <> all(string_to_array(x.observed, ' '))) end
+             limit 1) live;
+end
+$$;
