@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: d95bce76d838d040
+-- functions: 41b5896fc3661576
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE
