@@ -234,3 +234,33 @@ func withdrawAfterACopy(t *testing.T, hub bool, version string, releases bool) {
 	require.Equal(t, !releases, v == ledger.New || ledger.IsCorrection(v, reason), "it is delivered once")
 	require.Empty(t, items())
 }
+
+func TestAWithdrawnInvoiceIsNeitherForgottenNorDoubledByARestore(t *testing.T) {
+	cases, err := parseCases(`case
+		preset hub
+		send invoice.ubl @flow=as2               -> SEEN
+		send invoice.ubl @flow=as2 total=1       -> DRIFT hash.body/3
+		send invoice.ubl @flow=sftp @partition=1 -> NEW`)
+	require.NoError(t, err)
+	r, s := newRun(t, &cases[0], postgres), newServer(t)
+	exec := func(sql string, args ...any) {
+		_, err := pool.Exec(t.Context(), sql, args...)
+		require.NoError(t, err)
+	}
+	exec("update dedup_position set known_by = dedup_server_1()")
+	s.flow, r.regs = r.flowOf(0), r.regs[:1]
+	_, err = s.CheckDocument(t.Context(), &client.DocumentRequest{Scope: r.regs[0].Account, Document: r.sends[0].record.Value, Attempt: "a"})
+	require.NoError(t, err)
+	key := r.register(0, 1).regs[0].Keys[0]
+	_, err = postgres.Withdraw(t.Context(), ledger.Withdrawal{Key: key, Client: auth.LocalName, Attempt: "a"})
+	require.NoError(t, err)
+	r.regs = r.regs[:3]
+	require.Equal(t, cases[0].verdicts(), r.register(1, 1).verdicts())
+
+	t.Log("the held copy is recovered after the delivered one")
+	exec("delete from dedup_sighting where scope = $1", key.Scope)
+	exec("update dedup_position set d_offset = 0 where topic_id = $1 and partition = 0", r.topic.String())
+	r.learn(r, 0, 1)
+	require.Equal(t, "SEEN", r.withItems()[0])
+	require.Equal(t, "refused original", r.release(0))
+}

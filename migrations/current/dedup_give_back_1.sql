@@ -51,7 +51,9 @@ begin
     order by (e.event).origin_gate, e.seen_at desc, e.origin_offset desc limit 1; -- only a Kafka record can be released
 
     facts := jsonb_strip_nulls(jsonb_build_object(
-        'delivery', p_delivery, 'sha256', encode(d.payload, 'hex'), 'version', encode(d.version, 'hex'), 'released', d.released, 'flow', d.flow,
+        'delivery', p_delivery, 'sha256', encode(d.payload, 'hex'), 'version', encode(d.version, 'hex'), 'flow', d.flow,
+        'released', d.released or exists ( -- or would have needed a release
+            select from dedup_equal_drifts_2(p_scope, p_key, p_first, d.payload, null, null) e where e.delivered_as = 'observed' and dedup_reviewed_1(e.reason)),
         'topic', d.topic, 'partition', d.partition, 'offset', d."offset", 'earlier', d.earlier, 'equalBefore', d.equal_before,
         'item', nullif(dedup_delivery_1(held.origin_topic, held.origin_partition, held.origin_offset, held.seen_at), ''), 'mode', held.mode));
     if not p_dry then

@@ -51,7 +51,10 @@ begin
                 case when o.key is null then encode(o.canonical, 'escape') end); -- see dedup_store_duplicates_3
         perform dedup_offer_copy_1(o.scope, message_key, o.first_seen_at, r.facts) from dedup_rejections_1(o.scope, message_key, o.first_seen_at) r
         where case when r.facts->>'item' = dedup_delivery_1(o.topic, o.partition, o."offset", null)
-                   then (dedup_wanted_1(o.scope, message_key, o.first_seen_at, r.payload, r.version, null)).wanted <> 'no' end;
+                   then (dedup_wanted_1(o.scope, message_key, o.first_seen_at, r.payload, r.version, null)).wanted <> 'no' and not exists (
+                       select from dedup_ledger d -- a copy has replaced the withdrawn row
+                       where d.h = o.h and d.scope = o.scope and d.key = o.key and d.first_seen_at > o.first_seen_at and d.origin_gate = 1
+                         and coalesce(d.canonical_sha256, d.payload_sha256) = r.version) end;
     end if;
 end
 $$;

@@ -54,6 +54,7 @@ declare
     v_moved       dedup_left_2[];
     v_aliases     boolean := p_lines[cardinality(p_lines)].alias_of is not null;
     v_orphaned    boolean;
+    v_requests    boolean;
     v_closed      integer[];
     v_starts      timestamptz[];
     v_since       timestamptz;
@@ -107,9 +108,13 @@ begin
             stored := stored || v_timed;
         end if;
         exit when cardinality(stored) = 0;
-        select v_aliases or bool_or(x.aliases), bool_or(exists (select from dedup_gap g where g.topic_id = x.topic))
-        into v_aliases, v_orphaned
+        select v_aliases or bool_or(x.aliases), bool_or(exists (select from dedup_gap g where g.topic_id = x.topic)), bool_or(x.topic is null)
+        into v_aliases, v_orphaned, v_requests
         from (select r.topic, bool_or(r.alias_of is not null) as aliases from unnest(stored) r group by r.topic) x;
+        if v_requests then
+            continue when (select bool_or(dedup_replace_withdrawn_1(p_lines[r.nth].scope, r.key, coalesce(p_lines[r.nth].canonical, p_lines[r.nth].payload), null, at))
+                           from unnest(stored) r where r.attempt like '% (given back)' and v_redelivered[p_lines[r.nth].line] is not true);
+        end if;
         exit when not v_orphaned;
         select * into stored, v_closed from dedup_close_orphans_1(at, p_lines, v_expired, stored);
         orphans := orphans || v_closed;

@@ -16,15 +16,17 @@ as $$
 declare
     v_scope constant text := p_doc#>>'{document,scope}';
     v_raw   constant text := right(concat_ws('/', p_doc#>>'{raw,topic}', p_doc#>>'{raw,partition}', p_doc#>>'{raw,offset}'), 200);
-    -- The copy of a document that its API client has withdrawn needs rows too.
-    v_withdrawn constant boolean := exists (
-        select from dedup_rows_since_1(p_doc->>'scope', coalesce(p_doc->>'matched', p_doc->>'key'), p_doc) d
-        where d.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz and d.closed_by = 'withdrawn' and (d.hash_mode <> 'raw' or d.document_kind is not null));
+    v_withdrawn boolean;
     v_free  text[];
     v_other boolean;
     v_made  timestamptz;
     v_ended timestamptz;
 begin
+    -- The copy of a document that its API client has withdrawn needs rows too.
+    perform dedup_replace_withdrawn_1(v_scope, p_doc#>>'{document,keys,0}', decode(coalesce(p_doc#>>'{document,canonical}', p_doc->>'sha256'), 'hex'), p_doc->>'id', p_at);
+    v_withdrawn := exists (
+        select from dedup_rows_since_1(p_doc->>'scope', coalesce(p_doc->>'matched', p_doc->>'key'), p_doc) d
+        where d.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz and d.closed_by = 'withdrawn' and (d.hash_mode <> 'raw' or d.document_kind is not null));
     select min(x.made), array_agg(k.key order by k.n) filter (where x.taken is not true),
            bool_or(x.taken is not true and case when p_doc#>'{document,kind}' is not null or v_withdrawn then k.n = 1
                                                 when k.n > 1 then not dedup_envelope_1(k.key) else dedup_envelope_1(p_doc->>'matched') end)
