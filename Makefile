@@ -84,7 +84,7 @@ test-unit: ## run the tests that need no services
 
 .PHONY: test
 test: servers ## run the unit tests, the verdict cases, the crash suite and each invariant on real Kafka, Redis and PostgreSQL
-	@echo 'building and running the tests (the first time about 6 minutes on two cores, after make demo or make build)'
+	@echo 'building and running the tests (the first time about 8 minutes on two cores, after make demo or make build)'
 	@$(WITH_SERVICES) $(SUITE) quick $(TESTFLAGS)
 
 .PHONY: test-race

@@ -72,6 +72,11 @@ func (c *Client) ExplainFlow(ctx context.Context, query url.Values) (*Flow, erro
 	return get[Flow](ctx, c, "/v1/flows", query)
 }
 
+// FlowWarnings lists the flows whose numbered documents are kept apart.
+func (c *Client) FlowWarnings(ctx context.Context, query url.Values) (*FlowWarnings, error) {
+	return get[FlowWarnings](ctx, c, "/v1/flows/warnings", query)
+}
+
 // Status returns the state of the installation and of the process that answers.
 func (c *Client) Status(ctx context.Context) (*Findings, error) {
 	return get[Findings](ctx, c, "/v1/status", nil)

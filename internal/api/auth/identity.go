@@ -198,7 +198,7 @@ func (b *TokenSet) clientOf(id *identity, now time.Time) Client {
 		}
 	}
 	for _, role := range Roles() {
-		if slices.ContainsFunc(c.grants, func(e *entry) bool { return e.client.Is(role) }) {
+		if slices.ContainsFunc(c.grants, func(e *entry) bool { return slices.Contains(e.client.Roles, role) }) {
 			c.Roles = append(c.Roles, role)
 		}
 	}
