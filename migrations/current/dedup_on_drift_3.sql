@@ -69,8 +69,10 @@ begin
         versions := array[int4send(verdict.head) || this.payload, int4send(verdict.head) || this.canonical || convert_to(this.mode, 'UTF8')];
         select * into copies from dedup_equal_copies_1(p_gate, this, message_key, verdict.row_first);
 
+        -- An observed first copy that is redelivered must not become the repeat of a later change back.
+        observed_again := (copies.observed_first and p_observed[verdict.line]) is true;
         wanted := null;
-        if verdict.hit = any(rejected_rows) then
+        if verdict.hit = any(rejected_rows) and not observed_again then
             select * into wanted, rejected_at from dedup_wanted_1(this.scope, message_key, verdict.row_first, this.payload, coalesce(this.canonical, this.payload), array(
                 select substr(coalesce(chunk_delivered[n + 1], chunk_delivered[n]), 5, 32) from generate_series(1, cardinality(chunk_delivered), 2) n
                 where substr(chunk_delivered[n], 1, 4) = int4send(verdict.head)));
@@ -83,9 +85,7 @@ begin
         if not delivered and not copies.exist then
             release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
         end if;
-        -- An observed first copy that is redelivered must not become the repeat of a later change back.
         maybe_sent := copies.exist or cardinality(release_modes) > 0;
-        observed_again := (copies.observed_first and p_observed[verdict.line]) is true;
         if not delivered and maybe_sent and not observed_again then
             delivered := exists (select from dedup_delivered_1(this.scope, message_key, verdict.row_first, this.payload, this.mode, this.canonical) d
                                  where p_gate <> 1 or d.raw <> concat_ws('/', this.topic, this.partition, this."offset"));

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 176f077fa6df1eb1
+-- functions: 47fd2f3fe8040545
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE
