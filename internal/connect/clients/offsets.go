@@ -17,7 +17,7 @@ const coordinatorWait = 20 * time.Second
 func GroupOffsets(ctx context.Context, admin *kadm.Client, group string) (offsets kadm.OffsetResponses, err error) {
 	err = retry.Do(ctx, retry.WithMaxDuration(coordinatorWait, retry.NewConstant(200*time.Millisecond)), func(ctx context.Context) error {
 		offsets, err = admin.FetchOffsets(ctx, group)
-		if errors.Is(err, kerr.CoordinatorNotAvailable) || errors.Is(err, kerr.CoordinatorLoadInProgress) {
+		if errors.Is(err, kerr.CoordinatorNotAvailable) || errors.Is(err, kerr.CoordinatorLoadInProgress) || errors.Is(err, kerr.NotCoordinator) {
 			return retry.RetryableError(err)
 		}
 		return err

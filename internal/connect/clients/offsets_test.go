@@ -16,10 +16,10 @@ func TestGroupOffsetsWaitsForTheCoordinator(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
 	require.NoError(t, err)
 	defer cluster.Close()
-	for range 2 {
+	for _, cause := range []*kerr.Error{kerr.CoordinatorNotAvailable, kerr.CoordinatorNotAvailable, kerr.NotCoordinator} {
 		cluster.ControlKey(kmsg.FindCoordinator.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 			resp := r.ResponseKind().(*kmsg.FindCoordinatorResponse)
-			resp.Coordinators = []kmsg.FindCoordinatorResponseCoordinator{{Key: "dedup", ErrorCode: kerr.CoordinatorNotAvailable.Code}}
+			resp.Coordinators = []kmsg.FindCoordinatorResponseCoordinator{{Key: "dedup", ErrorCode: cause.Code}}
 			return resp, nil, true
 		})
 	}
