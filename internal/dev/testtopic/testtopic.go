@@ -38,7 +38,7 @@ func served(ctx context.Context, admin *kadm.Client, made kadm.CreateTopicRespon
 	if err := errors.Join(err, listed.Error()); err != nil {
 		return err
 	}
-	if listed[made.Topic].ID != made.ID {
+	if id := listed[made.Topic].ID; id != made.ID && id != (kadm.TopicID{}) { // some brokers report none
 		return errors.New("the broker still has a deleted topic of that name")
 	}
 	ends, err := admin.ListEndOffsets(ctx, made.Topic)
