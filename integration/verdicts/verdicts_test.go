@@ -111,3 +111,22 @@ func TestExplainFollowsADocumentToTheRowOfItsSendersID(t *testing.T) {
 	require.Equal(t, cases[0].wanted(), r.withItems())
 	require.Equal(t, cases[0].verdicts(), r.explained())
 }
+
+func TestAReleaseStaysTheLastDeliveryAfterARecovery(t *testing.T) {
+	t.Parallel()
+	cases, err := parseCases(`case
+		preset hub
+		send order.edi control=1                        -> NEW
+		send order.edi control=2 quantity=10 function=5 -> DRIFT correction
+		send order.edi control=3 quantity=30            -> DRIFT hash.body/3 +review
+		release 3 -> sent version-of=1
+		send order.edi control=4 quantity=30            -> DRIFT drift.repeated`)
+	require.NoError(t, err)
+	r := newRun(t, &cases[0], postgres)
+	r.regs = r.regs[:3]
+	r.register(0, 1)
+	_, err = pool.Exec(t.Context(), "update dedup_sighting set seen_at = now() where origin_topic = $1", r.topic.String())
+	require.NoError(t, err)
+	r.regs = r.regs[:4]
+	require.Equal(t, cases[0].wanted(), r.register(3, 1).withItems())
+}

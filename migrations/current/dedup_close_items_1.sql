@@ -46,7 +46,7 @@ begin
           -- A backlog or a recovery can bring an earlier delivery, which another version has replaced since.
           and ((s.origin_topic, s.origin_partition) = (l.topic, l.partition) and s.origin_offset > l."offset") is not true
           -- An observed channel decides nothing for another; see dedup_only_observed_1.
-          and (p_observed[l.line] is not true or split_part(l.scope, ':', 2) not in ('_documents', '_observed') or s.flow = split_part(l.account, ':', 2))
+          and (p_observed[l.line] is not true or s.document_kind is null or s.flow = split_part(l.account, ':', 2))
           and (l.client is null or s.reason = 'drift.rejected')
           and not exists (select from dedup_rejected_1(dedup_delivery_1(l.topic, l.partition, l."offset", null), l.payload))
           and (s.reason is distinct from 'drift.reverted' or coalesce(s.row_key, s.key) is distinct from coalesce(l.alias_of, l.key))

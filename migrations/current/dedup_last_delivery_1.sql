@@ -7,7 +7,8 @@ create or replace function dedup_last_delivery_1(p_scope text, p_key text, p_fir
 returns table (at timestamptz, payload bytea, mode text, canonical bytea)
 language sql stable
 as $$
-    (select s.seen_at, s.payload_sha256, s.hash_mode::text, s.canonical_sha256
+    select x.seen_at, x.payload_sha256, x.hash_mode, x.canonical_sha256 from (
+    (select s.seen_at, s.payload_sha256, s.hash_mode::text, s.canonical_sha256, s.origin_offset
      from (select s.* from public.dedup_sighting s
            where coalesce(s.row_key, s.key) || ' ' || s.scope = p_key || ' ' || p_scope and s.seen_at >= p_first - interval '1 hour'
              and (s.reason = 'correction' or s.delivered_as = 'observed' and s.status = 'DRIFT')
@@ -19,7 +20,10 @@ as $$
        and not exists (select from public.dedup_rejected_1(public.dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at), s.payload_sha256))
      limit 1)
     union all
-    select r.at, r.payload, r.mode, r.canonical from public.dedup_releases_1(p_scope, p_key, p_first) r
-    where p_document = any(r.keys) and not exists (select from public.dedup_rejected_1(r.id::text, r.payload))
-    order by 1 desc limit 1
+    -- Recovered events have the time of their recovery, and a release follows its own.
+    select greatest(r.at, (select e.seen_at from public.dedup_event_sent_1(q.doc) e)), r.payload, r.mode, r.canonical, (q.doc#>>'{raw,offset}')::bigint
+    from (select r.* from public.dedup_releases_1(p_scope, p_key, p_first) r
+          where p_document = any(r.keys) and not exists (select from public.dedup_rejected_1(r.id::text, r.payload)) order by r.at desc limit 1) r,
+         lateral (select q.doc from public.dedup_resend q where q.id = r.id offset 0) q
+    order by 1 desc, 5 desc limit 1) x
 $$;

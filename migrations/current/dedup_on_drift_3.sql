@@ -147,8 +147,10 @@ begin
         decision := dedup_drift_reason_1(
             p_difference => verdict.reason, p_on_drift => on_drift, p_decided_as => copies.decided_as,
             p_delivered => delivered, p_changes_back => replaced_at is not null,
-            p_in_review => copies.item_at > coalesce(replaced_at, '-infinity') or items && chunk_in_review
-                           or copies.open_item_at = replaced_at, -- the events of one chunk have one time
+            p_in_review => (copies.item_at > coalesce(replaced_at, '-infinity') or items && chunk_in_review
+                            or copies.open_item_at = replaced_at) -- the events of one chunk have one time
+                           -- An observed channel delivers the version, whatever another one has sent to review.
+                           and (p_observed[verdict.line] is not true or dedup_document_1(this.reason, 'observed') is null),
             p_bytes_in_review => copies.bytes_in_review or versions[1] = any(chunk_in_review),
             p_has_record => p_gate = 1 or p_reverts);
         if wanted is not null then

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 47fd2f3fe8040545
+-- functions: 41a220750c86ed7e
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE
