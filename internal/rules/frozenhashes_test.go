@@ -33,7 +33,7 @@ func hashSettings(t *testing.T) (all []*Set) {
 	for _, mode := range []string{msgkey.HashBody, msgkey.HashJCS, msgkey.HashC14N} {
 		all = append(all, newSet(t, false, "match=*:* extractors=[header] hash_ignore=[/lines/*/amount /Invoice/Amount/@currency /Invoice/ID] hash="+mode))
 	}
-	return append(all, newSet(t, false, "match=*:* extractors=[debezium]"))
+	return append(all, newSet(t, false, "match=*:* extractors=[debezium]"), presetSet(t))
 }
 
 // hashesOf hashes a payload under every setting and key version. Key version 3 began to open
@@ -50,6 +50,8 @@ func hashesOf(sets []*Set, payload string) map[string]string {
 			name, sum := keyed.HashMode, fmt.Sprintf("%.8x", keyed.CanonicalSHA256)
 			switch {
 			case name == ledger.HashRaw, last[name] == sum:
+			case s.preset.Hub && (v < msgkey.Version4 || name == hashBody): // the preset came with version 4
+				continue
 			case last[name] == "":
 				hashes[name] = sum
 			default:
