@@ -27,7 +27,7 @@ const (
 	HeaderFirstID     = "dedup-first-id"             // duplicates, except of imported keys: the dedup-id of the first copy
 	HeaderFirstSHA256 = "dedup-first-payload-sha256" // duplicates: the dedup-payload-sha256 of the first copy
 	HeaderSHA256      = "dedup-payload-sha256"       // all outputs: SHA-256 of the raw value, in lower-case hex
-	HeaderRetryCount  = "dedup-retry-count"          // duplicates: the number of duplicates so far, including this one
+	HeaderRetryCount  = "dedup-retry-count"          // duplicates; DRIFT in clean, if it fits: the number of duplicates so far, including this one
 	HeaderReason      = "dedup-reason"               // dead-letter; other outputs if they have one: a reason code, never free text
 	HeaderMatched     = "dedup-matched"              // duplicates matched by an alias; in clean, corrections and observed copies: the key that matched
 	HeaderAliases     = "dedup-aliases"              // clean; duplicates if they fit: the record's other keys, separated by spaces

@@ -84,17 +84,17 @@ func matchedLength(f *Decision) (n int) {
 	return n
 }
 
-// envelope writes that header if it fits beside the others.
-func (w *headerWriter) envelope(key string, foreign []kgo.RecordHeader) {
-	if key == "" {
+// ifItFits writes a value unless our headers would then exceed their limit.
+func (w *headerWriter) ifItFits(name, value string, foreign []kgo.RecordHeader) {
+	if value == "" {
 		return
 	}
-	size := len(w.buf) + len(HeaderEnvelope) + len(key)
+	size := len(w.buf) + len(name) + len(value)
 	for _, h := range w.headers[countForeign(foreign):] {
 		size += len(h.Key)
 	}
 	if size < maxOurHeaders {
-		w.text(HeaderEnvelope, key)
+		w.text(name, value)
 	}
 }
 

@@ -48,6 +48,7 @@ type Output struct {
 	WindowStart, WindowEnd time.Time
 	SourceService          string
 	Bytes                  int64  // size of the raw value; 0 if unknown
+	Repeat                 int64  // dedup-retry-count; 0 if unknown
 	Reference              bool   // the value is not the payload
 	ReplayID               string // set on replayed copies, which recovery skips
 }
@@ -71,6 +72,9 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 		Bytes:         int64(len(rec.Value)),
 	}
 	o.Verdict, o.Released = r.status()
+	if n, ok := parseNumber(r.last(HeaderRetryCount), math.MaxInt32); ok {
+		o.Repeat = n
+	}
 	o.ReplayID = cleanText(r.last(HeaderReplayID), maxKey)
 	if o.Reference = r.last(HeaderPayload) != ""; o.Reference {
 		o.Bytes = r.size()

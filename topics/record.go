@@ -3,6 +3,7 @@ package topics
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/google/uuid"
@@ -159,7 +160,10 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	w.optional(HeaderMatched, f.Matched)
 	w.optional(HeaderNamespace, f.Namespace)
 	w.aliases(f.Aliases)
-	w.envelope(f.Envelope, in.Headers)
+	w.ifItFits(HeaderEnvelope, f.Envelope, in.Headers)
+	if f.Verdict == ledger.Drift && f.Repeat > 0 { // recovery orders the versions by it
+		w.ifItFits(HeaderRetryCount, strconv.FormatInt(f.Repeat, 10), in.Headers)
+	}
 	return b.record(in, b.clean, w.headers)
 }
 
@@ -206,7 +210,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Omit {
 		w.without(PayloadOmitted, len(in.Value))
 	}
-	w.envelope(f.Envelope, in.Headers)
+	w.ifItFits(HeaderEnvelope, f.Envelope, in.Headers)
 	out := b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	if f.Omit {
 		out.Value = nil

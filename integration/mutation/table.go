@@ -54,8 +54,8 @@ var controls = []control{
 	},
 	{
 		name:    "preset: a version passes twice within one chunk",
-		file:    "migrations/current/dedup_on_drift_3.sql",
-		changes: []change{{`'SEEN' or versions && chunk_delivered`, `'SEEN'`}},
+		file:    "migrations/current/dedup_on_drift_4.sql",
+		changes: []change{{`'SEEN' or copies.version_again and versions && chunk_delivered`, `'SEEN'`}},
 		in:      verdicts, test: presetCase + "A regenerated change does not set a quantity back", says: `\+send .* DRIFT correction`,
 	},
 	{

@@ -1,6 +1,7 @@
 package verdicts
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -12,7 +13,7 @@ import (
 )
 
 // drawnOrder is what a drawn record says.
-type drawnOrder struct{ envelope, number, version string }
+type drawnOrder struct{ envelope, number, issuer, version string }
 
 // Few values, so that numbers and payloads meet in ways that nobody has written down.
 //
@@ -28,7 +29,7 @@ func TestDrawnCases(t *testing.T) {
 					t.Log("\n" + c.with(c.wanted()))
 				}
 			}()
-			orders := c.drawRecords(t, random, seed%4 == 3)
+			orders := c.drawRecords(t, random, seed%4 == 3, seed%8 == 5)
 			c.drawRelease(t, random, random.IntN(len(orders)))
 			c.drawRelease(t, random, len(orders)-1)
 			c.checkLastWord(t, orders)
@@ -38,8 +39,8 @@ func TestDrawnCases(t *testing.T) {
 	}
 }
 
-// drawRecords also draws each record's issuer and dedup-key if named is set.
-func (c *verdictCase) drawRecords(t *testing.T, random *rand.Rand, named bool) (orders []drawnOrder) {
+// drawRecords also draws each record's issuer and dedup-key if named is set, and an issuer or none if omitted is.
+func (c *verdictCase) drawRecords(t *testing.T, random *rand.Rand, named, omitted bool) (orders []drawnOrder) {
 	t.Helper()
 	oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
 	flow := "aliases: [document], " + oneOf("on_drift: review", "on_drift: review", "on_drift: drop", "on_drift: pass", "on_drift: pass", "mode: observe")
@@ -57,9 +58,14 @@ func (c *verdictCase) drawRecords(t *testing.T, random *rand.Rand, named bool) (
 			o.envelope, o.version = o.envelope+made, fmt.Sprintf("quantity=%d0 type=%s+%s+%s", 1+random.IntN(quantities), oneOf(types...), o.number[len("number="):], oneOf("9", "9", "5", "1"))
 			line = fmt.Sprintf("send message.edi %s %s format=203 @flow=%s", o.envelope, o.version, oneOf("as2", "sftp"))
 		}
-		if named {
+		if named || omitted {
 			party := " party=" + map[bool]string{false: "BY+", true: "SU+"}[len(types) == 1] + oneOf("1", "1", "2")
-			o.number, line = o.number+party, line+party+oneOf("", "", " @dedup-key=a", " @dedup-key=b")
+			if o.issuer = party; omitted {
+				o.issuer = oneOf(party, party, "")
+			}
+			if line += o.issuer; named {
+				line += oneOf("", "", " @dedup-key=a", " @dedup-key=b")
+			}
 		}
 		require.NoError(t, c.add(line+" -> NEW", flow))
 		orders = append(orders, o)
@@ -101,16 +107,16 @@ func (c *verdictCase) checkLastWord(t *testing.T, orders []drawnOrder) {
 	consumer, lastWord := map[string]string{}, map[string]int{}
 	for i, o := range orders {
 		if !slices.Contains(orders[:i], o) { // else it is a retry
-			lastWord[o.number] = i
+			lastWord[o.number+o.issuer] = i
 		}
 		if want := c.sends[i].want; want == "NEW" || strings.HasPrefix(want, "DRIFT correction") {
-			consumer[o.number] = o.version
+			consumer[o.number+o.issuer] = o.version
 		}
 		for _, x := range c.sends[i].releases {
 			if sent := orders[x.of]; strings.HasPrefix(x.want, "sent") {
-				last := lastWord[sent.number]
-				require.False(t, last > x.of && orders[last].version == consumer[sent.number], "release %d undoes record %d", x.of+1, last+1)
-				consumer[sent.number] = sent.version
+				last := lastWord[sent.number+sent.issuer]
+				require.False(t, last > x.of && orders[last].version == consumer[sent.number+sent.issuer], "release %d undoes record %d", x.of+1, last+1)
+				consumer[sent.number+sent.issuer] = sent.version
 			}
 		}
 	}
@@ -119,12 +125,15 @@ func (c *verdictCase) checkLastWord(t *testing.T, orders []drawnOrder) {
 // checkVersions fails if two numbers, or two named issuers, share a dedup-version-of.
 func (c *verdictCase) checkVersions(t *testing.T, orders []drawnOrder) {
 	t.Helper()
+	issuers := map[int]string{} // by the first version
 	for i, s := range c.sends {
 		for _, x := range append([]release{{of: i, want: s.want}}, s.releases...) {
 			if _, first, names := strings.Cut(x.want, namesFirst); names {
 				n, err := strconv.Atoi(first)
 				require.NoError(t, err)
 				require.Equal(t, orders[n-1].number, orders[x.of].number, "record %d", x.of+1)
+				issuers[n] = cmp.Or(issuers[n], orders[n-1].issuer, orders[x.of].issuer)
+				require.Contains(t, []string{"", issuers[n]}, orders[x.of].issuer, "record %d", x.of+1)
 			}
 		}
 	}

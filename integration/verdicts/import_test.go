@@ -73,6 +73,11 @@ func (c *verdictCase) checkImported(t *testing.T) {
 		if want[last] == ledger.KnownOtherHash { // later results depend on its review item
 			return
 		}
-		require.Equal(t, c.verdicts()[n:], r.register(n, len(c.sends)).verdicts()[n:], "after %s", s.text)
+		got := r.register(n, len(c.sends)).verdicts()
+		if late := slices.Index(c.verdicts(), "DRIFT drift.late"); late > last && s.record.Partition != c.sends[late].record.Partition {
+			require.Equal(t, "DRIFT correction", got[late], "a file's time does not show what it has overtaken")
+			return
+		}
+		require.Equal(t, c.verdicts()[n:], got[n:], "after %s", s.text)
 	}
 }

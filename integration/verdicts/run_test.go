@@ -205,7 +205,7 @@ func (r *run) learn(lost *run, from, to int) {
 func (r *run) output(i int) ledger.RecoveredOutput {
 	reg, res := &r.regs[i], &r.results[i]
 	o := ledger.RecoveredOutput{
-		Origin: reg.Origin, Account: reg.Account, Bytes: reg.Bytes, PayloadSHA256: reg.PayloadSHA256, Matched: res.Matched,
+		Origin: reg.Origin, Account: reg.Account, Bytes: reg.Bytes, PayloadSHA256: reg.PayloadSHA256, Matched: res.Matched, Repeat: res.Repeat,
 		FirstSeenAt: res.Entry.FirstSeenAt, ExpiresAt: res.Entry.ExpiresAt, WindowEnd: res.Entry.WindowEnd, Timestamp: reg.RecordTime, RecordTime: reg.RecordTime,
 	}
 	o.Verdict, o.Reason = r.flowOf(i).Decide(reg, res)

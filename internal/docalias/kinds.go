@@ -1,6 +1,9 @@
 package docalias
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 // Kinds say what a record does to its document. The ledger stores them, and dedup_follows_1 reads them.
 const (
@@ -22,3 +25,12 @@ func OtherSyntax(a, b string) bool {
 
 // BodyPrefix starts the alias of a message without a number whose repetition would do harm.
 const BodyPrefix = "body:"
+
+// Declares reports whether a kind says that it changes its document.
+func Declares(kind string) bool { return kind == Change || kind == Cancellation || kind == Other }
+
+// Overtakes is the test of the times in dedup_overtaken_1: a delivered version's record against a change's.
+func Overtakes(delivered, change, now time.Time) bool {
+	const skew = 5 * time.Minute
+	return change.Unix() > 0 && delivered.Sub(change) > skew && now.Sub(change) > skew && delivered.Sub(now) < skew
+}

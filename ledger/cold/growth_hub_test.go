@@ -36,6 +36,11 @@ func (b *bundle) pagesRead(do func()) int {
 	return read() - before
 }
 
+func (b *bundle) withoutAutovacuum() {
+	b.exec(`do $$ declare t regclass; begin for t in select oid from pg_class where relkind = 'r' and relname like 'dedup%' loop
+		execute format('alter table %s set (autovacuum_enabled = off)', t); end loop; end $$`)
+}
+
 // pagesPerDocument registers documents, their copies and their changes in a hub of some size.
 func pagesPerDocument(t *testing.T, scopes, months, items int) map[string]int {
 	t.Helper()
@@ -44,8 +49,7 @@ func pagesPerDocument(t *testing.T, scopes, months, items int) map[string]int {
 	for m := range months {
 		b.exec(`select dedup_month_1(now() - make_interval(months => $1))`, m)
 	}
-	b.exec(`do $$ declare t regclass; begin for t in select oid from pg_class where relkind = 'r' and relname like 'dedup%' loop
-		execute format('alter table %s set (autovacuum_enabled = off)', t); end loop; end $$`)
+	b.withoutAutovacuum()
 	b.exec(ignoredQueueSQL, scopes, months, items)
 	s, pages := b.session(1, 0), map[string]int{}
 	for _, step := range []struct{ name, scope, payload, verdict string }{

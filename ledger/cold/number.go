@@ -54,7 +54,10 @@ func (c counts) add(n numbered, row *ledger.Entry, counted bool) (kept bool) {
 // number gives the duplicates of the chunk their numbers.
 func (c counts) number() {
 	for row, all := range c {
-		slices.SortStableFunc(all, func(a, b numbered) int { return compareOrigins(&a.reg.Origin, &b.reg.Origin) })
+		// Around a delivery, dedup_order_events_1 has given the events times in poll order.
+		if !slices.ContainsFunc(all, func(n numbered) bool { return n.res.Drift == ledger.ReasonCorrection || n.reg.Observe }) {
+			slices.SortStableFunc(all, func(a, b numbered) int { return compareOrigins(&a.reg.Origin, &b.reg.Origin) })
+		}
 		retry, drift := row.RetryCount-int64(len(all)), row.DriftCount
 		for _, n := range all {
 			if v, _ := ledger.JudgeResult(n.reg, n.res); v == ledger.Drift {

@@ -81,7 +81,7 @@ func (k *chunk) addObserved(p *params) {
 	p.sparse(pgtype.BoolArrayOID, observed, some)
 }
 
-// addOnDrift adds the on_drift of each record, or null as dedup_on_drift_3 allows.
+// addOnDrift adds the on_drift of each record, or null as dedup_on_drift_4 allows.
 func (k *chunk) addOnDrift(p *params) {
 	if !k.some(func(r *ledger.Registration) bool { return r.OnDrift != ledger.DriftReview || r.Document.Kind != "" }) {
 		p.add(pgtype.TextArrayOID, nil)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/jackc/pgx/v5/pgtype"
 
@@ -61,7 +62,7 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	ends, observed := times(len(batch.Learned)), newArray(pgtype.BoolOID, len(batch.Learned), 1)
 	documents := texts(len(batch.Learned))
 	for i := range batch.Learned {
-		documents.text(documentText(batch.Learned[i].Document))
+		documents.text(strconv.FormatInt(batch.Learned[i].Repeat, 10) + documentText(batch.Learned[i].Document))
 		ends.time(batch.Learned[i].WindowEnd)
 		observed.bool(batch.Learned[i].Observed)
 	}

@@ -60,6 +60,7 @@ type rec struct {
 	revised bool
 	time    time.Time
 	timed   bool // window_clock: record
+	doc     ledger.Document
 }
 
 func (s *session) registration(r rec) ledger.Registration {
@@ -75,7 +76,7 @@ func (s *session) registration(r rec) ledger.Registration {
 		},
 		Account: r.scope, Bytes: int64(len(r.payload)), Reason: r.reason,
 		PayloadSHA256: sha256.Sum256([]byte(r.payload)), HashMode: ledger.HashRaw,
-		SourceService: "gateway", OnDrift: r.onDrift, Observe: r.observe, HashRevised: r.revised, RecordTime: r.time, RecordClock: r.timed,
+		SourceService: "gateway", OnDrift: r.onDrift, Observe: r.observe, HashRevised: r.revised, RecordTime: r.time, RecordClock: r.timed, Document: r.doc,
 	}
 	if r.mode != "" {
 		reg.HashMode, reg.CanonicalSHA256 = r.mode, sha256.Sum256([]byte(r.canon))

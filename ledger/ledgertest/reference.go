@@ -26,7 +26,8 @@ type Reference struct {
 	counted   map[ledger.Origin]*refCounted     // makers of rows, and repeats that have a sighting
 	windows   map[[2]string][]*ledger.Entry     // like rows, on the records' clock: all, by the end of their windows
 	copies    map[*ledger.Entry]refCopies
-	documents []ledger.Key // the inserted aliases of documents, in order
+	owners    map[*ledger.Entry]string // the first key with an issuer that has met a row
+	documents []ledger.Key             // the inserted aliases of documents, in order
 	accounts  Accounts
 }
 
@@ -57,6 +58,7 @@ func NewReference(clock func() time.Time) *Reference {
 		counted:   map[ledger.Origin]*refCounted{},
 		windows:   map[[2]string][]*ledger.Entry{},
 		copies:    map[*ledger.Entry]refCopies{},
+		owners:    map[*ledger.Entry]string{},
 		accounts:  Accounts{},
 	}
 }

@@ -1,6 +1,7 @@
 package ledgertest
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -100,7 +101,7 @@ func (all refCopies) treatment(reg *ledger.Registration, by string) (on ledger.O
 }
 
 // drift is the rule of "Corrections" in ARCHITECTURE §4. It returns Result.Drift for a duplicate.
-func (all refCopies) drift(reg *ledger.Registration, by string) string {
+func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) string {
 	on, difference := all.treatment(reg, by)
 	kafka := reg.Origin.Gate == ledger.IngressKafka
 	if since := all.reverted(reg, by); kafka && since != nil {
@@ -122,9 +123,23 @@ func (all refCopies) drift(reg *ledger.Registration, by string) string {
 	case on == ledger.DriftDrop:
 		return ledger.ReasonDropped
 	case on.Passes() && kafka && reg.HashMode == all[0].HashMode:
+		if kind := reg.Document.Kind; (on == ledger.DriftDeclared && kind != docalias.Original || docalias.Declares(kind)) && all.overtook(reg, now) {
+			return ledger.ReasonLate
+		}
 		return ledger.ReasonCorrection
 	}
 	return difference
+}
+
+// overtook reports whether the last delivery, or the last before an original, has overtaken reg.
+func (all refCopies) overtook(reg *ledger.Registration, now time.Time) bool {
+	for _, c := range slices.Backward(all) {
+		elsewhere := c.Origin.Topic != reg.Origin.Topic || c.Origin.Partition != reg.Origin.Partition
+		if late := elsewhere && docalias.Overtakes(c.RecordTime, reg.RecordTime, now); c.delivered && (late || c.Document.Kind != docalias.Original) {
+			return late
+		}
+	}
+	return false
 }
 
 // changeBack is drift for a record that takes back the first of these copies.
@@ -146,7 +161,7 @@ func (r *Reference) onDrift(reg *ledger.Registration, row *ledger.Entry, by stri
 	if n := slices.IndexFunc(all, func(c *refCopy) bool { return c.Origin == reg.Origin }); n >= 0 {
 		return all[n].drift
 	}
-	c := &refCopy{Registration: *reg, drift: all.drift(reg, by)}
+	c := &refCopy{Registration: *reg, drift: all.drift(reg, by, r.clock())}
 	changed := c.drift != ledger.ReasonRepeated && (c.drift != "" || !all[0].equals(reg))
 	c.delivered = changed && (c.drift == ledger.ReasonCorrection || reg.Observe)
 	c.item = changed && !c.delivered && c.drift != ledger.ReasonDropped
@@ -157,7 +172,7 @@ func (r *Reference) onDrift(reg *ledger.Registration, row *ledger.Entry, by stri
 // meetIssuers returns reg with the oldest live alias of its document, if it adds or omits the issuer.
 func (r *Reference) meetIssuers(reg *ledger.Registration, now time.Time) *ledger.Registration {
 	n := slices.IndexFunc(reg.Keys, isDocument)
-	if n < 0 || n == 0 && reg.Document.Kind == "" || reg.RecordClock || r.live(reg, reg.Keys[n], now) != nil {
+	if n < 0 || n == 0 && reg.Document.Kind == "" || reg.RecordClock {
 		return reg
 	}
 	own := reg.Keys[n]
@@ -167,9 +182,14 @@ func (r *Reference) meetIssuers(reg *ledger.Registration, now time.Time) *ledger
 	if len(known) == 0 {
 		return reg
 	}
+	if row := r.live(reg, known[0], now); n == 0 && strings.Contains(own.Key, "/"+docalias.AnyVersion+"@") {
+		if r.owners[row] = cmp.Or(r.owners[row], own.Key); r.owners[row] != own.Key {
+			return reg
+		}
+	}
 	met := *reg
 	met.Keys = slices.Clone(reg.Keys)
-	if met.Keys[n].Key = known[0].Key; len(known) > 1 {
+	if met.Keys[n].Key = known[0].Key; slices.ContainsFunc(known, func(k ledger.Key) bool { return k.Key != known[0].Key }) {
 		met.OnDrift = ledger.DriftReview
 	}
 	return &met

@@ -1,7 +1,7 @@
 -- Returns the lookup digest (column h) of key p_key in ledger scope p_scope: the
 -- first 8 bytes of SHA-256(scope, 0x00, key) as a signed big-endian integer. Go
 -- computes the same value. Digests can collide, so lookups also compare scope and key.
--- A document's alias counts without its issuer; see dedup_meet_issuers_1.
+-- A document's alias counts without its issuer; see dedup_meet_issuers_2.
 create or replace function dedup_digest_1(p_scope text, p_key text) returns bigint
 language sql immutable strict parallel safe
 set search_path = pg_catalog, public, pg_temp

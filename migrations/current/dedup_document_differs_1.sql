@@ -20,7 +20,11 @@ begin
     expected := false;
     if v_kind <> v_first and substring(v_kind from '/.*') = substring(v_first from '/.*') then -- as docalias.OtherSyntax
         difference := 'drift.other_syntax';
-    elsif p_undecided and (v_first = 'change' or v_kind = 'shipment') then
+    elsif p_undecided and (v_first = 'change' and v_kind = 'original' or v_kind = 'shipment') then
+        if v_kind = 'shipment' and p_chunk_kinds is null and not exists ( -- spares a loop of changed copies the reading of each other
+            select from dedup_last_delivery_1(p_line.scope, coalesce(p_verdict.row_key, p_line.key), p_verdict.row_first, coalesce(p_verdict.matched, p_line.key))) then
+            return;
+        end if;
         expected := dedup_follows_1(v_kind, v_first || array(
             select a.kind from dedup_arrivals_1(p_line.scope, coalesce(p_verdict.row_key, p_line.key), p_verdict.row_first) a
             where a.delivered_at is not null and a."offset" >= 0 order by a.delivered_at, a."offset"

@@ -1,4 +1,4 @@
--- Decides what becomes of a DRIFT, from the facts that dedup_on_drift_3 has gathered. It reads no
+-- Decides what becomes of a DRIFT, from the facts that dedup_on_drift_4 has gathered. It reads no
 -- table, and the planner inlines it. integration/verdicts/cases has examples.
 --
 --   correction      goes to clean. Its event is the only record of that, so it is always stored.
@@ -9,7 +9,7 @@
 create or replace function dedup_drift_reason_1(
     p_difference text,         -- the reason from dedup_judge_2, or drift.other_document
     p_on_drift text,           -- review, drop, pass or declared
-    p_decided_as text,         -- of a redelivery: correction, drift.reverted, drift.rejected, drift.dropped or difference; else null
+    p_decided_as text,         -- of a redelivery: correction, drift.reverted, drift.rejected, drift.late, drift.dropped or difference; else null
     p_delivered boolean,       -- an equal payload went to clean
     p_changes_back boolean,    -- but another version followed, and this one has a new envelope
     p_in_review boolean,       -- an equal payload has an item; for a change back, since that version

@@ -2,7 +2,7 @@
 -- each NEW output has, and how many of those are DRIFT, and moves their events from an alias to
 -- the primary key. The parameters are those of dedup_learn_7.
 --
--- The row must count them, because dedup_on_drift_3 looks for a change back only after a DRIFT.
+-- The row must count them, because dedup_on_drift_4 looks for a change back only after a DRIFT.
 create or replace function dedup_early_duplicates_1(
     l_status text[], l_scope text[], l_key text[], l_first timestamptz[], k_line integer[], k_key text[],
     out retries bigint[], out drifts bigint[]

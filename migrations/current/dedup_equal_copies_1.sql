@@ -24,7 +24,7 @@ language sql stable
 as $$
     select count(*) > 0, bool_or(e.own) is true,
            coalesce(
-               min(case when e.reason in ('correction', 'drift.reverted', 'drift.rejected', 'drift.dropped') then e.reason when e.item then 'difference' end) filter (where e.own),
+               min(case when e.reason in ('correction', 'drift.reverted', 'drift.rejected', 'drift.late', 'drift.dropped') then e.reason when e.item then 'difference' end) filter (where e.own),
                case when bool_or(e.own and e.state is null and public.dedup_reviewed_1(e.reason)) -- it came while its bytes were in review
                      and bool_or(e.item and e.state = 'released' and e.payload = p_line.payload) then 'difference' end),
            bool_or(e.own and e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated') is true,

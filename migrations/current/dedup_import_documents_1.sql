@@ -28,6 +28,7 @@ declare
     v_found    bigint[];
     v_asked    dedup_line_1[] := p_lines;
     v_met      dedup_line_1[];
+    v_met_rows dedup_row_1[];
     v_stored   dedup_row_1[] := '{}';
     v_matches  dedup_match_1[];
     v_verdicts dedup_verdict_1[];
@@ -55,14 +56,15 @@ begin
         end loop;
         v_stored := dedup_live_rows_1(v_at, v_asked, p_windows);
     end if;
-    select * into v_met, p_on_drift from dedup_meet_issuers_1(v_at, v_stored, null, p_lines, p_on_drift);
+    select * into v_met, p_on_drift, v_met_rows from dedup_meet_issuers_2(v_at, v_stored, null, p_lines, p_on_drift);
     if v_met is not null then
         p_lines := v_met;
+        v_stored := v_met_rows;
     end if;
     select * into v_stored, v_matches from dedup_match_aliases_2(c_import, p_lines, null, v_stored, null, p_on_drift, null);
     -- Without an ingress no row is a line's own, so a file that was imported before is judged by its content.
     v_verdicts := dedup_judge_2(null, v_at, p_times, p_lines, null, v_stored, v_matches);
-    v_verdicts := dedup_on_drift_3(c_import, p_lines, v_stored, v_verdicts, p_on_drift, null, null, true);
+    v_verdicts := dedup_on_drift_4(c_import, p_lines, v_stored, v_verdicts, p_on_drift, null, null, true, null);
     select * into states, reasons, originals, v_events from dedup_import_outcomes_1(p_lines, p_times, p_on_drift, v_stored, v_verdicts);
     if not p_dry then
         perform dedup_import_store_1(p_lines, p_times, states, v_verdicts, v_events);

@@ -25,7 +25,7 @@ begin
     perform dedup_insert_rows_3(3::smallint, null, p_times, null, p_lines, p_times, p_verdicts);
 
     -- After a restore, recovery has brought back the live copies of these rows. The rows must
-    -- count them, because dedup_on_drift_3 looks for a change back only after a DRIFT.
+    -- count them, because dedup_on_drift_4 looks for a change back only after a DRIFT.
     if exists (select from dedup_sighting s where s.row_first_seen_at at time zone 'UTC'
                between (p_times[1] at time zone 'UTC') and (p_times[cardinality(p_times)] at time zone 'UTC')) then
         for v_earlier in

@@ -20,7 +20,7 @@
 --   l_matched                the matching key, unless it is the primary key of both
 --   l_mode, l_canonical      hash mode and canonical hash of a NEW or DRIFT, from its payload; or null
 --   l_observed               observe mode sent it to clean; the array may be null
---   l_document               see dedup_document_1; the array may be null
+--   l_document               dedup-retry-count or 0, and then as in dedup_document_1; the array may be null
 --   l_time                   the raw record's timestamp, or null
 --   l_end                    window_end of a NEW, or null on the ledger's clock
 --
@@ -121,6 +121,11 @@ begin
             perform dedup_learn_event_2(v_now, p_keep, v_output, v_counted, l_document[v_output.line]);
         end if;
     end loop;
+
+    perform dedup_order_events_1(x.scope, x.key, x.first, v_now - interval '1 day') -- the other partitions' recovery is not older
+    from (select distinct s.scope, coalesce(s.row_key, s.key) as key, s.row_first_seen_at as first from dedup_sighting s
+          where s.seen_at = v_now and (s.origin_topic, s.origin_partition) is not distinct from (p_topic, p_partition)
+            and (s.status = 'DRIFT' or dedup_numbered_1(s.key))) x;
 
     -- Each key of the outputs in clean, as a line with the fields that dedup_close_items_1 reads.
     perform dedup_close_items_1(array(

@@ -40,10 +40,10 @@ begin
             select from dedup_equal_drifts_2(o.scope, message_key, o.first_seen_at, o.payload, null, null) e where dedup_reviewed_1(e.reason));
     end if;
     if needs_event then
-        insert into dedup_sighting (seen_at, scope, key, row_first_seen_at, row_key, matched, status, reason,
+        insert into dedup_sighting (seen_at, scope, key, row_first_seen_at, row_key, matched, status, reason, retry_number,
                                     origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, source_service, flow, record_time,
                                     state, delivered_as, payload_sha256, canonical_sha256, hash_mode, aliases, document_kind, envelope, own_number, file_hash, sender)
-        values (p_now, coalesce(o.scope, o.account), o.key, o.first_seen_at, nullif(message_key, o.key), o.matched, o.status, o.reason,
+        values (p_now, coalesce(o.scope, o.account), o.key, o.first_seen_at, nullif(message_key, o.key), o.matched, o.status, o.reason, substring(p_document from '^[1-9][0-9]*')::integer,
                 1, o.topic, o.partition, o.epoch, o."offset", o.source, split_part(o.account, ':', 2), o.record_time,
                 case when o.status = 'SEEN' then null when o.observed then 'released' else 'open' end, case when o.observed then 'observed' end,
                 o.payload, case when o.key is not null then o.canonical end, case when is_drift then coalesce(o.mode, 'raw') end,

@@ -15,7 +15,7 @@
 --                   record. A scope that has one has 0 in p_windows.
 --   p_observed      per record: it goes to clean whatever its verdict; null if none does
 --   p_reverts       the caller understands a DRIFT whose payload equals the row's
---   p_on_drift, p_revised  see dedup_on_drift_3
+--   p_on_drift, p_revised  see dedup_on_drift_4
 --
 --   at              the registration time
 --   seqs            new sequence number per partition
@@ -61,6 +61,7 @@ declare
     v_mixed       boolean;
     v_given       dedup_line_1[];
     v_met         dedup_line_1[];
+    v_met_rows    dedup_row_1[];
     v_documents   constant boolean := p_entry is not distinct from '{documents}';
     v_timed       dedup_row_1[];
 begin
@@ -122,9 +123,10 @@ begin
         exit when v_closed is null or p_clocks is null;
     end loop;
     if v_aliases or p_on_drift is not null then
-        select * into v_met, p_on_drift from dedup_meet_issuers_1(at, stored, p_clocks, p_lines, p_on_drift);
+        select * into v_met, p_on_drift, v_met_rows from dedup_meet_issuers_2(at, stored, p_clocks, p_lines, p_on_drift);
         if v_met is not null then
             p_lines := v_met;
+            stored := v_met_rows;
             v_aliases := true; -- several keys lead to one row
         end if;
     end if;
@@ -135,7 +137,8 @@ begin
     end if;
     verdicts := dedup_judge_2(p_gate, at, firsts, p_lines, v_redelivered, stored, v_matches);
     if cardinality(verdicts) > 0 then
-        verdicts := dedup_on_drift_3(p_gate, p_lines, stored, verdicts, p_on_drift, p_revised, p_observed, p_reverts and p_gate = 1 or v_documents);
+        verdicts := dedup_on_drift_4(p_gate, p_lines, stored, verdicts, p_on_drift, p_revised, p_observed, p_reverts and p_gate = 1 or v_documents,
+                                     case when p_gate = 1 then p_times end);
     end if;
     if v_redelivered is not null then
         select * into verdicts, v_moved from dedup_move_events_1(at, p_lines, v_redelivered, verdicts);
@@ -149,6 +152,11 @@ begin
     end if;
     if p_gate = 1 or v_documents then
         perform dedup_close_items_1(p_lines, verdicts, p_observed);
+    end if;
+    if cardinality(p_advances) > 1 and cardinality(verdicts) > 1 and (p_on_drift is not null or p_observed is not null) then
+        perform dedup_order_events_1(p_lines[v.head].scope, min(coalesce(v.row_key, p_lines[v.line].key)), min(v.row_first), at)
+        from unnest(verdicts) v where v.adds and (v.head in (select d.head from unnest(verdicts) d where d.adds and (d.reason = 'correction' or p_observed[d.line]))) is true
+        group by v.head having count(distinct (p_lines[v.line].topic, p_lines[v.line].partition)) > 1;
     end if;
     if v_moved is not null then
         perform dedup_uncount_1(p_lines, v_moved);

@@ -21,10 +21,12 @@ begin
     if d.at is null or d.payload = l.payload or d.mode = l.mode and d.canonical = l.canonical then
         return null;
     end if;
-    if l.head <> l.line and dedup_document_1(l.reason, 'kind') is null -- see dedup_known_copy_1
-       and exists (select from unnest(p_lines[l.head : l.line - 1]) x
-                   where x.head = l.head and (x.payload = l.payload or x.mode = l.mode and x.canonical = l.canonical)) then
-        return null;
+    if dedup_document_1(l.reason, 'kind') is null then -- a document's key is the same in every envelope
+        for n in l.head .. l.line - 1 loop
+            if p_lines[n].head = l.head and (p_lines[n].payload = l.payload or p_lines[n].mode = l.mode and p_lines[n].canonical = l.canonical) then
+                return null;
+            end if;
+        end loop;
     end if;
     return d.at;
 end

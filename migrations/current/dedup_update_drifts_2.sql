@@ -1,4 +1,4 @@
--- Brings the events of redelivered records up to date with dedup_on_drift_3 and with observe mode.
+-- Brings the events of redelivered records up to date with dedup_on_drift_4 and with observe mode.
 -- For example, a copy becomes the correction if clean has rejected the first, and an observed
 -- copy opens a review item if its flow is enforced now. A copy beyond p_keep had no event, and
 -- gets one if it is a correction now.

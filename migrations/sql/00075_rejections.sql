@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 41a220750c86ed7e
+-- functions: 2421e2577ba00f7f
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

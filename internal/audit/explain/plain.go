@@ -87,6 +87,7 @@ func (p *Report) Summary() string {
 		difference = cmp.Or(map[string]string{
 			ledger.ReasonNotComparable: "This copy's file differs. The rules have changed since, so its content could not be compared.",
 			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
+			ledger.ReasonLate:          "A newer version was passed on before this change.",
 			ledger.ReasonRepeated:      "This copy repeats an earlier one.",
 			ledger.ReasonSameBody:      "Only this copy's envelope differs.",
 		}[x.Reason], "This copy's file differs.")

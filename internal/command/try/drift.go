@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"slices"
 	"strings"
+	"time"
 
 	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
@@ -39,18 +40,25 @@ func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool 
 	})
 }
 
-// meetIssuers is dedup_meet_issuers_1. It changes r.
+// meetIssuers is dedup_meet_issuers_2. It changes r.
 func (m *memory) meetIssuers(r *ledger.Registration) {
 	n := slices.IndexFunc(r.Keys, isDocument)
-	if n < 0 || n == 0 && r.Document.Kind == "" || r.RecordClock || m.first(&r.Keys[n]) != nil {
+	if n < 0 || n == 0 && r.Document.Kind == "" || r.RecordClock {
 		return
 	}
-	bare := r.Keys[n]
-	if bare.Key = ledger.WithoutIssuer(bare.Key); m.first(&bare) != nil {
-		r.Keys[n] = bare
-	} else if known, ok := m.issuers[m.digest(&bare)]; ok && bare == r.Keys[n] {
-		if r.Keys[n].Key = known.first; known.several {
+	own, bare := r.Keys[n], r.Keys[n]
+	bare.Key = ledger.WithoutIssuer(own.Key)
+	switch known := m.issuers[m.digest(&bare)]; {
+	case own == bare:
+		if m.first(&own) == nil {
+			r.Keys[n].Key = cmp.Or(known.first, own.Key)
+		}
+		if known.several {
 			r.OnDrift = ledger.DriftReview
+		}
+	case m.first(&bare) != nil && cmp.Or(known.first, own.Key) == own.Key:
+		if r.Keys[n] = bare; n == 0 && known.first == "" && strings.Contains(own.Key, "/"+docalias.AnyVersion+"@") {
+			m.noteIssuer(own)
 		}
 	}
 }
@@ -136,8 +144,16 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 		other && slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k != r.Keys[nth] }):
 		code = ledger.ReasonOtherDocument
 	}
+	declared := on == ledger.DriftDeclared || docalias.Declares(r.Document.Kind) || m.expects(found, r.Document.Kind)
+	if code == ledger.ReasonCorrection && declared && !reverts && r.Document.Kind != docalias.Original &&
+		found.partition != r.Origin.Partition && docalias.Overtakes(time.UnixMilli(found.delivered), r.RecordTime, m.now) {
+		code = ledger.ReasonLate
+	}
 	if code == ledger.ReasonCorrection || r.Observe {
 		if m.note(v); !other {
+			if at := r.RecordTime.UnixMilli(); r.Document.Kind != docalias.Original || at > found.delivered {
+				found.delivered, found.partition = at, r.Origin.Partition
+			}
 			found.corrected = short(&v.hash)
 			found.onlyChanges, found.cancelled = found.onlyChanges && r.Document.Kind == docalias.Change, r.Document.Kind == docalias.Cancellation
 		}

@@ -30,6 +30,8 @@ type row struct {
 	onlyChanges, cancelled bool   // what the delivered versions have done to the document
 	kind, envelope         uint32 // short digests of the first one's ledger.Document
 	primary                uint32 // the primary key's short digest, which tells it from the aliases
+	partition              int32  // of the last delivered version
+	delivered              int64  // its timestamp, in milliseconds
 }
 
 // pageRows is the size of a page. One growing slice would need twice the memory while it is copied.
@@ -128,7 +130,7 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 		mode, m.modes = len(m.modes), append(m.modes, r.HashMode)
 	}
 	made := m.row(m.rows)
-	*made = row{payload: short(&r.PayloadSHA256), canonical: short(&r.CanonicalSHA256), first: at, last: at}
+	*made = row{payload: short(&r.PayloadSHA256), canonical: short(&r.CanonicalSHA256), first: at, last: at, delivered: at, partition: r.Origin.Partition}
 	made.mode = uint16(mode) //nolint:gosec // at most one mode per rule
 	made.kind, made.envelope, made.onlyChanges = m.shortText(r.Document.Kind), m.shortText(r.Document.Envelope), r.Document.Kind == docalias.Change
 	made.start = rules.WindowOf(r, m.now).Start.UnixMilli()

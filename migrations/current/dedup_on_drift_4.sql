@@ -5,14 +5,14 @@
 --   p_on_drift  per record: its flow's review, drop or pass, or declared or report as in ledger.OnDrift; 
 --               null if all are review, and none is a document under its own key
 --   p_revised   per record: release 0.3.0 may have hashed it otherwise; may be null
---   p_observed  see dedup_register_7
+--   p_observed, p_times  see dedup_register_7
 --   p_reverts   look for changes back, which can also turn a SEEN into a DRIFT:
 --
 --     order 1 says 20 under the control number 7, then 10 under 8, then 20 under 9
 --     the third matches only by its alias, and without it the consumer would keep 10
-create or replace function dedup_on_drift_3(
+create or replace function dedup_on_drift_4(
     p_gate smallint, p_lines dedup_line_1[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[],
-    p_on_drift text[], p_revised boolean[], p_observed boolean[], p_reverts boolean
+    p_on_drift text[], p_revised boolean[], p_observed boolean[], p_reverts boolean, p_times timestamptz[]
 ) returns dedup_verdict_1[]
 language plpgsql volatile
 as $$
@@ -26,24 +26,25 @@ declare
     rejected_rows   integer[];   -- those of p_stored that have a rejection
     other_document  boolean[];   -- per line; null until it is needed
     aliases         text[];      -- likewise
+    known_copies    jsonb[];     -- per head, likewise
+    visit           integer[];   -- the verdicts that may change
 
-    verdict         record;
+    verdict         dedup_verdict_1;
     this            dedup_line_1;
     message_key     text;
     own_kind        text;        -- null unless the line is a document under its own key
     setting         text;        -- from p_on_drift
     versions        bytea[];     -- by the raw hash, then by the canonical one
     items           bytea[];     -- their names in chunk_in_review
-    copies          record;
-    release_modes   text[];      -- the hash modes of the message's releases; null until they are needed
+    copies          record;      -- from dedup_drift_facts_1
     delivered       boolean;
-    maybe_sent      boolean;     -- an equal copy or a release may have delivered the payload
     observed_again  boolean;     -- the line is the redelivery of an observed first copy
     wanted          text;        -- with rejected_at, from dedup_wanted_1
     rejected_at     timestamptz;
     only_observed   boolean;     -- see dedup_only_observed_1
     replaced_at     timestamptz; -- the delivery that this line takes back, or null
-    likely_resend   boolean;     -- see dedup_document_returns_1
+    likely_resend   boolean;     -- such a line has no new control number; an XML invoice has none at all
+    envelope        text;
     expected        boolean;     -- see dedup_document_differs_1
     old_hash        boolean;     -- the row may have been hashed otherwise
     on_drift        text;
@@ -53,21 +54,25 @@ begin
         rejected_rows := array(select r.ordinality from unnest(p_stored) with ordinality r
                                where exists (select from dedup_rejections_1(p_lines[r.nth].scope, r.key, r.first_seen_at)));
     end if;
-    for verdict in
+    visit := array(
         with versioned_rows as (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0),
              versioned_in_chunk as (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT')
-        select x.* from (
-            select v.*, p_reverts and v.status = 'SEEN' and coalesce(v.matched, dedup_document_1(p_lines[v.line].reason, 'kind')) is not null as may_revert
-            from unnest(p_verdicts) with ordinality v) x
-        where x.status = 'DRIFT' or x.may_revert and (x.hit in (table versioned_rows) or x.head in (table versioned_in_chunk))
-           or x.status = 'SEEN' and x.hit = any(rejected_rows)
-    loop
+        select v.ordinality from unnest(p_verdicts) with ordinality v
+        where v.status = 'DRIFT' or v.status = 'SEEN' and case
+            when v.hit = any(rejected_rows) then true
+            when not (p_reverts and (v.hit in (table versioned_rows) or v.head in (table versioned_in_chunk))) then false
+            when dedup_document_1(p_lines[v.line].reason, 'kind') is null then v.matched is not null
+            else p_lines[v.line].payload <> coalesce(p_stored[v.hit].payload, p_lines[v.head].payload) end); -- the row's own bytes are a retry
+    if cardinality(visit) = 0 then
+        return p_verdicts;
+    end if;
+    for copies in select * from dedup_drift_facts_1(p_gate, p_lines, p_verdicts, visit) f order by f.nth loop
+        verdict := p_verdicts[copies.nth];
         this := p_lines[verdict.line];
         message_key := coalesce(verdict.row_key, this.key);
         own_kind := dedup_document_1(this.reason, 'kind');
         setting := coalesce(p_on_drift[verdict.line], 'review');
         versions := array[int4send(verdict.head) || this.payload, int4send(verdict.head) || this.canonical || convert_to(this.mode, 'UTF8')];
-        select * into copies from dedup_equal_copies_1(p_gate, this, message_key, verdict.row_first);
 
         -- An observed first copy that is redelivered must not become the repeat of a later change back.
         observed_again := (copies.observed_first and p_observed[verdict.line]) is true;
@@ -78,18 +83,9 @@ begin
                 where substr(chunk_delivered[n], 1, 4) = int4send(verdict.head)));
         end if;
 
-        -- Has the payload gone to clean? Without an equal copy, only a release can have sent it.
-        delivered := verdict.status = 'SEEN' or versions && chunk_delivered or wanted is not null;
+        -- Has the payload gone to clean?
+        delivered := verdict.status = 'SEEN' or copies.version_again and versions && chunk_delivered or wanted is not null or copies.delivered and not observed_again;
         wanted := case when verdict.fresh then nullif(wanted, 'no') end; -- a redelivery keeps its verdict
-        release_modes := null;
-        if not delivered and not copies.exist then
-            release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
-        end if;
-        maybe_sent := copies.exist or cardinality(release_modes) > 0;
-        if not delivered and maybe_sent and not observed_again then
-            delivered := exists (select from dedup_delivered_1(this.scope, message_key, verdict.row_first, this.payload, this.mode, this.canonical) d
-                                 where p_gate <> 1 or d.raw <> concat_ws('/', this.topic, this.partition, this."offset"));
-        end if;
         only_observed := false;
         if delivered and verdict.status = 'DRIFT' and p_observed[verdict.line] is not true and dedup_document_1(this.reason, 'observed') is not null then
             only_observed := not versions && chunk_enforced and dedup_only_observed_1(this, message_key, verdict.row_first);
@@ -100,11 +96,22 @@ begin
         replaced_at := null;
         likely_resend := false;
         if p_reverts and delivered and verdict.fresh and wanted is null then
-            if own_kind is not null then
-                select * into replaced_at, likely_resend from dedup_document_returns_1(p_lines, p_verdicts, verdict.ordinality::integer, chunk_last[verdict.head]);
-            elsif not copies.same_envelope then
-                replaced_at := dedup_alias_returns_1(p_lines, p_verdicts[verdict.ordinality], chunk_last[verdict.head]);
+            if own_kind is null and not copies.same_envelope then
+                replaced_at := dedup_alias_returns_1(p_lines, verdict, chunk_last[verdict.head]);
+            elsif own_kind is not null and not copies.bytes_again then
+                replaced_at := case when copies.delivered and chunk_last[verdict.head] is null then copies.replaced_at else dedup_reverts_1(
+                    p_lines, verdict.line, message_key, verdict.row_first, coalesce(verdict.matched, this.key), chunk_last[verdict.head]) end;
             end if;
+        end if;
+        if replaced_at is not null and own_kind is not null then -- known bytes are only a retry
+            if known_copies[verdict.head] is null then
+                known_copies[verdict.head] := dedup_known_copies_1(this.scope, message_key, verdict.row_first);
+            end if;
+            replaced_at := case when not known_copies[verdict.head] ? concat(this.payload) then replaced_at end;
+            envelope := dedup_document_1(this.reason, 'envelope');
+            likely_resend := copies.envelope_again or this.key not like 'document:%'
+                or known_copies[verdict.head] ? concat(coalesce(this.canonical, this.payload), ' ', envelope)
+                or verdict.hit = 0 and verdict.status = 'SEEN' and envelope is not distinct from dedup_document_1(p_lines[verdict.head].reason, 'envelope');
         end if;
         continue when verdict.status = 'SEEN' and replaced_at is null and not copies.own and wanted is null;
 
@@ -115,19 +122,16 @@ begin
         end if;
         expected := false;
         if own_kind is null then
-            verdict.reason := dedup_alias_differs_1(this, p_verdicts[verdict.ordinality], setting, other_document[verdict.line], aliases[verdict.line]);
+            verdict.reason := dedup_alias_differs_1(this, verdict, setting, other_document[verdict.line], aliases[verdict.line]);
         elsif other_document[verdict.line] then
             verdict.reason := 'drift.other_document';
         elsif not delivered then
             select * into verdict.reason, expected from dedup_document_differs_1(
-                this, p_verdicts[verdict.ordinality], p_stored[verdict.hit].place, p_lines[verdict.head], chunk_kinds[verdict.head],
-                p_undecided => not copies.own and copies.item_at is null and not versions && chunk_in_review);
+                this, verdict, p_stored[verdict.hit].place, p_lines[verdict.head], chunk_kinds[verdict.head],
+                p_undecided => not copies.own and copies.item_at is null and not (copies.version_again and versions && chunk_in_review));
         end if;
 
         -- What does the flow want? A hash that may differ from a delivered one only by how it was computed needs a person.
-        if (expected or setting in ('pass', 'declared')) and not delivered and release_modes is null then
-            release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
-        end if;
         old_hash := false;
         if setting = 'pass' and p_revised[verdict.line] then
             old_hash := (verdict.row_first > (select m.hashes_revised_at from dedup_meta m)) is not true;
@@ -136,7 +140,7 @@ begin
             when other_document[verdict.line] then 'review'
             when only_observed and this.scope not like '%:\_observed' then 'review' -- that channel may have been enforced then
             when setting = 'drop' and not expected then 'drop'
-            when verdict.reason = 'drift.other_syntax' or this.mode <> any(release_modes) then 'review'
+            when verdict.reason = 'drift.other_syntax' or not delivered and this.mode <> any(copies.release_modes) then 'review'
             when expected then 'declared'
             when setting = 'report' or setting = 'pass' and (likely_resend or old_hash) then 'review'
             else setting end;
@@ -147,22 +151,27 @@ begin
         decision := dedup_drift_reason_1(
             p_difference => verdict.reason, p_on_drift => on_drift, p_decided_as => copies.decided_as,
             p_delivered => delivered, p_changes_back => replaced_at is not null,
-            p_in_review => (copies.item_at > coalesce(replaced_at, '-infinity') or items && chunk_in_review
+            p_in_review => (copies.item_at > coalesce(replaced_at, '-infinity') or copies.version_again and items && chunk_in_review
                             or copies.open_item_at = replaced_at) -- the events of one chunk have one time
                            -- An observed channel delivers the version, whatever another one has sent to review.
                            and (p_observed[verdict.line] is not true or dedup_document_1(this.reason, 'observed') is null),
-            p_bytes_in_review => copies.bytes_in_review or versions[1] = any(chunk_in_review),
+            p_bytes_in_review => copies.bytes_in_review or copies.bytes_again and versions[1] = any(chunk_in_review),
             p_has_record => p_gate = 1 or p_reverts);
         if wanted is not null then
             decision := dedup_after_rejection_1(
                 p_gate, this, message_key, verdict.row_first, rejected_at, p_in_review => items && chunk_in_review,
                 p_passes => wanted = 'pass' and p_reverts);
+        elsif decision = 'correction' and verdict.fresh and not delivered and own_kind is distinct from 'original'
+              and (on_drift = 'declared' or own_kind in ('change', 'cancellation', 'other'))
+              and dedup_overtaken_1(p_lines, p_times, verdict, p_stored[verdict.hit].place, chunk_last[verdict.head]) then
+            decision := 'drift.late';
         end if;
 
-        p_verdicts[verdict.ordinality].status := 'DRIFT';
-        p_verdicts[verdict.ordinality].reason := decision;
+        p_verdicts[copies.nth].status := 'DRIFT';
+        p_verdicts[copies.nth].reason := decision;
         if decision = 'correction' or p_observed[verdict.line] and decision is distinct from 'drift.repeated' then
-            chunk_delivered := chunk_delivered || versions;
+            chunk_delivered := array_append(chunk_delivered, versions[1]); -- in place, unlike ||
+            chunk_delivered := array_append(chunk_delivered, versions[2]);
             if p_observed[verdict.line] is not true and dedup_document_1(this.reason, 'observed') is not null then
                 chunk_enforced := chunk_enforced || versions;
             end if;
@@ -171,7 +180,8 @@ begin
                 chunk_kinds[verdict.head] := nullif(concat_ws(' ', chunk_kinds[verdict.head], own_kind), '');
             end if;
         elsif dedup_reviewed_1(decision) then
-            chunk_in_review := chunk_in_review || items;
+            chunk_in_review := array_append(chunk_in_review, items[1]);
+            chunk_in_review := array_append(chunk_in_review, items[2]);
         end if;
     end loop;
     return p_verdicts;

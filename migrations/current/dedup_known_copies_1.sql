@@ -1,0 +1,12 @@
+-- Returns the hashes of a document's stored arrivals as the keys of an object: of their bytes, and of each
+-- version followed by a space and its envelope.
+--
+--   p_scope, p_key, p_first  the document's row: ledger scope, primary key, first_seen_at
+create or replace function dedup_known_copies_1(p_scope text, p_key text, p_first timestamptz) returns jsonb
+language plpgsql volatile
+as $$
+begin
+    return (select coalesce(jsonb_object_agg(k, true), '{}')
+            from dedup_arrivals_1(p_scope, p_key, p_first) a, unnest(array[concat(a.payload), concat(a.version, ' ', a.envelope)]) k);
+end
+$$;
