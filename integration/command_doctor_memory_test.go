@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/command/doctor"
+	"dedupledger/ledger/cold"
 )
 
 func TestDoctorCountsTheMonthsThatWindowsReach(t *testing.T) {
@@ -23,4 +24,15 @@ func TestDoctorCountsTheMonthsThatWindowsReach(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 180, s.WindowDays)
 	require.Contains(t, []int64{6, 7}, s.KeyIndexes/s.LargerKeyIndex, "empty months have indexes of one size")
+	require.Zero(t, s.Avoidable)
+
+	b.asOwner(t, `update dedup_scope set scope = 'acme:_documents'`)
+	before, err := doctor.AskServer(t.Context(), conn)
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, before.Avoidable, 3*s.LargerKeyIndex)
+	_, err = cold.Ensure(t.Context(), cold.Config{URL: b.db.OwnerURL}, cold.Upkeep{})
+	require.NoError(t, err)
+	after, err := doctor.AskServer(t.Context(), conn)
+	require.NoError(t, err)
+	require.Equal(t, []int64{before.KeyIndexes - before.Avoidable, 0}, []int64{after.KeyIndexes, after.Avoidable})
 }

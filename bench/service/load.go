@@ -81,6 +81,8 @@ func open(ctx context.Context, rate int, lasts time.Duration, send sender) (late
 			return nil, context.Cause(ctx)
 		case <-time.After(time.Until(due)):
 		}
+		// Go rounds a timer up to a millisecond. Any further delay counts, or a stall would hide itself.
+		due = due.Add(min(time.Since(due), time.Millisecond))
 		wg.Go(func() {
 			if err := send(ctx, n); err != nil {
 				cancel(err)

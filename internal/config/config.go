@@ -138,6 +138,7 @@ type Processor struct {
 	BatchRecords     int // per Kafka transaction
 	ChunkRecords     int // per registration statement
 	BatchWait        time.Duration
+	SplitInterval    time.Duration
 	StallExit        time.Duration
 	ShutdownGrace    time.Duration
 }

@@ -135,6 +135,7 @@ func (c *Config) processorKeys() []key {
 		flag("processor.static_membership", &p.StaticMembership, "true"),
 		integer("processor.batch_records", &p.BatchRecords, "0", 0, 10_000),
 		integer("processor.chunk_records", &p.ChunkRecords, "0", 0, ledger.MaxKafkaChunk),
+		duration("processor.split_interval", &p.SplitInterval, "200ms", 0, 2*time.Second),
 		duration("processor.batch_wait", &p.BatchWait, "18ms", time.Millisecond, 5*time.Second),
 		duration("processor.stall_exit", &p.StallExit, "5m", time.Second, setting.Day),
 		duration("processor.shutdown_grace", &p.ShutdownGrace, "25s", time.Second, 10*time.Minute),

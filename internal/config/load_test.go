@@ -63,7 +63,7 @@ func TestDefaults(t *testing.T) {
 	require.EqualValues(t, 33554432, c.Topics.MaxRecordBytes)
 	require.Equal(t, 3*setting.Day, c.Topics.Create.RawRetention)
 	require.Equal(t, config.Processor{
-		Enabled: true, Slot: "auto", StaticMembership: true, BatchWait: 18 * time.Millisecond,
+		Enabled: true, Slot: "auto", StaticMembership: true, BatchWait: 18 * time.Millisecond, SplitInterval: 200 * time.Millisecond,
 		StallExit: 5 * time.Minute, ShutdownGrace: 25 * time.Second,
 	}, c.Processor)
 	require.Equal(t, config.Months{Ahead: 3, Keep: 14, PrefixIndex: "closed", PayloadIndex: "closed"}, c.Months)

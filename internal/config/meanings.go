@@ -92,6 +92,7 @@ func meanings() map[string]string {
 		"processor.static_membership": "Keep partitions across a restart. If `false`, every stop leaves the group ([deploy](deploy.md#scale-in-scale-out-restart))",
 		"processor.batch_records":     "Maximum records per Kafka transaction, up to 10000. `0`: 2000 beside live traffic, and up to 10000 for a backlog, or fewer if they exceed 1 KiB",
 		"processor.chunk_records":     "Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked. `0`: 500 under `entry: both`, else 2000",
+		"processor.split_interval":    "Least time between the split stage's transactions outside a backlog, up to 2s. `0s` turns the pacing off, which [costs CPU](capacity.md#steady)",
 		"processor.batch_wait":        "Maximum wait to fill a batch, 1ms to 5s",
 		"processor.stall_exit":        "Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process",
 		"processor.shutdown_grace":    "Time to finish the current batch after SIGTERM",

@@ -38,6 +38,7 @@ type session struct {
 	background sync.WaitGroup
 	starts     chan struct{} // limits the calls of locate
 	oneFile    sync.Mutex    // see firstFile
+	due        time.Time     // of the next transaction; see gather
 	watchdog   *time.Timer   // ends the client, which alone interrupts records in flight
 }
 
@@ -108,13 +109,10 @@ func (x *session) poll(stop, ctx context.Context) (kgo.Fetches, error) {
 	if x.startWaiting(ctx) {
 		wait /= 10
 	}
-	polling, cancel := context.WithTimeout(stop, wait)
-	defer cancel()
-	fetches := x.gts.PollRecords(polling, x.limit)
+	fetches := x.gather(stop, wait)
 	x.refresh(ctx)
 	for _, e := range fetches.Errors() {
 		switch p := x.mine[partition{e.Topic, e.Partition}]; {
-		case errors.Is(e.Err, polling.Err()):
 		case e.Topic == "", errors.Is(e.Err, kerr.UnknownTopicID): // the group's, or the topic was created again
 			return nil, fmt.Errorf("polling: %w", e.Err)
 		case p == nil:

@@ -45,6 +45,7 @@ type Config struct {
 	Budget    *fetchbudget.Budget
 	ID        func(i int) string // the transactional IDs, which follow the process's slot
 	Static    bool
+	Interval  time.Duration // between transactions outside a backlog
 	Log       *slog.Logger
 	*Metrics
 }

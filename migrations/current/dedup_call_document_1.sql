@@ -27,7 +27,7 @@ begin
         return null;
     end if;
     v_from := v_at - greatest(make_interval(secs => v_window), c_kept) - interval '1 hour';
-    if exists (select from dedup_ledger d where d.h = p_h and d.first_seen_at >= v_from)
+    if cardinality(dedup_candidates_1(array[p_scope], array[p_key], array[p_h], v_from, 'infinity')) > 0
        or p_named and exists (select from dedup_sighting d where d.scope = p_scope and d.key = p_key and d.seen_at >= v_at - c_kept) then
         return null;
     end if;

@@ -8,6 +8,7 @@ declare
     -- Windows above 62 days get their own pass, or one scope with 400 days would make
     -- every other scope probe 14 months.
     c_short constant integer := 5356800;
+    c_sample constant integer := 50; -- the keys that tell whether a chunk has numbered documents
     v_until constant timestamptz := dedup_horizon_1(p_at);
     v_long  boolean;
     v_from  timestamptz;
@@ -21,7 +22,11 @@ begin
     loop
         select array_agg(l.nth), array_agg(l.h) into v_nth, v_h
         from unnest(p_lines) l where l.head = l.nth and (p_windows[l.scope_nth] > c_short) = v_long;
-        v_found := dedup_stored_digests_1(v_h, v_from, v_until);
+        if v_from < date_trunc('month', p_at, 'UTC') and exists (select from unnest(v_nth[:c_sample]) n where dedup_numbered_1(p_lines[n].key)) then
+            select dedup_candidates_1(array_agg(p_lines[n].scope), array_agg(p_lines[n].key), v_h, v_from, v_until) into v_found from unnest(v_nth) n;
+        else
+            v_found := dedup_stored_digests_1(v_h, v_from, v_until);
+        end if;
         continue when cardinality(v_found) = 0;
         v_rows := v_rows || array(
             select distinct on (l.nth) x.stored

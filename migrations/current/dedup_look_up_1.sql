@@ -21,6 +21,10 @@ set enable_mergejoin = off
 set enable_hashjoin = off
 set jit = off
 as $$
+declare
+    v_found bigint[] := dedup_candidates_1(l_scope, l_key, l_h, (
+        select min(dedup_window_start_1(t, now())) - make_interval(hours => 1, secs => (select max(s.max_window) from dedup_scope s where s.scope = any(l_scope)))
+        from unnest(l_time) t), 'infinity');
 begin
     return query
     select distinct x.i
@@ -28,7 +32,7 @@ begin
                 l_primary_key, l_topic, l_partition, l_epoch, l_offset, l_time, l_any_issuer, l_own_key,
                 l_any_payload, l_observed, l_observes)
              x(i, h, scope, key, payload, mode, canonical, primary_key, topic, part, epoch, o, stamp, any_issuer, own_key, any_payload, observed, observes)
-    join dedup_scope s on s.scope = x.scope,
+    join dedup_scope s on s.scope = x.scope and (x.h in (select unnest(v_found))) is true,
     lateral (select from dedup_ledger d
              where d.h = x.h and d.scope = x.scope
                and case when x.any_issuer then dedup_same_document_1(d.key, x.key) and (d.origin_gate, d.hash_mode) <> (2, 'raw') else d.key = x.key end

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 2421e2577ba00f7f
+-- functions: 842a4ec29b2d502b
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

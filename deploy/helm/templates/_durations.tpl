@@ -2,7 +2,7 @@
 {{- define "dedup.unitless" -}}
 {{- $path := index . 0 -}}
 {{- $value := index . 1 -}}
-{{- $durations := `(timeout|lifetime|_retention|batch_wait|unknown_wait|stall_exit|ttl_cap|ttl_max|purge_after|\.window|circuit\.open|archive\.keep)$` -}}
+{{- $durations := `(timeout|lifetime|_retention|batch_wait|split_interval|unknown_wait|stall_exit|ttl_cap|ttl_max|purge_after|\.window|circuit\.open|archive\.keep)$` -}}
 {{- if or (kindIs "map" $value) (kindIs "slice" $value) -}}
   {{- range $key, $item := $value -}}
     {{- /* The keys in these two are not settings. */ -}}

@@ -39,6 +39,7 @@ func TestJudgeServer(t *testing.T) {
 		"max_wal_size":       {func(s *Server) { s.MaxWAL = 1 << 30 }, Warn, "max_wal_size 1.0 GiB", `set the parameter max_wal_size to 8GB in your provider's settings, or as a superuser: psql -c "alter system set max_wal_size = '8GB'" -c 'select pg_reload_conf()'`},
 		"checkpoint_timeout": {func(s *Server) { s.CheckpointSeconds = 300 }, Warn, "checkpoint_timeout 300 s", `psql -c "alter system set checkpoint_timeout = '30min'" -c 'select pg_reload_conf()'`},
 		"shared_buffers":     {func(s *Server) { s.SharedBuffers = 128 << 20 }, Warn, "shared_buffers 128.0 MiB", "a quarter"},
+		"no prefix indexes":  {func(s *Server) { s.KeyIndexes, s.Avoidable = 6<<30, 5<<30 }, Warn, "which have 6.0 GiB", "months ensure"},
 		"key indexes":        {func(s *Server) { s.KeyIndexes = 6 << 30 }, Warn, "which have 6.0 GiB", "at least 8GB"},
 		"WAL for the index":  {func(s *Server) { s.LargerKeyIndex = 3300 << 20 }, Warn, "max_wal_size 8.0 GiB", "max_wal_size to 17GB"},
 		"payload B-tree":     {func(s *Server) { s.SharedPayloadTree = true }, Warn, "payload B-tree", "dedup months ensure"},

@@ -23,7 +23,8 @@ type Server struct {
 	Fsync, FullPageWrites, Autovacuum        bool
 	SynchronousCommit, Isolation, JIT        string // on the filter's connections
 	MaxWAL, SharedBuffers, CheckpointSeconds int64  // bytes, bytes, seconds
-	KeyIndexes                               int64  // bytes, of the months that the longest window reaches
+	KeyIndexes                               int64  // bytes, of the months in which a new key is looked up by digest
+	Avoidable                                int64  // those bytes that prefix indexes would save; see dedup_candidates_1
 	WindowDays                               int64  // the longest window that a key has had
 	LargerKeyIndex                           int64  // bytes, of the largest of those months
 	SharedPayloadTree                        bool   // left by an upgrade
@@ -45,11 +46,15 @@ select split_part(current_setting('server_version'), ' ', 1), current_setting('s
 	(select count(*) from pg_stat_activity where backend_type = 'client backend' or backend_type is null),
 	current_user, current_setting('synchronous_standby_names'), pg_has_role(current_user, 'pg_read_all_stats', 'usage'),
 	(select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum') and state = 'streaming'),
-	coalesce(sum(key_index), 0)::bigint, coalesce(max(key_index), 0), to_regclass('public.dedup_ledger_payload_head') is not null, max(w.days)
-from (select (coalesce(max(max_window), 0) + 86399) / 86400 as days from %s) w,
+	coalesce(sum(key_index) filter (where not (by_number and indexed)), 0)::bigint, coalesce(sum(key_index) filter (where by_number and not indexed), 0)::bigint,
+	coalesce(max(key_index), 0), to_regclass('public.dedup_ledger_payload_head') is not null, max(w.days)
+from (select (coalesce(max(max_window), 0) + 86399) / 86400 as days,
+		coalesce(max(max_window) filter (where strpos(scope, ':_') = 0), 0) as other_seconds from %s) w,
 	generate_series(date_trunc('month', least(now() at time zone 'UTC' - make_interval(days => w.days), now() at time zone 'UTC' - interval '1 month')),
 		now() at time zone 'UTC', '1 month') month,
-	pg_relation_size(to_regclass('public.dedup_ledger' || to_char(month, '_YYYY_MM') || '_h_idx')) key_index`
+	pg_relation_size(to_regclass('public.dedup_ledger' || to_char(month, '_YYYY_MM') || '_h_idx')) key_index,
+	lateral (select month + interval '1 month' < now() at time zone 'UTC' - greatest(make_interval(secs => w.other_seconds), '31 days') as by_number, exists (
+		select from pg_index where indisvalid and indexrelid = to_regclass('public.dedup_ledger' || to_char(month, '_YYYY_MM') || '_prefix')) as indexed) x`
 
 // AskServer reads the settings.
 func AskServer(ctx context.Context, q Querier) (s Server, err error) {
@@ -57,11 +62,11 @@ func AskServer(ctx context.Context, q Querier) (s Server, err error) {
 	if err := q.QueryRow(ctx, "select has_table_privilege(to_regclass('public.dedup_scope'), 'select') is true").Scan(&readable); err != nil {
 		return Server{}, fmt.Errorf("reading PostgreSQL's settings: %w", err)
 	}
-	scopes := map[bool]string{true: "public.dedup_scope", false: "(select 0 as max_window) s"}[readable]
+	scopes := map[bool]string{true: "public.dedup_scope", false: "(select 0 as max_window, '' as scope) s"}[readable]
 	err = q.QueryRow(ctx, fmt.Sprintf(serverSQL, scopes)).Scan(&s.Version, &s.Number, &s.Fsync, &s.FullPageWrites, &s.Autovacuum,
 		&s.SynchronousCommit, &s.Isolation, &s.JIT, &s.MaxWAL, &s.SharedBuffers, &s.CheckpointSeconds,
 		&s.MaxConnections, &s.Reserved, &s.Used, &s.Role, &s.SynchronousNames, &s.StandbysSeen, &s.StandbysAttached,
-		&s.KeyIndexes, &s.LargerKeyIndex, &s.SharedPayloadTree, &s.WindowDays)
+		&s.KeyIndexes, &s.Avoidable, &s.LargerKeyIndex, &s.SharedPayloadTree, &s.WindowDays)
 	if err != nil {
 		return Server{}, fmt.Errorf("reading PostgreSQL's settings: %w", err)
 	}
@@ -127,14 +132,17 @@ func (s *Server) LeastWAL() int64 { return max(leastWAL, walPerIndexByte*s.Large
 func (s *Server) EnoughBuffers() int64 { return ((s.KeyIndexes+s.KeyIndexes/4)>>30 + 1) << 30 }
 
 func (s *Server) judgeIndexes(fs *Findings) {
-	switch months := (s.WindowDays+29)/30 + 1; {
+	switch {
 	case s.SharedBuffers < s.KeyIndexes:
-		fs.add(Warn, areaPostgres, fmt.Sprintf("set the parameter shared_buffers to at least %dGB, and restart PostgreSQL", s.EnoughBuffers()>>30),
-			"shared_buffers %s: under windows of up to %d days, a new key reads the key indexes of %d months, which have %s and can grow to %s",
-			bytes(s.SharedBuffers), s.WindowDays, months, bytes(s.KeyIndexes), bytes(months*s.LargerKeyIndex))
+		fix := fmt.Sprintf("set the parameter shared_buffers to at least %dGB, and restart PostgreSQL", s.EnoughBuffers()>>30)
+		if s.Avoidable > 0 {
+			fix = "run dedup months ensure daily as the schema owner: with its indexes, numbered documents no longer read " + bytes(s.Avoidable) + " of those"
+		}
+		fs.add(Warn, areaPostgres, fix, "shared_buffers %s: under windows of up to %d days, a new key reads random pages of key indexes, which have %s",
+			bytes(s.SharedBuffers), s.WindowDays, bytes(s.KeyIndexes))
 	case s.SharedBuffers < leastSharedBuffers:
 		fs.add(Warn, areaPostgres, "set the parameter shared_buffers to a quarter of the machine's memory, and restart PostgreSQL",
-			"shared_buffers %s is at most PostgreSQL's default: the key indexes of all months in a window should fit (docs/capacity.md#sizing)", bytes(s.SharedBuffers))
+			"shared_buffers %s is at most PostgreSQL's default: the key indexes should fit (docs/capacity.md#sizing)", bytes(s.SharedBuffers))
 	}
 	if s.mergesBloomWrongly() {
 		fs.add(Warn, areaPostgres, "upgrade to 15.13, 16.9, 17.5 or later, and see docs/operations.md#search-indexes",

@@ -46,6 +46,7 @@ processor:
   static_membership: true              # a restarted process gets its partitions back at once
   batch_records: 0                     # per Kafka transaction
   chunk_records: 0                     # per registration statement (at most 2000): so long a ledger scope stays locked
+  split_interval: 200ms
   batch_wait: 18ms                     # wait at most this long to fill a batch: the floor of latency
   stall_exit: 5m                       # no batch done although the ledger answers: exit, let the platform restart
   shutdown_grace: 25s

@@ -19,7 +19,7 @@ var commonKeys = strings.Fields(`
 var tuningKeys = strings.Fields(`
 	http.batch_limit http.call_timeout http.search_timeout
 	kafka.connection_lifetime kafka.rebalance_timeout kafka.transaction_timeout kafka.session_timeout kafka.fetch_max kafka.fetch_budget kafka.compression
-	processor.sessions processor.batch_records processor.chunk_records processor.batch_wait processor.stall_exit processor.shutdown_grace
+	processor.sessions processor.batch_records processor.chunk_records processor.batch_wait processor.split_interval processor.stall_exit processor.shutdown_grace
 	redis.ttl_cap redis.timeout redis.circuit. redis.fast_queue postgres.pool. postgres.lock_timeout postgres.statement_timeout
 	months.ahead months.prefix_index months.payload_index`)
 

@@ -1,0 +1,48 @@
+package intake
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/wait"
+)
+
+// gather polls the records of one transaction. Outside a backlog, transactions cost far more than
+// records, so it keeps them an Interval apart. A file that follows a pause does not wait.
+func (x *session) gather(stop context.Context, idle time.Duration) (all kgo.Fetches) {
+	// The client stops fetching while it holds records, so what came meanwhile needs further polls.
+	_ = wait.For(stop, time.Until(x.due)-x.Interval/20)
+	for time.Now().Before(x.due) && stop.Err() == nil && !x.behind(all) && all.Err() == nil {
+		all = append(all, x.pollUntil(stop, x.due, x.limit-all.NumRecords())...)
+	}
+	if len(all) == 0 {
+		all = x.pollUntil(stop, time.Now().Add(idle), x.limit)
+	}
+	if x.due = time.Now(); all.NumRecords() > 0 && !x.behind(all) {
+		x.due = x.due.Add(x.Interval)
+	}
+	return all
+}
+
+func (x *session) pollUntil(stop context.Context, deadline time.Time, limit int) kgo.Fetches {
+	polling, cancel := context.WithDeadline(stop, deadline)
+	defer cancel()
+	fetches := x.gts.PollRecords(polling, limit)
+	if err := fetches.Err0(); err != nil && errors.Is(err, polling.Err()) {
+		return nil
+	}
+	return fetches
+}
+
+// behind reports whether more is waiting than was polled. A fetch that is full leaves whole partitions out.
+func (x *session) behind(fetches kgo.Fetches) (more bool) {
+	var size int
+	fetches.EachRecord(func(r *kgo.Record) { size += len(r.Value) })
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		more = more || len(p.Records) > 0 && p.Records[len(p.Records)-1].Offset+1 < p.LastStableOffset
+	})
+	return more || fetches.NumRecords() >= x.limit || size >= int(x.Kafka.FetchMax)/4
+}
