@@ -23,8 +23,8 @@ func TestObservedGoesToClean(t *testing.T) {
 		first, last, row []string
 	}{
 		{ledger.Seen, "", "k", key, nil, row},
-		{ledger.Drift, ledger.ReasonNotComparable, "k", key, []string{"dedup-reason=hash.not_comparable"}, row},
-		{ledger.Drift, "hash.mime-parts/1", "k", key, []string{"dedup-reason=hash.mime-parts/1"}, row},
+		{ledger.Drift, ledger.ReasonNotComparable, "k", key, []string{"dedup-reason=hash.not_comparable", "dedup-retry-count=3"}, row},
+		{ledger.Drift, "hash.mime-parts/1", "k", key, []string{"dedup-reason=hash.mime-parts/1", "dedup-retry-count=3"}, row},
 		{ledger.Invalid, "edifact.no_unz", "", nil, []string{"dedup-reason=edifact.no_unz"}, nil},
 		{ledger.Invalid, "scope.fed_by_api", "k", key, []string{"dedup-reason=scope.fed_by_api"}, nil},
 	} {

@@ -37,6 +37,7 @@ func TestReadOutputIsTheInverse(t *testing.T) {
 		case ledger.Invalid:
 			want.FirstSeenAt, want.ExpiresAt = time.Time{}, time.Time{}
 		default:
+			want.Repeat = f.Repeat
 		}
 		require.Equal(t, want, got, "%s: with PostgreSQL's microseconds", v)
 	}

@@ -2,7 +2,6 @@ package docalias
 
 import (
 	"strings"
-	"time"
 )
 
 // Kinds say what a record does to its document. The ledger stores them, and dedup_follows_1 reads them.
@@ -29,8 +28,8 @@ const BodyPrefix = "body:"
 // Declares reports whether a kind says that it changes its document.
 func Declares(kind string) bool { return kind == Change || kind == Cancellation || kind == Other }
 
-// Overtakes is the test of the times in dedup_overtaken_1: a delivered version's record against a change's.
-func Overtakes(delivered, change, now time.Time) bool {
-	const skew = 5 * time.Minute
-	return change.Unix() > 0 && delivered.Sub(change) > skew && now.Sub(change) > skew && delivered.Sub(now) < skew
+// Overtakes is the test of the times in dedup_overtaken_1, in Unix milliseconds.
+func Overtakes(delivered, change, now int64) bool {
+	const skew = 5 * 60_000
+	return change > 0 && change+skew < min(delivered, now) && delivered < now+skew
 }

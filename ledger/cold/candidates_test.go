@@ -45,7 +45,7 @@ func TestAPrefixIndexChangesNoVerdict(t *testing.T) {
 	b.setClock(now)
 	var steps []string
 	for _, month := range slices.Backward(months) {
-		steps = append(steps, fmt.Sprintf("create index %[1]s_prefix on %[1]s (scope, key)", month))
+		steps = append(steps, fmt.Sprintf("create index concurrently %[1]s_prefix on %[1]s (scope, key)", month))
 	}
 	steps = append(steps, "update pg_index set indisvalid = false where indexrelid = '"+months[2]+"_prefix'::regclass", "drop index "+months[1]+"_prefix")
 	for n, step := range steps {

@@ -135,7 +135,7 @@ func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) s
 func (all refCopies) overtook(reg *ledger.Registration, now time.Time) bool {
 	for _, c := range slices.Backward(all) {
 		elsewhere := c.Origin.Topic != reg.Origin.Topic || c.Origin.Partition != reg.Origin.Partition
-		if late := elsewhere && docalias.Overtakes(c.RecordTime, reg.RecordTime, now); c.delivered && (late || c.Document.Kind != docalias.Original) {
+		if late := elsewhere && docalias.Overtakes(c.RecordTime.UnixMilli(), reg.RecordTime.UnixMilli(), now.UnixMilli()); c.delivered && (late || c.Document.Kind != docalias.Original) {
 			return late
 		}
 	}

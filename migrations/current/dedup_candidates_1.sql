@@ -15,7 +15,7 @@ begin
     from generate_series(date_trunc('month', p_from at time zone 'UTC'), now() at time zone 'UTC', '1 month') m (start),
          concat('public.dedup_ledger', to_char(m.start, '_YYYY_MM')) t (name)
     where m.start + interval '1 month' > now() at time zone 'UTC'
-       or to_regclass(t.name) is not null and (select i.indisvalid from pg_index i where i.indexrelid = to_regclass(t.name || '_prefix')) is not true;
+       or to_regclass(t.name) is not null and (select i.indisvalid and not i.indcheckxmin from pg_index i where i.indexrelid = to_regclass(t.name || '_prefix')) is not true;
     if (v_edge > p_from) is not true or to_regclass('public.dedup_ledger' || to_char((v_edge - interval '1 day') at time zone 'UTC', '_YYYY_MM')) is null then
         return dedup_stored_digests_1(p_digests, p_from, p_until);
     end if;

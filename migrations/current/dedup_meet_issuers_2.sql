@@ -69,7 +69,8 @@ begin
         end if;
         continue when v_met = x.key and x.alias_of is not null or coalesce(on_drift[x.line], 'review') = 'review' or x.key <> dedup_without_issuer_1(x.key);
         if cardinality(v_rows) > 1 or exists (
-            select from dedup_ledger d where d.h = x.h and d.scope = x.scope and d.key <> v_met and d.closed_at is null and d.expires_at > p_at)
+            select from dedup_ledger d where d.h = x.h and d.scope = x.scope and d.key <> v_met and d.closed_at is null and d.expires_at > p_at
+              and ((d.origin_topic, d.origin_partition) = (x.topic, x.partition) and d.origin_offset > x."offset") is not true) -- a redelivery keeps its verdict
         then
             on_drift[x.line] := 'review';
         end if;

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 842a4ec29b2d502b
+-- functions: 931532b11e041f46
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

@@ -5,7 +5,6 @@ import (
 	"hash/maphash"
 	"slices"
 	"strings"
-	"time"
 
 	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
@@ -146,7 +145,7 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 	}
 	declared := on == ledger.DriftDeclared || docalias.Declares(r.Document.Kind) || m.expects(found, r.Document.Kind)
 	if code == ledger.ReasonCorrection && declared && !reverts && r.Document.Kind != docalias.Original &&
-		found.partition != r.Origin.Partition && docalias.Overtakes(time.UnixMilli(found.delivered), r.RecordTime, m.now) {
+		found.partition != r.Origin.Partition && docalias.Overtakes(found.delivered, r.RecordTime.UnixMilli(), m.now.UnixMilli()) {
 		code = ledger.ReasonLate
 	}
 	if code == ledger.ReasonCorrection || r.Observe {
