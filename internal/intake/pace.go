@@ -14,7 +14,7 @@ import (
 // records, so it keeps them an Interval apart. A file that follows a pause does not wait.
 func (x *session) gather(stop context.Context, idle time.Duration) (all kgo.Fetches) {
 	// The client stops fetching while it holds records, so what came meanwhile needs further polls.
-	_ = wait.For(stop, time.Until(x.due)-x.Interval/20)
+	_ = wait.For(stop, time.Until(x.due.Add(-x.Interval/20)))
 	for time.Now().Before(x.due) && stop.Err() == nil && !x.behind(all) && all.Err() == nil {
 		all = append(all, x.pollUntil(stop, x.due, x.limit-all.NumRecords())...)
 	}
