@@ -109,21 +109,22 @@ func BenchmarkIntakeBacklog(b *testing.B) {
 	figures.print()
 }
 
-// BenchmarkLargeInvoices drains eight tenants' UBL invoices with attachments of 500 KB.
+// BenchmarkLargeInvoices drains UBL invoices with attachments of 500 KB.
 func BenchmarkLargeInvoices(b *testing.B) {
 	const invoices = 120
 	s, builds := hubBuilds(b, &options{})
 	figures, file := spreads{}, make([]byte, 500_000)
 	for b.Loop() {
-		for _, of := range builds {
+		for i := range 4 {
+			of, tenants := builds[i%2], []int64{1, scopes}[i/2]
 			h := newHub(b, s, of)
 			for n := range int64(invoices) {
 				_, _ = rand.Read(file) // it never fails
 				attached := `<cac:AdditionalDocumentReference><cbc:ID>1</cbc:ID><cac:Attachment><cbc:EmbeddedDocumentBinaryObject mimeCode="application/pdf" filename="a.pdf">` +
 					base64.StdEncoding.EncodeToString(file) + "</cbc:EmbeddedDocumentBinaryObject></cac:Attachment></cac:AdditionalDocumentReference><cac:AccountingSupplierParty>"
-				h.send(h.intake(), fmt.Sprint("tenant", n%scopes, ":as2"), bytes.Replace(traffic.UBL(&s.flows[0], n, 20_000), []byte("<cac:AccountingSupplierParty>"), []byte(attached), 1))
+				h.send(h.intake(), fmt.Sprint("tenant", n%tenants, ":as2"), bytes.Replace(traffic.UBL(&s.flows[0], n, 20_000), []byte("<cac:AccountingSupplierParty>"), []byte(attached), 1))
 			}
-			h.drainBacklog(figures, of.name, invoices)
+			h.drainBacklog(figures, fmt.Sprint(tenants, " tenants, ", of.name), invoices)
 		}
 	}
 	figures.print()

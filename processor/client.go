@@ -130,7 +130,7 @@ func (p *Processor) clientOptions(i int, c *client) []kgo.Opt {
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxBytes(p.cfg.FetchMax),
 		// A larger record is still returned (KIP-74).
-		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 1<<20)),
+		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 512<<10)),
 		// A resumed partition waits for the pending fetch; see fullBuffer.
 		kgo.FetchMaxWait(100 * time.Millisecond),
 		// A new raw topic must be discovered and assigned within 30 s.

@@ -37,12 +37,13 @@ func (x *session) pollUntil(stop context.Context, deadline time.Time, limit int)
 	return fetches
 }
 
-// behind reports whether more is waiting than was polled. A fetch that is full leaves whole partitions out.
-func (x *session) behind(fetches kgo.Fetches) (more bool) {
-	var size int
-	fetches.EachRecord(func(r *kgo.Record) { size += len(r.Value) })
+// behind reports whether more may be waiting than was polled.
+func (x *session) behind(fetches kgo.Fetches) bool {
+	var size int64
+	fetches.EachRecord(func(r *kgo.Record) { size += int64(len(r.Value)) })
+	more := fetches.NumRecords() >= x.limit || size >= x.Budget.Share()/4 // a full response leaves partitions out
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		more = more || len(p.Records) > 0 && p.Records[len(p.Records)-1].Offset+1 < p.LastStableOffset
 	})
-	return more || fetches.NumRecords() >= x.limit || size >= int(x.Kafka.FetchMax)/4
+	return more
 }

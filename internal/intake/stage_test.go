@@ -42,7 +42,7 @@ func (zeroPositions) Hold(context.Context, ledger.Partition, ledger.FencingToken
 //suite:full
 func TestAStalledTransactionIsLeftBehind(t *testing.T) {
 	t.Parallel()
-	const raw = "raw-ingest.edi"
+	const raw = stageRaw
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, raw, "intake."+raw))
 	require.NoError(t, err)
 	defer cluster.Close()
@@ -55,29 +55,53 @@ func TestAStalledTransactionIsLeftBehind(t *testing.T) {
 		}}
 		return resp, nil, req.TransactionID != nil && *req.TransactionID == "g-split-0-0"
 	})
+	awaitParts(t, cluster, 0, fileOf("acme:edi"))
+}
+
+func TestNeitherALoneFileNorABacklogWaitsForThePace(t *testing.T) {
+	t.Parallel()
+	for _, n := range []int{1, 20} {
+		cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, stageRaw, "intake."+stageRaw))
+		require.NoError(t, err)
+		t.Cleanup(cluster.Close)
+		files := make([]*kgo.Record, n)
+		for i := range files {
+			files[i] = fileOf("acme:edi")
+		}
+		awaitParts(t, cluster, time.Hour, files...)
+	}
+}
+
+const stageRaw = "raw-ingest.edi"
+
+// awaitParts runs a stage until it has split files of two parts. Its first transactions are small.
+func awaitParts(t *testing.T, cluster *kfake.Cluster, interval time.Duration, files ...*kgo.Record) {
+	t.Helper()
 	brokers := kgo.SeedBrokers(cluster.ListenAddrs()...)
-	cl, err := kgo.NewClient(brokers, kgo.ConsumeTopics(raw), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))
+	cl, err := kgo.NewClient(brokers, kgo.ConsumeTopics(stageRaw), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))
 	require.NoError(t, err)
 	defer cl.Close()
-	file := fileOf("acme:edi")
-	file.Topic = "intake." + raw
-	require.NoError(t, cl.ProduceSync(t.Context(), file).FirstErr())
+	for _, file := range files {
+		file.Topic = "intake." + stageRaw
+		require.NoError(t, cl.ProduceSync(t.Context(), file).FirstErr())
+	}
 
 	planner := newPlanner(t, rules.Rule{}, emptyLedger{})
 	planner.Router, err = planner.Router.WithIntake("intake.{raw}")
 	require.NoError(t, err)
 	stage := New(Config{
-		Planner: planner, Positions: zeroPositions{}, Client: []kgo.Opt{brokers}, Budget: fetchbudget.New(16 << 20), Static: true,
+		Planner: planner, Positions: zeroPositions{}, Client: []kgo.Opt{brokers}, Budget: fetchbudget.New(16 << 20), Static: true, Interval: interval,
 		Kafka: config.Kafka{Group: "g", TransactionTimeout: 3 * time.Second, SessionTimeout: 4 * time.Minute, RebalanceTimeout: 4 * time.Minute, FetchMax: 1 << 20},
 		ID:    func(i int) string { return fmt.Sprint("g-split-0-", i) },
 		Log:   slog.New(slog.NewTextHandler(t.Output(), nil)), Metrics: NewMetrics(prometheus.NewRegistry()),
 	})
+	stage.limit = 1
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, stop := context.WithTimeout(t.Context(), hung.Limit)
 	defer stop()
 	running.Go(func() { stage.Run(ctx) })
-	for parts := 0; parts < 2; {
+	for parts := 0; parts < 2*len(files); {
 		fetches := cl.PollFetches(ctx)
 		require.NoError(t, fetches.Err())
 		parts += fetches.NumRecords()

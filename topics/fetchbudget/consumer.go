@@ -13,6 +13,7 @@ import (
 
 const (
 	recordOverhead = 256 // bytes of a decoded kgo.Record
+	leastRecords   = 8   // that a partition's limit leaves room for, or large ones would each get a transaction
 	minFetch       = 64 << 10
 	// maxWait limits a wait for room, because seeks and rebalances wait for a response
 	// that is being decoded.
@@ -42,6 +43,7 @@ type consumer struct {
 	released  chan struct{}      // closed and replaced when a response is released
 	waitUntil time.Time
 	fetch     int64 // current limit of a fetch, compressed
+	record    int64 // the size of the largest recent records
 	deferred  bool  // a batch was deferred since the last request
 }
 
@@ -74,7 +76,7 @@ func (c *consumer) OnBrokerWrite(broker kgo.BrokerMetadata, key int16, _ int, _,
 	} else {
 		c.resize(c.fetch * 9 / 8)
 	}
-	c.deferred = false
+	c.deferred, c.record = false, c.record*7/8
 }
 
 // resize sets the fetch size. It alone bounds uncompressed batches, which do not pass
@@ -82,8 +84,8 @@ func (c *consumer) OnBrokerWrite(broker kgo.BrokerMetadata, key int16, _ int, _,
 func (c *consumer) resize(n int64) {
 	perBroker := c.limit() / int64(max(1, len(c.responses)))
 	c.fetch = min(int64(c.maxFetch), max(minFetch, min(n, perBroker)))
-	size := int32(c.fetch) //nolint:gosec // at most maxFetch
-	c.client.UpdateFetchMaxBytes(size, min(size, c.maxPartition))
+	size := int32(c.fetch)                                                                                     //nolint:gosec // at most maxFetch
+	c.client.UpdateFetchMaxBytes(size, int32(min(c.fetch, max(int64(c.maxPartition), leastRecords*c.record)))) //nolint:gosec // likewise
 }
 
 // OnBrokerRead releases polled responses of brokers that get no further request,
@@ -108,6 +110,7 @@ func (c *consumer) OnFetchBatchRead(broker kgo.BrokerMetadata, _ string, _ int32
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	size := int64(m.UncompressedBytes + recordOverhead*m.NumRecords)
+	c.record = max(c.record, int64(m.CompressedBytes/m.NumRecords))
 	c.responses[broker.NodeID] = response{c.responses[broker.NodeID].bytes + size, time.Now()}
 }
 
