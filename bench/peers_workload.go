@@ -49,6 +49,7 @@ type workload struct {
 
 	preset    bool  // the filter has preset: hub
 	oneTenant bool  // the scopes are its channels
+	named     bool  // each record has a file name
 	months    int64 // of the ledger that are filled beforehand
 }
 
@@ -165,6 +166,8 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 	}
 	if !w.extract {
 		r.Headers = []kgo.RecordHeader{{Key: topics.HeaderKey, Value: fmt.Appendf(nil, "order-%013d", n)}}
+	} else if w.named {
+		r.Headers = []kgo.RecordHeader{{Key: "CamelFileName", Value: fmt.Appendf(nil, "inbox/ORDERS_%013d.edi", n)}}
 	}
 	return r
 }

@@ -52,6 +52,7 @@ type Registration struct {
 	RetryCount      int64     `json:"retryCount" doc:"number of duplicates, both SEEN and DRIFT"`
 	DriftCount      int64     `json:"driftCount"`
 	SourceService   string    `json:"sourceService,omitempty"`
+	SourceName      string    `json:"sourceName,omitempty" doc:"the file name and Message-ID that this copy came with"`
 	Origin          Origin    `json:"origin"`
 	Place           string    `json:"place,omitempty" doc:"address of the origin, for explain"`
 	Forwarded       string    `json:"forwarded,omitempty" enum:"committed,pending,never,unknown" doc:"for Kafka records, whether the clean record is committed. pending: may already be committed. never: the record is in a gap, or an output topic rejected it"`
@@ -86,6 +87,7 @@ type Sighting struct {
 	Reason         string `json:"reason,omitempty" doc:"reason code"`
 	PayloadSHA256  string `json:"payloadSha256"`
 	SourceService  string `json:"sourceService,omitempty"`
+	SourceName     string `json:"sourceName,omitempty" doc:"the file name and Message-ID that this copy came with"`
 	RowKey         string `json:"rowKey,omitempty" doc:"primary key of the message it was compared with"`
 	RowFirstSeenAt *Time  `json:"rowFirstSeenAt,omitempty" doc:"firstSeenAt of the registration it was compared with"`
 	Matched        string `json:"matched,omitempty" doc:"the matching key, if an alias was involved"`
@@ -146,6 +148,7 @@ type HistoryPage struct {
 	Items []HistoryEvent `json:"items" nullable:"false"`
 	Next  *string        `json:"next" nullable:"true"`
 
+	Document      string         `json:"document,omitempty" doc:"the key's document or control number, percent-encoded"`
 	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
 	PurgedUntil   *Time          `json:"purgedUntil,omitempty" doc:"present if purge_after has deleted entries that the response might have had, up to this time"`
 }

@@ -92,6 +92,7 @@ type Found struct {
 	ClosedBy      string    // reason code, or ""
 	AliasOf       string    // primary key of the message, where Key is an alias
 	Envelope      string    // as in Document
+	SourceName    string    // Document.Name
 	SourceService string
 	Flow          string // of the record; the ledger scope may be that of a namespace
 	Topic         string // last known name of the origin's topic, or ""

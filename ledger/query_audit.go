@@ -58,6 +58,7 @@ type Sighting struct {
 	Queued         bool      // the item is open, but its release or redrive is under way
 	Aliases        string    // of a DRIFT, separated by spaces; releases up to 0.3.0 stored none
 	Envelope       string    // as in Document
+	SourceName     string    // Document.Name
 	DeliveredAs    string    // DeliveredObserved, DeliveredEqual or ""
 	ReleasedAt     time.Time // of this copy's first release, or zero
 	Rejected       string    // as Found.Rejected

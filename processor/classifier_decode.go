@@ -161,6 +161,7 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 		PayloadSHA256: sha256.Sum256(rec.Value), // a null value hashes as empty
 		HashMode:      ledger.HashRaw,
 		SourceService: d.input.SourceService(rec.Headers),
+		Document:      ledger.Document{Name: d.input.SourceName(rec.Headers)},
 	}
 	scope, scopeErr := d.scope(rec, route)
 	tenant := route.Tenant
@@ -209,8 +210,9 @@ func isTombstone(keyed *ledger.Keyed) bool {
 func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input, rec *kgo.Record) {
 	r.HashMode, r.CanonicalSHA256, r.HashRevised, r.OnDrift = keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised, keyed.OnDrift
 	r.RecordClock, r.AnyPayload, r.InsertedRow = keyed.RecordClock, keyed.AnyPayload, keyed.InsertedRow
+	name := r.Document.Name
 	r.AnyIssuer, r.OtherMode, r.Document = keyed.AnyIssuer, keyed.OtherMode, keyed.Document
-	r.Document.File = fileOf(rec)
+	r.Document.File, r.Document.Name = fileOf(rec), name
 	if r.Reason = keyed.Code; r.Reason == "" { // a document can come through the API whatever entry says
 		r.Both, r.Attempt = keyed.Both, attemptOf(input, rec.Headers)
 	}

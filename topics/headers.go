@@ -14,6 +14,7 @@ const (
 	HeaderKey         = "dedup-key"                  // raw, clean, duplicates; dead-letter if known: the message's key, in raw the producer's own
 	HeaderScope       = "dedup-scope"                // clean, duplicates; dead-letter if known; raw under topics.scope_from: tenant:flow
 	HeaderAttempt     = "dedup-attempt"              // raw: client/attempt of the API registration that the record takes over
+	HeaderFileName    = "dedup-file-name"            // intake, raw, all outputs: the name of the file, as the producer set it; it changes no key. Its last 200 bytes are shown and searched, as are those of message-id or as2-message-id. Without it, the name is read from sftp-filename, oftp2-dsn, CamelFileName, filename, file.name or sftp_path
 	HeaderAction      = "dedup-action"               // redriven records in raw: redrive/ and the original address
 	HeaderID          = "dedup-id"                   // clean: a UUID that is stable across crashes and redelivery, the consumer's idempotency key
 	HeaderVersionOf   = "dedup-version-of"           // later versions in clean: the dedup-id of the document's first version
@@ -83,11 +84,13 @@ func Nth(headers []kgo.RecordHeader, name string, back int) (value []byte, ok bo
 	return nil, false
 }
 
-// countForeign counts the producer's headers, which are forwarded.
+// isForeign reports whether a header is the producer's, and so is forwarded.
+func isForeign(name string) bool { return !Ours(name) || strings.EqualFold(name, HeaderFileName) }
+
 func countForeign(headers []kgo.RecordHeader) int {
 	n := 0
 	for i := range headers {
-		if !Ours(headers[i].Key) {
+		if isForeign(headers[i].Key) {
 			n++
 		}
 	}
@@ -98,7 +101,7 @@ func countForeign(headers []kgo.RecordHeader) int {
 // shared, not copied.
 func appendForeign(dst, headers []kgo.RecordHeader) []kgo.RecordHeader {
 	for i := range headers {
-		if !Ours(headers[i].Key) {
+		if isForeign(headers[i].Key) {
 			dst = append(dst, headers[i])
 		}
 	}

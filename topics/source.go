@@ -1,10 +1,14 @@
 package topics
 
 import (
+	"bytes"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/topics/msgkey"
 )
 
 // HeaderSourceService names the service that submitted the message. It is
@@ -42,4 +46,35 @@ func cleanText(s string, limit int) string {
 		out = append(out, r)
 	}
 	return string(out)
+}
+
+// SourceName returns ledger.Document.Name, or "". Beside the filter's own headers it reads those
+// of Camel, NiFi, Kafka Connect and Bento.
+func (in Input) SourceName(headers []kgo.RecordHeader) string {
+	file := in.firstOf(headers, HeaderFileName, msgkey.HeaderSFTPFilename, msgkey.HeaderOFTP2DSN, "CamelFileName", "filename", "file.name", "sftp_path")
+	id := bytes.Trim(in.firstOf(headers, msgkey.HeaderMessageID, "as2-message-id"), "<>")
+	if len(file) > 0 && len(id) > 0 {
+		return nameField(file) + "/" + nameField(id)
+	}
+	return nameField(file) + nameField(id)
+}
+
+func (in Input) firstOf(headers []kgo.RecordHeader, names ...string) (value []byte) {
+	for i := 0; i < len(names) && len(value) == 0 && len(headers) > 0; i++ {
+		value, _ = in.Header(headers, names[i])
+	}
+	return bytes.TrimSpace(value)
+}
+
+// nameField encodes as much of a name as a search can ask for. It keeps the end, where a path has its file.
+func nameField(name []byte) string {
+	from := max(0, len(name)-msgkey.MaxKey)
+	for from > 0 && from < len(name) && !utf8.RuneStart(name[from]) {
+		from++
+	}
+	var field strings.Builder
+	for part := range slices.Chunk(name[from:], msgkey.MaxKey/3) { // Encode would hash a longer one
+		field.WriteString(msgkey.Encode("", msgkey.Field{string(part)})[len(":"):])
+	}
+	return field.String()
 }

@@ -93,7 +93,9 @@ func foreign(headers []kgo.RecordHeader) (left []kgo.RecordHeader) {
 	return left
 }
 
-func isOurs(name string) bool { return strings.HasPrefix(strings.ToLower(name), "dedup-") }
+func isOurs(name string) bool {
+	return strings.HasPrefix(strings.ToLower(name), "dedup-") && !strings.EqualFold(name, "dedup-file-name")
+}
 
 // allowed are the filter's headers by output topic (docs/reference/headers.md).
 var allowed = map[Kind]string{

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dedupledger/client"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -54,7 +55,7 @@ func (s *server) registrationOf(f *ledger.Found) client.Registration {
 		FirstSeenAt: client.Time(f.FirstSeenAt), LastSeenAt: client.Time(f.LastSeenAt), ExpiresAt: client.Time(f.ExpiresAt),
 		ClosedAt: optional(f.ClosedAt), ClosedBy: f.ClosedBy, RetryCount: f.RetryCount, DriftCount: f.DriftCount,
 		SourceService: f.SourceService, Origin: originOf(&f.Origin, f.Topic), Place: placeOf(&f.Origin, f.Topic, f.NameReused),
-		Forwarded: string(f.Forwarded), RecordTime: optional(f.RecordTime), Rejected: f.Rejected,
+		Forwarded: string(f.Forwarded), RecordTime: optional(f.RecordTime), Rejected: f.Rejected, SourceName: review.SourceName(f.SourceName),
 	}
 	if f.HashMode != ledger.HashRaw {
 		r.CanonicalSHA256 = hex.EncodeToString(f.CanonicalSHA256[:])
@@ -69,7 +70,7 @@ func sightingOf(x *ledger.Sighting) client.Sighting {
 		SourceService: x.SourceService, RowKey: x.RowKey, RowFirstSeenAt: optional(x.RowFirstSeenAt), Matched: x.Matched,
 		Origin: originOf(&x.Origin, x.Topic), Place: placeOf(&x.Origin, x.Topic, x.NameReused),
 		RecordTime: optional(x.RecordTime), Outcome: x.Outcome(), Aliases: x.Aliases, Envelope: x.Envelope, DeliveredAt: optional(x.DeliveredAt()),
-		Result: ledger.OutcomeOf(x.Verdict, x.Reason).String(), Rejected: x.Rejected, AfterRejection: x.AfterRejection,
+		Result: ledger.OutcomeOf(x.Verdict, x.Reason).String(), Rejected: x.Rejected, AfterRejection: x.AfterRejection, SourceName: review.SourceName(x.SourceName),
 	}
 }
 

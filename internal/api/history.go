@@ -8,6 +8,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
@@ -42,6 +43,7 @@ func (s *server) history(ctx context.Context, in *historyInput) (*output[client.
 		return nil, s.queryProblem(ctx, err)
 	}
 	out := &output[client.HistoryPage]{client.HistoryPage{Scope: key.Scope, Key: key.Key, Items: convertAll(a.Events, s.eventOf), Next: next(a.Next), SkippedMonths: ask.skipped()}}
+	out.Body.Document = review.Document(key.Key)
 	out.Body.PurgedUntil = ask.purged()
 	return out, nil
 }

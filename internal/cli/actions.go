@@ -12,6 +12,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/review"
 )
 
 // actionKinds lists the kinds of audit events, as migrations/README.md does.
@@ -82,5 +83,5 @@ func subjectOf(a *client.Action) string {
 	if a.Kind == state.KindReplay && json.Unmarshal(a.Detail, &replay) == nil && replay.ID != "" {
 		return strings.TrimSpace(a.Place + " --id " + replay.ID)
 	}
-	return cmp.Or(a.Place, strings.TrimSpace(a.Scope+" "+a.Key))
+	return cmp.Or(a.Place, strings.TrimSpace(review.Channel(a.Scope, "")+" "+a.Key))
 }

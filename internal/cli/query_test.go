@@ -16,8 +16,8 @@ func TestSearch(t *testing.T) {
 	s.answer = `{"items":[{"scope":"acme:as2","key":"hdr:1@x","firstSeenAt":"2026-11-29T14:02:11.480Z","expiresAt":"2026-12-29T14:02:11.480Z",
 "retryCount":2,"driftCount":1,"place":"raw-ingest.as2/3/7741","payloadSha256":"` + shaOfAbc + `"}],"next":null,"searched":{"notCovered":[]}}`
 	o := c.run(t, "search", "1@x", "--scope", "acme:as2", "--since", "2026-11-01T00:00:00Z", "--limit", "7")
-	require.Equal(t, outcome{code: exitDone, stdout: "FIRST SEEN                SCOPE     KEY      DUPLICATES  DRIFTS  UNTIL                     PLACE                  SHA256        RECORD TIME\n" +
-		"2026-11-29T14:02:11.480Z  acme:as2  hdr:1@x  2           1       2026-12-29T14:02:11.480Z  raw-ingest.as2/3/7741  ba7816bf8f01  -\n"}, o)
+	require.Equal(t, outcome{code: exitDone, stdout: "FIRST SEEN                SCOPE     KEY      DUPLICATES  DRIFTS  UNTIL                     PLACE                  SHA256        RECORD TIME  OUTCOME   NAME\n" +
+		"2026-11-29T14:02:11.480Z  acme:as2  hdr:1@x  2           1       2026-12-29T14:02:11.480Z  raw-ingest.as2/3/7741  ba7816bf8f01  -            accepted  -\n"}, o)
 	require.Equal(t, "/v1/registrations", s.asked.URL.Path)
 	require.Equal(t, "limit=7&q=1%40x&scope=acme%3Aas2&since=2026-11-01T00%3A00%3A00Z", s.asked.URL.RawQuery)
 
@@ -55,7 +55,7 @@ func TestAskingUsage(t *testing.T) {
 		"search k --since 1d --until 2d":                       "--until must be after --since",
 		"actions --limit -1":                                   "--limit -1: write a number of rows, or 0 for all",
 		"dismiss raw-ingest.as2/0/1":                           "--reason is required",
-		"explain acme:as2":                                     "expected a PLACE, such as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY",
+		"explain acme:as2":                                     "expected a NUMBER, a PLACE, such as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY",
 		"dismiss":                                              "requires at least 1 arg(s)",
 	} {
 		o := c.run(t, strings.Fields(args)...)

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/review"
 )
 
 const reopenWarning = "A reopen forgets the document and its versions: the next copy passes unchecked, even with another\n" +
@@ -38,7 +39,7 @@ func newReopen(p *program) *cobra.Command {
 				if r.State == client.StateOpen {
 					outcome = "dry run: this window would end now"
 				}
-				_, err := fmt.Fprintf(w, "%s %s, window %s to %s\n%s\n", r.Scope, r.Key, r.FirstSeenAt, r.ExpiresAt, outcome)
+				_, err := fmt.Fprintf(w, "%s %s, window %s to %s\n%s\n", review.Channel(r.Scope, ""), r.Key, r.FirstSeenAt, r.ExpiresAt, outcome)
 				return err
 			}, "state action scope key firstSeenAt expiresAt", r)
 		},

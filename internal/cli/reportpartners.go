@@ -10,6 +10,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/command/table"
+	"dedupledger/internal/review"
 )
 
 const partnerOutcomes = " outcomes.versions outcomes.resends outcomes.review"
@@ -98,7 +99,7 @@ func printPartner(w io.Writer, all []client.Partner) error {
 		t.Row("LAST SEEN", "SCOPE", "DUPLICATES", "LOOPING KEY")
 	}
 	for _, l := range loops {
-		safeRow(t, l.LastSeenAt, l.Scope, l.Duplicates, l.Key)
+		safeRow(t, l.LastSeenAt, review.Channel(l.Scope, ""), l.Duplicates, l.Key)
 	}
 	return t.Flush()
 }

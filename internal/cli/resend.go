@@ -14,6 +14,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/command/table"
+	"dedupledger/internal/review"
 )
 
 const (
@@ -156,9 +157,9 @@ func (r *resendCommand) table(w io.Writer) error {
 		case x.Problem != nil:
 			t.Row(x.Place, x.Problem.Code, x.Problem.Detail)
 		case x.Repeated:
-			t.Row(x.Place, "already "+x.State, "to "+x.To, x.Verdict, x.Scope, x.Key)
+			t.Row(x.Place, "already "+x.State, "to "+x.To, x.Verdict, review.Channel(x.Scope, ""), x.Key)
 		default:
-			t.Row(x.Place, x.State, "to "+x.To, x.Verdict, x.Scope, x.Key)
+			t.Row(x.Place, x.State, "to "+x.To, x.Verdict, review.Channel(x.Scope, ""), x.Key)
 		}
 	}
 	return t.Flush()

@@ -130,15 +130,15 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 	}
 	s := &summaries{server: server, changes: r.changes, left: lookupTime}
 	list := listing[client.ReviewItem]{
-		fetch: pagesOf((*client.Client).Review), limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "DEADLINE", "SUMMARY"},
+		fetch: pagesOf((*client.Client).Review), limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "DEADLINE", "SUMMARY", "NAME"},
 		row: func(x *client.ReviewItem) []string {
 			state := x.State
 			if x.Outcome == client.OutcomeQueued || x.Outcome == client.OutcomeDelivered || x.Outcome == client.OutcomeObserved {
 				state = x.Outcome
 			}
-			return []string{x.SeenAt.String(), x.Scope, x.Partner, review.Decoded(x.Document), strings.TrimSpace(x.Status + " " + state), x.Place, deadlineText(x.Deadline), s.of(c.Context(), x)}
+			return []string{x.SeenAt.String(), review.Channel(x.Scope, x.Flow), x.Partner, review.Decoded(x.Document), strings.TrimSpace(x.Status + " " + state), x.Place, deadlineText(x.Deadline), s.of(c.Context(), x), x.SourceName}
 		},
-		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary deadline.at afterRejection",
+		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary deadline.at afterRejection flow sourceName",
 	}
 	if r.all {
 		list.fetch = pagesOf((*client.Client).PartnerMessages)

@@ -33,7 +33,8 @@ func newSearch(p *program) *cobra.Command {
 		Short: "find messages by number, key, prefix, hash or file",
 		Long: "Finds registrations in --scope, or in all flows the token may see, and then the duplicates and dead\n" +
 			"letters with what became of each. csv and jsonl list those only with --copies. NUMBER is any field of\n" +
-			"a key, such as an invoice or control number; * is a wildcard. --file searches by the file's SHA-256\n" +
+			"a key, such as an invoice or control number, or else a file name or Message-ID; * is a wildcard.\n" +
+			"--file searches by the file's SHA-256\n" +
 			"and by every key in its content, so a modified copy finds the original. A month that the search did not\n" +
 			"finish is named on stderr; the exit code is then 1, unless the argument was found as a whole key. --open\n" +
 			"lists items of any age that await review instead. Needs `dedup run` or `dedup serve`.",
@@ -104,7 +105,7 @@ func (f *searchFlags) advice(key string, queries int) string {
 	case sha256Hex.MatchString(key):
 		return "Only keys are searched. For a payload hash, use --sha256."
 	}
-	return "Only keys and the numbers that identify a message are searched. Try its control number, --file or an earlier --since.\n" + keysearch.Batches
+	return "Only keys, file names, Message-IDs and the numbers that identify a message are searched. Try its control number, --file or an earlier --since.\n" + keysearch.Batches
 }
 
 func (f *searchFlags) check(key string) error {

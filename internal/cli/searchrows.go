@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"dedupledger/client"
+	"dedupledger/internal/review"
 )
 
 // recordTime is a cell for a record's timestamp. Only Kafka records have one.
@@ -19,14 +20,14 @@ func recordTime(t *client.Time, from *client.Origin) string {
 }
 
 func registrationRow(r *client.Registration) []string {
-	cells := []string{
-		r.FirstSeenAt.String(), r.Scope, r.Key, fmt.Sprint(r.RetryCount), fmt.Sprint(r.DriftCount),
-		cmp.Or(r.ClosedBy, r.ExpiresAt.String()), r.Place, fmt.Sprintf("%.12s", r.PayloadSHA256), recordTime(r.RecordTime, &r.Origin),
-	}
+	outcome := cmp.Or(map[string]string{"committed": "delivered", "never": "never delivered"}[r.Forwarded], "accepted")
 	if r.Rejected != "" {
-		cells = append(cells, "delivered, then rejected: "+r.Rejected)
+		outcome = "delivered, then rejected: " + r.Rejected
 	}
-	return cells
+	return []string{
+		r.FirstSeenAt.String(), review.Channel(r.Scope, r.Flow), r.Key, fmt.Sprint(r.RetryCount), fmt.Sprint(r.DriftCount),
+		cmp.Or(r.ClosedBy, r.ExpiresAt.String()), r.Place, fmt.Sprintf("%.12s", r.PayloadSHA256), recordTime(r.RecordTime, &r.Origin), outcome, cmp.Or(r.SourceName, "-"),
+	}
 }
 
 // firstTime returns a function that reports whether a row is new. Only overlapping queries
@@ -47,8 +48,8 @@ func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listi
 	isNew := firstTime(overlap)
 	return &listing[client.Registration]{
 		fetch: pagesOf((*client.Client).Search), limit: limit, row: registrationRow,
-		head:    []string{"FIRST SEEN", "SCOPE", "KEY", "DUPLICATES", "DRIFTS", "UNTIL", "PLACE", "SHA256", "RECORD TIME"},
-		columns: "firstSeenAt scope flow key retryCount driftCount lastSeenAt expiresAt closedBy place sourceService payloadSha256 id recordTime tenant partner rejected",
+		head:    []string{"FIRST SEEN", "SCOPE", "KEY", "DUPLICATES", "DRIFTS", "UNTIL", "PLACE", "SHA256", "RECORD TIME", "OUTCOME", "NAME"},
+		columns: "firstSeenAt scope flow key retryCount driftCount lastSeenAt expiresAt closedBy place sourceService payloadSha256 id recordTime tenant partner rejected forwarded sourceName",
 		wanted: func(r *client.Registration) bool {
 			return isNew([4]string{r.ID.String(), r.Scope, r.Key, r.FirstSeenAt.String()}) && inFlow(r.Flow)
 		},
@@ -56,16 +57,16 @@ func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listi
 	}
 }
 
-const sightingColumns = "seenAt status scope flow key reason place sourceService payloadSha256 recordTime tenant partner outcome rejected"
+const sightingColumns = "seenAt status scope flow key reason place sourceService payloadSha256 recordTime tenant partner outcome rejected sourceName"
 
 func copyHead() []string {
-	return []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "OUTCOME", "REASON", "PLACE", "SHA256", "RECORD TIME"}
+	return []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "OUTCOME", "REASON", "PLACE", "SHA256", "RECORD TIME", "NAME"}
 }
 
 func copyRow(x *client.Sighting) []string {
 	return []string{
-		x.SeenAt.String(), x.Status, x.Scope, x.Key, x.Describe(), x.Reason, x.Place,
-		fmt.Sprintf("%.12s", x.PayloadSHA256), recordTime(x.RecordTime, &x.Origin),
+		x.SeenAt.String(), x.Status, review.Channel(x.Scope, x.Flow), x.Key, x.Describe(), x.Reason, x.Place,
+		fmt.Sprintf("%.12s", x.PayloadSHA256), recordTime(x.RecordTime, &x.Origin), cmp.Or(x.SourceName, "-"),
 	}
 }
 
@@ -81,9 +82,9 @@ func listCopies(limit int, inFlow func(string) bool, overlap bool) *listing[clie
 
 func listOpenItems(limit int, inFlow func(string) bool) *listing[client.Sighting] {
 	list := listCopies(limit, inFlow, false)
-	list.head = []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "REASON", "PLACE", "RECORD TIME"}
+	list.head = []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "REASON", "PLACE", "RECORD TIME", "NAME"}
 	list.row = func(x *client.Sighting) []string {
-		return []string{x.SeenAt.String(), x.Status, x.Scope, x.Key, x.Reason, x.Place, recordTime(x.RecordTime, &x.Origin)}
+		return []string{x.SeenAt.String(), x.Status, review.Channel(x.Scope, x.Flow), x.Key, x.Reason, x.Place, recordTime(x.RecordTime, &x.Origin), cmp.Or(x.SourceName, "-")}
 	}
 	return list
 }

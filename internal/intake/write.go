@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -175,13 +176,16 @@ func (w *writer) deadLetter(ctx context.Context, f *File) (string, error) {
 	return addressOf(rec), err
 }
 
-// notice stands for a file in the raw topic. It has only the file's scope, so that it always fits.
+// notice stands for a file in the raw topic. It has only the file's scope and name, so that it always fits.
 func (w *writer) notice(f *File, cause error, copied string) *kgo.Record {
 	const longest = 256
 	headers := f.headers(nil)
 	name := w.Planner.Input.Name(topics.HeaderScope)
 	if scope, found := topics.Last(f.in.Headers, name); found {
 		headers = slices.Insert(headers, 0, kgo.RecordHeader{Key: name, Value: scope[:min(len(scope), longest)]})
+	}
+	if file, _ := url.PathUnescape(w.Planner.Input.SourceName(f.in.Headers)); file != "" {
+		headers = append(headers, header(topics.HeaderFileName, file))
 	}
 	where := "The dead-letter topic refused it too, so it is only in the intake topic."
 	if copied != "" {

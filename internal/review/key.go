@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"dedupledger/internal/docalias"
+	"dedupledger/internal/payload/diff"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -103,4 +104,17 @@ func Decoded(field string) string {
 		field, _ = charmap.ISO8859_1.NewDecoder().String(field) // every byte is valid
 	}
 	return field
+}
+
+// SourceName returns ledger.Document.Name for people, without characters that could hide or reorder others.
+func SourceName(fields string) string {
+	return diff.Visible(Decoded(strings.ReplaceAll(fields, "/", ", ")))
+}
+
+// Channel replaces a scope that channels share with the copy's own, or with the tenant if flow is "".
+func Channel(scope, flow string) string {
+	if ledger.IsShared(scope) {
+		return strings.TrimSuffix(ledger.Tenant(scope)+":"+flow, ":")
+	}
+	return scope
 }

@@ -254,10 +254,10 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.textIf(!kafka, r.Origin.Client)
 	c.textIf(!kafka, r.Origin.Attempt)
 	switch {
-	case r.Document == ledger.Document{}, r.IsTombstone():
+	case r.Document == ledger.Document{}, r.IsTombstone(), r.IsHeldTombstone():
 		c.optional(k.reason(i))
 	case !keyed:
-		c.text(k.reason(i) + documentText(ledger.Document{Number: r.Document.Number, File: r.Document.File}))
+		c.text(k.reason(i) + documentText(ledger.Document{Number: r.Document.Number, File: r.Document.File, Name: r.Document.Name}))
 	case ref.key == 0:
 		c.text(documentText(r.Document))
 	default:
@@ -269,7 +269,7 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 
 // documentText is what dedup_document_1 reads. No key has a bar.
 func documentText(d ledger.Document) string {
-	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number + "|" + d.File + "|" + d.Observed
+	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number + "|" + d.File + "|" + d.Observed + "|" + d.Name
 }
 
 // offsetOf returns a record's offset. API requests use their index instead, to order

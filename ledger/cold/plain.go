@@ -58,7 +58,7 @@ func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Resp
 	if c.ByDocument {
 		f = documentFunction
 		p.optional(c.Document.Kind)
-		p.optional(c.Document.Envelope)
+		p.text(c.Document.Envelope + "|" + c.Document.Name)
 	}
 	var at *time.Time
 	if err := l.callBeforeDeadline(ctx, []ledger.Request{*c}, f, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {

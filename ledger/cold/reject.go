@@ -48,7 +48,7 @@ func (l *Ledger) Reject(ctx context.Context, claim ledger.FencingToken, r *ledge
 		p.text(r.HashMode)
 	}
 	p.optional(r.SourceService)
-	p.text(reason)
+	p.text(reason + documentText(r.Document))
 	n := max(0, len(r.Keys)-1)
 	digest, key := int8s(n), keys(n)
 	for i := 1; i <= n; i++ {

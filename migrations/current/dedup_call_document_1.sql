@@ -1,7 +1,7 @@
 -- dedup_call_plain_1 for one new document with one key. The scope may have any ingress, and keeps it.
 -- A row with the same digest may be the document with or without its issuer, and is left to dedup_call_5.
 --
---   p_kind, p_envelope  see dedup_document_1
+--   p_kind, p_envelope  see dedup_document_1. The envelope may end in '|name'
 create or replace function dedup_call_document_1(
     p_scope text, p_account text, p_bytes bigint, p_h bigint, p_key text, p_window integer,
     p_payload bytea, p_canonical bytea, p_mode text, p_source text, p_client text, p_attempt text, p_named boolean, p_kind text, p_envelope text
@@ -33,9 +33,10 @@ begin
     end if;
 
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_gate, scope, key, payload_sha256, canonical_sha256,
-                              hash_mode, source_service, flow, origin_client, origin_attempt, document_kind, envelope)
+                              hash_mode, source_service, flow, origin_client, origin_attempt, document_kind, envelope, source_name)
     values (p_h, v_at, v_at, v_at + make_interval(secs => p_window), 1, 2, p_scope, p_key, p_payload, p_canonical,
-            coalesce(p_mode, 'raw'), p_source, split_part(p_account, ':', 2), p_client, p_attempt, p_kind, p_envelope);
+            coalesce(p_mode, 'raw'), p_source, split_part(p_account, ':', 2), p_client, p_attempt, p_kind,
+            nullif(split_part(p_envelope, '|', 1), ''), nullif(split_part(p_envelope, '|', 2), ''));
     insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)
     values (p_account, date_trunc('hour', v_at, 'UTC'), 'NEW', 1, p_bytes, 0, 0, 0, 1)
     on conflict (scope, hour, status) do update set count = d.count + excluded.count, bytes = d.bytes + excluded.bytes, requests = d.requests + 1;

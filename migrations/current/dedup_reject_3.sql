@@ -7,7 +7,7 @@
 --   p_account, p_bytes              tenant:flow; payload size
 --   p_scope, p_key, p_h             ledger scope, key and digest; null without a key
 --   p_payload, p_canonical, p_mode  its hashes as registered
---   p_source, p_reason              sending service; reason code
+--   p_source, p_reason              sending service; reason code, as in dedup_document_1
 --   k_h, k_key                      its aliases
 --   p_time                          its timestamp, or null
 --
@@ -74,7 +74,7 @@ begin
         select e.place, e.seen_at, e.status, e.delivered_as, e.row_first_seen_at, coalesce(e.row_key, e.key) as row_key into v_seen
         from dedup_event_of_1(coalesce(p_scope, p_account), p_key, p_payload, p_topic, p_partition, p_epoch, p_offset) e;
         if found then
-            update dedup_sighting d set status = 'INVALID', state = 'open', reason = p_reason, delivered_as = null
+            update dedup_sighting d set status = 'INVALID', state = 'open', reason = split_part(p_reason, '|', 1), delivered_as = null
             where d.ctid = v_seen.place and d.seen_at = v_seen.seen_at and (d.status <> 'INVALID' or d.delivered_as = 'observed');
             if v_seen.status = 'INVALID' then
                 return;
@@ -119,9 +119,10 @@ begin
             perform dedup_month_1(v_at);
         end if;
         insert into dedup_sighting (seen_at, row_first_seen_at, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
-                                    scope, key, status, state, reason, payload_sha256, source_service, flow, record_time)
+                                    scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, source_name)
         values (v_at, null, p_offset, p_partition, p_epoch, 1, p_topic,
-                coalesce(p_scope, p_account), p_key, 'INVALID', 'open', p_reason, p_payload, p_source, split_part(p_account, ':', 2), p_time);
+                coalesce(p_scope, p_account), p_key, 'INVALID', 'open', split_part(p_reason, '|', 1), p_payload, p_source, split_part(p_account, ':', 2), p_time,
+                dedup_document_1(p_reason, 'name'));
     end if;
     if v_was is not null then
         perform dedup_account_1(p_account, v_hour, 'INVALID', 1, p_bytes);

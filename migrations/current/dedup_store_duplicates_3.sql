@@ -48,14 +48,14 @@ begin
     insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, status, state, reason,
                                 origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt,
                                 scope, key, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode, retry_number,
-                                aliases, delivered_as, document_kind, envelope, own_number, file_hash, sender)
+                                aliases, delivered_as, document_kind, envelope, own_number, file_hash, source_name, sender)
     select p_at, v.row_first, v.row_key, v.matched, v.status, case when v.status = 'SEEN' then null when v.observed then 'released' else 'open' end, v.reason,
            p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
            coalesce(l.scope, l.account), l.key, l.payload, l.source, split_part(l.account, ':', 2), nullif(p_times[v.line], '-infinity'),
            case when v.status = 'DRIFT' then l.canonical end, case when v.status = 'DRIFT' then l.mode end,
            case when v.adds then v.ordinal + coalesce(p_stored[v.hit].retry_count, 0) end,
            case when v.status = 'DRIFT' then v_keys[v.line] end, case when v.observed then 'observed' end,
-           dedup_document_1(l.reason, 'kind'), dedup_document_1(l.reason, 'envelope'), dedup_document_1(l.reason, 'number'), decode(dedup_document_1(l.reason, 'file'), 'hex'),
+           dedup_document_1(l.reason, 'kind'), dedup_document_1(l.reason, 'envelope'), dedup_document_1(l.reason, 'number'), decode(dedup_document_1(l.reason, 'file'), 'hex'), dedup_document_1(l.reason, 'name'),
            -- A line without a key has its sender in place of a canonical hash.
            case when l.key is null and l.mode = 'raw' then encode(l.canonical, 'escape') end
     from (select x.*, p_observed[x.line] and x.reason is distinct from 'correction' as observed,

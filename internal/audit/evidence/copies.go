@@ -20,6 +20,7 @@ type arrival struct {
 	Number              int
 	Received, Processed string
 	Through             string // the service that delivered it
+	Came                string // its channel and name
 	Result, Detail      string
 	Version             *version
 	File                *split.Source
@@ -53,9 +54,10 @@ func (p *page) listCopies(s *Source) {
 		c.original = originalOf(a, accepted)
 		if e.Row != nil {
 			c.Through, accepted = e.Row.SourceService, append(accepted, c)
+			c.Came = explain.Came(e.Row.Scope, e.Row.Flow, e.Row.SourceName)
 			c.Result, c.Detail = describeAccepted(e.Row, s.Now)
 		} else {
-			c.Through = e.Sighting.SourceService
+			c.Through, c.Came = e.Sighting.SourceService, explain.Came(s.Scope, e.Sighting.Flow, e.Sighting.SourceName)
 			c.Result, c.Detail = describeRepeat(e.Sighting, c.original)
 		}
 		c.before = c.original
@@ -66,7 +68,7 @@ func (p *page) listCopies(s *Source) {
 			c.describeOther(s)
 		}
 		p.linkRedrive(s, c, a.Origin)
-		p.Copies = append(p.Copies, c)
+		p.Copies, p.flows = append(p.Copies, c), append(p.flows, a.Scope.Flow)
 	}
 	p.summarize(s)
 	for _, c := range p.Copies {

@@ -54,6 +54,7 @@ type page struct {
 	// Missing is what the page should show but cannot. Unknown was never recorded.
 	Missing, Unknown []string
 	Reader, Now      string
+	flows            []string // of the copies
 }
 
 type fact struct{ Name, Value string }

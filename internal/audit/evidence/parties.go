@@ -112,7 +112,7 @@ func (p *page) describe(s *Source) {
 			addNew([]fact{{sender, review.Decoded(x.Sender)}})
 		}
 		why = cmp.Or(missing, why)
-		p.Facts = append(p.Facts, fact{"Account", strings.Trim(ledger.Tenant(s.Scope), "?")}, fact{"Channel", c.Version.first.Scope.Flow})
+		p.Facts = append(p.Facts, fact{"Account", strings.Trim(ledger.Tenant(s.Scope), "?")}, fact{"Channel", strings.Join(slices.Compact(slices.Sorted(slices.Values(p.flows))), ", ")})
 	}
 	var unknown []string
 	if value(sender)+value(issuer)+value(seller)+value("Supplier") == "" {
@@ -137,6 +137,6 @@ func (p *page) describe(s *Source) {
 	case value(transmission) != "":
 		p.Title = "Transmission " + value(transmission)
 	default:
-		p.Title = "Message " + cmp.Or(value(messageID), value("File name"), s.Key, "without an identifier")
+		p.Title = "Message " + cmp.Or(value(messageID), value("File name"), review.Decoded(review.Document(s.Key)), "without an identifier")
 	}
 }

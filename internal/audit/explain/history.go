@@ -148,26 +148,27 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 	if text += "."; row.Rejected != "" {
 		text += " " + GivenBack(row.Rejected)
 	}
-	return text + stamp(&row.Origin, row.RecordTime)
+	return text + Came(row.Scope, row.Flow, row.SourceName) + stamp(&row.Origin, row.RecordTime)
 }
 
 // whyNew explains a NEW from the previous registration.
 func whyNew(row *ledger.Found, before []ledger.Event) string {
+	scope := review.Channel(row.Scope, "")
 	for _, e := range slices.Backward(before) {
 		switch last := e.Row; {
 		case last == nil, last.ClosedBy == ledger.ClosedDoubled:
 			continue
 		case !last.ClosedAt.IsZero() && !last.ClosedAt.After(row.FirstSeenAt):
-			return "the previous registration in " + row.Scope + " was closed by " + last.ClosedBy + " at " + formatTime(last.ClosedAt)
+			return "the previous registration in " + scope + " was closed by " + last.ClosedBy + " at " + formatTime(last.ClosedAt)
 		case !row.WindowEnd.IsZero() && last.WindowEnd.After(row.WindowEnd):
-			return "its timestamp is a whole window before that of the previous registration in " + row.Scope
+			return "its timestamp is a whole window before that of the previous registration in " + scope
 		case last.ExpiresAt.After(row.FirstSeenAt):
-			return "the previous registration in " + row.Scope + " dates from " + formatTime(last.FirstSeenAt)
+			return "the previous registration in " + scope + " dates from " + formatTime(last.FirstSeenAt)
 		default:
-			return "the window of the previous registration in " + row.Scope + " ended at " + formatTime(endOf(last))
+			return "the window of the previous registration in " + scope + " ended at " + formatTime(endOf(last))
 		}
 	}
-	return "the ledger has no registration of this key in " + row.Scope + " before it"
+	return "the ledger has no registration of this key in " + scope + " before it"
 }
 
 func describeDoubled(row *ledger.Found) string {
@@ -270,7 +271,7 @@ func payloads(x *ledger.Sighting, row *ledger.Found) string {
 
 // ending closes the sentence about a copy, and says what became of it.
 func ending(x *ledger.Sighting) string {
-	return strings.TrimSuffix(". "+Fate(x), " ") + stamp(&x.Origin, x.RecordTime)
+	return strings.TrimSuffix(". "+Fate(x), " ") + Came(x.Scope, x.Flow, x.SourceName) + stamp(&x.Origin, x.RecordTime)
 }
 
 func describeAction(a *ledger.AuditEvent) string {

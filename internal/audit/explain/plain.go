@@ -41,6 +41,17 @@ func Fate(x *ledger.Sighting) string {
 	}
 }
 
+// Came says, after a space, where a copy came from. It returns "" if the message's scope says it all.
+func Came(scope, flow, name string) (words string) {
+	if flow != "" && !strings.HasSuffix(scope, ":"+flow) {
+		words = " Channel: " + flow + "."
+	}
+	if name != "" {
+		words += " It came as “" + review.SourceName(name) + "”."
+	}
+	return words
+}
+
 // Delivery says whether an accepted copy has reached the clean topic.
 func Delivery(f ledger.Forwarded) string {
 	switch f {

@@ -45,7 +45,7 @@ func longestLiteral(text string) (longest string) {
 			longest = part
 		}
 	}
-	return msgkey.Encode("", msgkey.Field{longest})[1:]
+	return msgkey.Encode("", msgkey.Field{longest[:min(len(longest), msgkey.MaxKey/3)]})[1:] // a longer one could be hashed
 }
 
 // prefixes spells text up to its first wildcard, or as far as maxSpellings allows.

@@ -40,8 +40,8 @@ export const messageName = ({ document, partner = "" }) => `${decoded(document) 
 /** Whether a held copy shares only a control number with its original. @param {{reason?: string}} copy */
 export const isOtherDocument = ({ reason }) => reason === "drift.other_document";
 
-/** @param {string | undefined} scope */
-export const scopeName = (scope) => (scope === "?:?" ? "No tenant or flow" : scope);
+/** A scope that channels share is shown as the copy's own, or as the tenant. @param {string | undefined} scope @param {string} [flow] */
+export const scopeName = (scope, flow) => (scope === "?:?" ? "No tenant or flow" : scope?.replace(/:_(documents|observed)$/, flow ? `:${flow}` : ""));
 
 /** @param {string | undefined} tenant */
 export const tenantName = (tenant) => (tenant === "?" ? "No tenant" : tenant);

@@ -76,6 +76,12 @@ export const timeColumns = (of) => [
   { name: "Processed", kind: "csv", value: (row) => of(row)[1] },
 ];
 
+/** The file name and Message-ID that a copy came with. @param {{sourceName?: string} | undefined} copy */
+export const sourceName = (copy) => copy?.sourceName && h("bdi", "name", copy.sourceName);
+
+/** Links to a copy by its number, or else its name. @param {string} href @param {Api["ReviewItem"]} copy */
+export const copyLink = (href, copy) => [link(href, decoded(copy.document) || sourceName(copy) || code(copy.place), "document"), copy.document && copy.sourceName && h("small", {}, sourceName(copy))];
+
 /** CSV columns that say whose message a row is. @template Row @param {(row: Row) => {scope?: string, key?: string}} of @returns {Column<Row>[]} */
 export const partyColumns = (of) => [
   { name: "Tenant", kind: "csv", value: (row) => of(row).scope?.split(":")[0] },

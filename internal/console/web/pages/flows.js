@@ -18,7 +18,7 @@ export async function flows(view) {
   return [
     heading("Flows", "Open a flow to see its rules or to try a file against them", filters(view, { scope: "tenant:flow" }, "Open")),
     later(warnings()),
-    card("Active in the last 7 days", live(30, totals, flowTable)),
+    card("Active in the last 7 days", live(30, totals, (t) => flowTable(t, true))),
     view.me.allTenants && card("Lag", live(STATUS_SECONDS, () => get("/v1/status"), lagTable)),
   ];
 }
@@ -41,8 +41,8 @@ function windowColumn(windows) {
   return { name: "Window", value, cell };
 }
 
-/** @param {Api["Totals"]} totals */
-export async function flowTable({ scopes, windows }) {
+/** @param {Api["Totals"]} totals @param {boolean} withWindows */
+export async function flowTable({ scopes, windows }, withWindows) {
   /** @type {Column<Api["HourItem"]>[]} */
   const outcomes = outcomesIn(scopes.map(countsOf)).map((name) => ({ name: LABELS[name], kind: "number", value: (s) => outcomesOf(s)[name] }));
   /** @type {Column<Api["HourItem"]>[]} */
@@ -54,7 +54,7 @@ export async function flowTable({ scopes, windows }) {
     ...verdicts,
     ...outcomes,
     { name: "Duplicates", kind: "number", value: (s) => percent(outcomesOf(s).resends + outcomesOf(s).review, s.in.count) },
-    windowColumn(windows),
+    ...(withWindows ? [windowColumn(windows)] : []),
     { name: "", cell: (s) => stack("share", countsOf(s)) },
   ];
   return [

@@ -1,12 +1,12 @@
 import { get } from "../api.js";
 import { archiveNotices, purgeNotice } from "../archive.js";
 import { h } from "../dom.js";
-import { isOtherDocument, number, repeatsRejected } from "../format.js";
+import { decoded, isOtherDocument, number, repeatsRejected, scopeName, senderOf } from "../format.js";
 import { live } from "../live.js";
 import { url } from "../navigation.js";
 import { isOpen, operationButtons, rejectButton, reopen } from "../operations.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, technical, time, timeFacts, verdict } from "../ui.js";
+import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, sourceName, technical, time, timeFacts, verdict } from "../ui.js";
 
 /** @typedef {Api["HistoryEvent"]} HistoryEvent */
 
@@ -24,10 +24,11 @@ export async function message({ me, query: { scope, key, archive, reads } }) {
   return live(archive ? 3600 : 15, load, async ([first, explanation]) => {
     const row = first.items.findLast((event) => event.registration)?.registration;
     const mayReopen = me.roles.includes("operate") && (first.next || (row && isOpen(row)));
+    const sender = decoded(senderOf(first.key));
     const none = empty("search", "No events", "The ledger has nothing under this scope and key.");
     const timeline = await listing("timeline", source, columns(me, first, archive), none, { first });
     return [
-      heading(keyText(first.key), `Message in ${first.scope}`, first.items.length > 0 && evidenceLink({ scope, key, archive })),
+      heading([decoded(first.document), sender && ` from ${sender}`], `Message in ${scopeName(first.scope)}`, first.items.length > 0 && evidenceLink({ scope, key, archive })),
       archiveNotices(first.skippedMonths),
       purgeNotice(first.purgedUntil),
       explanation?.next && notice("info", explanation.next),
@@ -47,6 +48,7 @@ function details(row) {
     [isOpen(row) ? "Window ends" : "Window ended"]: [time(row.closedAt ?? row.expiresAt), row.closedBy && ` (${row.closedBy})`],
     "Later copies": `${number(row.retryCount)}, of which ${number(row.driftCount)} changed`,
     "Sent to clean": badge(row.forwarded),
+    Key: keyText(row.key),
     Envelope: row.envelope,
     "Alias of": messageLink({ scope: row.scope, key: row.aliasOf }),
     "dedup-id": code(row.id),
@@ -71,9 +73,11 @@ function columns(me, { scope, key }, archive) {
     { name: "Processed", value: (e) => e.at, cell: (e) => h("span", `swatch ${e.sighting?.result ?? kind(e)}`, time(e.at)) },
     { name: "Received", kind: "time", value: recordTime, cell: (e) => !e.action && received(recordTime(e)) },
     { name: "Event", value: kind, cell: (e) => (e.sighting ? verdict(e.sighting) : badge(kind(e))) },
-    { name: "What happened", kind: "wide", value: describe, cell: (e) => [describe(e), h("small", {}, code(place(e)))] },
+    { name: "What happened", kind: "wide", value: describe, cell: (e) => [describe(e), h("small", {}, sourceName(e.registration ?? e.sighting)), h("small", {}, code(place(e)))] },
     { name: "Record", kind: "csv", value: place },
     { name: "SHA-256", kind: "csv", value: (e) => (e.registration ?? e.sighting)?.payloadSha256 },
+    { name: "Channel", value: (e) => (e.registration ?? e.sighting)?.flow },
+    { name: "Name", kind: "csv", value: (e) => (e.registration ?? e.sighting)?.sourceName },
     { name: "", kind: "buttons", cell: buttons },
   ];
 }

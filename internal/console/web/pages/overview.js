@@ -6,7 +6,7 @@ import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
 import { listing } from "../table.js";
-import { badge, card, code, empty, filters, heading, link, messageLink, notice, partyColumns, time } from "../ui.js";
+import { badge, card, code, empty, filters, heading, link, messageLink, notice, partyColumns, sourceName, time } from "../ui.js";
 import { flowTable } from "./flows.js";
 
 const SECONDS = 30;
@@ -28,7 +28,7 @@ export async function overview(view) {
     view.me.allTenants ? statusBanner() : h("p", "muted", "This page does not show whether the filter is running: that needs access to all tenants."),
     live(SECONDS, totals, (t) => charts(t, range.hours)),
     lists,
-    card("Flows", live(SECONDS, totals, flowTable)),
+    card("Flows", live(SECONDS, totals, (t) => flowTable(t, false))),
   ];
 }
 
@@ -57,7 +57,7 @@ function charts(totals, hours) {
 function openItems([{ items }, counts]) {
   if (items.length === 0) return empty("ok", "Nothing to review", "Changed resends and dead letters appear here.");
   const rows = items.map((s) => {
-    const about = h("div", {}, s.document ? messageName(s) : s.summary, h("small", {}, `${scopeName(s.scope)} · processed `, time(s.seenAt)));
+    const about = h("div", {}, s.document ? messageName(s) : [sourceName(s), s.sourceName && ": ", s.summary], h("small", {}, `${scopeName(s.scope, s.flow)} · processed `, time(s.seenAt)));
     return link(url("/review", { place: s.place }), [about, badge(s.result)], "item");
   });
   return [rows, h("footer", "total", `The newest of ${atLeast(counts.drifts + counts.deadLetters, counts.capped)}`)];
@@ -72,7 +72,7 @@ function loops(tenant) {
   /** @type {Column<Api["LoopItem"]>[]} */
   const columns = [
     { name: "Scope", kind: "csv", value: (l) => l.scope },
-    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [messageLink(l), h("small", {}, `${l.scope} · first processed `, time(l.firstSeenAt))] },
+    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [messageLink(l), h("small", {}, `${scopeName(l.scope, l.flow)} · first processed `, time(l.firstSeenAt))] },
     ...partyColumns((/** @type {Api["LoopItem"]} */ l) => l),
     { name: "Source", kind: "csv", value: (l) => l.sourceService },
     { name: "Duplicates", kind: "number", value: (l) => l.repeats },

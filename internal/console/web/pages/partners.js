@@ -5,7 +5,7 @@ import { decoded, number, partnerName, scopeName, tenantName } from "../format.j
 import { live } from "../live.js";
 import { here, url } from "../navigation.js";
 import { listing, loaded } from "../table.js";
-import { card, code, empty, filters, heading, link, notice, outcome, partyColumns, tabs, time, timeColumns, verdict } from "../ui.js";
+import { card, copyLink, empty, filters, heading, link, notice, outcome, partyColumns, tabs, time, timeColumns, verdict } from "../ui.js";
 
 const SECONDS = 60;
 const HELD = /** @type {const} */ (["resends", "review", "unreadable"]);
@@ -57,10 +57,10 @@ function onePartner({ query: { tenant, flow, status } }, partner, range, load) {
   const kinds = [["All", ""], ["Unchanged", "SEEN"], ["Changed", "DRIFT"], ["Dead letters", "INVALID"]].map(([label, name]) => /** @type {[string, string, boolean]} */ ([label, here({ status: name }), name === (status ?? "")]));
   /** @type {Column<Api["ReviewItem"]>[]} */
   const columns = [
-    { name: "Document", value: (s) => decoded(s.document), cell: (s) => link(s.key ? url("/m", { scope: s.scope, key: s.key }) : url("/review", { place: s.place }), decoded(s.document) || code(s.place), "document") },
+    { name: "Document", value: (s) => decoded(s.document), cell: (s) => copyLink(s.key ? url("/m", { scope: s.scope, key: s.key }) : url("/review", { place: s.place }), s) },
     { name: "Verdict", value: (s) => s.status, cell: verdict },
     { name: "What happened", kind: "wide", value: (s) => `${s.summary}. ${outcome(s)}`, cell: (s) => [s.summary, h("small", {}, outcome(s))] },
-    { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope) },
+    { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope, s.flow) },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
     ...partyColumns((/** @type {Api["ReviewItem"]} */ s) => s),
     { name: "Key", kind: "csv", value: (s) => s.key },
@@ -82,7 +82,7 @@ async function summary({ items, searched }, range) {
   const columns = [
     { name: "Document", kind: "wide", value: (l) => decoded(l.document), cell: (l) => link(url("/m", { scope: l.scope, key: l.key }), decoded(l.document), "document") },
     { name: "Key", kind: "csv", value: (l) => l.key },
-    { name: "Scope", value: (l) => l.scope },
+    { name: "Scope", value: (l) => l.scope, cell: (l) => scopeName(l.scope) },
     ...partyColumns((/** @type {Api["PartnerLoop"]} */ l) => l),
     { name: "Duplicates", kind: "number", value: (l) => l.duplicates },
     { name: "Last", value: (l) => l.lastSeenAt, cell: (l) => time(l.lastSeenAt) },

@@ -8,7 +8,7 @@ import { poll } from "../live.js";
 import { currentQuery, refresh, remember, replace, url } from "../navigation.js";
 import { operationButtons, rejectButton } from "../operations.js";
 import { contextOf, filterOf, itemUrl, loadQueue, positionOf } from "../queue.js";
-import { badge, button, card, code, deadline, empty, evidenceLink, facts, failure, heading, later, messageLink, notice, shortcut, technical, timeFacts } from "../ui.js";
+import { badge, button, card, code, deadline, empty, evidenceLink, facts, failure, heading, later, messageLink, notice, shortcut, sourceName, technical, timeFacts } from "../ui.js";
 
 const SECONDS = 10;
 const titles = { NEW: "First copy", SEEN: "Identical resend", DRIFT: "Changed resend", INVALID: "Dead letter" };
@@ -39,7 +39,7 @@ export async function record({ me, query }, place) {
   return [
     heading(
       [titleOf(r), badge(r.status), badge(["queued", "observed", "delivered"].find((name) => name === item?.outcome) ?? item?.state)],
-      r.partner ? h("span", "about", messageName(r)) : code(place),
+      r.partner ? h("span", "about", messageName({ ...r, document: r.document || encodeURIComponent(stored?.sourceName ?? "") })) : code(place),
       stored && evidenceLink({ place, archive }),
     ),
     archiveNotices(explanation.skippedMonths),
@@ -76,7 +76,8 @@ function why(explanation, r, archive) {
     r.summary && h("div", "prose", h("p", {}, r.summary)),
     facts({
       ...timeFacts(stored?.recordTime, r.sighting?.seenAt ?? r.registration?.firstSeenAt),
-      Flow: scopeName(explanation.scope || r.sighting?.scope),
+      Flow: scopeName(explanation.scope || r.sighting?.scope, stored?.flow),
+      "Came as": sourceName(stored),
       "Came through": stored?.sourceService,
       "All copies": messageLink(explanation, archive),
     }),

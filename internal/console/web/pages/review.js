@@ -7,7 +7,7 @@ import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, operate, redriveAll } from "../operations.js";
 import { filterOf, itemUrl, loadAll, loadQueue, sourceOf } from "../queue.js";
 import { listing } from "../table.js";
-import { button, card, code, deadline, empty, failure, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time, timeColumns } from "../ui.js";
+import { button, card, code, copyLink, deadline, empty, failure, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time, timeColumns } from "../ui.js";
 import { worklist } from "../worklist.js";
 import { record } from "./record.js";
 
@@ -65,8 +65,8 @@ function items({ me, query }) {
   /** @type {Column<Api["ReviewItem"]>[]} */
   const columns = [
     ...work.columns,
-    { name: "Document", value: (s) => decoded(s.document), cell: (s) => link(itemUrl(query, s.place, rows.indexOf(s)), decoded(s.document) || code(s.place), "document") },
-    { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, scopeName(s.scope))] },
+    { name: "Document", value: (s) => decoded(s.document), cell: (s) => copyLink(itemUrl(query, s.place, rows.indexOf(s)), s) },
+    { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, scopeName(s.scope, s.flow))] },
     { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), s.afterRejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && h("small", {}, code(s.reason))] },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
     { name: drift ? "Release by" : "Redrive by", kind: "time", cell: (s) => deadline(s.deadline) },
@@ -77,6 +77,7 @@ function items({ me, query }) {
     { name: "Record", kind: "csv", value: (s) => s.place },
     { name: "Source", kind: "csv", value: (s) => s.sourceService },
     { name: "Deadline", kind: "csv", value: (s) => s.deadline?.at },
+    { name: "Name", kind: "csv", value: (s) => s.sourceName },
   ];
   const about = drift ? "A message appears here if its number is known but its content differs, such as a corrected invoice." : "Records without a usable key or tenant appear here.";
   const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? "No open drifts" : "No open dead letters", about);

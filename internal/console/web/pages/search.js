@@ -4,10 +4,12 @@ import { fill, h } from "../dom.js";
 import { HOUR, isOtherDocument, scopeName } from "../format.js";
 import { go, here, url } from "../navigation.js";
 import { listing } from "../table.js";
-import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, time, timeColumns, verdict } from "../ui.js";
+import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, sourceName, time, timeColumns, verdict } from "../ui.js";
 
 const SHA256 = /^[0-9a-f]{64}$/i;
 const RECORD_ADDRESS = /^([\w.-]+\/\d+\/\d+|api:.+\/.+)$/;
+/** @type {Record<string, string>} */
+const deliveries = { committed: "Delivered", never: "Never delivered, because of a fault" };
 
 /** @param {View} view */
 export async function search(view) {
@@ -22,7 +24,7 @@ export async function search(view) {
     field("Include archive", { name: "archive", type: "checkbox", value: "true", checked: Boolean(query.archive) }),
     h("button", "button primary", "Search"),
   );
-  const examples = ["Try an invoice number such as ", code("RE-2026-0042"), ", a control number such as ", code("77001"), ", or ", code("order-*"), "."];
+  const examples = ["Try an invoice number such as ", code("RE-2026-0042"), ", a control number such as ", code("77001"), ", a file name, a Message-ID, or ", code("order-*"), "."];
   return [
     heading("Search", "Was this message here before?"),
     h("div", "card column", criteria, dropZone(file, "It is looked up by its keys and its hash, and not stored.")),
@@ -123,8 +125,8 @@ const match = (row, fileSha256) =>
 /** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["Registration"]>[]} */
 function columns(archive, fileSha256) {
   return [
-    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), r.rejected && h("small", "warn", outcome(r)), match(r, fileSha256)] },
-    { name: "Scope", value: (r) => r.scope },
+    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), h("small", r.rejected ? "warn" : "", outcome(r) || (deliveries[r.forwarded ?? ""] ?? "Accepted")), h("small", {}, sourceName(r)), match(r, fileSha256)] },
+    { name: "Scope", value: (r) => r.scope, cell: (r) => scopeName(r.scope, r.flow) },
     ...partyColumns((/** @type {Api["Registration"]} */ r) => r),
     ...timeColumns((/** @type {Api["Registration"]} */ r) => [r.recordTime, r.firstSeenAt]),
     { name: "Window end", value: (r) => r.closedAt ?? r.expiresAt, cell: (r) => time(r.closedAt ?? r.expiresAt) },
@@ -134,14 +136,16 @@ function columns(archive, fileSha256) {
     { name: "dedup-id", kind: "csv", value: (r) => r.id },
     { name: "SHA-256", kind: "csv", value: (r) => r.payloadSha256 },
     { name: "Rejected", kind: "csv", value: (r) => r.rejected },
+    { name: "Flow", kind: "csv", value: (r) => r.flow },
+    { name: "Name", kind: "csv", value: (r) => r.sourceName },
   ];
 }
 
 /** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["SightingItem"]>[]} */
 function copyColumns(archive, fileSha256) {
   return [
-    { name: "Key", kind: "wide", value: (s) => s.key, cell: (s) => [messageLink(s, archive) || "No key", isOtherDocument(s) && h("small", {}, "Another document: ", code(s.aliases)), match(s, fileSha256)] },
-    { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope) },
+    { name: "Key", kind: "wide", value: (s) => s.key, cell: (s) => [messageLink(s, archive) || "No key", h("small", {}, sourceName(s)), isOtherDocument(s) && h("small", {}, "Another document: ", code(s.aliases)), match(s, fileSha256)] },
+    { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope, s.flow) },
     ...partyColumns((/** @type {Api["SightingItem"]} */ s) => s),
     ...timeColumns((/** @type {Api["SightingItem"]} */ s) => [s.recordTime, s.seenAt]),
     { name: "Verdict", value: (s) => s.status, cell: verdict },
@@ -149,5 +153,7 @@ function copyColumns(archive, fileSha256) {
     { name: "Reason", kind: "csv", value: (s) => s.reason },
     { name: "Record", kind: "csv", value: (s) => s.place },
     { name: "SHA-256", kind: "csv", value: (s) => s.payloadSha256 },
+    { name: "Flow", kind: "csv", value: (s) => s.flow },
+    { name: "Name", kind: "csv", value: (s) => s.sourceName },
   ];
 }

@@ -51,12 +51,14 @@ const copiesByKeySQL = sightingColumns + ` from (select d.* from (` + copiesOfKe
 // No index serves a part of a key. Nearly all events are SEEN under their row's own key, and
 // the row counts those. The others have small partial indexes, and only they are scanned.
 // $20: prefix; $21, $22, $23: LIKE and ILIKE patterns, and a regular expression or null.
-const copiesByPatternSQL = sightingColumns + ` from (select d.* from (` + copiesOfKeys + `
+const copiesByPatternSQL = sightingColumns + ` from (select d.* from (select d.* from (` + copiesOfKeys + `
     union all select d.* from dedup_sighting d where d.status like 'DRIFT'` + inRange + ` and (` + keyHasPart + ` or ` + aliasHasPart + ` or d.own_number ~ $23) and (` + envelopeHasPart + `) is not true
     union all select d.* from dedup_sighting d where d.envelope is not null` + inRange + ` and ` + envelopeHasPart + `
     union all select d.* from dedup_sighting d where d.row_key is not null and d.status = 'SEEN'` + partOfKey + `
     union all select d.* from dedup_sighting d where d.state is not null and d.status = 'INVALID' and d.seen_at >= $1 and d.seen_at < $2
         and (d.key <> all($16) and ` + keyHasPart + ` or d.key is null and d.own_number ~ $23)
+    offset 0) d where (d.source_name ~ $23) is not true
+    union all select d.* from dedup_sighting d where d.seen_at >= $1 and d.seen_at < $2 and d.source_name like $21 and d.source_name ~ $23
     offset 0) d` + andOfOriginals + `) d` + copiesWhere
 
 const (
