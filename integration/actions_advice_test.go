@@ -145,6 +145,8 @@ func TestOpenItemsHaveDeadlines(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	o := startBilling(t, "DEDUP_DUPLICATES_PAYLOAD_COPIES=1")
+	const migrated = `update dedup_migration set tstamp = $1::text::timestamp where version_id = 76`
+	o.asOwner(t, migrated, "9999-01-01") // before it, the limit applied to items too
 	altered, err := o.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new(fmt.Sprint((10 * day).Milliseconds()))}}, o.duplicates)
 	require.NoError(t, errors.Join(err, altered[0].Err))
 	sent := []message{bill(1, "R1", 1, usualAccount), bill(2, "R2", 1, usualAccount), bill(1, "R1", 2, usualAccount), bill(1, "R1", 3, usualAccount), cutBill(3, "R3"), bill(2, "R2", 2, usualAccount)}
@@ -160,6 +162,8 @@ func TestOpenItemsHaveDeadlines(t *testing.T) {
 	const finding = `(?i)warn +review +4 open items, the oldest for \w+; 1 past the deadline.*next deadline .* in 2d2\dh`
 	require.Regexp(t, finding, o.printed(t, "status"))
 	require.Regexp(t, finding, o.try(t, []string{"DEDUP_DUPLICATES_PAYLOAD_COPIES=1"}, "doctor").stdout)
+	o.asOwner(t, migrated, "2000-01-01")
+	require.WithinDuration(t, sent[3].Time.Add(10*day), time.Time(o.adviceOn(t, at[3]).Deadline.At), 0)
 
 	o.f.term(t)
 	o.start(t, 0).awaitMetric(t, "dedup_open_items_deadline_seconds", []string{`tenant="acme"`, `kind="drift"`}, func(s float64) bool { return s < -day.Seconds() })

@@ -41,7 +41,7 @@ func TestActionsReleaseAndReopen(t *testing.T) {
 	require.Len(t, o.committed(t, o.clean[0]), 1)
 
 	held := o.outputOf(t, 1).String()
-	released := actTwice[client.ResendResponse](t, o, "release", at[1].String(), at[2].String()).Items // the second has no payload in duplicates
+	released := actTwice[client.ResendResponse](t, o, "release", at[1].String(), at[2].String()).Items
 	o.due("release", at[1], at[2])
 	require.Equal(t, client.StateReleased, released[0].State)
 	require.NotEqual(t, released[0].DedupID, released[1].DedupID)
@@ -64,11 +64,14 @@ func TestActionsReleaseAndReopen(t *testing.T) {
 //suite:full
 func TestActionsAfterRetention(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:*", extractors: [header], window: 30d}`}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:*", extractors: [header], window: 30d, payload: full}`}), true)
 	o.edit(t, "flows:", "builtin_rules: false\nflows:")
 	o.f = o.start(t, 0, "DEDUP_DUPLICATES_PAYLOAD_COPIES=1")
-	at := o.feed(t, keyed("acme:x", "k", []byte("a")), keyed("acme:x", "k", []byte("b")), keyed("acme:x", "k", []byte("c")),
-		keyed("beta:x", "own-key", []byte("d")), keyed("acme:x", "last", []byte("e")))
+	at := o.feed(t, keyed("acme:x", "k", []byte("a")), keyed("acme:x", "k", []byte("b")))
+	o.f.term(t)
+	o.edit(t, "payload: full", "payload: none")
+	o.f = o.start(t, 0)
+	at = append(at, o.feed(t, keyed("acme:x", "k", []byte("c")), keyed("beta:x", "own-key", []byte("d")), keyed("acme:x", "last", []byte("e")))...)
 	o.changeRules(t, "builtin_rules: false", "builtin_rules: true")
 	var before kadm.Offsets
 	before.AddOffset(o.raw[0], 0, 4, -1)

@@ -42,16 +42,16 @@ func (b *bundle) full(t *testing.T, status string) (with, without int) {
 	return with, without
 }
 
-// TestNoPayloadCopies: 0 keeps payloads out of duplicates altogether.
+// TestNoPayloadCopies: with 0, only review items have a payload, and not their repeats.
 func TestNoPayloadCopies(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2})
-	b.produce(t, copies("x", 2)...)
+	b.produce(t, in(0, copies("x", 8)...)...)
 	f := b.start(t, 0, "DEDUP_DUPLICATES_PAYLOAD_COPIES=0")
 	b.check(t)
-	for status, n := range map[string]int{"SEEN": 1, "DRIFT": 1} {
+	for status, want := range map[string][2]int{"SEEN": {0, 7}, "DRIFT": {3, 1}} {
 		with, without := b.full(t, status)
-		require.Equal(t, [2]int{0, n}, [2]int{with, without}, status)
+		require.Equal(t, want, [2]int{with, without}, status)
 	}
 	f.term(t)
 	b.checkStopped(t)

@@ -148,6 +148,7 @@ type Result struct {
 	Refused string
 	// Drift is ReasonCorrection, ReasonRepeated, ReasonDropped, another reason that starts with "drift.", or "".
 	Drift string
+	Item  bool // a Kafka record that is DRIFT has a review item of its own
 }
 
 // Answer is the outcome of a Chunk. Results and Seqs are parallel to Registrations and

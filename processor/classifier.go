@@ -98,9 +98,9 @@ func observes(v ledger.Verdict, reason string) bool {
 
 // omits reports whether a duplicate is written without its payload. SEEN and DRIFT
 // copies are numbered separately, so identical duplicates cannot crowd out a
-// changed payload. A redelivered record keeps its number.
+// changed payload. A redelivered record keeps its number. A reviewer needs an item's payload.
 func omits(v ledger.Verdict, res *ledger.Result, noPayload bool, copies int64) bool {
-	return (v == ledger.Seen || v == ledger.Drift) && (noPayload || res.Copy > copies)
+	return (v == ledger.Seen || v == ledger.Drift) && (noPayload || res.Copy > copies && !res.Item)
 }
 
 // outputs builds the one output of each record, in the order of the batch.

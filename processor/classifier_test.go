@@ -89,4 +89,7 @@ func TestOmits(t *testing.T) {
 	} {
 		require.Equal(t, c.omits, omits(c.verdict, &ledger.Result{Copy: c.copy}, c.none, c.copies), "%+v", c)
 	}
+	item := &ledger.Result{Copy: 21, Item: true}
+	require.False(t, omits(ledger.Drift, item, false, 20))
+	require.True(t, omits(ledger.Drift, item, true, 20))
 }

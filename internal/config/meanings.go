@@ -138,7 +138,7 @@ func meanings() map[string]string {
 		"months.payload_index":      "Months that get a B-tree for search by payload hash: `closed` or `all`. Others have a slower bloom index. `all` slows registration",
 		"sightings.keep_per_key":    "Duplicate events stored per key. Later ones are only counted, except a DRIFT with a new payload",
 		"sightings.loop_threshold":  "Duplicates of a key per hour that count as a retry loop ([runbook](runbook.md#loop))",
-		"duplicates.payload_copies": "How many SEEN copies, and how many DRIFT copies, of a message keep their payload. Later ones carry only headers and `dedup-payload: omitted`. 0 to `sightings.keep_per_key`",
+		"duplicates.payload_copies": "How many SEEN copies, and how many DRIFT copies, of a message keep their payload. Later ones carry only headers and `dedup-payload: omitted`, unless they open a review item. 0 to `sightings.keep_per_key`",
 
 		"archive.enabled":            "Run the [archive](archive.md) hourly in this process. Commands and searches do not need it",
 		"archive.dir":                "Existing directory for the archive, instead of S3. Without either, `/var/lib/dedup/archive` is used if it exists",

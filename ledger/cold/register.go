@@ -18,7 +18,7 @@ const (
 // record_send gives the bytes that PostgreSQL would send anyway. Left to itself, it keeps
 // 1 KB per field until the whole array is sent, which is 10 MB for a chunk of duplicates.
 const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
-	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed_1(v.reason) or v.reason like 'drift.%' then v.reason end))
+	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed_1(v.reason) or v.reason like 'drift.%' then v.reason end, v.status = 'ITEM'))
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
@@ -106,10 +106,11 @@ type match struct {
 	counted bool
 	matched string
 	drift   string // see ledger.Result
+	item    bool
 }
 
 func (m *match) read(f *fields) {
-	*m = match{line: f.int32(), head: f.int32(), hit: f.int32(), counted: f.bool(), matched: f.text(), drift: f.text()}
+	*m = match{line: f.int32(), head: f.int32(), hit: f.int32(), counted: f.bool(), matched: f.text(), drift: f.text(), item: f.bool()}
 }
 
 // readStored reads a dedup_row_1, which lacks the scope.
@@ -152,7 +153,7 @@ func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 		case repeat < len(a.matches) && a.matches[repeat].line == line:
 			row := a.row(k, i, repeat, rows, out.Results)
 			n := numbered{&k.Registrations[i], &out.Results[i]}
-			n.res.Matched, n.res.Drift = a.matches[repeat].matched, a.matches[repeat].drift
+			n.res.Matched, n.res.Drift, n.res.Item = a.matches[repeat].matched, a.matches[repeat].drift, a.matches[repeat].item
 			switch {
 			case fresh.add(n, row, a.matches[repeat].counted):
 			case n.res.Repeat > 0:

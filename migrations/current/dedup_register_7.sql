@@ -24,7 +24,8 @@
 --                   nothing is registered: the caller marks those records INVALID
 --                   and calls again.
 --   orphans         lines that closed a row whose record lies in a gap
---   verdicts        in line order. A line without one was inserted and is NEW.
+--   verdicts        in line order. A line without one was inserted and is NEW. A Kafka record
+--                   that is DRIFT and has a review item of its own gets the status ITEM.
 --   stored          the rows that the verdicts refer to
 --   firsts, ends    see dedup_record_windows_1; null like p_clocks
 create or replace function dedup_register_7(
@@ -64,6 +65,7 @@ declare
     v_met_rows    dedup_row_1[];
     v_documents   constant boolean := p_entry is not distinct from '{documents}';
     v_timed       dedup_row_1[];
+    v_item        integer;
 begin
     select * into refused_scopes, v_windows from dedup_lock_scopes_1(case when v_documents then 3::smallint else p_gate end, p_scopes, p_entry, p_windows);
     if cardinality(refused_scopes) > 0 then
@@ -164,6 +166,15 @@ begin
     perform dedup_count_2(p_gate, at, p_totals, p_lines, v_redelivered, verdicts, p_observed);
     if cardinality(p_advances) > 0 then
         perform dedup_advance_positions_1(at, p_advances);
+    end if;
+    if p_gate = 1 and cardinality(verdicts) > 0 then -- dedup_review_once has decided on the items
+        foreach v_item in array array(select v.ordinality from unnest(verdicts) with ordinality v where v.status = 'DRIFT' and dedup_reviewed_1(v.reason)) loop
+            perform from (select (p_lines[verdicts[v_item].line]).*) l, dedup_sighting s
+            where (s.origin_topic, s.origin_partition, s.origin_offset) = (l.topic, l.partition, l."offset") and s.state is not null;
+            if found then
+                verdicts[v_item].status := 'ITEM';
+            end if;
+        end loop;
     end if;
 end
 $$;

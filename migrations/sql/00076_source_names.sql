@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: e4b1884b94a15d9b
+-- functions: fa25b2b4e74dffe2
 
 -- source_name is ledger.Document.Name. A search scans the ledger anyway, but only those events that have a name.
 -- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE

@@ -49,14 +49,15 @@ type group struct {
 
 // groupsSQL groups the events d of a subquery. $1: duplicates.payload_copies. An event's number
 // counts all copies, and its row's counter all changed ones, so both are upper bounds of the
-// number that the filter compared. A deadline is then early rather than late.
+// number that the filter compared. A deadline is then early rather than late. The limit applies
+// only to items that a rejection opened later, or that are older than schema 76.
 func groupsSQL(events string) string {
 	return `
 select x.tenant, x.flow, coalesce((select p.topic::text from dedup_position p where p.topic_id = x.topic limit 1), ''),
        x.invalid, x.only_in_raw, x.oldest, x.count, x.stamps[:10000], x.indexes
 from (select split_part(d.scope, ':', 1) as tenant, d.flow::text, d.origin_topic as topic, d.status = 'INVALID' as invalid,
              coalesce(case when d.status = 'INVALID' then d.reason in ('` + topics.CodeRecordTooLarge + `', '` + topics.CodeOutputRejected + `')
-                           when d.retry_number > $1::bigint then (
+                           when d.retry_number > $1::bigint and (d.reason = 'drift.rejected' or d.seen_at < (select min(tstamp) from dedup_migration where version_id = 76)) then (
                                select l.drift_count > $1 from dedup_ledger l
                                where l.h = dedup_digest_1(d.scope, coalesce(d.row_key, d.key)) and l.first_seen_at = d.row_first_seen_at limit 1) end, false) as only_in_raw,
              min(d.seen_at) as oldest, count(*), array_agg(least(d.seen_at, d.record_time) order by d.n, least(d.seen_at, d.record_time)) as stamps,
