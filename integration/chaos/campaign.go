@@ -386,7 +386,9 @@ func (c *campaign) awaitHandled(ctx context.Context, names ...string) error {
 // doctor looks while the filters run, and must find nothing.
 func (c *campaign) doctor(ctx context.Context) error {
 	said, err := c.s.command(ctx, nil, "doctor", "--deep")
-	bad := slices.DeleteFunc(ailments(said, c.losses > 0), func(line string) bool { return c.filesExpired && strings.Contains(line, "before they were split") })
+	bad := slices.DeleteFunc(ailments(said, c.losses > 0), func(line string) bool {
+		return c.filesExpired && strings.Contains(line, "before they were split") || len(c.destroyed) > 0 && strings.Contains(line, "lost with their raw topic")
+	})
 	c.say("dedup doctor --deep: %d lines, %d of them bad", strings.Count(said, "\n"), len(bad))
 	switch {
 	case len(bad) > 0:

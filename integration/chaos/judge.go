@@ -119,7 +119,7 @@ func (c *campaign) askDatabase(ctx context.Context, v *verdict) error {
 		sql string
 		to  any
 	}{
-		{`select count(*) from dedup_gap where kind = 'no_output'`, &v.gaps},
+		{`select count(*) from dedup_gap join dedup_position using (topic_id, partition) where kind = 'no_output' and not intake`, &v.gaps},
 		{`select witness_kafka from dedup_meta`, &v.witnesses},
 	} {
 		if err := db.QueryRow(ctx, q.sql).Scan(q.to); err != nil {

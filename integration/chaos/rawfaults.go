@@ -138,15 +138,15 @@ func recreate(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, erro
 
 // remake deletes the topic, begins a generation and makes it again.
 func (c *campaign) remake(ctx context.Context, name string, id uuid.UUID, retireFirst bool) error {
-	border, err := c.outputEnds(ctx, retireFirst)
-	if err != nil {
-		return err
-	}
 	gone, err := c.s.admin.DeleteTopics(ctx, name)
 	if err := errors.Join(err, gone.Error()); err != nil {
 		return fmt.Errorf("deleting a raw topic: %w", err)
 	}
 	if err := c.everyBroker(ctx, name, func(t kmsg.MetadataResponseTopic) bool { return t.ErrorCode == kerr.UnknownTopicOrPartition.Code }); err != nil {
+		return err
+	}
+	border, err := c.outputEnds(ctx, retireFirst) // only now, because files go on arriving
+	if err != nil {
 		return err
 	}
 	c.tail.forget(name)
@@ -172,6 +172,7 @@ func (c *campaign) supersede(name string, id uuid.UUID, border map[invariants.Pl
 		now := c.tail.gens.now(name, p)
 		c.ids[now] = id
 		c.destroyed = append(c.destroyed, destroyed{at: partitionOf(now, p), d: d[p]})
+		c.tail.noteDeleted(&c.destroyed[len(c.destroyed)-1])
 		c.tail.gens.begin(partitionOf(name, p), generation{above: -1, border: border})
 	}
 }

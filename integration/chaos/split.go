@@ -38,7 +38,7 @@ func (t *traffic) sendFile(ctx context.Context, c *kgo.Client) error {
 	const scope = "t0:batch"
 	t.n++
 	id, now := fmt.Sprint("file-", t.n), time.Now()
-	topic, _ := t.place(t.rng.IntN(len(t.s.raw)), 0) // parts in a held topic could be deleted before anyone has read them
+	topic := t.rng.IntN(len(t.s.raw))
 	rec := &kgo.Record{
 		Topic: intakePrefix + t.s.raw[topic], Partition: t.rng.Int32N(partitions), Key: []byte(scope), Timestamp: now.Truncate(time.Millisecond),
 		Headers: []kgo.RecordHeader{{Key: idHeader, Value: []byte(id)}, {Key: "dedup-key", Value: []byte(id)}},
@@ -101,7 +101,16 @@ func (t *tail) copies(f file) (least, most int) {
 	return least, most
 }
 
-// awaitFiles requires each file to have all its parts once, or to lie in a recorded gap.
+// noteDeleted notes the records that were deleted with their topic before they were decided.
+func (t *tail) noteDeleted(d *destroyed) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range t.kept {
+		t.deleted[r.id] = t.deleted[r.id] || d.undecided(r.place, r.epoch) && t.done[r.place] == 0
+	}
+}
+
+// awaitFiles requires each file to have all its parts once, none of them deleted, or to lie in a recorded gap.
 func (c *campaign) awaitFiles(ctx context.Context) error {
 	const inGap = `select exists (select from dedup_gap g join dedup_position p using (topic_id, partition)
 		where p.topic = $1 and partition = $2 and g.from_offset <= $3 and $3 < g.to_offset)`
@@ -113,8 +122,8 @@ func (c *campaign) awaitFiles(ctx context.Context) error {
 	files, gone := c.traffic.sentFiles(), 0
 	for _, f := range files {
 		err := rig.Until(ctx, func() (done bool, err error) {
-			if least, most := c.tail.copies(f); most > 0 {
-				return least > 0, nil
+			if least, _ := c.tail.copies(f); least > 0 && !slices.ContainsFunc(f.parts, func(id string) bool { return c.tail.deleted[id] }) {
+				return true, nil
 			}
 			if err = db.QueryRow(ctx, inGap, f.place.Topic, f.place.Partition, f.place.Offset).Scan(&done); done {
 				gone++

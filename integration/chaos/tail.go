@@ -41,6 +41,7 @@ type tail struct {
 	waiting map[chan struct{}]struct{} // are told that something came
 
 	redriven []invariants.Place // raw records, once per redriven copy
+	deleted  map[string]bool    // by id
 	ids      map[string]int     // how often raw has had each booked record, without those copies
 
 	last  time.Time // an output came
@@ -56,7 +57,7 @@ func newTail(s *stage) (*tail, error) {
 	}
 	return &tail{
 		client: c, s: s, gens: &generations{}, read: map[invariants.Place]int64{}, done: map[invariants.Place]int{}, open: map[invariants.Place]int32{},
-		ids: map[string]int{}, ends: places{}, reached: places{}, waiting: map[chan struct{}]struct{}{},
+		deleted: map[string]bool{}, ids: map[string]int{}, ends: places{}, reached: places{}, waiting: map[chan struct{}]struct{}{},
 	}, nil
 }
 

@@ -21,7 +21,7 @@ func newTopicsRetire(p *program) *cobra.Command {
 		Long: "Closes the positions of a raw or intake topic, by its ID from dedup_position.topic_id. Messages that\n" +
 			"were registered but not committed are listed and recorded as a gap: their next copy is NEW.\n" +
 			"Committed messages stay registered. Fails if the topic exists and is still configured or consumed.\n" +
-			"Needs kafka.brokers and postgres.url.",
+			"Intake files whose parts may have vanished with a raw topic become a gap too: send them again, and dismiss it.\nNeeds kafka.brokers and postgres.url.",
 		Example: "  dedup topics retire raw-ingest.as2@5f0c2b8e-3f0a-4b53-9c1e-0d7a64c1f2aa --reason 'moved to the new cluster' -c /etc/dedup.yaml",
 		Args:    arguments(cobra.ExactArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -126,7 +127,11 @@ func (s *Stores) retireAll(ctx context.Context, p *plan, states []ledger.Partiti
 	if err != nil {
 		return err
 	}
-	if err := s.searchOutputs(ctx, logs, outcomes); err != nil {
+	feeders, err := s.feedersOf(ctx, states, existing)
+	if err != nil {
+		return err
+	}
+	if err := s.searchOutputs(ctx, logs, outcomes, feeders); err != nil {
 		return err
 	}
 	var orphans []Orphan
@@ -137,7 +142,10 @@ func (s *Stores) retireAll(ctx context.Context, p *plan, states []ledger.Partiti
 		orphans = append(orphans, p.acts[len(p.acts)-1].Orphans...)
 	}
 	p.detail = orphansDetail(orphans)
-	return nil
+	for _, f := range feeders {
+		err = errors.Join(err, s.reportFiles(ctx, p, f))
+	}
+	return err
 }
 
 func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLogs, assume Assumption) (err error) {

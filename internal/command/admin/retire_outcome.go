@@ -26,16 +26,16 @@ type outcome struct {
 	lagging bool
 }
 
-// add notes an output if it proves that it came from this topic ID.
-func (c *outcome) add(o *topics.Output, partition int32) {
+// add notes an output if it proves that it came from this topic ID, and reports whether it does.
+func (c *outcome) add(o *topics.Output, partition int32) bool {
 	id, w, d := c.state.Partition.Topic, c.state.W, c.state.D
 	if o.Released || o.ReplayID != "" || !o.MayBeFrom(c.state.Topic, id) {
-		return
+		return false
 	}
 	epoch, inClean := o.Epoch(id, 0, d.Epoch)
 	if !inClean {
 		if o.TopicID != id || w.Epoch != d.Epoch {
-			return
+			return o.TopicID == id
 		}
 		epoch = d.Epoch
 	}
@@ -49,6 +49,7 @@ func (c *outcome) add(o *topics.Output, partition int32) {
 	case !at.Less(w) && at.Less(d):
 		c.found = append(c.found, at)
 	}
+	return true
 }
 
 // complete reports whether older outputs cannot change the result.

@@ -27,20 +27,23 @@ type outputLogs struct{ starts, ends kadm.ListedOffsets }
 // searchOutputs finds the outputs of a deleted topic by their headers, because stored
 // output offsets mean nothing on a mirror. It reads backwards from the log ends in
 // growing windows until every outcome is known or the logs are exhausted.
-func (s *Stores) searchOutputs(ctx context.Context, logs outputLogs, open map[int32]*outcome) error {
+func (s *Stores) searchOutputs(ctx context.Context, logs outputLogs, open map[int32]*outcome, feeders []*feeder) error {
 	read, logged := 0, time.Now()
 	each := func(rec *kgo.Record) {
 		if read++; s.Log != nil && time.Since(logged) > searchProgress {
 			logged = time.Now()
 			s.Log.Info("searching the output topics", "records", read)
 		}
-		if o, err := topics.ReadOutput(rec); err == nil && open[o.Origin.Partition] != nil {
-			open[o.Origin.Partition].add(&o, rec.Partition)
+		if o, err := topics.ReadOutput(rec); err == nil && open[o.Origin.Partition] != nil && open[o.Origin.Partition].add(&o, rec.Partition) {
+			for _, f := range feeders {
+				f.add(rec, &o)
+			}
 		}
 	}
 	for done, depth := int64(0), int64(searchWindow); ; done, depth = depth, 4*depth {
 		ranges := logs.window(done, depth)
-		complete := done > 0 // the first round also shows whether a mirror lags
+		// The first round also shows whether a mirror lags.
+		complete := done > 0 && !slices.ContainsFunc(feeders, func(f *feeder) bool { return f.from() < f.end && !f.inClean && !f.reused })
 		for _, o := range open {
 			complete = complete && o.complete()
 		}

@@ -23,7 +23,8 @@ type Gaps struct {
 const gapsSQL = `
 select topic_id::text, kind, count(*), coalesce(sum(greatest(0, to_offset - from_offset)), 0)::bigint, max(found_at),
 	clock_timestamp() - max(found_at)
-from dedup_gap where acknowledged_at is null and kind not in ('skip', 'retired') group by 1, 2 order by 1, 2`
+from dedup_gap where acknowledged_at is null and kind not in ('skip', 'retired') and (kind <> 'no_output' or topic_id not in (select topic_id from dedup_position where intake))
+group by 1, 2 order by 1, 2`
 
 // AskGaps reads dedup_gap.
 func AskGaps(ctx context.Context, q Querier) ([]Gaps, error) {

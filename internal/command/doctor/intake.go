@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -16,10 +17,10 @@ import (
 
 const intakeSQL = `
 select topic_id, partition, topic, group_name, w_epoch, w_offset, retired_at is not null,
-	case when held_claim = claim then held else '' end, coalesce(held_why, ''),
-	(select min(g.from_offset) from dedup_gap g
-	 where (g.topic_id, g.partition) = (p.topic_id, p.partition) and g.kind = 'log_start' and g.acknowledged_at is null)
-from dedup_position p where intake order by topic, topic_id, partition`
+	case when held_claim = claim then held else '' end, coalesce(held_why, ''), g.from_offset, coalesce(g.note, '')
+from dedup_position p left join lateral (select g.from_offset, g.note from dedup_gap g
+	where (g.topic_id, g.partition) = (p.topic_id, p.partition) and g.kind in ('log_start', 'no_output') and g.acknowledged_at is null order by 1 limit 1) g on true
+where intake order by topic, topic_id, partition`
 
 // checkIntakePositions reports files that are lost, or that nothing will split. Their senders have
 // a receipt, so each case fails. It returns the split stage's positions.
@@ -32,9 +33,10 @@ func (p *checker) checkIntakePositions(ctx context.Context) []ledger.PartitionSt
 	rows, _ := p.conn.Query(ctx, intakeSQL) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, func(r pgx.CollectableRow) (s ledger.PartitionState, err error) {
 		var gap *int64
-		err = r.Scan((*uuid.UUID)(&s.Partition.Topic), &s.Partition.Partition, &s.Topic, &s.Group, &s.W.Epoch, &s.W.Offset, &s.Retired, &s.Held, &s.HeldWhy, &gap)
+		var note string
+		err = r.Scan((*uuid.UUID)(&s.Partition.Topic), &s.Partition.Partition, &s.Topic, &s.Group, &s.W.Epoch, &s.W.Offset, &s.Retired, &s.Held, &s.HeldWhy, &gap, &note)
 		if gap != nil && !p.Drained {
-			p.reportLostFiles(&s, *gap)
+			p.reportLostFiles(&s, *gap, note)
 		}
 		return s, err
 	})
@@ -82,7 +84,7 @@ func (p *checker) checkIntakeLogs(ctx context.Context, listed kadm.TopicDetails,
 		start := bounds.Start[end.Topic][end.Partition].Offset
 		if i := slices.IndexFunc(all, func(s ledger.PartitionState) bool { return s.Partition == id }); i >= 0 {
 			if at = at.Max(all[i].W); at.Offset < start && !all[i].Retired {
-				p.reportLostFiles(&all[i], at.Offset)
+				p.reportLostFiles(&all[i], at.Offset, "")
 			}
 		}
 		if waiting := end.Offset - max(start, at.Offset); waiting > 0 && p.router.RawOf(end.Topic) == "" {
@@ -92,7 +94,7 @@ func (p *checker) checkIntakeLogs(ctx context.Context, listed kadm.TopicDetails,
 	})
 }
 
-func (p *checker) reportLostFiles(s *ledger.PartitionState, from int64) {
+func (p *checker) reportLostFiles(s *ledger.PartitionState, from int64, note string) {
 	p.found.add(Fail, areaSplit, fmt.Sprintf("have them resent; then, while a filter runs: dedup dismiss %s/%d/%d --reason ...", s.Topic, s.Partition.Partition, from),
-		"%s/%d: files from offset %d on were deleted before they were split", s.Topic, s.Partition.Partition, from)
+		"%s/%d: %s", s.Topic, s.Partition.Partition, cmp.Or(note, fmt.Sprintf("files from offset %d on were deleted before they were split", from)))
 }

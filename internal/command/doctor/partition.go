@@ -46,7 +46,8 @@ type Stray struct {
 	Topic string
 	ID    string
 	Count int
-	Open  int // partitions with decided records that are not known to be committed
+	Open  int  // partitions with decided records that are not known to be committed
+	Split bool // the split stage fed it
 }
 
 // Positions is the state of all raw partitions.
@@ -101,7 +102,7 @@ func (s *Stores) AskPositions(ctx context.Context) (*Positions, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Positions{Group: s.Group, Strays: s.deleted(ctx, snap.strays())}
+	out := &Positions{Group: s.Group, Strays: s.deleted(ctx, snap.strays(s.Router))}
 	if out.Omitted, err = s.omitted(ctx, snap); err != nil {
 		return nil, err
 	}
@@ -264,7 +265,7 @@ func (s *Stores) deleted(ctx context.Context, strays []Stray) []Stray {
 }
 
 // strays returns the positions whose topic ID is not that of a raw topic.
-func (p *snapshot) strays() []Stray {
+func (p *snapshot) strays(router *topics.Router) []Stray {
 	var all []Stray
 	at := map[ledger.TopicID]int{}
 	for id, row := range p.rows {
@@ -275,7 +276,7 @@ func (p *snapshot) strays() []Stray {
 		if !known {
 			i = len(all)
 			at[id.Topic] = i
-			all = append(all, Stray{Topic: p.names[id], ID: id.Topic.String()})
+			all = append(all, Stray{Topic: p.names[id], ID: id.Topic.String(), Split: router.Intake(p.names[id]) != ""})
 		}
 		all[i].Count++
 		if row.W.Less(row.D) {

@@ -48,6 +48,8 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 		level := Warn
 		if s.Open > 0 && slices.ContainsFunc(p.Partitions, func(part Partition) bool { return topics.Succeeds(part.Topic, s.Topic) }) {
 			level, text = Fail, text+"; its successor is blocked until it is retired"
+		} else if s.Split {
+			level, text = Fail, text+"; retiring it shows whether files vanished with it"
 		}
 		fs.add(level, areaPositions, fmt.Sprintf("dedup topics retire %s@%s --reason ...", s.Topic, s.ID), text, s.Topic, s.ID, counted(s.Count, "position"))
 	}
