@@ -25,7 +25,7 @@ func readAuditEvent(r pgx.CollectableRow) (a ledger.AuditEvent, err error) {
 // Events without a scope may concern several tenants, so they match only if $1 is null.
 const auditEventsSQL = auditColumns + `
 where ($1::text[] is null or split_part(d.scope, ':', 1) = any($1)) and d.at >= $2 and d.at < $3
-  and ($4::text is null or d.actor = $4) and ($5::text is null or d.kind = $5) and ($6::bigint is null or d.id < $6)
+  and ($4::text is null or d.actor = $4) and ($5::text is null or d.kind = $5) and ($6::bigint = 0 or d.id < $6)
   and d.kind <> all(string_to_array($8::text, ','))
 order by d.id desc limit $7`
 
@@ -45,15 +45,8 @@ func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 		if err != nil {
 			return err
 		}
-		var below any
-		if g.begun {
-			below = g.At // the id: it grows with time
-		}
-		answer.Items, err = collect(ctx, s, readAuditEvent, auditEventsSQL, names, micro(g.Since), micro(g.Till), OrNull(q.Actor), OrNull(q.Kind), below, g.limit+1, q.Except)
-		if err == nil && len(answer.Items) > g.limit {
-			answer.Items = answer.Items[:g.limit]
-			answer.Next = g.next(micro(answer.Items[g.limit-1].ID))
-		}
+		answer.Items, err = collect(ctx, s, readAuditEvent, auditEventsSQL, names, micro(g.Since), micro(g.Till), OrNull(q.Actor), OrNull(q.Kind), g.At, g.limit+1, q.Except)
+		answer.Items, answer.Next = cut(g, answer.Items, func(last *ledger.AuditEvent) string { return g.next(micro(last.ID)) })
 		return err
 	})
 	if err != nil {

@@ -101,6 +101,14 @@ func (g *pager) next(at time.Time, keys ...string) string {
 	return c.String()
 }
 
+// cut returns the rows of one page and, if there are more, the cursor after its last.
+func cut[T any](g *pager, rows []T, after func(last *T) string) (page []T, next string) {
+	if len(rows) <= g.limit {
+		return rows, ""
+	}
+	return rows[:g.limit], after(&rows[g.limit-1])
+}
+
 // key is one of the cursor's Keys, or "".
 func (g *pager) key(i int) string {
 	if i < len(g.Keys) {

@@ -18,7 +18,7 @@ select d.id, d.topic_id, coalesce((select p.topic from dedup_position p where p.
        exists (select from dedup_position p where p.topic_id = d.topic_id and p.partition = d.partition and d.from_offset < ` + NamedFrom + `)
 from dedup_gap d
 where d.found_at >= $1 and d.found_at < $2 and (not $3 or d.acknowledged_at is null and d.kind not in ('skip', 'retired'))
-  and ($4::bigint is null or d.id < $4)
+  and ($4::bigint = 0 or d.id < $4)
 order by d.id desc limit $5`
 
 func readGap(r pgx.CollectableRow) (g ledger.FoundGap, err error) {
@@ -29,10 +29,7 @@ func readGap(r pgx.CollectableRow) (g ledger.FoundGap, err error) {
 	if err != nil {
 		return g, fmt.Errorf("reading a gap: %w", err)
 	}
-	g.Partition.Topic, g.FoundAt = ledger.TopicID(topic), g.FoundAt.UTC()
-	if known != nil {
-		g.AcknowledgedAt = known.UTC()
-	}
+	g.Partition.Topic, g.FoundAt, g.AcknowledgedAt = ledger.TopicID(topic), g.FoundAt.UTC(), orZero(known)
 	return g, nil
 }
 
@@ -51,15 +48,8 @@ func (r *Reader) Gaps(ctx context.Context, q *ledger.GapsQuery) (*ledger.Gaps, e
 	answer := &ledger.Gaps{}
 	err = r.read(ctx, r.Timeout, "listing gaps", func(ctx context.Context, s snapshot) (err error) {
 		g.span(q.Span, s.now, 0)
-		var below any
-		if g.begun {
-			below = g.At // the id: it grows with time
-		}
-		answer.Items, err = collect(ctx, s, readGap, gapsSQL, micro(g.Since), micro(g.Till), q.Open, below, g.limit+1)
-		if err == nil && len(answer.Items) > g.limit {
-			answer.Items = answer.Items[:g.limit]
-			answer.Next = g.next(micro(answer.Items[g.limit-1].ID))
-		}
+		answer.Items, err = collect(ctx, s, readGap, gapsSQL, micro(g.Since), micro(g.Till), q.Open, g.At, g.limit+1)
+		answer.Items, answer.Next = cut(g, answer.Items, func(last *ledger.FoundGap) string { return g.next(micro(last.ID)) })
 		return err
 	})
 	if err != nil {

@@ -104,11 +104,7 @@ func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours
 			from, at = micro(g.At), micro(g.At)
 		}
 		answer.Items, err = collect(ctx, s, readHour, hoursSQL, names, OrNull(q.Flow), string(by), from, micro(g.Till), at, g.key(0), g.limit+1)
-		if err == nil && len(answer.Items) > g.limit {
-			answer.Items = answer.Items[:g.limit]
-			last := &answer.Items[g.limit-1]
-			answer.Next = g.next(last.At, last.Scope)
-		}
+		answer.Items, answer.Next = cut(g, answer.Items, func(last *ledger.Hour) string { return g.next(last.At, last.Scope) })
 		answer.Searched = ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}
 		return err
 	})

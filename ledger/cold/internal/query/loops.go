@@ -63,11 +63,7 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 		if err != nil {
 			return err
 		}
-		if len(all) > g.limit {
-			all = all[:g.limit]
-			last := &all[g.limit-1]
-			answer.Next = g.next(last.FirstSeenAt, last.Scope, last.Key)
-		}
+		all, answer.Next = cut(g, all, func(last *looping) string { return g.next(last.FirstSeenAt, last.Scope, last.Key) })
 		answer.Searched = g.searched()
 		answer.Items, err = loopsOf(ctx, s, q, g, all)
 		return err

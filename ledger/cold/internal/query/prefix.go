@@ -223,11 +223,9 @@ func (p *prefixed) answer(ctx context.Context) (*ledger.Registrations, error) {
 	}
 	answer := &ledger.Registrations{Searched: p.g.searched(), NotCovered: p.open}
 	slices.Sort(answer.NotCovered)
-	if len(rows) > p.g.limit {
-		rows = rows[:p.g.limit]
-		last := &rows[p.g.limit-1]
-		answer.Next = p.g.next(last.FirstSeenAt, last.FirstSeenAt.Format("2006-01"), last.Scope, last.Key, last.tie)
-	}
+	rows, answer.Next = cut(p.g, rows, func(last *found) string {
+		return p.g.next(last.FirstSeenAt, last.FirstSeenAt.Format("2006-01"), last.Scope, last.Key, last.tie)
+	})
 	err := p.r.read(ctx, p.r.Timeout, prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
 		answer.Items, err = finishSearch(ctx, s, rows)
 		return err

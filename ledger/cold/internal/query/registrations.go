@@ -85,11 +85,7 @@ func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledg
 		if err != nil {
 			return err
 		}
-		if len(rows) > g.limit {
-			rows = rows[:g.limit]
-			last := &rows[g.limit-1]
-			answer.Next = g.next(last.FirstSeenAt, last.Scope, last.Key, last.tie)
-		}
+		rows, answer.Next = cut(g, rows, func(last *found) string { return g.next(last.FirstSeenAt, last.Scope, last.Key, last.tie) })
 		answer.Searched = g.searched()
 		answer.Items, err = finishSearch(ctx, s, rows)
 		return err

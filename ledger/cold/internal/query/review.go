@@ -128,11 +128,7 @@ func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger
 		if err != nil {
 			return err
 		}
-		if len(rows) > g.limit {
-			rows = rows[:g.limit]
-			last := &rows[g.limit-1]
-			answer.Next = g.next(last.SeenAt, last.Scope, last.tie)
-		}
+		rows, answer.Next = cut(g, rows, func(last *seen) string { return g.next(last.SeenAt, last.Scope, last.tie) })
 		if answer.Items, err = finishSeen(ctx, s, rows); err != nil {
 			return err
 		}

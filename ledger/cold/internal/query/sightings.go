@@ -104,11 +104,7 @@ func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledg
 		if err != nil {
 			return err
 		}
-		if len(rows) > g.limit {
-			rows = rows[:g.limit]
-			last := &rows[g.limit-1]
-			answer.Next = g.next(last.SeenAt, last.Scope, last.tie)
-		}
+		rows, answer.Next = cut(g, rows, func(last *seen) string { return g.next(last.SeenAt, last.Scope, last.tie) })
 		answer.Searched = g.searched()
 		answer.Items, err = finishSeen(ctx, s, rows)
 		return err
