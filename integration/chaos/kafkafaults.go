@@ -240,22 +240,25 @@ func (c *campaign) resetGroup(ctx context.Context, rng *rand.Rand, how, group st
 // expire deletes records of one raw partition that no filter has read: a gap.
 // Whoever watches has read them.
 func expire(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {
-	all, how, err := c.away(ctx, "expired")
-	if err != nil {
-		return time.Now(), err
-	}
-	if err := hold(ctx, between(rng, time.Second, 4*time.Second)); err != nil {
+	return c.makeGap(ctx, rng, "expired", func(name string, p int32, to int64) error {
+		gone, err := c.s.admin.DeleteRecords(ctx, offsetsOf(map[invariants.Place]int64{partitionOf(name, p): to}))
+		return errors.Join(err, gone.Error())
+	})
+}
+
+// makeGap drops what waits in one raw partition while the filters are away.
+func (c *campaign) makeGap(ctx context.Context, rng *rand.Rand, kind string, drop func(name string, p int32, to int64) error) (time.Time, error) {
+	all, how, err := c.away(ctx, kind)
+	if err = errors.Join(err, hold(ctx, between(rng, time.Second, 4*time.Second))); err != nil {
 		return time.Now(), err
 	}
 	name := c.s.raw[rng.IntN(len(c.s.raw))]
 	p := int32(rng.IntN(c.s.width(name)))
-	before := c.tail.end(name, p)
-	c.note("%s/%d before %d, filters %s", name, p, before, how)
+	to := c.tail.end(name, p)
+	c.note("%s/%d before %d, filters %s", name, p, to, how)
 	c.gaps++
-	gone, err := c.s.admin.DeleteRecords(ctx, offsetsOf(map[invariants.Place]int64{partitionOf(name, p): before}))
-	err = errors.Join(err, gone.Error())
-	since := time.Now()
-	return since, errors.Join(err, c.crew.startAll(all))
+	err = drop(name, p, to)
+	return time.Now(), errors.Join(err, c.crew.startAll(all))
 }
 
 // offsetsOf are offsets by partition, as the client takes them.

@@ -55,21 +55,9 @@ func (c *campaign) everySecond(kind string) bool {
 // skip passes over raw records that were not read, or decided by a filter that
 // was killed and never committed.
 func skip(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {
-	all, how, err := c.away(ctx, "skip")
-	if err != nil {
-		return time.Now(), err
-	}
-	if err := hold(ctx, between(rng, time.Second, 4*time.Second)); err != nil {
-		return time.Now(), err
-	}
-	name := c.s.raw[rng.IntN(len(c.s.raw))]
-	p := int32(rng.IntN(c.s.width(name)))
-	to := c.tail.end(name, p)
-	c.note("%s/%d to %d, %s", name, p, to, how)
-	c.gaps++
-	err = c.operate(ctx, "skip", fmt.Sprintf("%s/%d", name, p), "--to", fmt.Sprint(to))
-	since := time.Now()
-	return since, errors.Join(err, c.crew.startAll(all))
+	return c.makeGap(ctx, rng, "skip", func(name string, p int32, to int64) error {
+		return c.operate(ctx, "skip", fmt.Sprintf("%s/%d", name, p), "--to", fmt.Sprint(to))
+	})
 }
 
 // rename gives the group another name: the filters are refused what was the

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -68,21 +69,12 @@ func (c *campaign) decided(ctx context.Context, id uuid.UUID) (map[int32]spot, e
 		return nil, err
 	}
 	defer db.Close(context.WithoutCancel(ctx))
-	rows, err := db.Query(ctx, `select partition, d_epoch, d_offset from dedup_position where topic_id = $1`, id)
-	if err != nil {
+	rows, _ := db.Query(ctx, `select partition, d_epoch, d_offset from dedup_position where topic_id = $1`, id) // ForEachRow returns the error
+	all, p, d := map[int32]spot{}, int32(0), spot{}
+	if _, err := pgx.ForEachRow(rows, []any{&p, &d.epoch, &d.offset}, func() error { all[p] = d; return nil }); err != nil {
 		return nil, fmt.Errorf("reading the positions: %w", err)
 	}
-	defer rows.Close()
-	all := map[int32]spot{}
-	for rows.Next() {
-		var p int32
-		var d spot
-		if err := rows.Scan(&p, &d.epoch, &d.offset); err != nil {
-			return nil, fmt.Errorf("reading the positions: %w", err)
-		}
-		all[p] = d
-	}
-	return all, rows.Err()
+	return all, nil
 }
 
 func (c *campaign) topicID(ctx context.Context, name string) (uuid.UUID, error) {
