@@ -77,7 +77,7 @@ export const timeColumns = (of) => [
 ];
 
 /** The file name and Message-ID that a copy came with. @param {{sourceName?: string} | undefined} copy */
-export const sourceName = (copy) => copy?.sourceName && h("bdi", "name", copy.sourceName);
+export const sourceName = (copy) => copy?.sourceName && h("bdi", "came-as", copy.sourceName);
 
 /** Links to a copy by its number, or else its name. @param {string} href @param {Api["ReviewItem"]} copy */
 export const copyLink = (href, copy) => [link(href, decoded(copy.document) || sourceName(copy) || code(copy.place), "document"), copy.document && copy.sourceName && h("small", {}, sourceName(copy))];
