@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: fa25b2b4e74dffe2
+-- functions: 2c85334038b10c3c
 
 -- source_name is ledger.Document.Name. A search scans the ledger anyway, but only those events that have a name.
 -- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE
