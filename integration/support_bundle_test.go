@@ -164,7 +164,7 @@ func (b *bundle) writeConfig(t *testing.T, s setup) {
 	c := rig.Config{
 		ID: rig.ID(b.id), Brokers: b.brokers, Redis: []string{cmp.Or(s.Redis, shared.services.RedisAddr)},
 		Postgres: b.db.AppURL, Partitions: b.partitions, Flows: s.Flows,
-		Settings: rig.Settings{"kafka.session_timeout": "45s", "processor.sessions": "2", "processor.slot": "0"},
+		Settings: rig.Settings{"kafka.session_timeout": "45s", "processor.sessions": "2", "processor.slot": "0", "topics.create.raw_retention": "3d"},
 	}
 	if b.restricted != "" {
 		c.Brokers = []string{b.restricted}

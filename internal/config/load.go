@@ -68,6 +68,9 @@ func read(path string, environ, required []string) (*loader, []Warning) {
 	if !slices.ContainsFunc(l.problems, func(p setting.Problem) bool { return p.Path == "" }) {
 		l.require(required, path)
 	}
+	if t := &c.Topics.Create; !c.IsSet("topics.create.raw_retention") { // outputs must outlast raw
+		t.RawRetention = max(3*setting.Day, min(t.RawRetention, t.CleanRetention, t.DuplicatesRetention, t.DeadLetterRetention))
+	}
 	l.required = required
 	l.check()
 	return l, warnings

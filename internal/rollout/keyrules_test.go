@@ -87,7 +87,7 @@ func TestWindowBelowRawRetention(t *testing.T) {
 		return log.String()
 	}
 	const flows = "flows:\n  - {match: 'acme:*', window: 5d}\n  - {match: 'acme:as2', key: 'as2:*', window: 36h}\n"
-	require.Regexp(t, `level=WARN msg="the shortest window is below raw retention" window=36h0m0s rule=\S+/dedup.yaml:3 raw_retention=72h0m0s\n$`, said(flows))
+	require.Regexp(t, `level=WARN msg="the shortest window is below raw retention" window=36h0m0s rule=\S+/dedup.yaml:3 raw_retention=168h0m0s\n$`, said(flows))
 	require.Empty(t, said("topics: {create: {raw_retention: 36h}}\n"+flows))
 }
 

@@ -42,11 +42,11 @@ var flagLine = regexp.MustCompile(`(?m)^ {2}(?:(-\w), | {4})(--[\w-]+)( \S)?.*`)
 var flagDefault = regexp.MustCompile(`\(default (".*"|\[.*\]|\d\S*|true)\)$`)
 
 // tunable reports whether the default of a setting or flag may change between releases:
-// sessions, batch sizes, waits and pools affect speed, but no result.
+// sessions, batch sizes, waits, pools and the retention of new raw topics affect no verdict.
 func tunable(name string) bool {
 	return slices.Contains([]string{
 		"processor.sessions", "dedup outbox relay --workers", "dedup outbox relay --partner-workers",
-		"processor.batch_records", "processor.chunk_records", "kafka.fetch_max", "kafka.fetch_budget",
+		"processor.batch_records", "processor.chunk_records", "kafka.fetch_max", "kafka.fetch_budget", "topics.create.raw_retention",
 		"processor.batch_wait", "dedup outbox relay --min-backoff", "dedup outbox relay --max-backoff",
 	}, name) || strings.HasPrefix(name, "postgres.pool.")
 }
