@@ -158,12 +158,12 @@ $(PYTHON)/installed: .ci/requirements.txt examples/python/requirements.txt
 	$(PYTHON)/bin/pip install --quiet --disable-pip-version-check --no-compile -r $<
 	touch $@
 
-examples/java/target: examples/java/pom.xml
+examples/%/target: examples/%/pom.xml
 	rm -rf $@
 	mvn -q -B -f $< dependency:copy-dependencies
 
 .PHONY: example-dependencies
-example-dependencies: $(NPM) $(PYTHON)/installed examples/java/target
+example-dependencies: $(NPM) $(PYTHON)/installed examples/java/target examples/camel/target
 	npm run --silent build
 
 # The schemathesis hooks are older than these checks.

@@ -16,7 +16,7 @@ updates:
     groups:
       compatible: {update-types: [minor, patch]}
   - package-ecosystem: maven
-    directories: [/examples/java, /bench/peers/streams]
+    directories: [/examples/java, /examples/camel, /bench/peers/streams]
     schedule: {interval: weekly}
     groups:
       compatible: {update-types: [minor, patch]}

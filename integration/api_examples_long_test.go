@@ -16,6 +16,7 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/internal/devservices"
+	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
 
@@ -71,6 +72,42 @@ func TestExamples(t *testing.T) {
 				awaitCommit(redeliverFirst(t, b, 4))
 			}
 		})
+	}
+}
+
+func TestTheCamelExampleSavesEveryPart(t *testing.T) {
+	t.Parallel()
+	b, dir := newBundle(t, setup{Hub: true, Partitions: 1}), inRepository(t, "examples")
+	batch, err := os.ReadFile(dir + "/inbox/2-batch.edi")
+	require.NoError(t, err)
+	b.sendPlain(t, "intake."+b.raw[0], &kgo.Record{
+		Key: []byte("acme:sftp"), Value: []byte(strings.ReplaceAll(string(batch), "INV-", "M\xfc-")),
+		Headers: []kgo.RecordHeader{{Key: "CamelFileName", Value: []byte("batch.edi")}},
+	})
+	b.start(t, 0)
+	parts, out, group := awaitCleanRecords(t, b, 3), t.TempDir(), "camel-"+b.id
+	id := func(part *kgo.Record) string {
+		value, _ := topics.Last(part.Headers, topics.HeaderID)
+		return string(value)
+	}
+	obstacle := out + "/." + id(parts[1]) // in the place of its temporary file
+	require.NoError(t, os.MkdirAll(obstacle+"/full", 0o700))
+	awaitCommit := startConsumer(t, b, group, []string{"java", "-cp", dir + "/camel/target/dependency/*", dir + "/camel/Save.java"},
+		[]string{"CONSUMER=" + group, "BROKERS=" + b.brokers[0], "TOPIC=" + b.clean[0], "FOLDER=" + out})
+	awaitCommit(parts[0].Offset)
+	until(t, "Camel's failure", func(context.Context) (bool, error) {
+		log, err := os.ReadFile(filepath.Join(b.dir, group+".log"))
+		return strings.Contains(string(log), obstacle), err
+	})
+	require.NoError(t, os.Rename(obstacle, b.dir+"/obstacle"))
+	awaitCommit(redeliverFirst(t, b, 3))
+	saved, err := os.ReadDir(out)
+	require.NoError(t, err)
+	require.Len(t, saved, 3)
+	for _, part := range parts {
+		text, err := os.ReadFile(out + "/" + id(part))
+		require.NoError(t, err)
+		require.Equal(t, part.Value, text)
 	}
 }
 
