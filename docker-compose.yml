@@ -3,6 +3,7 @@
 #   docker compose up                       everything; nothing else is needed
 #   docker compose --profile sample up      sample messages too, and their outputs
 #   docker compose --profile serve up       the API at 28081 too, with the token "local"
+#   docker compose --profile folder up      sends the files put into deploy/compose/folder/in too
 #   docker compose --profile archive up     archives old months to a volume too
 #   docker compose --profile monitoring up  Prometheus at 29090 too, and Grafana at 23000
 #
@@ -168,6 +169,20 @@ services:
       migrate: {condition: service_completed_successfully}
       topics: {condition: service_completed_successfully}
       redis: {condition: service_healthy}
+
+  # A watched folder: docs/ingest.md. FOLDER names another one that has a subfolder "in",
+  # FOLDER_USER the ID of its owner, and FOLDER_PORT the port of the metrics.
+  folder:
+    <<: *dedup
+    profiles: [folder]
+    user: "${FOLDER_USER:-1000}"
+    command: [send, /folder/in, --watch, --done, /folder/done, --topic, raw-ingest.as2, --scope, "${FOLDER_SCOPE:-acme:sftp}", --listen, ":8080"]
+    environment: *kafka
+    ports: ["127.0.0.1:${FOLDER_PORT:-28082}:8080"]
+    volumes: ["${FOLDER:-./deploy/compose/folder}:/folder"] # one mount, because files are renamed
+    restart: unless-stopped
+    depends_on:
+      topics: {condition: service_completed_successfully}
 
   # One run per start: docs/archive.md.
   archive:

@@ -118,7 +118,9 @@ func TestSend(t *testing.T) {
 	for _, rec := range records {
 		require.EqualValues(t, kgo.StickyKeyPartitioner(nil).ForTopic(hub).Partition(rec, 3), rec.Partition)
 	}
-	require.True(t, slices.ContainsFunc(records, func(r *kgo.Record) bool { return string(r.Headers[0].Value) == "desk" }))
+	require.True(t, slices.ContainsFunc(records, func(r *kgo.Record) bool {
+		return string(r.Headers[0].Value)+" "+string(r.Headers[1].Value) == "1-invoice.edi desk"
+	}))
 	send(0, "gets one verdict", "../examples/inbox/2-batch.edi", "--topic", hub, "--scope=acme:edi", "--wait=0")
 	f.term(t)
 }

@@ -44,7 +44,16 @@ func tutorial(term *terminal) {
 	term.follow("dedup topics tail")
 	term.open("ingest")
 	term.follow("dedup key")
-	term.run("dedup key --scope acme:sftp invoice.edi -c dedup.yaml")
+	term.run("mkdir in && sed s/INV-1/INV-2/ invoice.edi > in/2.edi && sed s/INV-1/INV-3/ invoice.edi > 3.edi")
+	watcher := term.background("", term.find("dedup send").line, "/srv/edi", ".", "127.0.0.1:9465", "127.0.0.1:0")
+	term.await("2.edi", "ls done/sent/*/*")
+	require.NoError(term.t, watcher.Terminate(term.t.Context()))
+	term.followAll("dedup init", "dedup config activate")
+	term.start("dedup run")
+	term.run("kcat -P -b localhost -t intake.raw-ingest.connect 3.edi")
+	term.drained()
+	term.delivered("clean.edi", 3)
+	term.delivered("clean.connect", 1)
 }
 
 func (term *terminal) copySamples(to string) {

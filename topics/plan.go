@@ -104,6 +104,9 @@ func (p *Plan) wanted(routes []*Route, have *Layout) []*topicState {
 	}
 	for _, route := range routes {
 		in := p.state(route.Raw, roleRaw, p.Create.Partitions, have)
+		if _, listed := p.Router.fixed.listed[route.Raw]; listed && !in.present && p.Router.Intake(route.Raw) != "" {
+			in.partitions = max(1, have.topics[route.Clean].partitions) // files without a record key keep their order only in one
+		}
 		in.fixed, inputs = route.Fixed(), append(inputs, in)
 		if name := p.Router.Intake(route.Raw); name != "" {
 			inputs = append(inputs, p.state(name, roleRaw, in.partitions, have))

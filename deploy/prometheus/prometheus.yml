@@ -14,3 +14,6 @@ scrape_configs:
     authorization: {credentials: local} # for the series that name tenants
     static_configs:
       - targets: ["serve:8080"]
+  - job_name: dedup-folder # down unless the folder profile runs
+    static_configs:
+      - targets: ["folder:8080"]

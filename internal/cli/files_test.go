@@ -204,3 +204,19 @@ func TestFileCommandsRefuseBadArguments(t *testing.T) {
 		require.Contains(t, o.stderr, want, args)
 	}
 }
+
+func TestWatchRefusesBadFlags(t *testing.T) {
+	t.Parallel()
+	for args, want := range map[string]string{
+		"--done d":                         "needs --watch",
+		"--watch":                          "--done",
+		"--watch --done d more":            "one folder",
+		"--watch --done d --wait 1s":       "--wait",
+		"--watch --done d --exclude a[":    "syntax error",
+		"--watch --done d --scope {x}:as2": "not tenant:flow",
+	} {
+		o := call{}.run(t, strings.Fields("send in "+args)...)
+		require.Equal(t, exitUsage, o.code, args)
+		require.Contains(t, o.stderr, want, args)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"dedupledger/internal/command/try"
 	"dedupledger/internal/config"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // initCommand reads the arguments of `dedup init`.
@@ -44,6 +45,7 @@ func newInit(p *program) *cobra.Command {
 			"it. Repeating the command is safe: it never changes an existing setting or topic.",
 		Example: "  dedup init --kafka localhost --redis localhost --postgres postgres://me@localhost/dedup\n" +
 			"  dedup init orders --key /id --kafka localhost --postgres postgres://me@localhost/dedup\n" +
+			"  dedup init raw-ingest.connect --scope acme:sftp\n" +
 			"  dedup init raw-ingest.sftp    # add a raw topic to the setup in dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		RunE: func(c *cobra.Command, raw []string) error {
@@ -59,6 +61,7 @@ func newInit(p *program) *cobra.Command {
 	f.StringVar(&i.redis, "redis", "", "`ADDRESS` as host[:port],... or a redis:// or rediss:// URL; optional")
 	f.StringVar(&i.postgres, "postgres", "", "`URL` or libpq keywords of an existing database, with the filter's role")
 	f.StringVar(&i.work.Owner, "postgres-owner", "", "`URL` with the role that migrates, if it is not the filter's; never saved")
+	f.StringVar(&i.work.Scope, "scope", "", "`TENANT:CHANNEL` of all records of the named hub topics, for a gateway that sends no record key")
 	f.BoolVar(&i.work.Split, "split", false, "split EDIFACT and X12 batches before the filter: creates intake.RAW for each raw topic; the default for a new hub")
 	return c
 }
@@ -87,6 +90,7 @@ func (i *initCommand) parseFlags(environment setup.Settings) (setup.Settings, er
 		return nil, err
 	}
 	return s, parseGiven(
+		scopeFlag(i.work.Scope, new(topics.Scope)),
 		givenFlag{"redis", i.redis, s.Redis},
 		givenFlag{"postgres", i.postgres, func(text string) (err error) { s["postgres.url"], err = setup.PostgresURL(text); return err }},
 		givenFlag{"postgres-owner", i.work.Owner, func(text string) (err error) { i.work.Owner, err = setup.PostgresURL(text); return err }})
@@ -98,6 +102,8 @@ func (i *initCommand) parseKey(names []string) (setup.Rule, error) {
 	switch {
 	case err != nil:
 		return rule, err
+	case i.work.Scope != "" && (len(i.keys) > 0 || len(names) == 0):
+		return rule, errors.New("--scope needs a hub's topic and no --key, as in: dedup init raw-ingest.sftp --scope acme:sftp")
 	case len(i.keys) == 0 && i.window != "":
 		return rule, errors.New("--window needs --key; set the windows of other topics in flows")
 	case len(i.keys) == 0:

@@ -14,6 +14,8 @@ func TestInitRefusesBadArguments(t *testing.T) {
 	for args, want := range map[string]string{
 		"--redis cache":                          "does not exist yet, so give --kafka, --postgres",
 		"orders --key id":                        "did you mean /id?",
+		"--scope a:sftp":                         "--scope needs",
+		"raw-ingest.a --scope a":                 "not tenant:flow",
 		"--key /id":                              "--key needs a topic",
 		"orders --window 1d":                     "--window needs --key",
 		"--kafka http://a":                       "--kafka: write host:port",

@@ -93,7 +93,7 @@ func (r *outboxRelay) run(c *cobra.Command, pool *pgxpool.Pool, _ []string) erro
 		return err
 	}
 	if r.listen != "" {
-		server, err := r.serve(relay, registry)
+		server, err := serveMetrics(r.listen, registry, relay.Ping)
 		if err != nil {
 			return err
 		}
@@ -171,9 +171,9 @@ func (r *outboxRelay) drain(ctx context.Context, pool *pgxpool.Pool, relay *outb
 	return nil
 }
 
-// serve leaves destinations out of /readyz: one partner's outage is no reason to replace the relay.
-func (r *outboxRelay) serve(relay *outbox.Relay, registry *prometheus.Registry) (*http.Server, error) {
-	listener, err := net.Listen("tcp", r.listen)
+// serveMetrics serves --listen. /readyz leaves destinations out: their outage is no reason to replace the process.
+func serveMetrics(address string, registry *prometheus.Registry, pingOutbox func(context.Context) error) (*http.Server, error) {
+	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("--listen: %w", err)
 	}
@@ -183,7 +183,7 @@ func (r *outboxRelay) serve(relay *outbox.Relay, registry *prometheus.Registry) 
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, request *http.Request) {
 		ctx, cancel := context.WithTimeout(request.Context(), outboxPingTimeout)
 		defer cancel()
-		if relay.Ping(ctx) != nil {
+		if pingOutbox != nil && pingOutbox(ctx) != nil {
 			http.Error(w, "the outbox cannot be read", http.StatusServiceUnavailable)
 			return
 		}

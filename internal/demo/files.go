@@ -8,13 +8,12 @@ import (
 	"dedupledger/internal/command/send"
 	"dedupledger/internal/config"
 	"dedupledger/ledger"
-	"dedupledger/topics"
 )
 
 // documentsShown limits the list of a user's files. The console has them all.
 const documentsShown = 40
 
-func filesScope() topics.Scope { return topics.Scope{Tenant: "demo", Flow: "files"} }
+const filesScope = "demo:files"
 
 // showFiles filters the user's files in place of the tour. Nothing generated joins them.
 func (d *demo) showFiles(ctx context.Context) error {
@@ -25,7 +24,7 @@ func (d *demo) showFiles(ctx context.Context) error {
 	alive, cancel := d.filter.alive(ctx)
 	defer cancel()
 	report, err := send.Run(alive, &send.Options{
-		Config: cfg, Listing: d.Files, Topic: rawTopic, Scope: filesScope(), Wait: partWithin, MustWait: true, Progress: d.Bar,
+		Config: cfg, Listing: d.Files, Topic: rawTopic, Scope: filesScope, Wait: partWithin, MustWait: true, Progress: d.Bar,
 	})
 	if d.ClearBar(); report == nil || alive.Err() != nil {
 		return errors.Join(err, context.Cause(alive))
@@ -38,7 +37,7 @@ func (d *demo) showFiles(ctx context.Context) error {
 	}
 	d.line("")
 	d.line("The demo stays up; Ctrl-C ends it. To send more files:")
-	d.line("   %s send -c %s --scope %s FILE", d.Command, d.filter.config, filesScope())
+	d.line("   %s send -c %s --scope %s FILE", d.Command, d.filter.config, filesScope)
 	d.line("")
 	d.line("Open your review queue: http://%s/review", d.front.addr)
 	if ended := d.stayUp(ctx); ended != nil {

@@ -95,11 +95,16 @@ func (w *walker) follow(ctx context.Context, path, parent string) error {
 	}
 	target, _ := filepath.Abs(path)
 	target, _ = filepath.EvalSymlinks(target) // a pipe has none
-	if way, err := filepath.Rel(target, parent); parent != "" && err == nil && filepath.IsLocal(way) {
+	if parent != "" && contains(target, parent) {
 		w.Skipped = append(w.Skipped, Skipped{File: path, Cause: "a link to a folder that contains it"})
 		return nil
 	}
 	return w.visit(ctx, path, cmp.Or(target, path), info.Mode(), parent == "")
+}
+
+func contains(folder, path string) bool {
+	way, err := filepath.Rel(folder, path)
+	return err == nil && filepath.IsLocal(way)
 }
 
 func (w *walker) visit(ctx context.Context, path, target string, mode fs.FileMode, named bool) error {

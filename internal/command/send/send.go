@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -35,8 +37,8 @@ const (
 type Options struct {
 	Config  *config.Config
 	Listing *files.Listing
-	Topic   string       // raw or intake; "" for the only raw topic
-	Scope   topics.Scope // zero for a topic with a fixed scope
+	Topic   string // raw or intake; "" for the only raw topic
+	Scope   string // "" for a topic with a fixed scope; see ScopeOf
 	Headers []kgo.RecordHeader
 	// Wait is the longest time without a verdict; 0 reads none. Unless MustWait is set, Run
 	// also reads none if no filter runs or the login may not read the outputs.
@@ -56,20 +58,18 @@ type sender struct {
 	report  *Report
 	traffic rules.Traffic
 	sent    []Result // without verdicts, in order
+	claimed string   // a Watcher's folder of claimed files, with a slash
 }
 
 // Run sends the files in order. The report is nil if it failed before the first one.
 func Run(ctx context.Context, o *Options) (*Report, error) {
 	s := &sender{Options: o, traffic: rules.Traffic{}}
-	if err := s.connect(); err != nil {
+	defer s.disconnect()
+	if err := s.connect(ctx); err != nil {
 		return nil, err
 	}
-	defer s.client.Close()
 	asking, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	if err := s.findTarget(asking); err != nil {
-		return nil, err
-	}
 	s.report = &Report{Topic: s.topic, Order: o.Listing.Order, Documents: []Result{}, Skipped: append([]files.Skipped{}, o.Listing.Skipped...)}
 	outputs, err := s.outputEnds(asking)
 	if err != nil && o.MustWait {
@@ -95,7 +95,13 @@ func (s *sender) clientOptions() []kgo.Opt {
 	return append(clients.KafkaOptions(s.Config.Kafka), kgo.ClientID("dedup-ledger-send"))
 }
 
-func (s *sender) connect() (err error) {
+// connect finds the target, or checks the connection if there is one.
+func (s *sender) connect(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	if s.client != nil {
+		return s.client.Ping(ctx)
+	}
 	// Keys are hashed as by Kafka's Java client. Records without one share a partition, which keeps their order.
 	byKey := func(r *kgo.Record, n int) int { return int(topics.Partition(r.Key, 0, 0, int32(n))) } //nolint:gosec // a partition count
 	const most = 1 << 30
@@ -107,7 +113,14 @@ func (s *sender) connect() (err error) {
 		return fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	s.admin = kadm.NewClient(s.client)
-	return nil
+	return s.findTarget(ctx)
+}
+
+func (s *sender) disconnect() {
+	if s.client != nil {
+		s.client.Close()
+		s.client = nil
+	}
 }
 
 func (s *sender) produceAll(ctx context.Context) error {
@@ -139,7 +152,7 @@ func (s *sender) produceAll(ctx context.Context) error {
 }
 
 func (s *sender) warnOfBatch(rec *files.Record) {
-	if s.flow == nil || rec.Line > 0 || s.topic != s.route.Raw && s.flow.Splits() {
+	if s.claimed != "" || s.flow == nil || rec.Line > 0 || s.topic != s.route.Raw && s.flow.Splits() {
 		return
 	}
 	if w := rec.StaysWhole(); w != "" {
@@ -161,7 +174,10 @@ func (s *sender) produce(ctx context.Context, chunk []files.Record) error {
 	}
 	records, errs := make([]*kgo.Record, len(chunk)), map[*kgo.Record]error{}
 	for i := range chunk {
-		records[i] = &kgo.Record{Topic: s.topic, Key: s.key, Value: chunk[i].Value, Headers: s.headers}
+		// A watched file's subfolders tell the partner. The name comes first, so that --header can replace it.
+		path, _ := filepath.Rel(cmp.Or(s.claimed, filepath.Dir(chunk[i].File)), chunk[i].File)
+		name := []kgo.RecordHeader{{Key: topics.HeaderFileName, Value: []byte(strings.ToValidUTF8(path, "\uFFFD"))}}
+		records[i] = &kgo.Record{Topic: s.topic, Key: s.key, Value: chunk[i].Value, Headers: append(name, s.headers...)}
 	}
 	producing, cancel := context.WithTimeout(ctx, produceTimeout)
 	defer cancel()
@@ -172,6 +188,7 @@ func (s *sender) produce(ctx context.Context, chunk []files.Record) error {
 	for i, rec := range records {
 		err := errs[rec]
 		switch tooLarge := errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge); {
+		case err == nil && s.claimed != "": // a Watcher keeps no report
 		case err == nil:
 			s.sent = append(s.sent, Result{Source: chunk[i].Source, Place: addressOf(rec)})
 		case stopped != nil:

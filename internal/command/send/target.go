@@ -28,6 +28,7 @@ type target struct {
 	scope    topics.Scope
 	key      []byte
 	headers  []kgo.RecordHeader
+	input    topics.Input
 	set      *rules.Set
 	flow     *rules.Flow // nil if no rule matches
 	reader   *files.Reader
@@ -35,8 +36,10 @@ type target struct {
 }
 
 func (s *sender) findTarget(ctx context.Context) error {
-	router, err := s.Config.Router()
-	if err != nil {
+	router, err1 := s.Config.Router()
+	input, err2 := s.Config.Input()
+	set, err3 := s.Config.Rules()
+	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
 	if err := s.client.Ping(ctx); err != nil { // unlike other requests it is not retried
@@ -60,7 +63,11 @@ func (s *sender) findTarget(ctx context.Context) error {
 	if !listed.Has(s.topic) {
 		return fmt.Errorf("%s does not exist, or this login has no ACL for it; `dedup topics ensure %s` creates it", s.topic, raw)
 	}
-	return s.nameScope()
+	s.input, s.set, s.Topic = input, set, raw           // a Watcher keeps its topic when others are added
+	if scope, err := ScopeOf(s.Scope, ""); err == nil { // or else each file's folders name it
+		return s.nameScope(scope)
+	}
+	return nil
 }
 
 // chooseRaw returns the raw topic that is named, itself or by its intake, or else the only one.
@@ -91,28 +98,23 @@ func chooseRaw(router *topics.Router, named string, existing []string) (string, 
 
 // nameScope puts the scope where the filter reads it. It is never guessed, because a wrong one
 // would deliver the files to another tenant.
-func (s *sender) nameScope() error {
-	input, err1 := s.Config.Input()
-	set, err2 := s.Config.Rules()
-	if err := errors.Join(err1, err2); err != nil {
-		return err
-	}
-	s.set, s.scope, s.headers = set, s.Scope, s.Headers
-	switch r, given := s.route, s.Scope != (topics.Scope{}); {
-	case r.Fixed() && given && s.Scope != r.Scope:
+func (s *sender) nameScope(scope topics.Scope) error {
+	s.scope, s.headers = scope, s.Headers
+	switch r, given := s.route, scope != (topics.Scope{}); {
+	case r.Fixed() && given && scope != r.Scope:
 		return badChoice("--scope: every record of %s belongs to %s", r.Raw, r.Scope)
 	case r.Fixed():
 		s.scope = r.Scope
 	case !given:
 		return badChoice("name the files' tenant and flow, as in --scope acme:as2")
-	case r.Tenant != "" && r.Tenant != s.Scope.Tenant:
+	case r.Tenant != "" && r.Tenant != scope.Tenant:
 		return badChoice("--scope: %s belongs to the tenant %s", r.Raw, r.Tenant)
 	default:
-		if s.key = []byte(s.Scope.String()); slices.Contains(s.Config.Topics.ScopeFrom, topics.ScopeFromHeader) {
-			s.headers = append(slices.Clone(s.Headers), kgo.RecordHeader{Key: input.Name(topics.HeaderScope), Value: s.key})
+		if s.key = []byte(scope.String()); slices.Contains(s.Config.Topics.ScopeFrom, topics.ScopeFromHeader) {
+			s.headers = append(slices.Clone(s.Headers), kgo.RecordHeader{Key: s.input.Name(topics.HeaderScope), Value: s.key})
 		}
 	}
-	s.flow, _ = set.Flow(s.scope.String()) // the filter answers flow.unknown
+	s.flow, _ = s.set.Flow(s.scope.String()) // the filter answers flow.unknown
 	s.reader = files.NewReader(s.Config.Topics.MaxRecordBytes, s.flow)
 	return nil
 }

@@ -108,7 +108,9 @@ func (s *sender) verdictOf(rec *kgo.Record) (sent string, r Result) {
 		return "", r
 	}
 	r = Result{Place: out.Origin.String(), Verdict: out.Verdict.String(), Reason: out.Reason, Key: out.Key, Output: addressOf(rec)}
-	r.outcome = ledger.OutcomeOf(out.Verdict, out.Reason)
+	if r.outcome = ledger.OutcomeOf(out.Verdict, out.Reason); r.outcome == ledger.OutcomeReview && rec.Topic == s.route.Clean {
+		r.outcome = ledger.OutcomeDelivered // observed, so it has no review item
+	}
 	r.Outcome = r.outcome.String()
 	if s.topic == s.route.Raw {
 		return r.Place, r

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"go.yaml.in/yaml/v3"
 
@@ -50,7 +51,8 @@ func replace(path, staged string, old []byte) (backup string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if err := errors.Join(os.Chmod(staged, info.Mode().Perm()), sameOwner(staged, info)); err != nil {
+	owner := info.Sys().(*syscall.Stat_t)
+	if err := errors.Join(os.Chmod(staged, info.Mode().Perm()), os.Chown(staged, int(owner.Uid), int(owner.Gid))); err != nil {
 		return "", err
 	}
 	for n := 1; backup == "" || errors.Is(err, os.ErrExist); n++ {

@@ -25,6 +25,7 @@ type Init struct {
 	Path, Owner    string // of the configuration; the URL of --postgres-owner
 	Environ        []string
 	Keyed          []string // the topics of --key
+	Scope          string   // --scope
 	Split, NoSplit bool     // --split, and --split=false
 
 	Note, Progress func(format string, args ...any)
@@ -73,7 +74,7 @@ func (i *Init) Configure(names []string, rule Rule, flags, environment Settings)
 		i.added = names
 		i.addition.AddHubTopics(i.cfg, names)
 	}
-	return errors.Join(i.addTopics(rule, byFlag || byVariable), i.addIntake())
+	return errors.Join(i.fixScope(names), i.addTopics(rule, byFlag || byVariable), i.addIntake())
 }
 
 // loadExisting refuses flags that contradict the file. A topic may bring the first Schema Registry.

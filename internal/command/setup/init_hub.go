@@ -3,6 +3,7 @@ package setup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +14,25 @@ import (
 	"dedupledger/internal/setting"
 	"dedupledger/topics"
 )
+
+// fixScope gives the topics the scope of --scope. Only those of the raw pattern can have an intake topic.
+func (i *Init) fixScope(names []string) error {
+	router, err := i.cfg.Router()
+	if err != nil || i.Scope == "" {
+		return err
+	}
+	for _, name := range names {
+		switch scope, fixed := router.FixedScope(name); {
+		case !router.IsRaw(name):
+			return fmt.Errorf("--scope: %q does not match topics.raw, %s", name, i.cfg.Topics.Names.Raw)
+		case !fixed:
+			i.addition.Scopes, i.cfg.Topics.Scopes = with(i.addition.Scopes, name, i.Scope), with(i.cfg.Topics.Scopes, name, i.Scope)
+		case scope.String() != i.Scope:
+			return fmt.Errorf("--scope: %s already belongs to %s; name a new topic", name, scope)
+		}
+	}
+	return nil
+}
 
 // addIntake turns the split stage on, unless a setting has done so.
 func (i *Init) addIntake() error {

@@ -269,7 +269,7 @@ func (i *Init) finish(ctx context.Context) error {
 	}
 	// An added topic changes the key rules. Activating them would stop the running filters,
 	// so the operator chooses the moment.
-	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed) > 0 || i.Split && (i.unsaved != nil || !i.addition.Empty())
+	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed)+len(i.addition.Scopes) > 0 || i.Split && (i.unsaved != nil || !i.addition.Empty())
 	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
 	if inactive >= 0 {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"

@@ -35,7 +35,7 @@ type composed struct {
 	Environment         map[string]string
 	Ports, Volumes      []string
 	Profiles            []string
-	Restart             string
+	Restart, User       string
 	StopGracePeriod     string   `yaml:"stop_grace_period"`
 	PullPolicy          string   `yaml:"pull_policy"`
 	ReadOnly            bool     `yaml:"read_only"`
@@ -78,11 +78,11 @@ func TestComposeIsOfThisMachineAlone(t *testing.T) {
 			require.Regexp(t, `^127\.0\.0\.1:\d+:\d+$`, interpolated(port), name)
 		}
 		for _, v := range s.Volumes {
-			from, _, _ := strings.Cut(v, ":")
+			from, _, _ := strings.Cut(interpolated(v), ":")
 			if strings.HasPrefix(from, ".") {
 				_, err := os.Stat(filepath.Join(root, from))
 				require.NoError(t, err, name)
-				require.True(t, strings.HasSuffix(v, ":ro"), "%s: %s", name, v)
+				require.Equal(t, name != "folder", strings.HasSuffix(v, ":ro"), "only the watcher moves files; %s: %s", name, v)
 			} else {
 				require.Contains(t, c.Volumes, from, name)
 			}
@@ -109,7 +109,7 @@ func TestComposeConfiguresTheProgram(t *testing.T) {
 	needs := map[string][]string{
 		"migrate": {"postgres.url"}, "topics": config.Required(), "dedup": config.Required(),
 		"clean": {"kafka.brokers"}, "duplicates": {"kafka.brokers"}, "archive": {"postgres.url"},
-		"serve": {"kafka.brokers", "redis.addrs", "postgres.url", "http.listen"},
+		"serve": {"kafka.brokers", "redis.addrs", "postgres.url", "http.listen"}, "folder": {"kafka.brokers", "postgres.url"},
 	}
 	var ours []string
 	for name, s := range readComposition(t).Services {

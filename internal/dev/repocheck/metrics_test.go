@@ -43,7 +43,7 @@ func TestMetricsPage(t *testing.T) {
 				m.labels = append([]string{label}, m.labels...)
 			}
 		}
-		if strings.HasPrefix(name, "dedup_outbox_") || strings.HasPrefix(name, "dedup_inbox_") {
+		if strings.HasPrefix(name, "dedup_outbox_") || strings.HasPrefix(name, "dedup_inbox_") || strings.HasPrefix(name, "dedup_folder_") {
 			rows = &libraries
 		}
 		fmt.Fprintf(rows, "| `%s` | %s | %s | %s |\n", name, m.kind, strings.Join(m.labels, ", "), strings.TrimSpace(m.help+" "+notes[name]))
@@ -57,7 +57,7 @@ func TestMetricsPage(t *testing.T) {
 		"Verdicts are counted after the commit, so a record that Kafka delivers twice counts once. A series exists from startup, or from the assignment of its raw topic, unless the table says otherwise. "+
 		"On a port with tokens, series that name tenants [need a token](../serve.md#metrics-and-tokens)."+head+filter.String()+
 		"| `go_*`, `process_*`, `kafka_*` | | | Go runtime, process, and each session's Kafka client (label client_id) |\n"+
-		"\n## Outbox and inbox\n\nRelays and runners export these, not the filter. Every relay reports the gauges for the whole table, so use the maximum."+head+libraries.String())
+		"\n## Outbox and inbox\n\nRelays, runners and [folder watchers](../ingest.md#folders) export these, not the filter. Every relay reports the gauges for the whole table, so use the maximum."+head+libraries.String())
 }
 
 // readNotes reads lines of a name, a colon and a text.

@@ -1,0 +1,176 @@
+package send
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"dedupledger/internal/command/files"
+	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/wait"
+	"dedupledger/topics"
+)
+
+// Watcher is `dedup send --watch`.
+type Watcher struct {
+	files.Spool
+	sender
+	Settle time.Duration // between two scans
+	Log    *slog.Logger
+
+	seen    map[files.Version]int64 // waiting since, in Unix milliseconds
+	oldest  atomic.Int64            // of those times, or 0
+	acked   map[files.Version]bool  // of the claimed files
+	recheck time.Time               // of the sent files
+}
+
+// ScopeOf puts a file's folders in place of {1}, {2} and so on. An empty template gives no scope.
+func ScopeOf(template, name string) (topics.Scope, error) {
+	for i, folder := range strings.Split(name, "/")[:strings.Count(name, "/")] {
+		template = strings.ReplaceAll(template, fmt.Sprintf("{%d}", i+1), strings.ReplaceAll(folder, "{", "?"))
+	}
+	scope, err := topics.ParseScope(template)
+	if err != nil && template != "" {
+		return scope, fmt.Errorf("--scope gives %q: %w", template, topics.ErrScope)
+	}
+	return scope, nil
+}
+
+// Run sends files until ctx ends. It retries after every error but a ChoiceError.
+func (w *Watcher) Run(ctx context.Context, metrics prometheus.Registerer) error {
+	promauto.With(metrics).NewGaugeFunc(prometheus.GaugeOpts{Name: "dedup_folder_oldest_file_seconds", Help: "How long this watcher has seen its oldest unsent file, or 0."}, func() float64 {
+		now := time.Now().UnixMilli()
+		return float64(now-cmp.Or(w.oldest.Load(), now)) / 1000
+	})
+	problems := promauto.With(metrics).NewCounter(prometheus.CounterOpts{Name: "dedup_folder_errors_total", Help: "Files set aside, and failures to read a folder, move files or reach Kafka."})
+	w.Warn = func(err error) {
+		if err != nil {
+			problems.Inc()
+			w.Log.Warn("not all files can be sent", "error", err)
+		}
+	}
+	w.claimed, w.acked, w.Progress = w.Sending()+"/", map[files.Version]bool{}, func(string, int64, int64) {}
+	defer w.disconnect()
+	w.Log.Info("watching", "folder", w.In, "done", w.Done)
+	for ctx.Err() == nil {
+		if err := w.poll(ctx); errors.As(err, new(ChoiceError)) {
+			return err
+		} else if err != nil && ctx.Err() == nil {
+			w.Warn(err)
+			w.disconnect() // a client keeps the ID of a deleted topic
+		}
+		_ = wait.For(ctx, w.Settle)
+	}
+	return nil
+}
+
+// poll first sends what a crash or an error has left claimed.
+func (w *Watcher) poll(ctx context.Context) error {
+	settled := w.settled()
+	if err := w.connect(ctx); err != nil {
+		return clients.ExplainKafka(w.Config.Kafka, err)
+	}
+	if err := w.sendClaimed(ctx); err != nil {
+		return err
+	}
+	for _, folder := range slices.Sorted(maps.Keys(settled)) {
+		for batch := range slices.Chunk(settled[folder], chunkRecords) {
+			clear(w.acked)
+			w.Warn(files.Move(folder, w.Sending(), batch))
+			if err := cmp.Or(w.sendClaimed(ctx), ctx.Err()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// settled returns, by folder, the files that are as the last scan saw them. Their own times would
+// not do: clients preserve them, and a file server has another clock.
+func (w *Watcher) settled() map[string][]files.Version {
+	found, checked := map[string][]files.Version{}, 0
+	if time.Now().After(w.recheck) {
+		if found, checked = w.Grown(); len(found) == 0 {
+			w.recheck = time.Now().Add(time.Duration(checked) * 2 * time.Millisecond) // keeps the checks below 1 % of a core
+		}
+	}
+	var err error
+	found[w.Sending()], _ = w.Scan(w.Sending()) // only for their age
+	found[w.In], err = w.Scan(w.In)
+	w.Warn(err)
+	before, now, oldest := w.seen, time.Now().UnixMilli(), int64(0)
+	w.seen = make(map[files.Version]int64, len(found[w.In]))
+	for folder, list := range found {
+		found[folder] = slices.DeleteFunc(list, func(v files.Version) bool {
+			since := cmp.Or(before[v], now)
+			w.seen[v], oldest = since, min(since, cmp.Or(oldest, since))
+			return since == now || folder == w.Sending()
+		})
+	}
+	w.oldest.Store(oldest)
+	return found
+}
+
+// sendClaimed leaves no file claimed, unless it fails.
+func (w *Watcher) sendClaimed(ctx context.Context) error {
+	claimed, err := w.Scan(w.Sending())
+	if err != nil || len(claimed) == 0 {
+		return err
+	}
+	byScope := map[topics.Scope][]files.Version{}
+	for _, v := range claimed {
+		if scope, bad := ScopeOf(w.Scope, v.Name); bad != nil || !v.Regular {
+			err = cmp.Or(err, w.SetAside(v.Name, cmp.Or(bad, errors.New("a link, pipe or device")).Error()))
+		} else if !w.acked[v] {
+			byScope[scope] = append(byScope[scope], v)
+		}
+	}
+	for scope, list := range byScope {
+		if err := w.sendScope(ctx, scope, list); err != nil {
+			return err
+		}
+	}
+	if err != nil {
+		return err
+	} else if err = w.Finish(w.acked); err == nil {
+		w.Log.Info("sent", "files", len(w.acked), "topic", w.topic)
+	}
+	return err
+}
+
+func (w *Watcher) sendScope(ctx context.Context, scope topics.Scope, list []files.Version) (err error) {
+	w.Listing, w.report = &files.Listing{}, &Report{}
+	refused := w.nameScope(scope)
+	for _, v := range list {
+		if refused != nil {
+			w.skip(files.Source{File: v.Name}, refused)
+		} else {
+			w.Listing.Paths = append(w.Listing.Paths, w.claimed+v.Name)
+		}
+	}
+	if err := w.produceAll(ctx); err != nil {
+		return err
+	}
+	skipped := map[string]string{}
+	for _, s := range w.report.Skipped {
+		skipped[strings.TrimPrefix(s.File, w.claimed)] = s.Cause
+	}
+	for _, v := range list {
+		if cause, failed := skipped[v.Name]; failed {
+			err = cmp.Or(err, w.SetAside(v.Name, cause))
+		} else {
+			w.acked[v] = true
+		}
+	}
+	return err
+}
