@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -148,6 +149,7 @@ type candidate struct {
 	observe, noPayload bool
 	rank               rank
 	own                bool // it has the keys that the item already has
+	olderHash          bool // it stands for the row of those keys, should an earlier key version have made it
 }
 
 // rank says which of a record's live keys counts.
@@ -171,7 +173,7 @@ func (c *candidates) takeBest(ctx context.Context) error {
 	}
 	best := map[*item]*candidate{}
 	for _, of := range slices.Concat(live, rivals) {
-		if other := best[of.item]; other == nil || of.rank > other.rank || of.rank == other.rank && of.own {
+		if other := best[of.item]; other == nil || of.rank > other.rank || of.rank == other.rank && (of.own || of.olderHash && !other.own) {
 			best[of.item] = of
 		}
 	}
@@ -209,7 +211,7 @@ func (c *candidates) rivalsOf(live []*candidate) *candidates {
 	}
 	for _, of := range live {
 		switch own := (candidate{item: of.item, reg: *of.item.reg, own: true}); {
-		case of.rank == byEnvelope && len(own.reg.Keys) > 0:
+		case of.rank == byEnvelope && !of.olderHash && len(own.reg.Keys) > 0:
 			add(own, byEnvelope)
 		case of.reg.AnyIssuer && own.reg.Document.Kind != "":
 			add(own, byDocument)
@@ -239,10 +241,14 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 		return
 	}
 	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
+	of := candidate{item: it, observe: keyed.Observe, noPayload: keyed.NoPayload}
+	if covers(it.reg.Keys, &ledger.Keyed{Key: keyed.Key}) && olderHash(r, it.reg) { // a record always meets its own row
+		of.olderHash, of.observe, r.OtherMode, wrong = true, it.observe, false, false
+	}
 	lookUp := func(keys []ledger.Key, hashMode string, by rank) {
 		lookup := *r
-		lookup.Keys, lookup.HashMode = keys, hashMode
-		c.lookups, c.of = append(c.lookups, lookup), append(c.of, candidate{it, *r, keyed.Observe, keyed.NoPayload, by, false})
+		lookup.Keys, lookup.HashMode, of.reg, of.rank = keys, hashMode, *r, by
+		c.lookups, c.of = append(c.lookups, lookup), append(c.of, of)
 	}
 	sound := slices.DeleteFunc(slices.Clone(r.Keys), func(k ledger.Key) bool {
 		unchanged := hasKey(it.reg.Keys, k.Key)
@@ -299,9 +305,14 @@ func covers(keys []ledger.Key, keyed *ledger.Keyed) bool {
 	return !slices.ContainsFunc(keyed.Aliases, func(alias string) bool { return !hasKey(keys, alias) })
 }
 
-// samePreset is false if preset: hub has changed how a record is hashed or judged.
+// samePreset is false if preset: hub or its key version has changed how a record is hashed or judged.
 func samePreset(a, b *ledger.Registration) bool {
-	return a.Document.Kind == b.Document.Kind && strings.HasPrefix(a.HashMode, msgkey.HashIdentity) == strings.HasPrefix(b.HashMode, msgkey.HashIdentity)
+	return a.Document.Kind == b.Document.Kind && docalias.PresetHash(a.HashMode) == docalias.PresetHash(b.HashMode)
+}
+
+// olderHash reports whether was is hashed as before key version 5, and otherwise keyed like is.
+func olderHash(was, is *ledger.Registration) bool {
+	return docalias.PresetHash(is.HashMode) == msgkey.HashDocument && was.HashMode != is.HashMode && (was.Document.Kind == "") == (is.Document.Kind == "")
 }
 
 // asBatch returns the candidates as items, for the cache lookup.

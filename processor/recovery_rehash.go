@@ -3,6 +3,7 @@ package processor
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -30,8 +31,9 @@ func (k keyerAt) Key(s topics.Scope, value []byte, header func(string, int) ([]b
 // Without them, every equivalent resend would be reviewed.
 type rehasher struct {
 	decoder decoder
+	ledger  PayloadFinder // may be nil
 	fixed   bool
-	err     error // the first *schemaError; it fails the recovery
+	err     error // the first one fails the recovery
 }
 
 // fill sets the canonical hash of an output. Outputs keep the raw record's key, value and headers.
@@ -48,6 +50,30 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	if h.decoder.keyer = now; ledger.IsShared(to.Key.Scope) && ledger.IsDocumentKey(to.Key.Key) && keyed.Document.Kind == "" { // an imported row can be dated before the preset
 		keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
 	}
+	if h.err == nil && to.Verdict == ledger.Drift && keyed.Document.Kind != "" {
+		keyed, h.err = h.likeRow(ctx, to, keyed, out, scope)
+	}
 	to.HashMode, to.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256
 	to.Document = ledger.Document{Kind: keyed.Document.Kind, Number: keyed.Document.Number, Envelope: cmp.Or(to.Document.Envelope, keyed.Document.Envelope)}
+}
+
+// likeRow hashes a version as its stored row is hashed. The time of an imported row does not tell its key version.
+func (h *rehasher) likeRow(ctx context.Context, to *ledger.RecoveredOutput, guess ledger.Keyed, out *kgo.Record, scope topics.Scope) (ledger.Keyed, error) {
+	history, ok := h.decoder.keyer.(RuleHistory)
+	if !ok || h.ledger == nil || len(history.EarlierRules()) == 0 {
+		return guess, nil
+	}
+	for _, rules := range slices.Concat([]topics.EarlierRules{{Keyer: h.decoder.keyer}}, history.EarlierRules()) {
+		d := decoder{input: h.decoder.input, keyer: rules.Keyer}
+		other, err := d.key(ctx, out, scope, h.fixed)
+		if err != nil || other.Document.Kind == "" || other.HashMode == guess.HashMode {
+			continue
+		}
+		row := ledger.Registration{Keys: []ledger.Key{to.Key}, HashMode: other.HashMode, Document: other.Document, AnyPayload: true, AnyIssuer: true}
+		if live, err := h.ledger.SamePayload(ctx, []ledger.Registration{row}); err != nil || len(live) > 0 {
+			return other, err
+		}
+		break
+	}
+	return guess, nil
 }

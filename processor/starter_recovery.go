@@ -33,7 +33,7 @@ func (s *starter) startRecovery(p *part, l recoveryRange) {
 }
 
 func (s *starter) newRehasher(topic string) rehasher {
-	return rehasher{decoder: decoder{input: s.cfg.Input, keyer: s.cfg.Keyer, values: valuesOf(s.cfg.Values, topic, false)}, fixed: s.router.routes[topic].Fixed()}
+	return rehasher{decoder: decoder{input: s.cfg.Input, keyer: s.cfg.Keyer, values: valuesOf(s.cfg.Values, topic, false)}, ledger: s.cfg.Ledger.Previous, fixed: s.router.routes[topic].Fixed()}
 }
 
 // recoveryPartitions returns the output partitions to read: those in use now,

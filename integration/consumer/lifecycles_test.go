@@ -49,7 +49,7 @@ func purchaseOrders(id string, p purpose, value int, e envelope) []byte {
 func payment(id string, _ purpose, amount int, e envelope) []byte { return x12Payment(id, amount, e) }
 
 func claims(id string, _ purpose, amount int, e envelope) []byte {
-	return x12("HC", "837", e, "BHT*0019*00*"+id+"*20261201*"+e.time(), fmt.Sprint("CLM*1*", amount))
+	return x12("HC", "837", e, "BHT*0019*00*"+id+"*20261201*"+e.time(), fmt.Sprint("CLM*", id, "*", amount))
 }
 
 // lifecycle builds one story.

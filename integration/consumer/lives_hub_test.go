@@ -31,6 +31,11 @@ type lifeHub struct {
 	current bool // the program has the commands that release 0.6.0 lacks
 	tenants []*tenant
 	sent    []*arrival
+	items   map[int64]bool // the offsets that have had an open item
+
+	// The program at this path activates the rules before round movesIn, so the hub has its key version.
+	activator string
+	movesIn   int
 
 	id      rig.ID
 	db      *devservices.Database
@@ -42,13 +47,14 @@ type lifeHub struct {
 // live takes a backup before one round, and restores it after another.
 func (h *lifeHub) live(path string, backUp, restore int) {
 	h.install(path)
+	h.items = map[int64]bool{}
 	var backup *devservices.Database
 	for h.round = range rounds {
 		if h.current = h.round >= h.olderRounds; h.round == h.olderRounds {
 			h.upgrade()
 		}
 		require.NoError(h.t, h.config().Write(h.program.Config))
-		h.command("config", "activate", "--reason", fmt.Sprint("round ", h.round))
+		h.activate()
 		if h.round == 0 && h.current {
 			h.importHistory()
 		}
@@ -57,14 +63,30 @@ func (h *lifeHub) live(path string, backUp, restore int) {
 		}
 		h.serve()
 		if h.round == restore {
-			require.NoError(h.t, h.db.Drop(h.t.Context()))
-			h.db = h.copyOf(backup, h.db.Name)
-			require.NoError(h.t, backup.Drop(h.t.Context()))
-			require.NoError(h.t, h.program.Migrate(h.t.Context(), h.db.OwnerURL))
+			h.restore(backup)
 			h.serve()
 		}
 	}
 	h.t.Logf("%d tenants sent %d copies; the backup of round %d was restored in round %d", len(h.tenants), len(h.sent), backUp, restore)
+}
+
+func (h *lifeHub) restore(backup *devservices.Database) {
+	require.NoError(h.t, h.db.Drop(h.t.Context()))
+	h.db = h.copyOf(backup, h.db.Name)
+	require.NoError(h.t, backup.Drop(h.t.Context()))
+	require.NoError(h.t, h.program.Migrate(h.t.Context(), h.db.OwnerURL))
+}
+
+func (h *lifeHub) activate() {
+	p := h.program
+	if h.round < h.movesIn {
+		p.Path = h.activator
+	}
+	said, err := p.Command(h.t.Context(), "config", "activate", "--reason", fmt.Sprint("round ", h.round))
+	require.NoError(h.t, err)
+	if h.activator != "" {
+		require.Equal(h.t, h.round == h.movesIn, strings.Contains(said, "Key version"), said)
+	}
 }
 
 func (h *lifeHub) install(path string) {
@@ -261,6 +283,8 @@ func (h *lifeHub) readItems() {
 	var open []int64
 	require.NoError(h.t, conn.QueryRow(h.t.Context(), `select array(select origin_offset from dedup_sighting where state = 'open' and status <> 'INVALID')`).Scan(&open))
 	for _, a := range h.sent {
-		a.open = slices.Contains(open, a.Offset)
+		if a.open = slices.Contains(open, a.Offset); a.open {
+			h.items[a.Offset] = true
+		}
 	}
 }

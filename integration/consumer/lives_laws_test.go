@@ -83,6 +83,7 @@ func (l *laws) forbid(broken bool, law string, a *arrival) {
 func (l *laws) decided(a *arrival, out *kgo.Record, clean bool) {
 	h := headersOf(out)
 	l.note(a, h["dedup-status"], h["dedup-reason"], h["dedup-namespace"])
+	a.output = h
 	passes := h["dedup-status"] == "NEW" || h["dedup-reason"] == "correction"
 	rejected := l.shared(a, a.of.rejected)
 	wanted := slices.ContainsFunc(rejected, func(d delivery) bool { return d.value == a.value })

@@ -49,8 +49,9 @@ type arrival struct {
 	flow    string
 	purpose purpose
 	value   int
-	routine bool // it must not need a person
-	open    bool // it has a review item
+	routine bool              // it must not need a person
+	open    bool              // it has a review item
+	output  map[string]string // its headers
 }
 
 func drawTenant(seed uint64) *tenant {
@@ -81,7 +82,8 @@ func (n *tenant) rules(round int) (text string) {
 
 func invoiceTo(id string, _ purpose, account int, e envelope) []byte {
 	means := fmt.Sprintf("<a:PaymentMeans><a:PayeeFinancialAccount><b:ID>DE%020d</b:ID></a:PayeeFinancialAccount></a:PaymentMeans>", account)
-	return []byte(strings.Replace(string(peppolInvoice(id, 119, e)), "<a:LegalMonetaryTotal>", means+"<a:LegalMonetaryTotal>", 1))
+	issued := fmt.Sprintf("</b:IssueDate><b:IssueTime>08:%02d:00Z</b:IssueTime>", e.minute%60)
+	return []byte(strings.NewReplacer("<a:LegalMonetaryTotal>", means+"<a:LegalMonetaryTotal>", "</b:IssueDate>", issued).Replace(string(peppolInvoice(id, 119, e))))
 }
 
 // drawRound adds documents, and copies of the known ones.
@@ -123,7 +125,7 @@ func (p *paper) add(why purpose, value int, routine bool) *arrival {
 
 // livesGoneWrong runs the lives of all seeds, and returns the broken laws by name. The program at
 // path runs the first rounds, and this one the others.
-func livesGoneWrong(t *testing.T, path string, olderRounds int) map[string][]string {
+func livesGoneWrong(t *testing.T, path string, olderRounds int, prepare ...func(*lifeHub)) map[string][]string {
 	t.Helper()
 	found := map[string][]string{}
 	for first, end := *firstSeed, *firstSeed+*seeds; first < end; first += tenantsPerHub {
@@ -132,6 +134,9 @@ func livesGoneWrong(t *testing.T, path string, olderRounds int) map[string][]str
 			h := &lifeHub{t: t, laws: laws{olderRounds: olderRounds, vanJoins: 1 + random.IntN(rounds-3), found: found}}
 			for seed := first; seed < min(first+tenantsPerHub, end); seed++ {
 				h.tenants = append(h.tenants, drawTenant(seed))
+			}
+			for _, change := range prepare {
+				change(h)
 			}
 			restore := 2 + random.IntN(rounds-3)
 			h.live(path, random.IntN(restore), restore)

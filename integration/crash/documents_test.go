@@ -37,7 +37,7 @@ var versions = []version{
 	{true, 6, 3, ledger.Drift, ledger.ReasonCorrection},
 	{true, 6, 4, ledger.Drift, ledger.ReasonRepeated},
 	{false, 5, 1, ledger.Seen, ""},
-	{false, 7, 5, ledger.Drift, "hash." + msgkey.HashIdentity}, // undeclared, so it goes to review
+	{false, 7, 5, ledger.Drift, "hash." + msgkey.HashDocument}, // undeclared, so it goes to review
 	{true, 8, 6, ledger.Drift, ledger.ReasonCorrection},
 	{false, 7, 7, ledger.Drift, ledger.ReasonRepeated},
 	{true, 8, 8, ledger.Drift, ledger.ReasonRepeated},

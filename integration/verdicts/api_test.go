@@ -239,7 +239,7 @@ func TestAWithdrawnInvoiceIsNeitherForgottenNorDoubledByARestore(t *testing.T) {
 	cases, err := parseCases(`case
 		preset hub
 		send invoice.ubl @flow=as2               -> SEEN
-		send invoice.ubl @flow=as2 total=1       -> DRIFT hash.body/3
+		send invoice.ubl @flow=as2 total=1       -> DRIFT hash.body/4
 		send invoice.ubl @flow=sftp @partition=1 -> NEW`)
 	require.NoError(t, err)
 	r, s := newRun(t, &cases[0], postgres), newServer(t)

@@ -140,7 +140,7 @@ func (c *verdictCase) differ(want string) {
 
 // underPreset returns the case as the preset must decide it. It needs no alias, and has its own hash.
 func (c *verdictCase) underPreset() *verdictCase {
-	spelling := strings.NewReplacer(" alias", "", "hash.body/1", "hash.body/3", "hash.body/2", "hash.body/3")
+	spelling := strings.NewReplacer(" alias", "", "hash.body/1", "hash.body/4", "hash.body/2", "hash.body/4")
 	hub := verdictCase{title: c.title, hub: true}
 	for _, s := range c.sends {
 		if !strings.Contains(s.flow, "extractors") {

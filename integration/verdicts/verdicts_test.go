@@ -118,7 +118,7 @@ func TestAReleaseStaysTheLastDeliveryAfterARecovery(t *testing.T) {
 		preset hub
 		send order.edi control=1                        -> NEW
 		send order.edi control=2 quantity=10 function=5 -> DRIFT correction
-		send order.edi control=3 quantity=30            -> DRIFT hash.body/3 +review
+		send order.edi control=3 quantity=30            -> DRIFT hash.body/4 +review
 		release 3 -> sent version-of=1
 		send order.edi control=4 quantity=30            -> DRIFT drift.repeated`)
 	require.NoError(t, err)

@@ -12,8 +12,10 @@ import (
 
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/audit/records"
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // lookUp asks the ledger about r. A stored hash says nothing once the hash mode or the program
@@ -100,7 +102,9 @@ func (s *Service) equalToday(ctx context.Context, r *state.Resend, topic string,
 	if reg.Reason == topics.CodeRegistryUnavailable {
 		return nil, errNoSchema()
 	}
-	if len(reg.Keys) > 0 {
+	// Under a later key version than its row's, only the stored hashes can tell.
+	newer := docalias.PresetHash(reg.HashMode) == msgkey.HashDocument && docalias.PresetHash(r.Document.Mode) == msgkey.HashIdentity
+	if len(reg.Keys) > 0 && (!newer || r.Document.Kind == "") {
 		equal = new(reg.HashMode == r.Document.Mode && hex.EncodeToString(reg.CanonicalSHA256[:]) == r.Document.Canonical)
 	}
 	return equal, nil

@@ -19,16 +19,18 @@ func (s *Service) findRows(ctx context.Context, rec kgo.Record, r *state.Resend,
 	rows := documentRows{ledger: s.cfg.Planner.Ledger}
 	rec.Topic = r.Raw.Topic
 	own, err := s.cfg.Choose(ctx, &rows, &rec, ledger.Origin{})
-	for _, row := range append(rows.live, own) {
+	dated := *reg
+	for _, row := range append([]ledger.Registration{own}, rows.live...) { // a live row knows its hash better
 		switch {
 		case row.Document.Kind == "":
 		case row.Keys[0].Scope != r.Scope || row.Keys[0].Key != r.Key:
 			elsewhere = append(elsewhere, state.Row{Scope: row.Keys[0].Scope, Key: row.Keys[0].Key})
-		case reg.Document.Kind != "":
+		case reg.Document.Kind != "", ledger.IsShared(r.Scope):
 			*reg = row
-		case ledger.IsShared(r.Scope): // an imported row can be dated before the preset
-			*reg, r.KeyedAt = row, time.Time{}
 		}
+	}
+	if reg.HashMode != dated.HashMode || reg.Document.Kind != dated.Document.Kind { // an imported row can be dated before its rules
+		r.KeyedAt = time.Time{}
 	}
 	return elsewhere, err
 }

@@ -1,12 +1,12 @@
 package docalias
 
-import (
-	"strings"
-)
+import "strings"
 
 // Kinds say what a record does to its document. The ledger stores them, and dedup_follows_1 reads them.
 const (
 	Original     = "original"
+	Blanket      = "blanket"      // an original blanket order
+	Release      = "release"      // of a blanket order, without a number of its own
 	Shipment     = "shipment"     // an original ship notice, which may be cancelled and issued anew
 	Change       = "change"       // an order change, which is of no use without its order
 	Cancellation = "cancellation" // of the whole document
@@ -32,4 +32,18 @@ func Declares(kind string) bool { return kind == Change || kind == Cancellation 
 func Overtakes(delivered, change, now int64) bool {
 	const skew = 5 * 60_000
 	return change > 0 && change+skew < min(delivered, now) && delivered < now+skew
+}
+
+// IsOriginal reports whether a kind is Original, or one of its special cases.
+func IsOriginal(kind string) bool { return kind == Original || kind == Blanket || kind == Release }
+
+// PrecedesRelease reports whether a release may still follow a version of this kind.
+func PrecedesRelease(kind string) bool { return kind == Blanket || kind == Change }
+
+// PresetHash returns a stored hash mode without its ignored paths if only the preset has it, and otherwise "".
+func PresetHash(mode string) string {
+	if name, _, _ := strings.Cut(mode, "-"); name == "body/3" || name == "body/4" {
+		return name
+	}
+	return ""
 }

@@ -23,7 +23,7 @@ var advices = []struct {
 }{
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
-	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, adjustment or call-off. Release it if so, and dismiss it if it is a resend."}},
+	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
 	{codes(Changed), Advice{"Same number, but the file differs", compareFirst}},
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareFirst}},
@@ -51,6 +51,7 @@ var advices = []struct {
 	{codes(`key\.not_found|.*\.(unknown_root|missing_key|no_isa)`), Advice{"The flow cannot read this format", "Send a dedup-key header, or add an extractor to the flow and redrive these."}},
 	{codes(`empty_payload`), Advice{"The payload is empty", "Find out why the gateway sends empty records, then dismiss these."}},
 	{codes(`.*\.not_supported`), Advice{"The ledger's key version cannot read this format", "Activate the latest key version, then redrive these."}},
+	{codes(`p7m\.compressed`), Advice{"The file is compressed by AS2", "Have the gateway unpack it and send it again, then dismiss these."}},
 	{codes(`payload\.(gzip|zip|avro)`), Advice{"The payload is packed or binary", "Unpack it before producing it, send a dedup-key header, or add the content extractor and redrive these."}},
 	{codes(`avro\..*|.*protobuf`), Advice{"The value cannot be decoded with its schema", "Check schema_registry.url and the producer's serializer, or take the key from a header. Then redrive these."}},
 	{codes(`container\..*`), Advice{"The container is too large or too deeply nested to open", "Unpack it before producing it, then dismiss these."}},

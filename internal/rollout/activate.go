@@ -215,12 +215,8 @@ func (a *Activation) Print(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "the rules of this configuration (fingerprint %s) are the active ones\n", a.Fingerprint)
 		return err
 	}
-	was := a.Was
-	if was == "" {
-		was = "none"
-	}
 	t := table.New(w) // Flush returns any write error
-	_, _ = fmt.Fprintf(t, "fingerprint %s, previously active: %s\n", a.Fingerprint, was)
+	_, _ = fmt.Fprintf(t, "fingerprint %s, previously active: %s\n", a.Fingerprint, cmp.Or(a.Was, "none"))
 	for _, d := range a.Differences {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
@@ -264,11 +260,12 @@ func (a *Activation) printLookup(w io.Writer) {
 		_, _ = fmt.Fprintf(w, "Key version %d replaces version %d.\n", a.KeyVersion, a.WasKeyVersion)
 		if a.WasKeyVersion < int(msgkey.Version3) {
 			_, _ = fmt.Fprintln(w, "The default hash mode changes from raw to body.")
-		} else {
+		} else if a.WasKeyVersion == int(msgkey.Version3) {
 			_, _ = fmt.Fprintln(w, "The alias document now follows each document's type, so declared changes pass as corrections (docs/documents.md).\n"+
 				"A changed 810, 850, 856 or EDIFACT message still meets its stored original; a changed 820, 835, 210 or 880 does not.\n"+
 				"To hold redated XML invoices too, set invoice_date: year.")
 		}
+		_, _ = fmt.Fprintln(w, version5)
 	}
 	if a.Replaced > 0 && a.movesPreset {
 		_, _ = fmt.Fprintf(w, "Until %s, old keys still count: resends are held, versions join their documents, and a reused control number goes to review.\n"+

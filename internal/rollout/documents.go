@@ -44,9 +44,17 @@ func (a *Activation) printDocuments(w io.Writer) {
 	if len(a.StillObserved) > 0 {
 		_, _ = fmt.Fprintf(w, "Still observed: %s. A document that came only there passes again on an enforced channel.\n", someOf(a.StillObserved))
 	}
-	if len(a.Groups) > 0 || len(a.Enforced)+len(a.StillObserved) == 0 {
+	if len(a.Groups) > 0 || len(a.Enforced)+len(a.StillObserved) == 0 && (a.KeyVersion == 0 || len(a.Differences) > 0) {
 		_, _ = fmt.Fprintln(w, "Where a document's key changes, another payload under its old key goes to review, also through the API.\n"+
 			"If the old key joined different documents, name the flows with --wrong-keys, so that those pass.\n"+
 			"For a type that changes its class, or a message without a number, another payload under a changed key is NEW.")
 	}
 }
+
+// version5 is what an activation says when it moves a ledger to that key version.
+const version5 = `Under preset: hub, known documents keep their rules. For new ones, version 5 changes this:
+  A repaired creation time, or one in another format or zone, is a change.
+  The first release after a blanket order (BEG02 RL) passes as its version.
+  Equal claims under a new BHT03 go to review, as does an IDoc invoice, order or ship notice that is issued again.
+  A single document among MIME attachments has its own key.
+  A malformed XML document is INVALID even with a dedup-key.`

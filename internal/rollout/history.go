@@ -71,13 +71,13 @@ func (c *change) risk(what, remedy string) error {
 }
 
 // checkReleases refuses while filters of older releases run, because they continue for two
-// seconds after they are fenced. Their connections are named after an older key version.
+// seconds after they are fenced. Their connections are named after a key version before 4.
 func (c *change) checkReleases(ctx context.Context, l Activator) error {
 	if c.set == nil {
 		return nil
 	}
 	var fingerprints []string
-	for v := msgkey.Version1; v < msgkey.CurrentVersion(); v++ {
+	for v := msgkey.Version1; v < msgkey.Version4; v++ {
 		fingerprints = append(fingerprints, c.was.At(v).Fingerprint())
 	}
 	n, err := l.FiltersWith(ctx, fingerprints)

@@ -119,5 +119,8 @@ func (m *KeyRules) differences(active *ledger.Rules) ([]string, error) {
 		name := map[bool]string{true: rules.PresetHub, false: rules.PresetNone}
 		return []string{fmt.Sprintf("preset is %s here and %s in the active rules", name[is], name[!is])}, nil
 	}
-	return m.definition.At(version).Differences(theirs), nil
+	if version < msgkey.CurrentVersion() {
+		m = &m.older[version-msgkey.Version1]
+	}
+	return m.definition.Differences(theirs), nil
 }

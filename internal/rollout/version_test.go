@@ -134,7 +134,7 @@ func TestMovingAChangeStreamFromVersion3IsWarnedOf(t *testing.T) {
 	const config = "flows: [{match: '*:*', extractors: [debezium, header]}]"
 	_, _, m := configured(t, config)
 	for scheme, warnings := range map[string]int{msgkey.Debezium: 1, "hdr": 0} {
-		l := ledgerWith(m.older[len(m.older)-1].rules())
+		l := ledgerWith(m.older[msgkey.Version3-msgkey.Version1].rules())
 		l.live = []ledger.LiveKeys{{Scope: "shop:orders", Flow: "orders", Scheme: scheme, Count: 1}}
 		a, err := l.activate(t, config, false)
 		require.NoError(t, err)

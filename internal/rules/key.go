@@ -1,11 +1,13 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -61,6 +63,7 @@ type reading struct {
 	document msgkey.Found // the alias of that name
 	aliases  []string
 	envelope string // the key that has chosen a numbered document's class
+	idoc     bool   // the key is that of an IDoc
 	number   string // the key that asEnvelope has replaced, or ""
 }
 
@@ -89,6 +92,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 		if m.Enclosed != nil && c.own.Key != "" && !isSendersID(&found) {
 			found, code = c.own, ""
 		}
+		code = cmp.Or(c.damage, code)
 	}
 	if code != "" {
 		return flow.withoutKey(m, code)
@@ -127,8 +131,9 @@ func (f *Flow) keyMessage(read *reading, m *msgkey.Message, found msgkey.Found, 
 	if !read.noHash || len(f.HashIgnore) > 0 { // which can add an alias
 		f.addHash(&keyed, m, found.Extractor, c)
 		f.applyClass(&keyed, m, read.document)
+		f.addIDocBody(&keyed, c.idoc)
 	}
-	read.aliases = keyed.Aliases
+	read.aliases, read.idoc = keyed.Aliases, found.Extractor == msgkey.IDoc
 	return keyed
 }
 
@@ -182,4 +187,21 @@ func (k Keyer) LedgerScope(s topics.Scope, key string) string {
 		return s.String()
 	}
 	return flow.LedgerScopeOf(key)
+}
+
+// extract finds the primary key of m. If m is a container and the key version opens it,
+// m holds its content afterwards.
+func (f *Flow) extract(m *msgkey.Message) (msgkey.Found, msgkey.Code) {
+	if f.with.Version < container.Since {
+		return f.chain.Extract(m)
+	}
+	return container.Extract(f.chain, f.Extractors, m)
+}
+
+// attempts is extract with every extractor, for diagnostics.
+func (f *Flow) attempts(m *msgkey.Message) []msgkey.Attempt {
+	if f.with.Version < container.Since {
+		return f.chain.Attempts(m)
+	}
+	return container.Attempts(f.chain, m)
 }

@@ -1,11 +1,15 @@
 package rules
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"dedupledger/internal/docalias"
+	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -17,21 +21,33 @@ type content struct {
 	msgkey.Identity
 	own     msgkey.Found // the key that its format gives it; zero for another format
 	decided Decision     // by that key
+	idoc    string       // the key of an IDoc
+	damage  msgkey.Code  // why no other key may stand in: it would hold back the complete document
 }
 
 // identify reads the content of a record for which the flow's extractors have returned found and code.
 func (f *Flow) identify(m *msgkey.Message, found *msgkey.Found, code msgkey.Code) (c content) {
+	v5, noSOAP := f.with.Version >= msgkey.Version5, code == msgkey.AS4NoSOAPPart
+	read := slices.Contains(msgkey.DocumentFormats(), found.Extractor) || v5 && found.Extractor == msgkey.IDoc
+	if v5 && !read && m.Enclosed == nil && found.Extractor != msgkey.AS4 {
+		m.Enclosed = container.Attached(f.formats, m)
+	}
 	switch {
 	case m.Enclosed != nil && !strings.HasPrefix(string(code), msgkey.Header+".") && !strings.HasPrefix(string(code), "container."):
 		m = m.Enclosed
 		c.own, code = f.formats.Extract(m)
 	case code != "":
-	case slices.Contains(msgkey.DocumentFormats(), found.Extractor):
+	case read:
 		c.own = *found
 	default:
 		c.own, code = f.formats.Extract(m)
 	}
-	if code == "" {
+	switch {
+	case v5 && code == msgkey.XMLNotWellFormed && m.HasDocumentRoot(), v5 && noSOAP && code != "" && code != msgkey.KeyNotFound:
+		c.damage = code
+	case c.own.Extractor == msgkey.IDoc:
+		c.idoc, c.own = c.own.FullKey(), msgkey.Found{}
+	case code == "":
 		c.decided = f.Decide(c.own.FullKey())
 		c.Identity = f.formats.WithClasses(c.decided.Classes).Identify(m, &c.own)
 	}
@@ -61,7 +77,7 @@ func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found
 	if read.envelope = c.own.FullKey(); !read.noHash {
 		f.addHash(&keyed, m, "", c)
 	}
-	if c.Declared && keyed.OnDrift != ledger.DriftPass && strings.HasPrefix(keyed.HashMode, msgkey.HashIdentity) { // as in applyClass
+	if c.Declared && keyed.OnDrift != ledger.DriftPass && docalias.PresetHash(keyed.HashMode) != "" { // as in applyClass
 		keyed.OnDrift = ledger.DriftDeclared
 	}
 	f.addSendersID(&keyed, m, found)
@@ -71,6 +87,7 @@ func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found
 			f.addSendersID(&keyed, m, &alias)
 		}
 	}
+	f.addBody(&keyed, m, found, c)
 	return keyed
 }
 
@@ -121,7 +138,10 @@ func (f *Flow) addSendersID(keyed *ledger.Keyed, m *msgkey.Message, id *msgkey.F
 	if slices.Contains(keyed.Aliases, alias) {
 		return
 	}
-	keyed.Aliases = append(keyed.Aliases, alias)
+	// An alias has its document's window. A shorter one says that the sender reuses its IDs.
+	if d.Window >= keyed.Key.Window || d.WindowRule.At == builtinPlace() || !d.WindowRule.Key.Set {
+		keyed.Aliases = append(keyed.Aliases, alias)
+	}
 	if m.Header != nil && keyed.Both {
 		if _, registered := m.Header(topics.HeaderAttempt, 0); registered { // by its own gateway
 			return
@@ -132,7 +152,7 @@ func (f *Flow) addSendersID(keyed *ledger.Keyed, m *msgkey.Message, id *msgkey.F
 	lookFirst(keyed, asFallback(plain))
 }
 
-// addBody completes the keys of a message without a number.
+// addBody completes the keys of a message that its number does not identify, or that has none.
 func (f *Flow) addBody(keyed *ledger.Keyed, m *msgkey.Message, found *msgkey.Found, c *content) {
 	if c.Report != "" && found.Extractor == c.own.Extractor {
 		keyed.Key.Key = f.with.Version.Shorten(strings.ReplaceAll(keyed.Key.Key, "~", "/") + "/sha256:" + c.Report)
@@ -140,8 +160,25 @@ func (f *Flow) addBody(keyed *ledger.Keyed, m *msgkey.Message, found *msgkey.Fou
 	if c.Body == "" || len(keyed.Aliases) == ledger.MaxAliases {
 		return
 	}
-	if m.Header != nil && split.Number(m.Header, split.HeaderRepeat) > 0 { // equal parts of one batch may have the same bytes
+	if c.Key == "" && m.Header != nil && split.Number(m.Header, split.HeaderRepeat) > 0 { // equal parts of one batch may have the same bytes
 		c.Body += "/part:" + strconv.Itoa(split.Number(m.Header, split.HeaderRepeat))
 	}
 	keyed.Aliases = append(keyed.Aliases, f.with.Version.Shorten(c.Body))
+}
+
+// addIDocBody lets a hashed invoice, order or ship notice meet its equal under another DOCNUM. The hash
+// then includes the record's ID, so a resend stays SEEN, and a match by the body alone is DRIFT.
+func (f *Flow) addIDocBody(keyed *ledger.Keyed, idoc string) {
+	if idoc == "" || !strings.HasPrefix(keyed.HashMode, msgkey.HashBody) || len(keyed.Aliases) == ledger.MaxAliases {
+		return
+	}
+	fields := strings.Split(strings.TrimPrefix(idoc, msgkey.IDoc+":"), "/")[:3] // sender, recipient and type
+	ids := slices.DeleteFunc(append([]string{keyed.Key.Key}, keyed.Aliases...), ledger.NamesEnvelope)
+	if len(ids) > 1 || !slices.Contains([]string{"INVOIC", "ORDERS", "DESADV"}, fields[2]) { // a resend may keep either ID
+		return
+	}
+	body := fmt.Sprintf("%s%s/%.16x", docalias.BodyPrefix, strings.Join(fields, "/"), keyed.CanonicalSHA256)
+	keyed.Aliases = append(keyed.Aliases, f.with.Version.Shorten(body))
+	keyed.HashMode = msgkey.HashDocument + keyed.HashMode[len(msgkey.HashDocument):]
+	keyed.CanonicalSHA256 = sha256.Sum256(append(keyed.CanonicalSHA256[:], append(ids, keyed.Key.Key)[0]...))
 }

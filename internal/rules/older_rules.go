@@ -27,7 +27,7 @@ func (k Keyer) addOlder(keyed *ledger.Keyed, read *reading, of topics.Scope, val
 }
 
 // At returns a Keyer for the copies of a row that was first seen at a time. A document stays with the
-// rules that made its row when a hub moves to the preset or back, because their hashes differ.
+// rules that made its row when a hub moves to the preset or back, or to key version 5, because their hashes differ.
 func (k Keyer) At(firstSeen time.Time) Keyer {
 	k.firstSeen = firstSeen
 	return k
@@ -40,7 +40,7 @@ func (k Keyer) KeyAt(firstSeen time.Time, s topics.Scope, value []byte, header f
 
 // rules returns the set that keys a scope's records.
 func (k Keyer) rules(s topics.Scope) *Set {
-	if then := k.setAt(s, k.firstSeen); then.preset.Hub != k.set.Preset().Hub {
+	if then := k.setAt(s, k.firstSeen); then.preset.Hub != k.set.Preset().Hub || then.preset.Hub && then.version != k.set.Version() {
 		return then
 	}
 	return k.set.inUse()
@@ -68,7 +68,7 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 	if key != "" && key != was.Key.Key && docalias.Is(was.Key.Key) && !slices.Equal(then.Decide(read.envelope).Classes, now.Decide(read.envelope).Classes) {
 		return // the type has another class, because its number did not tell its documents apart
 	}
-	if s.preset.Hub != s.active.preset.Hub {
+	if s.preset.Hub != s.active.preset.Hub || s.version != s.active.version && key == was.Key.Key && (read.idoc || NamesBatch(key)) {
 		lookFirst(was, asFallback(*was))
 	}
 	if !ledger.IsDocumentKey(was.Key.Key) && !slices.ContainsFunc(was.Aliases, ledger.IsDocumentKey) {

@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 func presetSet(t *testing.T, flows ...Rule) *Set {
@@ -31,7 +32,7 @@ func presetKey(k Keyer, flow, kind, bgm string) ledger.Keyed {
 // Ledgers store these, so they must never change.
 func TestKeysAndHashesOfThePreset(t *testing.T) {
 	t.Parallel()
-	k := NewKeyer(presetSet(t))
+	k := NewKeyer(presetSet(t).At(msgkey.Version4))
 	var got string
 	for _, keyed := range []ledger.Keyed{
 		presetKey(k, "as2", "INVOIC", "380+7+9"), presetKey(k, "test", "ORDCHG", "230+7+4"),

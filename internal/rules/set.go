@@ -232,7 +232,11 @@ type chains struct {
 func (f *Flow) compileChains() *chains {
 	c := &chains{}
 	c.key, _ = f.with.NewChain(f.Extractors...)
-	c.formats, _ = f.with.NewChain(msgkey.DocumentFormats()...)
+	formats := msgkey.DocumentFormats()
+	if f.with.Version >= msgkey.Version5 {
+		formats = append(formats, msgkey.IDoc)
+	}
+	c.formats, _ = f.with.NewChain(formats...)
 	c.sbdh, _ = f.with.NewChain(msgkey.SBDH)
 	for _, name := range f.Aliases {
 		alone, _ := f.with.NewChain(name)

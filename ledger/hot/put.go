@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 )
 
@@ -118,7 +118,7 @@ func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) i
 	if limit > 0 {
 		left = min(left, limit)
 	}
-	if !f.Closed && strings.HasPrefix(f.HashMode, "body/3") || ledger.IsShared(f.Scope) {
+	if !f.Closed && docalias.PresetHash(f.HashMode) != "" || ledger.IsShared(f.Scope) {
 		left = min(left, documentLife)
 	}
 	left -= elapsed

@@ -78,7 +78,10 @@ func (all refCopies) expects(kind string) bool {
 	if kind == docalias.Shipment {
 		return has[0].Document.Kind != docalias.Cancellation && has[len(has)-1].Document.Kind == docalias.Cancellation
 	}
-	return kind == docalias.Original && !slices.ContainsFunc(has, func(c *refCopy) bool { return c.Document.Kind != docalias.Change })
+	if kind == docalias.Release {
+		return !slices.ContainsFunc(has, func(c *refCopy) bool { return !docalias.PrecedesRelease(c.Document.Kind) })
+	}
+	return docalias.IsOriginal(kind) && !slices.ContainsFunc(has, func(c *refCopy) bool { return c.Document.Kind != docalias.Change })
 }
 
 // treatment returns the on_drift that applies to a duplicate, and the reason that its review item would have.
@@ -123,7 +126,7 @@ func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) s
 	case on == ledger.DriftDrop:
 		return ledger.ReasonDropped
 	case on.Passes() && kafka && reg.HashMode == all[0].HashMode:
-		if kind := reg.Document.Kind; (on == ledger.DriftDeclared && kind != docalias.Original || docalias.Declares(kind)) && all.overtook(reg, now) {
+		if kind := reg.Document.Kind; (on == ledger.DriftDeclared && !docalias.IsOriginal(kind) || docalias.Declares(kind)) && all.overtook(reg, now) {
 			return ledger.ReasonLate
 		}
 		return ledger.ReasonCorrection
@@ -135,7 +138,7 @@ func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) s
 func (all refCopies) overtook(reg *ledger.Registration, now time.Time) bool {
 	for _, c := range slices.Backward(all) {
 		elsewhere := c.Origin.Topic != reg.Origin.Topic || c.Origin.Partition != reg.Origin.Partition
-		if late := elsewhere && docalias.Overtakes(c.RecordTime.UnixMilli(), reg.RecordTime.UnixMilli(), now.UnixMilli()); c.delivered && (late || c.Document.Kind != docalias.Original) {
+		if late := elsewhere && docalias.Overtakes(c.RecordTime.UnixMilli(), reg.RecordTime.UnixMilli(), now.UnixMilli()); c.delivered && (late || !docalias.IsOriginal(c.Document.Kind)) {
 			return late
 		}
 	}

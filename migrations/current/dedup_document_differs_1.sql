@@ -20,7 +20,7 @@ begin
     expected := false;
     if v_kind <> v_first and substring(v_kind from '/.*') = substring(v_first from '/.*') then -- as docalias.OtherSyntax
         difference := 'drift.other_syntax';
-    elsif p_undecided and (v_first = 'change' and v_kind = 'original' or v_kind = 'shipment') then
+    elsif p_undecided and (v_first = 'change' and v_kind in ('original', 'blanket') or v_first in ('change', 'blanket') and v_kind = 'release' or v_kind = 'shipment') then
         if v_kind = 'shipment' and p_chunk_kinds is null and not exists ( -- spares a loop of changed copies the reading of each other
             select from dedup_last_delivery_1(p_line.scope, coalesce(p_verdict.row_key, p_line.key), p_verdict.row_first, coalesce(p_verdict.matched, p_line.key))) then
             return;

@@ -49,9 +49,9 @@ begin
               and dedup_document_1(this.reason, 'kind') = 'shipment' and previous.kind <> 'cancellation' then -- see dedup_follows_1
             v.reason := 'hash.' || this.mode;
         elsif v.reason = 'hash.' || this.mode and p_times[v.line] < v.row_first and latest[v.head] is null
-              and dedup_document_1(this.reason, 'kind') in ('original', 'shipment') and not exists (
+              and dedup_document_1(this.reason, 'kind') in ('original', 'shipment', 'blanket', 'release') and not exists (
                   select from dedup_arrivals_1(this.scope, stored.key, v.row_first) a
-                  where a.delivered_at is not null and coalesce(a.kind, 'original') in ('original', 'shipment'))
+                  where a.delivered_at is not null and coalesce(a.kind, 'original') in ('original', 'shipment', dedup_document_1(this.reason, 'kind')))
         then -- it came before the replacement or cancellation that made the row
             v.reason := 'correction';
         end if;

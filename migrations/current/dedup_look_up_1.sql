@@ -37,7 +37,11 @@ begin
              where d.h = x.h and d.scope = x.scope
                and case when x.any_issuer then dedup_same_document_1(d.key, x.key) and (d.origin_gate, d.hash_mode) <> (2, 'raw') else d.key = x.key end
                -- With and without the preset, one text can be the key of rows whose hashes cannot be compared.
-               and ((d.document_kind is not null) = x.own_key or x.own_key and d.origin_gate = 3 or x.any_payload and not x.any_issuer)
+               and ((d.document_kind is not null) = x.own_key or x.own_key and (d.origin_gate = 3 or d.hash_mode like 'body/3%' and d.alias_of like 'document:%/set:%')
+                    or x.any_payload and not x.any_issuer)
+               -- Likewise before and after key version 5. All copies of a row must be hashed as it was.
+               and not (d.hash_mode like 'body/4%' and left(x.mode, 6) in ('body/1', 'body/2', 'body/3'))
+               and not (d.hash_mode like 'body/3%' and x.mode like 'body/4%' and x.any_issuer)
                and d.first_seen_at >= dedup_window_start_1(x.stamp, now()) - make_interval(secs => s.max_window) - interval '1 hour'
                and case when (d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset) = (x.topic, x.part, x.epoch, x.o)
                         then coalesce(d.alias_of, d.key) = x.primary_key

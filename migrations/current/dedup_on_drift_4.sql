@@ -124,7 +124,7 @@ begin
         if own_kind is null then
             verdict.reason := dedup_alias_differs_1(this, verdict, setting, other_document[verdict.line], aliases[verdict.line]);
         elsif other_document[verdict.line] then
-            verdict.reason := 'drift.other_document';
+            verdict.reason := case when verdict.matched like 'body:%' then 'drift.same_body' else 'drift.other_document' end;
         elsif not delivered then
             select * into verdict.reason, expected from dedup_document_differs_1(
                 this, verdict, p_stored[verdict.hit].place, p_lines[verdict.head], chunk_kinds[verdict.head],
@@ -161,7 +161,7 @@ begin
             decision := dedup_after_rejection_1(
                 p_gate, this, message_key, verdict.row_first, rejected_at, p_in_review => items && chunk_in_review,
                 p_passes => wanted = 'pass' and p_reverts);
-        elsif decision = 'correction' and verdict.fresh and not delivered and own_kind is distinct from 'original'
+        elsif decision = 'correction' and verdict.fresh and not delivered and (own_kind in ('original', 'blanket', 'release')) is not true
               and (on_drift = 'declared' or own_kind in ('change', 'cancellation', 'other'))
               and dedup_overtaken_1(p_lines, p_times, verdict, p_stored[verdict.hit].place, chunk_last[verdict.head]) then
             decision := 'drift.late';

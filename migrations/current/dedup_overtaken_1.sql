@@ -39,7 +39,7 @@ begin
         if d.stamp > p_times[v.line] + c_skew and d.stamp < d.seen_at + c_skew and (d.topic, d.partition) <> (l.topic, l.partition) then
             return true;
         end if;
-        exit when d.kind is distinct from 'original';
+        exit when (d.kind in ('original', 'blanket', 'release')) is not true;
     end loop;
     return false;
 end

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 931532b11e041f46
+-- functions: fbe790ad7cc7ae78
 
 -- A rejection is an audit event with a receipt, as a reopen is.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

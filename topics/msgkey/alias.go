@@ -1,6 +1,7 @@
 package msgkey
 
 import (
+	"hash"
 	"slices"
 	"strings"
 
@@ -66,6 +67,10 @@ type contents struct {
 
 	alone bool // the document will be its own key, which names any issuer
 	last  typedDocument
+
+	v5      bool      // it is alone, from key version 5
+	created []byte    // as in Identity
+	claims  hash.Hash // of an 837 without its number
 
 	data      []byte
 	unstamped []byte // data up to copied, without what a resend of classOnce may change

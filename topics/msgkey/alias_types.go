@@ -131,9 +131,10 @@ var (
 // What preset: hub needs beyond the classes.
 var (
 	shipNotices = strings.Fields("856 DESADV DespatchAdvice ShipNoticeRequest")
-	postings    = strings.Fields("823 947")                   // each is booked: a lockbox deposit, a stock adjustment
-	callOffs    = strings.Fields("DELFOR DELJIT 830 862 866") // each may start a delivery
-	x12Created  = strings.Fields("097 102 168")               // 374: created, issued, released
+	postings    = strings.Fields("823 947")                                                                 // each is booked: a lockbox deposit, a stock adjustment
+	callOffs    = strings.Fields("DELFOR DELJIT 830 862 866")                                               // each may start a delivery
+	x12Created  = strings.Fields("097 102 168")                                                             // 374: created, issued, released
+	orderKinds  = map[string]string{"BK": docalias.Blanket, "BE": docalias.Blanket, "RL": docalias.Release} // by BEG02
 
 	// The codes of all formats: 1225, 353, 473, 558, UBL's status and cXML's operation.
 	originalCodes = []string{"", "9", "00", "07", "N", "NoStatus", "new"}

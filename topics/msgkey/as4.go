@@ -1,9 +1,6 @@
 package msgkey
 
-import (
-	"bytes"
-	"io"
-)
+import "bytes"
 
 // maxEncodedSOAP is the most octets of a SOAP part with a transfer encoding: it
 // is copied, and a few kilobytes are usual.
@@ -84,6 +81,7 @@ func (p part) decoded(limit int) (body []byte, ok bool) {
 	if !ok || len(p.body) > limit {
 		return nil, false
 	}
-	body, err := io.ReadAll(from)
-	return body, err == nil
+	all := bytes.NewBuffer(make([]byte, 0, len(p.body)+bytes.MinRead))
+	_, err := all.ReadFrom(from)
+	return all.Bytes(), err == nil
 }

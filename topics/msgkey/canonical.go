@@ -81,3 +81,12 @@ func lowerHexSum(sum []byte) bool {
 	}
 	return true
 }
+
+// Shape returns a regular expression for what follows "scheme:" in the full keys of the
+// scheme's extractor, or "" if there is none.
+func Shape(scheme string) string {
+	if x, known := byScheme[scheme]; known {
+		return x.shape.String()
+	}
+	return ""
+}

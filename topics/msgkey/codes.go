@@ -188,6 +188,7 @@ const (
 	PDFMultipleInvoices Code = "pdf.multiple_invoices" // the PDF embeds several invoices
 	P7MBroken           Code = "p7m.broken"            // the container is damaged
 	P7MEncrypted        Code = "p7m.encrypted"         // the container is encrypted
+	P7MCompressed       Code = "p7m.compressed"        // AS2 compression, which the gateway must unpack
 	P7MDetached         Code = "p7m.detached"          // a signature without the signed file
 )
 
@@ -271,7 +272,7 @@ func Codes() []Code {
 		CXMLUnknownRoot, CXMLMissingPayloadID,
 		PayloadGzip, PayloadZip, PayloadAvro, PayloadEncoding,
 		ContainerTooLarge, ContainerTooDeep, ContainerTooComplex, GzipBroken,
-		PDFBroken, PDFEncrypted, PDFNoInvoice, PDFMultipleInvoices, P7MBroken, P7MEncrypted, P7MDetached,
+		PDFBroken, PDFEncrypted, PDFNoInvoice, PDFMultipleInvoices, P7MBroken, P7MEncrypted, P7MCompressed, P7MDetached,
 		XMLUnknownRoot, XMLPathNotFound, XMLRepeatedPath, FatturaPAMissingField, KSeFMissingField,
 		IDocMissingNumber, IDocMissingSender, IDocTruncated, IDocMultipleDocuments,
 		TradacomsBadSTX, TradacomsNoEND, TradacomsMultipleTransmissions, VDANoTrailer, VDAMultipleTransmissions,

@@ -13,7 +13,7 @@
 // An extractor reads the key of one format; Names lists them. A Chain tries several in
 // order, and the first key wins.
 //
-//	chain, err := msgkey.Options{Version: msgkey.Version4}.NewChain(msgkey.Header, msgkey.Auto)
+//	chain, err := msgkey.Options{Version: msgkey.Version5}.NewChain(msgkey.Header, msgkey.Auto)
 //	found, code := chain.Extract(&msgkey.Message{Value: value, Header: lookup})
 //
 // Keys are ASCII, at most MaxKey characters, and the encoding is injective:
@@ -24,7 +24,7 @@
 //
 // A Mode names a canonical form of payloads for the second payload hash: edi,
 // c14n, jcs, mime-parts and mime-payload. The preset hashes a document without its
-// envelope, as [HashIdentity].
+// envelope, as [HashDocument] or [HashIdentity].
 //
 // The package is pure: no I/O, no clock, no state. Work is linear in the size of the
 // value.

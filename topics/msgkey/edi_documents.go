@@ -158,12 +158,12 @@ func x12Documents(data []byte, with *settings) (all documents, numbered bool) {
 		if with.alias && (d.kind == "997" || d.kind == "999") {
 			return rest, true
 		}
-		if at, once := x12Unique[d.kind]; with.alias && once && d.number == "" {
+		if with.alias && d.number == "" && slices.Contains(x12Unique, d.kind) {
 			if table == nil {
 				table = separatorsOf(data)
 			}
 			d = businessDocument{kind: d.kind, function: "00"}
-			rest = h.readUnique(body, at, table, &d)
+			rest = h.readUnique(body, table, &d)
 		}
 		d.group = in
 		return rest, all.add(&d)

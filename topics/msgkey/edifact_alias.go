@@ -102,7 +102,11 @@ func (c *contents) hashMessage(s *service, data []byte, unstamp, declared bool) 
 			form = bgmContent(withoutElement(form, bgmFunction))
 		case string(tag[:]) == "BGM":
 			form = bgmContent(form)
-		case unstamp && hasPrefix(form, "DTM\x1D137\x1F"):
+		case unstamp && hasPrefix(form, edifactCreatedAt):
+			c.created = slices.Clone(form)
+			maskSegment(c.created)
+			day := componentOf(c.created, 1)
+			mask(day[:dayLength(len(day), string(componentOf(c.created, 2)))], longDay, shortDay)
 			form, stamp, unstamp = form[:len("DTM")], data, false
 		case string(tag[:]) == "DTM":
 			dated = true

@@ -117,7 +117,7 @@ func (b *bodyHasher) segmentsSum(p payload) (sum [sha256.Size]byte, ok bool) {
 		return sum, false
 	}
 	if b.mode.timeless {
-		form = withoutTime(form)
+		form = withoutTime(form, b.mode.masks)
 	}
 	return b.with(r, sha256.Sum256(form)), true
 }

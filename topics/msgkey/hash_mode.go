@@ -27,6 +27,7 @@ type Mode struct {
 	version           int
 	ignored           ignored
 	compact, timeless bool   // see Identified
+	masks             bool   // see HashDocument
 	stored            string // what String returns, made once
 	// write writes the form of a payload; false if it cannot be read. Raw has no form, and
 	// body hashes its own.
@@ -85,7 +86,7 @@ func NewMode(name string) (Mode, error) {
 // For returns the mode in the form that a key version uses. From version 3, jcs is jcs/2:
 // earlier releases stored jcs/1 hashes of rounded numbers, which another amount can equal.
 func (m Mode) For(v Version) Mode {
-	if m.name != HashJCS {
+	if m.masks = v >= Version5; m.name != HashJCS {
 		return m
 	}
 	if m.version = 1; v >= Version3 {

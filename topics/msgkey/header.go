@@ -17,11 +17,12 @@ func Explicit(value []byte) (string, Code) { return CurrentVersion().Explicit(va
 
 // Explicit is like the function Explicit, but knows only the schemes of version v.
 func (v Version) Explicit(value []byte) (string, Code) {
-	full, code := v.explicit(value)
+	full, code := v.FullExplicit(value)
 	return limit(full), code
 }
 
-func (v Version) explicit(value []byte) (string, Code) {
+// FullExplicit is Explicit before Shorten.
+func (v Version) FullExplicit(value []byte) (string, Code) {
 	if len(value) > MaxExplicit {
 		return "", HeaderKeyTooLong
 	}
@@ -42,7 +43,7 @@ func fromHeader(m *Message, _ payload, with *settings) (Found, Code, bool) {
 	if !ok {
 		return Found{}, HeaderMissingKey, false
 	}
-	full, code := with.Version.explicit(value)
+	full, code := with.Version.FullExplicit(value)
 	if code != "" {
 		return Found{}, code, true
 	}

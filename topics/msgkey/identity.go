@@ -22,16 +22,21 @@ type Identity struct {
 
 	// Report is a hash of a message that reports a state. With its envelope, that identifies it.
 	Report string
-	// Body is a key for the content of a message without a number, if repeating it would do harm.
+	// Body is a key for the content of a message without a number, or of claims without theirs, if repeating it would do harm.
 	Body string
 
 	timeless  bool   // its time of day of creation says nothing
 	unstamped []byte // as Found.Unstamped
+	created   []byte // the masked times that unstamped lacks
 	message   string // with Body: the key of its envelope, down to the message
 }
 
 // DocumentFormats lists the extractors whose keys Identify takes.
 func DocumentFormats() []string { return []string{EDIFACT, X12, UBL, CII, CXML, FatturaPA, KSeF} }
+
+// HasDocumentRoot reports whether a value that one of DocumentFormats has refused is meant as an XML
+// document. They also refuse text such as HTML, whose root they cannot tell.
+func (m *Message) HasDocumentRoot() bool { return bodyPayload(m.Value).root != nil }
 
 // Identify reads the payload in which one of DocumentFormats has found a key, with the chain's options.
 func (c Chain) Identify(m *Message, own *Found) Identity {
@@ -49,13 +54,16 @@ func identifyInterchange(data []byte, own *Found, with *settings) Identity {
 	fields := own.full[len(own.Extractor):]
 	recipient := strings.IndexByte(fields, '/') + 1
 	parties := fields[:recipient+strings.IndexByte(fields[recipient:], '/')+1]
-	c := &contents{parties: Document + parties, test: own.full[len(own.full)-own.suffix:], data: data, alone: true}
+	c := &contents{parties: Document + parties, test: own.full[len(own.full)-own.suffix:], data: data, alone: true, v5: with.v5()}
 	read, readLone, envelope := c.readEDIFACT, c.loneMessage, edifact
 	if own.Extractor == X12 {
 		read, readLone, envelope = c.readX12, c.loneSet, x12
 	}
 	if read(with) && len(slices.Compact(c.all)) == 1 {
 		id := c.identity()
+		if d := &c.last; c.claims != nil && !d.declared {
+			id.Body = docalias.BodyPrefix + parties[len(":"):] + encodeField(d.kind, d.from, d.to) + "/" + hex.EncodeToString(c.claims.Sum(nil)[:contentHex/2]) + c.test
+		}
 		if id.Declared && own.Extractor == EDIFACT {
 			eachMessage(data, func(s *service, _ []byte, head businessDocument, body []byte) bool {
 				s.readHeading(body, &head)
@@ -90,7 +98,7 @@ func (c *contents) identity() Identity {
 	filler := d.class == classMoney && !strings.ContainsAny(d.number, "12345678")
 	return Identity{
 		Key: c.parties + c.all[0] + c.test, Kind: d.effect, Declared: !c.undeclared, Money: d.class == classMoney,
-		timeless: d.class != classOnce && !filler, unstamped: Found{contents: c}.Unstamped(),
+		timeless: d.class != classOnce && !filler, unstamped: Found{contents: c}.Unstamped(), created: c.created,
 	}
 }
 

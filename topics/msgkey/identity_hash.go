@@ -3,11 +3,18 @@ package msgkey
 import (
 	"bytes"
 	"crypto/sha256"
+	"slices"
 	"strings"
 )
 
-// HashIdentity starts the stored name of the body hash under preset: hub, where that differs from body/1.
-const HashIdentity = HashBody + "/3"
+// These start the stored name of the body hash under preset: hub, where that differs from body/1.
+const (
+	HashIdentity = HashBody + "/3"
+	HashDocument = HashBody + "/4" // of numbered documents, from key version 5
+)
+
+// The forms of the DTM that says when a document was made start like this.
+const edifactCreatedAt, x12CreatedAt = "DTM\x1D137\x1F", "DTM\x1D097\x1D"
 
 // Identified is Canonical under preset: hub, and also returns the hash's stored name. The mode body then
 // leaves out the whitespace between XML elements, and the time of day at which a numbered document was
@@ -17,12 +24,17 @@ func (m Mode) Identified(msg *Message, id *Identity, date string) (stored string
 	m.compact, m.timeless = m.name == HashBody, m.name == HashBody && id.timeless
 	known := id.Key != "" || id.Report != "" || id.Body != ""
 	if inner := msg.Enclosed; m.compact && id.unstamped != nil {
-		msg = &Message{Value: id.unstamped}
+		if msg = (&Message{Value: id.unstamped}); m.masks && inner != nil {
+			msg.Supplements = inner.Supplements
+		}
 	} else if m.compact && known && inner != nil && (inner.sbdh == nil || bodyPayload(inner.Value).format != FormatXML) {
 		msg = inner
 	}
 	if sum, ok = m.Canonical(msg); !ok || !m.compact || id.Key == "" && id.Body == "" && !msg.hasXML {
 		return m.String(), sum, ok
+	}
+	if m.masks && id.Key != "" {
+		return HashDocument + m.stored[len(HashDocument):], extend(sum, "created", id.created), true
 	}
 	if id.Body != "" {
 		sum = extend(sum, "envelope", []byte(id.message+" "+date))
@@ -31,8 +43,8 @@ func (m Mode) Identified(msg *Message, id *Identity, date string) (stored string
 }
 
 // withoutTime shortens the form of an interchange, in place, by its document's time of day of creation.
-// That is among the segments before the first party, reference or line.
-func withoutTime(form []byte) []byte {
+// That is among the segments before the first party, reference or line. With masks it masks the time instead.
+func withoutTime(form []byte, masks bool) []byte {
 	for start := 0; start < len(form); {
 		segment, rest, _ := bytes.Cut(form[start:], []byte{formTerminator})
 		tag, _, _ := bytes.Cut(head(segment, len("DTM+")), []byte{formElement})
@@ -40,9 +52,13 @@ func withoutTime(form []byte) []byte {
 		switch string(tag) {
 		case "RFF", "NAD", "DOC", "LIN", "UNS", "UNT", "N1", "HL", "IT1", "PO1", "POC", "ENT", "LX", "SE":
 			return form
-		case "BSN":
+		}
+		switch {
+		case masks:
+			maskSegment(segment)
+		case string(tag) == "BSN":
 			kept = bytes.TrimRight(withoutElement(segment, 4), "\x1D")
-		case "DTM":
+		case string(tag) == "DTM":
 			kept = dayOfCreation(segment)
 		}
 		if len(kept) < len(segment) {
@@ -55,17 +71,16 @@ func withoutTime(form []byte) []byte {
 
 // dayOfCreation cuts a DTM after the day if it says when the document was made.
 func dayOfCreation(dtm []byte) []byte {
-	const edifact, x12 = "DTM\x1D137\x1F", "DTM\x1D097\x1D"
-	if hasPrefix(dtm, x12) && fits(dtm, 4) {
+	if hasPrefix(dtm, x12CreatedAt) && fits(dtm, 4) {
 		_, end := elementBounds(dtm, formElement, 2)
 		return dtm[:end]
 	}
-	if !hasPrefix(dtm, edifact) {
+	if !hasPrefix(dtm, edifactCreatedAt) {
 		return dtm
 	}
-	stamp, format, _ := bytes.Cut(dtm[len(edifact):], []byte{formComponent})
+	stamp, format, _ := bytes.Cut(dtm[len(edifactCreatedAt):], []byte{formComponent})
 	if day := dayLength(len(stamp), string(format)); day < len(stamp) || string(format) == "101" || string(format) == "102" {
-		return dtm[:len(edifact)+day]
+		return dtm[:len(edifactCreatedAt)+day]
 	}
 	return dtm
 }
@@ -87,9 +102,12 @@ func isCreationTime(depth int, local []byte) bool {
 }
 
 // withoutCXMLTime returns the value of an attribute, but only the day of a request's own date.
-func withoutCXMLTime(element []byte, a *attribute) []byte {
+func withoutCXMLTime(element []byte, a *attribute, masks bool) []byte {
 	if name := string(a.name); (name == "orderDate" || name == "noticeDate" || name == "invoiceDate") && strings.HasSuffix(string(element), "Header") {
-		day, _, _ := bytes.Cut(a.value, []byte("T"))
+		day, clock, timed := bytes.Cut(a.value, []byte("T"))
+		if masks && timed {
+			return slices.Concat(day, []byte("T"), maskedXMLTime(clock))
+		}
 		return day
 	}
 	return a.value

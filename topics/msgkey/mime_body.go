@@ -120,20 +120,9 @@ func charsetRemarks(contentType, content []byte) (r remarks) {
 // contentOf removes a part's transfer encoding and gzip. What only begins like gzip counts
 // as it is.
 func (b *bodyHasher) contentOf(p part) ([]byte, bool) {
-	content := p.body
-	if p.encoding() != identity {
-		from, ok := p.reader()
-		if !ok {
-			return nil, false
-		}
-		decoded := bytes.NewBuffer(make([]byte, 0, len(content)+bytes.MinRead))
-		if _, err := decoded.ReadFrom(from); err != nil {
-			return nil, false
-		}
-		content = decoded.Bytes()
-	}
-	if !hasPrefix(content, "\x1f\x8b") {
-		return content, true
+	content, ok := p.decoded(len(p.body))
+	if !ok || !hasPrefix(content, "\x1f\x8b") {
+		return content, ok
 	}
 	z, err := gzip.NewReader(bytes.NewReader(content))
 	if err != nil {

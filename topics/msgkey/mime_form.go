@@ -22,10 +22,7 @@ const (
 // encoding. Boundary, preamble and part headers do not count. It gives up on a
 // message that is not complete, or has no parts.
 func partsForm(w *bufio.Writer, m *Message, p payload) bool {
-	return eachPart(m, p, func(_ *entity, part part) bool {
-		h := sha256.New()
-		return copyPart(h, part) && writePart(w, partAsIs, h)
-	})
+	return eachPart(m, p, func(_ *entity, part part) bool { return copyPart(w, part) })
 }
 
 // payloadForm leaves the SOAP part out, whose time stamps and signature are new
@@ -85,13 +82,14 @@ func (p part) isSOAP() bool {
 }
 
 // copyPart hashes a part without its transfer encoding.
-func copyPart(to io.Writer, p part) bool {
+func copyPart(w *bufio.Writer, p part) bool {
 	from, ok := p.reader()
 	if !ok {
 		return false
 	}
-	_, err := io.Copy(to, from)
-	return err == nil
+	h := sha256.New()
+	_, err := io.Copy(h, from)
+	return err == nil && writePart(w, partAsIs, h)
 }
 
 func writePart(w *bufio.Writer, kind byte, h hash.Hash) bool {
@@ -117,6 +115,5 @@ func writePayload(w *bufio.Writer, p part, budget *int64) bool {
 			return writePart(w, partUnpacked, h)
 		}
 	}
-	h := sha256.New()
-	return copyPart(h, p) && writePart(w, partAsIs, h)
+	return copyPart(w, p)
 }

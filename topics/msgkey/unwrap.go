@@ -3,6 +3,7 @@ package msgkey
 import (
 	"bytes"
 	"encoding/base64"
+	"regexp"
 	"slices"
 )
 
@@ -99,6 +100,9 @@ func (m *multipart) signedPart() (part, bool) {
 	return signed, ok && closed && isSignature(headerField(signature.header, HeaderContentType))
 }
 
+// encodingComment matches up to the end of a comment after a transfer encoding (RFC 2045 §1).
+var encodingComment = regexp.MustCompile(`(?im)^(content-transfer-encoding:\s*[\w-]+)\s*\(.*\)`)
+
 // Attachments returns the decoded parts of a MIME entity at any depth, without signatures and blank
 // parts. Any other value is its own only part. complete is false if some could not be read.
 func (m *Message) Attachments() (all [][]byte, complete bool) {
@@ -106,7 +110,7 @@ func (m *Message) Attachments() (all [][]byte, complete bool) {
 	var walk func(contentType, content []byte, depth int) bool
 	walk = func(contentType, content []byte, depth int) bool {
 		e, ok := readEntity(contentType, bodyPayload(content))
-		if !ok || !e.parts && headerField(e.lone.header, HeaderContentType) == nil {
+		if !ok || !e.parts && headerField(e.lone.header, HeaderContentType) == nil || hasPrefix(content, "-----BEGIN ") { // PEM looks like a delimiter
 			if !isSignature(contentType) && len(trimBlanks(content)) > 0 {
 				all = append(all, content)
 			}
@@ -116,6 +120,7 @@ func (m *Message) Attachments() (all [][]byte, complete bool) {
 			if e.parts {
 				e.lone, closed, ok = e.next()
 			}
+			e.lone.header = encodingComment.ReplaceAll(e.lone.header, []byte("$1"))
 			content, decoded := b.contentOf(e.lone)
 			ok = ok && decoded && depth < maxBodyDepth && len(all) < maxBodyParts && walk(headerField(e.lone.header, HeaderContentType), content, depth+1)
 		}

@@ -12,11 +12,12 @@ const (
 	Version2 Version = 2
 	Version3 Version = 3
 	Version4 Version = 4
+	Version5 Version = 5
 )
 
 // CurrentVersion returns the version of new ledgers, which changes between releases. To make keys
 // for an existing ledger, name its version instead.
-func CurrentVersion() Version { return Version4 }
+func CurrentVersion() Version { return Version5 }
 
 // Newest stays at version 3, so that programs built with it keep their keys.
 //
@@ -41,6 +42,8 @@ func (s *settings) v2() bool { return s.Version >= Version2 }
 func (s *settings) v3() bool { return s.Version >= Version3 }
 
 func (s *settings) v4() bool { return s.Version >= Version4 }
+
+func (s *settings) v5() bool { return s.Version >= Version5 }
 
 // prepare cleans a value and detects its format.
 func (s *settings) prepare(value []byte) payload {

@@ -28,7 +28,13 @@ func (c *contents) readX12(with *settings) (numbered bool) {
 		if kind == "835" && d.unpaid && !strings.ContainsAny(d.number, "123456789") {
 			d.class = classOnce // without a cheque or transfer, payers write a constant
 		}
+		if c.v5 && kind == "850" && d.class == classVersions && d.release == "" && d.effect == docalias.Original {
+			d.effect = cmp.Or(orderKinds[d.subtype], d.effect)
+		}
 		if d.class == classOnce {
+			if c.v5 && kind == "837" {
+				c.claims = sha256.New()
+			}
 			if table == nil {
 				table = separatorsOf(c.data)
 			}
@@ -104,18 +110,37 @@ func (c *contents) hashSet(h *isa, table *translation, data []byte, at *x12Layou
 		if h.is(segment, "SE") || h.is(segment, "ST") {
 			break
 		}
-		if stamped && h.is(segment, at.segment) {
+		begins := stamped && h.is(segment, at.segment)
+		if begins {
+			c.created = h.maskedCreation(segment, at)
 			stamp, length, neutral = data, len(segment), h.unstamp(segment, at, false)
 			segment, stamped = h.unstamp(segment, at, declared), false
 		}
 		form = append(appendX12Segment(form[:0], segment, h.binaryEnd(data), h, table), formTerminator)
 		_, _ = hash.Write(form) // a hash returns no error
+		if c.claims != nil {
+			if begins {
+				form = withoutElement(form, at.number)
+			}
+			_, _ = c.claims.Write(form)
+		}
 		data, dated = behind, dated || h.is(segment, "DTM")
 	}
 	if stamp != nil && dated { // equal receipts without a date of their own may be those of two days
 		c.replace(stamp, length, neutral)
 	}
 	return hex.EncodeToString(hash.Sum(nil)[:contentHex/2])
+}
+
+// maskedCreation returns the date, time and zone that unstamp empties.
+func (h *isa) maskedCreation(segment []byte, at *x12Layout) (created []byte) {
+	for _, position := range at.created {
+		start, end := elementBounds(segment, h.element, position)
+		created = append(append(created, trimmed(segment[start:end])...), formElement)
+	}
+	mask(elementOf(created, 0), longDay, shortDay)
+	maskClock(elementOf(created, 1))
+	return created
 }
 
 // unstamp empties the creation time, and a purpose code that means the original or a copy. Without

@@ -10,13 +10,7 @@ import (
 
 // NamesInvoice reports whether the key is the number of an XML invoice, which needs no alias.
 func (f Found) NamesInvoice() bool {
-	switch f.Extractor {
-	case CII, FatturaPA, KSeF:
-		return true
-	case UBL:
-		return isUBLInvoice(f.full)
-	}
-	return false
+	return slices.Contains([]string{CII, FatturaPA, KSeF}, f.Extractor) || f.Extractor == UBL && isUBLInvoice(f.full)
 }
 
 func isUBLInvoice(key string) bool {

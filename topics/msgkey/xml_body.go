@@ -14,6 +14,7 @@ const (
 	asCXML             // the root of cXML
 	asCXMLHeader       // its Header
 	asIDocControl      // the control record of an IDoc
+	asTime             // the time of creation, which is masked
 	asSkipped          // left out with all that it holds
 	asWrapper          // an envelope: only its tags are left out
 	asSOAPHeader       // a wrapper too
@@ -21,12 +22,12 @@ const (
 
 // xmlSelection decides which elements and attributes a form leaves out.
 type xmlSelection struct {
-	ignored           ignored
-	envelopes         bool // are left out
-	compact, timeless bool // as in Mode
-	open              []selected
-	blanks            []byte // text that waits for the next element: it goes if that does
-	content           bool   // something was written
+	ignored                  ignored
+	envelopes                bool // are left out
+	compact, timeless, masks bool // as in Mode
+	open                     []selected
+	blanks                   []byte // text that waits for the next element: it goes if that does
+	content                  bool   // something was written
 }
 
 type selected struct {
@@ -75,9 +76,12 @@ func (s *xmlSelection) child(w *walker, parent selected, name []byte, colon int)
 		parent.paths = s.ignored.all()
 	}
 	var skip bool
+	isTime := s.timeless && isCreationTime(e.depth, name[colon+1:])
 	// The root stays: /id is meant for JSON, and must not empty a document <id>.
-	if e.paths, skip = s.follow(parent, name, colon, ""); skip && parent.depth > 0 || s.timeless && isCreationTime(e.depth, name[colon+1:]) {
+	if e.paths, skip = s.follow(parent, name, colon, ""); skip && parent.depth > 0 || isTime && !s.masks {
 		e.role = asSkipped
+	} else if isTime {
+		e.role = asTime
 	}
 	return e
 }

@@ -19,7 +19,7 @@ func (m Mode) xmlForm(b *bufio.Writer, msg *Message) bool {
 
 // writeXML writes the form without the ignored paths and, with a header to check, without envelopes.
 func writeXML(b *bufio.Writer, data []byte, m *Mode, header *sbdhCheck) bool {
-	c := canonicalXML{Writer: b, xmlSelection: xmlSelection{ignored: m.ignored, compact: m.compact, timeless: m.timeless, envelopes: header != nil}, header: header}
+	c := canonicalXML{Writer: b, xmlSelection: xmlSelection{ignored: m.ignored, compact: m.compact, timeless: m.timeless, masks: m.masks, envelopes: header != nil}, header: header}
 	return c.read(data) && c.content
 }
 
@@ -88,7 +88,7 @@ func (c *canonicalXML) start(w *walker, name []byte, colon int) {
 		c.plain(w, a.name)
 		_, _ = c.WriteString(`="`)
 		if c.timeless {
-			c.value(w, withoutCXMLTime(name, a.attribute))
+			c.value(w, withoutCXMLTime(name, a.attribute, c.masks))
 		} else {
 			c.value(w, a.value)
 		}
@@ -213,6 +213,8 @@ func (c *canonicalXML) instruction(w *walker, target, text []byte) {
 func (c *canonicalXML) text(w *walker, raw []byte) {
 	switch r := c.inner().role; {
 	case len(raw) == 0, r == asSkipped, r >= asWrapper && isBlank(raw):
+	case r == asTime:
+		c.characters(w, maskedXMLTime(raw), true, false)
 	case c.compact && isBlank(raw):
 		c.blanks = raw
 	case (len(c.ignored) > 0 || r > asContent) && isBlank(raw):
@@ -241,6 +243,9 @@ func (c *canonicalXML) flushBlanks(w *walker) {
 
 // cdata writes a CDATA section as the text that it stands for.
 func (c *canonicalXML) cdata(w *walker, raw []byte) {
+	if c.inner().role == asTime {
+		raw = maskedXMLTime(raw)
+	}
 	if c.inner().role != asSkipped && len(raw) > 0 {
 		c.flushBlanks(w)
 		c.content = true

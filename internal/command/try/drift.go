@@ -97,7 +97,8 @@ func (m *memory) reverts(of *row, r *ledger.Registration, nth int) bool {
 
 // expects is dedup_follows_1.
 func (m *memory) expects(of *row, kind string) bool {
-	return kind == docalias.Original && of.onlyChanges || kind == docalias.Shipment && of.cancelled && of.kind != m.shortText(docalias.Cancellation)
+	return docalias.IsOriginal(kind) && of.onlyChanges || kind == docalias.Release && of.unreleased ||
+		kind == docalias.Shipment && of.cancelled && of.kind != m.shortText(docalias.Cancellation)
 }
 
 // otherSyntax is docalias.OtherSyntax for a row.
@@ -144,16 +145,17 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 		code = ledger.ReasonOtherDocument
 	}
 	declared := on == ledger.DriftDeclared || docalias.Declares(r.Document.Kind) || m.expects(found, r.Document.Kind)
-	if code == ledger.ReasonCorrection && declared && !reverts && r.Document.Kind != docalias.Original &&
+	if code == ledger.ReasonCorrection && declared && !reverts && !docalias.IsOriginal(r.Document.Kind) &&
 		found.partition != r.Origin.Partition && docalias.Overtakes(found.delivered, r.RecordTime.UnixMilli(), m.now.UnixMilli()) {
 		code = ledger.ReasonLate
 	}
 	if code == ledger.ReasonCorrection || r.Observe {
 		if m.note(v); !other {
-			if at := r.RecordTime.UnixMilli(); r.Document.Kind != docalias.Original || at > found.delivered {
+			if at := r.RecordTime.UnixMilli(); !docalias.IsOriginal(r.Document.Kind) || at > found.delivered {
 				found.delivered, found.partition = at, r.Origin.Partition
 			}
 			found.corrected = short(&v.hash)
+			found.unreleased = found.unreleased && docalias.PrecedesRelease(r.Document.Kind)
 			found.onlyChanges, found.cancelled = found.onlyChanges && r.Document.Kind == docalias.Change, r.Document.Kind == docalias.Cancellation
 		}
 	} else if code != ledger.ReasonDropped && len(m.items) < maxItems {

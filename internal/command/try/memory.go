@@ -28,6 +28,7 @@ type row struct {
 	seconds                uint32 // the window's length
 	mode                   uint16 // index in memory.modes
 	onlyChanges, cancelled bool   // what the delivered versions have done to the document
+	unreleased             bool   // they are a blanket order and changes
 	kind, envelope         uint32 // short digests of the first one's ledger.Document
 	primary                uint32 // the primary key's short digest, which tells it from the aliases
 	partition              int32  // of the last delivered version
@@ -133,6 +134,7 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 	*made = row{payload: short(&r.PayloadSHA256), canonical: short(&r.CanonicalSHA256), first: at, last: at, delivered: at, partition: r.Origin.Partition}
 	made.mode = uint16(mode) //nolint:gosec // at most one mode per rule
 	made.kind, made.envelope, made.onlyChanges = m.shortText(r.Document.Kind), m.shortText(r.Document.Envelope), r.Document.Kind == docalias.Change
+	made.unreleased = docalias.PrecedesRelease(r.Document.Kind)
 	made.start = rules.WindowOf(r, m.now).Start.UnixMilli()
 	made.seconds = uint32(r.Keys[0].Window / time.Second) //nolint:gosec // at most 400 days
 	for i := range slices.Backward(r.Keys) {

@@ -31,11 +31,14 @@ type Opened struct {
 
 // Open unpacks a value. The result is zero for one that is no container.
 func Open(value []byte) Opened {
-	open := openerOf(value)
-	if open == nil {
+	if openerOf(value) == nil {
 		return Opened{}
 	}
-	b := newBudget(value)
+	return openWithin(value, newBudget(value))
+}
+
+func openWithin(value []byte, b *budget) Opened {
+	open := openerOf(value)
 	var reached Opened
 	for range maxNesting {
 		o := open(value, b)

@@ -13,8 +13,8 @@ const Since = msgkey.Version3
 // aliases and hashes see the document too. A document in an envelope becomes m.Enclosed.
 func Unpack(m *msgkey.Message) Opened {
 	o := unpack(m)
-	if m.Enclosed = m.Unwrap(); m.Enclosed != nil {
-		unpack(m.Enclosed)
+	if m.Enclosed = m.Unwrap(); m.Enclosed != nil && unpack(m.Enclosed).Code == msgkey.P7MCompressed {
+		o.Code = msgkey.P7MCompressed // AS2 may compress before it signs
 	}
 	return o
 }

@@ -10,12 +10,13 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Content types of CMS (RFC 5652, RFC 5083), as encoded with their tag and length.
+// Content types of CMS (RFC 5652, RFC 5083, RFC 3274), as encoded with their tag and length.
 const (
 	cmsSigned        = "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02"
 	cmsEnveloped     = "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x03"
 	cmsEncrypted     = "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x06"
 	cmsAuthEnveloped = "\x06\x0b\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x17"
+	cmsCompressed    = "\x06\x0b\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x09"
 )
 
 // cmsType returns the content type that a CMS file starts with, or nil.
@@ -28,7 +29,7 @@ func cmsType(value []byte) []byte {
 		at += int(value[1] - berIndefinite)
 	}
 	rest := value[min(at, len(value)):]
-	for _, t := range [...]string{cmsSigned, cmsEnveloped, cmsEncrypted, cmsAuthEnveloped} {
+	for _, t := range [...]string{cmsSigned, cmsEnveloped, cmsEncrypted, cmsAuthEnveloped, cmsCompressed} {
 		if hasPrefix(rest, t) {
 			return rest[:len(t)]
 		}
@@ -37,7 +38,9 @@ func cmsType(value []byte) []byte {
 }
 
 func openP7M(value []byte, _ *budget) (o Opened) {
-	if string(cmsType(value)) != cmsSigned {
+	if t := string(cmsType(value)); t == cmsCompressed {
+		return Opened{Code: msgkey.P7MCompressed}
+	} else if t != cmsSigned {
 		return Opened{Code: msgkey.P7MEncrypted} // the usual form of AS2, whose key is in its headers
 	}
 	der, certified, code := definite(value)
