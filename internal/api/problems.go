@@ -90,7 +90,7 @@ func kindOfMember(code string) kind {
 		client.CodeAttempt:        "The attempt is not 1 to 200 printable characters",
 		client.CodeDurability:     "durability is neither strict nor the flow's",
 		client.CodeFormat:         "Unknown format",
-		client.CodeReasonMissing:  "The reason is missing",
+		client.CodeReasonMissing:  "The reason is missing or invalid",
 		client.CodeQueryMalformed: "A query parameter is invalid",
 		client.CodeQueryTooWide:   "The query is too wide",
 		client.CodeAttemptReused:  "The attempt was used for other content",
