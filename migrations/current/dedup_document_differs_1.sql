@@ -25,6 +25,13 @@ begin
             select from dedup_last_delivery_1(p_line.scope, coalesce(p_verdict.row_key, p_line.key), p_verdict.row_first, coalesce(p_verdict.matched, p_line.key))) then
             return;
         end if;
+        if v_kind <> 'shipment' and exists ( -- likewise: the expected one has passed
+            select from dedup_sighting s
+            where coalesce(s.row_key, s.key) || ' ' || s.scope = coalesce(p_verdict.row_key, p_line.key) || ' ' || p_line.scope and s.reason = 'correction'
+              and (s.seen_at > p_verdict.row_first or s.seen_at = p_verdict.row_first) and s.row_first_seen_at = p_verdict.row_first and s.document_kind = v_kind
+              and not exists (select from dedup_rejected_1(dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at), s.payload_sha256))) then
+            return;
+        end if;
         expected := dedup_follows_1(v_kind, v_first || array(
             select a.kind from dedup_arrivals_1(p_line.scope, coalesce(p_verdict.row_key, p_line.key), p_verdict.row_first) a
             where a.delivered_at is not null and a."offset" >= 0 order by a.delivered_at, a."offset"

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: ff53fd348edb8794
+-- functions: 6ba389c0b2dcf787
 
 -- source_name is ledger.Document.Name. A search scans the ledger anyway, but only those events that have a name.
 -- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE

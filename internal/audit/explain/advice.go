@@ -18,6 +18,7 @@ func Advice(code string) string {
 		msgkey.ContainerTooLarge:   "The container unpacks to more than 32 MiB. Split its content" + orKey,
 		msgkey.ContainerTooDeep:    "More than 4 containers are nested. Unpack them" + orKey,
 		msgkey.ContainerTooComplex: "The container has more parts than the filter reads. Take the document out" + orKey,
+		msgkey.P7MCompressed:       "AS2 has compressed the file. Have the gateway unpack it and send it again.",
 		msgkey.GzipBroken:          "The gzip file" + damaged,
 		msgkey.PDFBroken:           "The PDF" + damaged,
 		msgkey.P7MBroken:           "The signed file" + damaged,

@@ -100,7 +100,7 @@ func (p *Report) Summary() string {
 			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
 			ledger.ReasonLate:          "A newer version was passed on before this change.",
 			ledger.ReasonRepeated:      "This copy repeats an earlier one.",
-			ledger.ReasonSameBody:      "Only this copy's envelope differs.",
+			ledger.ReasonSameBody:      "Only this copy's envelope or batch number differs.",
 		}[x.Reason], "This copy's file differs.")
 	}
 	return strings.TrimSpace("A message with the same number was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + difference + " " + Fate(x))
