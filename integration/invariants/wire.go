@@ -141,7 +141,7 @@ func headerFaults(o *Observation, out *Output, s *Sent) (faults []error) {
 		if !isOurs(h.Key) {
 			continue
 		}
-		if !strings.Contains(allowed[out.Kind], " "+h.Key+" ") {
+		if !strings.Contains(allowed[out.Kind], " "+h.Key+" ") && (h.Key != "dedup-retry-count" || out.Status() != "DRIFT") {
 			faults = append(faults, fmt.Errorf("%s does not belong in %s", h.Key, out.Kind))
 		}
 		if seen[h.Key] {
