@@ -41,6 +41,7 @@ type tail struct {
 	waiting map[chan struct{}]struct{} // are told that something came
 
 	redriven []invariants.Place // raw records, once per redriven copy
+	parts    []rawRecord        // as their outputs show them
 	deleted  map[string]bool    // by id
 	ids      map[string]int     // how often raw has had each booked record, without those copies
 
@@ -115,6 +116,9 @@ func (t *tail) takeOutput(r *kgo.Record, p invariants.Place) {
 		return // the judgement says so
 	}
 	origin = t.gens.origin(origin, p)
+	if invariants.Header(r, "split-part") != "" {
+		t.parts = append(t.parts, rawRecord{origin, 0, idOf(r), r.Timestamp})
+	}
 	t.done[origin]++
 	delete(t.open, origin)
 	at := partitionOf(origin.Topic, origin.Partition)

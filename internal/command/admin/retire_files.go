@@ -42,6 +42,9 @@ func (s *Stores) feedersOf(ctx context.Context, raw []ledger.PartitionState, exi
 				f.next[n] = 0
 			}
 		}
+		if len(f.next) == 0 { // no filter had started its raw partition
+			f.next[-1] = 0
+		}
 		all = append(all, f)
 	}
 	return all, err
