@@ -30,12 +30,12 @@ func compareWorkloads(records int64) []workload {
 	return []workload{
 		{name: "header", records: records, size: valueSize, resends: 1, scopes: scopes},
 		{name: "hub", records: records, size: 2048, resends: 1, scopes: scopes, extract: true},
-		{name: "names", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, named: true},
 		{name: "json", records: records, size: valueSize, resends: 1, scopes: 1, format: formatJSON},
 		{name: "x12", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, syntax: syntaxX12},
 		{name: "ubl", records: records, size: 4096, resends: 1, scopes: scopes, extract: true, syntax: syntaxUBL},
 		{name: "months", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, syntax: syntaxInvoices, months: 7},
 		{name: "channels", records: records, size: 2048, resends: 1, scopes: int64(len(channels)), extract: true, oneTenant: true},
+		{name: "names", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, named: true},
 		{name: "aliases", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, alias: true},
 	}
 }

@@ -38,7 +38,7 @@ func TestEachCopySaysWhereItCameFrom(t *testing.T) {
 		"search <77@partner>":     `DRIFT +acme:rest .* 77@partner`,
 		"search lost.edi":         `INVALID .* ÿ{191}/lost.edi`,
 		"review":                  `(?s)acme:rest .* 77@partner.*=<b>\|⟨U\+0000⟩⟨U\+001B⟩⟨U\+202E⟩/cut.edi`,
-		"explain INV-7":           `(?s)Channel: edi.*März 1.edi.*again.edi.*Channel: rest.*77@partner`,
+		"explain INV-7":           `(?s)Advice: .*Channel: edi.*März 1.edi.*again.edi.*Channel: rest.*77@partner`,
 		"explain INV-7 -o html":   `(?s)edi, rest.*März 1.edi.*again.edi.*Channel: rest.*77@partner`,
 		"explain RE/2026/42":      at[5].String(),
 		"explain cut.edi":         `edifact.no_unz.*cut.edi`,

@@ -52,6 +52,9 @@ func cleanText(s string, limit int) string {
 // of Camel, NiFi, Kafka Connect and Bento.
 func (in Input) SourceName(headers []kgo.RecordHeader) string {
 	file := in.firstOf(headers, HeaderFileName, msgkey.HeaderSFTPFilename, msgkey.HeaderOFTP2DSN, "CamelFileName", "filename", "file.name", "sftp_path")
+	if open := bytes.LastIndexByte(file, '<'); open >= 0 && bytes.HasSuffix(file, []byte(">")) && (open == 0 || file[open-1] == '/') && bytes.Contains(file[open:], []byte("@")) {
+		file = slices.Concat(file[:open], file[open+1:len(file)-1]) // named after a Message-ID, which is searched without brackets
+	}
 	id := bytes.Trim(in.firstOf(headers, msgkey.HeaderMessageID, "as2-message-id"), "<>")
 	if len(file) > 0 && len(id) > 0 {
 		return nameField(file) + "/" + nameField(id)

@@ -16,6 +16,7 @@ func TestSourceName(t *testing.T) {
 	require.NoError(t, err)
 	for want, headers := range map[string][]kgo.RecordHeader{
 		"":                                 {header("dedup-key", "k"), header("message-id", "<>")},
+		"partner%2F1@x":                    {header("filename", "partner/<1@x>")},
 		"own":                              {header("Dedup-File-Name", "own"), header("upload", "other")},
 		"renamed":                          {header("dedup-file-name", ""), header("upload", "renamed")},
 		"in%2Fa.edi/1@x":                   {header("Message-ID", " <1@x>"), header("CamelFileName", "in/a.edi")},

@@ -216,6 +216,9 @@ func (p *program) explainText(ctx context.Context, server *apiClient, q url.Valu
 	case len(names) == 0:
 		return unknown
 	}
+	if i := slices.IndexFunc(page.Copies, func(x client.Sighting) bool { return x.State == "open" }); i >= 0 {
+		found[names[0]] = url.Values{"place": {page.Copies[i].Place}} // adds its changes and advice to the history
+	}
 	found[names[0]]["archive"] = q["archive"]
 	return p.printExplanation(ctx, server, found[names[0]])
 }

@@ -127,7 +127,7 @@ func Move(from, to string, list []Version) (failed error) {
 // SetAside moves a claimed file into a new folder, and writes the cause beside that.
 func (s *Spool) SetAside(name, cause string) error {
 	folder := s.Done + "/failed/" + time.Now().UTC().Format(batchTime)
-	s.Warn(fmt.Errorf("setting %s aside in %s: %s", name, folder, cause))
+	s.Warn(fmt.Errorf("%s cannot be sent (%s), and goes to %s", name, cause, folder))
 	note := Skipped{File: name, Cause: cause}.String() + "\n"
 	return cmp.Or(Move(s.Sending(), folder, []Version{{Name: name}}), os.WriteFile(folder+".txt", []byte(note), 0o600))
 }
