@@ -64,6 +64,9 @@ func (h *rehasher) likeRow(ctx context.Context, to *ledger.RecoveredOutput, gues
 		return guess, nil
 	}
 	for _, rules := range slices.Concat([]topics.EarlierRules{{Keyer: h.decoder.keyer}}, history.EarlierRules()) {
+		if rules.Differ != nil && !rules.Differ(to.Account) {
+			continue
+		}
 		d := decoder{input: h.decoder.input, keyer: rules.Keyer}
 		other, err := d.key(ctx, out, scope, h.fixed)
 		if err != nil || other.Document.Kind == "" || other.HashMode == guess.HashMode {

@@ -102,8 +102,8 @@ func (k keyer) KeyAt(_ time.Time, s topics.Scope, value []byte, header func(stri
 }
 
 // EarlierRules makes the filter look for the keys of one flow under replaced rules too.
-func (keyer) EarlierRules() []topics.EarlierRules {
-	return []topics.EarlierRules{{Keyer: replacedKeyer{}, Differ: func(scope string) bool { return strings.HasSuffix(scope, ":as2") }}}
+func (k keyer) EarlierRules() []topics.EarlierRules {
+	return []topics.EarlierRules{{Keyer: replacedKeyer{k}, Differ: func(scope string) bool { return strings.HasSuffix(scope, ":as2") }}}
 }
 
 func (k keyer) LedgerScopeAt(s topics.Scope, key string, _ time.Time) string {
