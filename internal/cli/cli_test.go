@@ -92,7 +92,7 @@ func TestHelp(t *testing.T) {
 		require.Empty(t, o.stderr)
 		require.True(t, strings.HasPrefix(o.stdout, "dedup - Kafka duplicate filter and message ledger\n\n"+
 			"Usage: dedup [global flags] COMMAND [flags] [arguments]\n\nEveryday commands\n"))
-		require.Len(t, regexp.MustCompile(`(?m)^  [a-z]+  .*\[[SHL]\]$`).FindAllString(o.stdout, -1), 10)
+		require.Len(t, regexp.MustCompile(`(?m)^  [a-z]+  .*\[[SHL]\]$`).FindAllString(o.stdout, -1), 14)
 		for _, c := range newCommands(&program{}) {
 			require.Regexp(t, `(?m)^  ([A-Z].* )?`+c.Name()+`\b`, o.stdout)
 		}

@@ -212,7 +212,7 @@ const helpAll = "help-all"
 
 // everyday lists the commands that the help leads with.
 func everyday() []string {
-	return []string{"try", "init", "run", "doctor", "status", "search", "explain", "review", "release", "redrive"}
+	return []string{"try", "init", "run", "send", "doctor", "status", "search", "explain", "review", "diff", "release", "dismiss", "redrive", "report"}
 }
 
 // writeHelp prints the top-level help. It describes the everyday commands and names the others
