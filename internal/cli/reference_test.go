@@ -41,11 +41,15 @@ func writeReference(page *strings.Builder, parent *cobra.Command) {
 			continue
 		}
 		level := strings.Repeat("#", len(strings.Fields(c.CommandPath())))
-		fmt.Fprintf(page, "\n%s %s\n\n```help\nUsage: %s\n\n%s\n", level, c.CommandPath(), c.UseLine(), cmp.Or(c.Long, c.Short))
+		fmt.Fprintf(page, "\n%s %s\n\n```help\n", level, c.CommandPath())
+		if strings.TrimSuffix(c.UseLine(), " [flags]") != c.CommandPath() { // otherwise it repeats the heading
+			fmt.Fprintf(page, "Usage: %s\n\n", c.UseLine())
+		}
+		fmt.Fprintln(page, cmp.Or(c.Long, c.Short))
 		if flags := c.LocalFlags().FlagUsages(); flags != "" {
 			fmt.Fprintf(page, "\nFlags:\n%s", flags)
 		}
-		if !c.HasSubCommands() {
+		if !c.HasSubCommands() && strings.TrimSpace(c.Example) != c.CommandPath() {
 			fmt.Fprintf(page, "\nExamples:\n%s\n", c.Example)
 		}
 		page.WriteString("```\n")

@@ -148,16 +148,45 @@ func TestAPIPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(generatedHead("API requests", "`"+source+"`") +
 		"The server's `/openapi.json` also has the types and the responses. Start with the [API guide](../api.md).\n")
+	const tableHead = "\n| Field | In | Meaning |\n| --- | --- | --- |\n"
+	common := commonFields(api.Paths, api.Components.Schemas)
+	page.WriteString("\n## Common fields\n\nEach request names those that it takes.\n" + tableHead + strings.Join(common, ""))
 	for _, route := range slices.Sorted(maps.Keys(api.Paths)) {
 		for _, method := range slices.Sorted(maps.Keys(api.Paths[route])) {
 			op := api.Paths[route][method]
-			fmt.Fprintf(&page, "\n## %s %s\n\n%s\n", strings.ToUpper(method), route, strings.TrimSpace(op.Summary+". "+op.Description))
-			if rows := apiFields(op, api.Components.Schemas); rows != "" {
-				page.WriteString("\n| Field | In | Meaning |\n| --- | --- | --- |\n" + rows)
+			var own, shared []string
+			for row := range strings.Lines(apiFields(op, api.Components.Schemas)) {
+				if slices.Contains(common, row) {
+					shared = append(shared, strings.Fields(row)[1])
+				} else {
+					own = append(own, row)
+				}
+			}
+			text := strings.TrimSpace(op.Summary + ". " + op.Description)
+			if shared != nil {
+				text += " [Common fields](#common-fields): " + strings.Join(shared, ", ") + "."
+			}
+			fmt.Fprintf(&page, "\n## %s %s\n\n%s\n", strings.ToUpper(method), route, text)
+			if own != nil {
+				page.WriteString(tableHead + strings.Join(own, ""))
 			}
 		}
 	}
 	requireMade(t, "docs/reference/api.md", page.String())
+}
+
+// commonFields returns the rows that four or more requests have.
+func commonFields(paths map[string]map[string]apiOperation, schemas map[string]apiSchema) []string {
+	uses := map[string]int{}
+	for _, methods := range paths {
+		for _, op := range methods {
+			for row := range strings.Lines(apiFields(op, schemas)) {
+				uses[row]++
+			}
+		}
+	}
+	maps.DeleteFunc(uses, func(_ string, n int) bool { return n < 4 })
+	return slices.Sorted(maps.Keys(uses))
 }
 
 // apiFields returns a table row for each parameter and each member of the body.
