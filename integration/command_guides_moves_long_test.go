@@ -2,7 +2,48 @@
 
 package integration
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/stretchr/testify/require"
+)
+
+// goLive ends with a consumer that gets nothing of what the old route has processed.
+func goLive(term *terminal) {
+	t := term.t
+	term.copySamples("archive")
+	term.run("createdb -U me dedup && dedup init raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
+	term.open("go-live")
+	term.follow("dedup try")
+	term.followExit(1, "dedup import")
+	term.follow("mkdir")
+	watcher := term.background("", term.find("dedup send in").line)
+	term.followAll("sed", "cp archive")
+	term.await("1-invoice.edi\nnew.edi", "ls done/sent/*/*")
+	term.delivered("clean.edi", 0)
+
+	term.followAll("cp dedup.yaml", "echo", "dedup config activate", "dedup run", "dedup config flow")
+	term.await("exit 0", "dedup doctor --drained -c observe.yaml ; echo exit $?")
+	term.delivered("clean.edi", 2)
+	term.followAll("dedup report", "dedup doctor")
+	term.says("1-invoice.edi", "dedup explain INV-41")
+	term.stop()
+	for len(term.page.blocks) > 0 {
+		term.follow(term.page.blocks[0].line)
+	}
+	term.run("dedup send next.edi archive/2-batch.edi --scope acme:sftp")
+	require.NoError(t, watcher.Terminate(t.Context()))
+
+	offsets, err := term.admin.FetchOffsets(t.Context(), "erp")
+	require.NoError(t, err)
+	var unread []string
+	for _, r := range term.committedIn(t, "clean.edi") {
+		if from, _ := offsets.Lookup(r.Topic, r.Partition); r.Offset >= from.At {
+			unread = append(unread, string(r.Value))
+		}
+	}
+	require.Equal(t, []string{term.read("next.edi"), term.read("next.edi")}, unread, "the rejected invoice and its resend")
+}
 
 // olderHub moves a hub with the rules of 0.5.0's init to the preset.
 func olderHub(term *terminal) {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
 )
 
 // refuseWALFunctions makes them fail in the bundle's database with Aurora's error.
@@ -132,4 +134,29 @@ func TestRequireSyncStandby(t *testing.T) {
 	b.check(t)
 	f.term(t)
 	b.checkStopped(t)
+}
+
+// The primary and the cache are lost, and Kafka has no output from which the invoice could be recovered.
+func TestASynchronousStandbyKeepsTheAPIsDocuments(t *testing.T) {
+	t.Parallel()
+	b, primary, standby := bundleOnPair(t, setup{Partitions: 1})
+	require.NoError(t, primary.SetSynchronous(t.Context(), "one"))
+	require.NoError(t, primary.AwaitSynchronous(t.Context(), 1))
+	const preset, channels = "DEDUP_PRESET=hub", "DEDUP_CHANNELS=edi,rest"
+	f := b.start(t, 0, preset, channels)
+	rest, err := client.New(f.url, client.Options{Tries: 10})
+	require.NoError(t, err)
+	known, unknown := invoiceIn(1, "08", "INV-1", "50"), invoiceIn(2, "08", "INV-2", "50")
+	documentCaller{rest, t}.send("a", known, true)
+
+	require.NoError(t, primary.Kill())
+	f.kill(t)
+	require.NoError(t, standby.Promote(t.Context()))
+	b.start(t, 0, preset, channels, "DEDUP_REDIS_PREFIX="+b.redisPrefix+"empty:",
+		"DEDUP_POSTGRES_URL="+strings.Replace(b.db.AppURL, primary.Addr(), standby.Addr(), 1))
+	b.produce(t, known, unknown)
+	b.awaitOutputs(t)
+	clean := b.committedIn(t, b.clean[0])
+	require.Len(t, clean, 1)
+	require.Equal(t, unknown.Value, clean[0].Value)
 }

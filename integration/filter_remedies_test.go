@@ -1,0 +1,304 @@
+package integration
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/invariants"
+)
+
+// remedy is a row of docs/limits.md. Each has a tenant of its own, which its rules call T.
+type remedy struct {
+	says          string // part of the row's last cell
+	before, after string // the tenant's rule without the remedy, and with it
+	limit, cured  []arrival
+}
+
+// arrival is a file, and how many records it must add to clean.
+type arrival struct {
+	value, flow string
+	delivered   int
+	status      string // of those records, if it matters
+	headers     []kgo.RecordHeader
+	age         time.Duration
+	unsplit     bool
+	action      string // a command that is then run on its record
+	outlived    bool   // the next file comes over a second later
+}
+
+func letThrough(value string) arrival { return arrival{value: value, flow: "edifact", delivered: 1} }
+func heldBack(value string) arrival   { return arrival{value: value, flow: "edifact"} }
+
+func (a arrival) on(flow string) arrival         { a.flow = flow; return a }
+func (a arrival) as(status string) arrival       { a.status = status; return a }
+func (a arrival) aged(age time.Duration) arrival { a.age = age; return a }
+func (a arrival) then(action string) arrival     { a.action = action; return a }
+func (a arrival) thenWait() arrival              { a.outlived = true; return a }
+
+func (a arrival) with(name, value string) arrival {
+	a.headers = append(slices.Clone(a.headers), kgo.RecordHeader{Key: name, Value: []byte(value)})
+	return a
+}
+
+// filledSample fills the placeholders of a verdict case's payload with values such as "control=2".
+func filledSample(t *testing.T, name string, values ...string) string {
+	t.Helper()
+	text, err := os.ReadFile("verdicts/testdata/" + name)
+	require.NoError(t, err)
+	return regexp.MustCompile(`\$\{[^}]*}`).ReplaceAllStringFunc(string(text), func(found string) string {
+		key, value, _ := strings.Cut(found[2:len(found)-1], "=")
+		for _, v := range values {
+			if own, is := strings.CutPrefix(v, key+"="); is {
+				return own
+			}
+		}
+		return value
+	})
+}
+
+func remediesOfLimits(t *testing.T) []remedy {
+	t.Helper()
+	edi := func(control int, kind, bgm string) string { return string(documentIn(control, kind, bgm, 1).Value) }
+	invoice := func(control int, number string) string { return edi(control, "INVOIC", "380+"+number+"+9") }
+	report := func(control int, number string) string { return edi(control, "INVRPT", "35+"+number+"+9") }
+	po := func(control int, bgm string) string { return edi(control, "ORDERS", "220+"+bgm) }
+	buyerless := func(s string) string { return strings.Replace(s, "NAD+BY", "NAD+DP", 1) }
+	wrapped := func(s string) string { return strings.ReplaceAll(s, "'", "'\r\n") }
+	ubl := func(number, date string) string {
+		return strings.Replace(filledSample(t, "invoice.ubl", "number="+number), "2026-11-02", date, 1)
+	}
+	const december, january = "2026-12-30", "2027-01-02"
+	payment := func(control, amount string) string {
+		return filledSample(t, "set.x12", "type=820", "control="+control, "head=BPR*C*"+amount+"*C*ACH", "party=TRN*1*1")
+	}
+	roster := func(control, member string) string {
+		return filledSample(t, "set.x12", "type=834", "control="+control, "head=BGN*00*1*20261102", "line=REF*0F*"+member)
+	}
+	tradacoms := func(control, number int) string {
+		return fmt.Sprintf("STX=ANA:1+501:A+502:B+261102:093000+%d++INVFIL'MHD=1+INVOIC:9'IRF=%d+261102'MTR=3'END=1'", control, number)
+	}
+	as2 := func(a arrival, id string) arrival {
+		return a.on("as2-csv").with("AS2-From", "ALPHA").with("Message-ID", id)
+	}
+	key := func(a arrival, id string) arrival { return a.with("dedup-key", "ALPHA/"+id) }
+	batch := func(numbers ...string) string {
+		var invoices [][]byte
+		for _, number := range numbers {
+			invoices = append(invoices, []byte(invoice(1, number)))
+		}
+		file, _ := invariants.Batch(numbers[0], invoices...)
+		return strings.ReplaceAll(string(file), "UNT+10+", "UNT+7+")
+	}
+	return []remedy{{
+		says: "`INVRPT=once`", after: `"T:*", document_classes: [INVRPT=once]`,
+		limit: []arrival{letThrough(report(1, "A")), letThrough(report(2, "A"))},
+		cured: []arrival{heldBack(report(2, "A")), letThrough(report(3, "B")), heldBack(report(4, "B")).on("sftp"), letThrough(report(5, "C"))},
+	}, {
+		says:  "Add `van`",
+		limit: []arrival{letThrough(invoice(1, "A")), letThrough(invoice(1, "A")).on("van"), letThrough(invoice(2, "B")).on("van")},
+		cured: []arrival{heldBack(invoice(3, "B")), letThrough(invoice(4, "C")), heldBack(invoice(5, "C")).on("van")},
+	}, {
+		says:  "Name outbound flows",
+		limit: []arrival{letThrough(invoice(1, "A")).on("sftp"), heldBack(invoice(1, "A"))},
+		cured: []arrival{letThrough(invoice(2, "B")).on("out"), letThrough(invoice(2, "B")), heldBack(invoice(2, "B")).on("out")},
+	}, {
+		says: "`invoice_date: none`", after: `"T:*", invoice_date: none`,
+		limit: []arrival{letThrough(ubl("A", december)), letThrough(ubl("A", january))},
+		cured: []arrival{heldBack(strings.Replace(ubl("A", december), "119.00", "900.00", 1)), letThrough(ubl("B", december)), heldBack(ubl("B", january))},
+	}, {
+		says: "Set a longer [window]", before: `"T:sftp", window: 1s`, after: `"T:*", window: 365d`,
+		limit: []arrival{letThrough(po(1, "A+9")).on("sftp").thenWait(), letThrough(po(1, "A+9"))},
+		cured: []arrival{letThrough(po(2, "B+9")).on("sftp").thenWait(), heldBack(po(2, "B+9")), letThrough(po(3, "B+5")).as("DRIFT")},
+	}, {
+		// As the page warns, a file from before the header passes once more.
+		says:  "seller and invoice number",
+		limit: []arrival{letThrough(tradacoms(1, 1)), letThrough(tradacoms(2, 1))},
+		cured: []arrival{key(letThrough(tradacoms(1, 1)), "1"), key(letThrough(tradacoms(3, 2)), "2"), key(heldBack(tradacoms(4, 2)), "2"), key(letThrough(tradacoms(5, 3)), "3")},
+	}, {
+		says:  "Use one flow",
+		limit: []arrival{letThrough(tradacoms(1, 1)), letThrough(tradacoms(1, 1)).on("sftp")},
+		cured: []arrival{letThrough(tradacoms(2, 2)), heldBack(tradacoms(2, 2))},
+	}, {
+		says:  "the order's ID",
+		limit: []arrival{letThrough(po(1, "+9")), letThrough(po(2, "+9"))},
+		cured: []arrival{key(letThrough(po(1, "+9")), "0"), key(letThrough(po(3, "+9")), "1"), key(heldBack(po(4, "+9")), "1"), key(letThrough(po(5, "+9")), "2")},
+	}, {
+		says: "`extractors: [content]`", after: `"T:as2-csv", extractors: [content]`,
+		limit: []arrival{as2(letThrough("a,1"), "<1@a>"), as2(letThrough("a,1"), "<2@a>")},
+		cured: []arrival{as2(heldBack("a,1"), "<2@a>"), as2(letThrough("b,1"), "<3@a>"), as2(heldBack("b,1"), "<4@a>")},
+	}, {
+		says:  "the intake topic",
+		limit: []arrival{{value: batch("A", "B"), flow: "edifact", delivered: 1, unsplit: true}, letThrough(batch("B"))},
+		cured: []arrival{{value: batch("C", "D"), flow: "edifact", delivered: 2}, heldBack(batch("D"))},
+	}, {
+		says: "`820=state`", after: `"T:*", key: "x12:ZZ:ALPHA/*", document_classes: [820=state]`,
+		limit: []arrival{letThrough(payment("1", "10")), heldBack(payment("2", "20")), heldBack(payment("3", "10"))},
+		cured: []arrival{heldBack(payment("1", "10")), letThrough(payment("4", "30")), letThrough(payment("5", "30")), heldBack(payment("5", "30"))},
+	}, {
+		says: "`834=state`", after: `"T:*", document_classes: [834=state]`,
+		limit: []arrival{letThrough(roster("1", "A")), letThrough(roster("2", "B")), heldBack(roster("3", "A"))},
+		cured: []arrival{
+			heldBack(roster("7", "A")), letThrough(roster("8", "A")).then("release --again").as("RELEASED"), // known before the change
+			letThrough(roster("4", "C")), letThrough(roster("5", "D")), letThrough(roster("6", "C")), heldBack(roster("6", "C")),
+		},
+	}, {
+		says:  "Reject the faulty",
+		limit: []arrival{letThrough(wrapped(invoice(1, "A"))), heldBack(invoice(1, "A"))},
+		cured: []arrival{letThrough(wrapped(invoice(2, "B"))).then("reject"), letThrough(invoice(2, "B")), heldBack(invoice(2, "B"))},
+	}, {
+		says:  "Reject the copy's",
+		limit: []arrival{letThrough(edi(1, "INVOIC", "380+A+31")), heldBack(invoice(2, "A"))},
+		cured: []arrival{letThrough(edi(3, "INVOIC", "380+B+31")).then("reject"), letThrough(invoice(4, "B")), heldBack(invoice(5, "B"))},
+	}, {
+		says:  "Release it with `--again`",
+		limit: []arrival{letThrough(po(1, "A+9")), letThrough(po(2, "A+1")), heldBack(po(1, "A+9"))},
+		cured: []arrival{letThrough(po(1, "A+9")).then("release --again").as("RELEASED"), heldBack(po(1, "A+9"))},
+	}, {
+		says: "the default clock", before: `"T:*", window_clock: record`,
+		limit: []arrival{letThrough(po(1, "A+9")), letThrough(buyerless(po(2, "A+5"))).as("NEW")},
+		cured: []arrival{heldBack(po(1, "A+9")), letThrough(po(3, "B+9")), letThrough(buyerless(po(4, "B+5"))).as("DRIFT")},
+	}, {
+		says: "Enforce them together", before: `"T:sftp", mode: observe`,
+		limit: []arrival{letThrough(invoice(1, "A")).on("sftp"), letThrough(invoice(1, "A")).on("sftp")},
+		cured: []arrival{heldBack(invoice(2, "A")), letThrough(invoice(3, "B")), heldBack(invoice(4, "B")).on("sftp")},
+	}, {
+		says: "Set key rules for", before: `"T:sftp", invoice_date: none`, after: `"T:*", invoice_date: none`,
+		limit: []arrival{letThrough(ubl("A", december)), letThrough(ubl("A", december)).on("sftp")},
+		cured: []arrival{heldBack(ubl("A", december)), letThrough(ubl("B", december)), heldBack(ubl("B", december)).on("sftp")},
+	}, {
+		says: "the records' clock", before: `"T:*", window: 10m`, after: `"T:*", window: 10m, window_clock: record`,
+		limit: []arrival{key(letThrough("on"), "1").aged(time.Hour), key(heldBack("on"), "1")},
+		cured: []arrival{key(letThrough("on"), "2").aged(time.Hour), key(heldBack("on"), "2").aged(55 * time.Minute), key(letThrough("on"), "2")},
+	}}
+}
+
+func TestEachRemedyHasATest(t *testing.T) {
+	t.Parallel()
+	var tested []string
+	for _, r := range remediesOfLimits(t) {
+		tested = append(tested, r.says)
+	}
+	// These need processes or servers that can be killed.
+	for _, other := range []struct{ says, file, test string }{
+		{"[idempotency key]", "ends/kill_test.go", "TestKillsLeaveOneEffectPerIntention"},
+		{"A synchronous standby", "restore_failover_tools_test.go", "TestASynchronousStandbyKeepsTheAPIsDocuments"},
+		{"the default `durability`", "restore_failover_tools_test.go", "TestASynchronousStandbyKeepsTheAPIsDocuments"},
+	} {
+		source, err := os.ReadFile(other.file)
+		require.NoError(t, err)
+		require.True(t, bytes.Contains(source, []byte("func "+other.test+"(")), other.test)
+		tested = append(tested, other.says)
+	}
+	text, err := os.ReadFile("../docs/limits.md")
+	require.NoError(t, err)
+	for _, row := range regexp.MustCompile(`(?m)^\|.*\| (.+) \|$`).FindAllStringSubmatch(string(text), -1) {
+		if row[1] == "Remedy" || row[1] == "---" {
+			continue
+		}
+		i := slices.IndexFunc(tested, func(says string) bool { return strings.Contains(row[1], says) })
+		require.NotEqual(t, -1, i, "no test runs the remedy of %s", row[0])
+		tested = slices.Delete(tested, i, i+1)
+	}
+	require.Empty(t, tested, "the page no longer has these remedies")
+}
+
+// TestRemedies meets each limit, and then applies the remedies to the same hub, as its operator would.
+//
+//suite:full
+func TestRemedies(t *testing.T) {
+	t.Parallel()
+	all := remediesOfLimits(t)
+	tenant := func(i int) string { return fmt.Sprint("t", i) }
+	flows := func(rule func(remedy) string) string {
+		var lines []string
+		for i, r := range all {
+			if rule(r) != "" {
+				lines = append(lines, "- {match: "+strings.Replace(rule(r), "T", tenant(i), 1)+"}")
+			}
+		}
+		return strings.Join(lines, "\n")
+	}
+	o := operate(t, newBundle(t, setup{Hub: true, Partitions: 1, NoTopics: true, Flows: flows(func(r remedy) string { return r.before })}), true)
+	o.f = o.start(t, 0)
+	h := remedyHub{o, map[string]arrival{}}
+	for i, r := range all {
+		h.receive(t, tenant(i), "without "+r.says, r.limit)
+	}
+	h.awaitArrivals(t)
+
+	o.writeConfig(t, setup{Flows: flows(func(r remedy) string { return r.after })})
+	o.edit(t, "topics:\n", "topics:\n  operator: "+o.topic+"\n")
+	o.changeRules(t, "channels: [", "channels: [van, ")
+	for i, r := range all {
+		h.receive(t, tenant(i), "with "+r.says, r.cured)
+	}
+	h.awaitArrivals(t)
+	o.awaitDrained(t)
+
+	clean := h.byArrival(t, o.clean[0])
+	for name, a := range h.arrivals {
+		if got := clean[name]; len(got) != a.delivered {
+			t.Errorf("%s: clean has %d records, not %d", name, len(got), a.delivered)
+		} else if a.status != "" && header(got[0], "dedup-status") != a.status {
+			t.Errorf("%s: delivered as %s, not %s", name, header(got[0], "dedup-status"), a.status)
+		}
+	}
+	require.Empty(t, h.byArrival(t, o.deadLetter))
+}
+
+// remedyHub finds the outputs of each file by the name in its header "arrival".
+type remedyHub struct {
+	*operated
+	arrivals map[string]arrival
+}
+
+func (h remedyHub) receive(t *testing.T, tenant, title string, files []arrival) {
+	t.Helper()
+	for i, a := range files {
+		name, topic := fmt.Sprintf("%s, file %d", title, i+1), "intake."+h.raw[0]
+		if a.unsplit {
+			topic = h.raw[0]
+		}
+		h.arrivals[name] = a
+		h.sendPlain(t, topic, &kgo.Record{
+			Key: []byte(tenant + ":" + a.flow), Value: []byte(a.value), Headers: a.with("arrival", name).headers, Timestamp: time.Now().Add(-a.age),
+		})
+		switch {
+		case a.outlived:
+			h.awaitArrivals(t)
+			h.awaitSQL(t, "select now() > $1", ask[time.Time](t, h.bundle, "select now() + interval '1 second'"))
+		case a.action != "":
+			h.awaitArrivals(t)
+			at := invariants.PlaceOf(h.byArrival(t, h.raw[0])[name][0])
+			r := h.act(t, append(strings.Fields(a.action), at.String())...)
+			require.Zero(t, r.code, "%s\n%s%s", name, r.stdout, r.stderr)
+		}
+	}
+}
+
+func (h remedyHub) awaitArrivals(t *testing.T) {
+	t.Helper()
+	until(t, "each file has an output", func(context.Context) (bool, error) {
+		return len(h.byArrival(t, h.outputs()...)) == len(h.arrivals), nil
+	})
+}
+
+func (h remedyHub) byArrival(t *testing.T, topics ...string) map[string][]*kgo.Record {
+	t.Helper()
+	records := map[string][]*kgo.Record{}
+	for _, r := range h.committedIn(t, topics...) {
+		name := header(r, "arrival")
+		records[name] = append(records[name], r)
+	}
+	return records
+}
