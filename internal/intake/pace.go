@@ -31,7 +31,7 @@ func (x *session) pollUntil(stop context.Context, deadline time.Time, limit int)
 	polling, cancel := context.WithDeadline(stop, deadline)
 	defer cancel()
 	fetches := x.gts.PollRecords(polling, limit)
-	if err := fetches.Err0(); err != nil && errors.Is(err, polling.Err()) {
+	if err := fetches.Err0(); err != nil && errors.Is(err, polling.Err()) && fetches.NumRecords() == 0 {
 		return nil
 	}
 	return fetches
