@@ -52,7 +52,7 @@ func (w *watched) upload(t *testing.T, name, text string) *os.File {
 	t.Helper()
 	f, err := os.CreateTemp(w.in, "*.part")
 	require.NoError(t, err)
-	t.Cleanup(func() { f.Close() })
+	t.Cleanup(func() { _ = f.Close() })
 	_, err = f.WriteString(text)
 	require.NoError(t, err)
 	require.NoError(t, os.Chtimes(f.Name(), time.Time{}, time.Unix(1, 0)))

@@ -15,7 +15,7 @@ func spoolWith(t *testing.T, names ...string) *Spool {
 	s := &Spool{In: t.TempDir(), Done: t.TempDir(), Warn: func(err error) { require.NoError(t, err) }}
 	lock, err := s.Lock()
 	require.NoError(t, err)
-	t.Cleanup(func() { lock.Close() })
+	t.Cleanup(func() { _ = lock.Close() })
 	for i, name := range names {
 		path := filepath.Join(s.In, name)
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
