@@ -14,8 +14,9 @@ import (
 )
 
 // earlyFlush is the number of buffered duplicates that triggers an early flush.
-// Smaller flushes cost PostgreSQL more overall.
-const earlyFlush = 2000
+// Larger flushes cost PostgreSQL less overall, but on a small server they take a core from the
+// requests for so long that calls to Redis time out.
+const earlyFlush = 20
 
 // Store is PostgreSQL.
 type Store interface {
