@@ -129,7 +129,7 @@ func awaitTurn(turn chan struct{}, patience time.Duration, stop <-chan struct{})
 func (r *Repeats) startFlushes(ctx context.Context, tick bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.added = 0
+	r.added, r.keys = 0, 0
 	scopes := r.due(nil, r.flushing)
 	if len(scopes) > fewScopes && !r.failing[sharedLane] {
 		for scope, keys := range scopes {

@@ -34,6 +34,8 @@ type RepeatsConfig struct {
 	Early int           // flush early at this many lines; 0 means half of Lines
 	Every time.Duration // between flushes; 0 means 1 s
 	Keep  int           // duplicates of a row that are kept one by one (sightings.keep_per_key); 0 means 100
+	// EarlyKeys, if set, also flushes at this many keys. A key counts once in Every, so a retry loop is still summed up.
+	EarlyKeys int
 	// Wait limits how long a request waits for its key's flush; 0 means 500 ms.
 	Wait time.Duration
 	Log  *slog.Logger // nil: nothing is logged
@@ -71,6 +73,7 @@ type Repeats struct {
 	stats    RepeatsStats
 
 	added    int              // lines since the last background flush
+	keys     int              // likewise; see EarlyKeys
 	lanes    map[string]*lane // by ledger scope
 	spare    []*lane
 	flushing map[string]bool // scopes with a background flush running
@@ -152,6 +155,9 @@ func (r *Repeats) take(f *CacheEntry, c *Request, at time.Time, listed int64) (n
 		r.stats.Full++
 		return 0, false
 	}
+	if k == nil || k.tick < r.tick {
+		r.keys++
+	}
 	if k == nil {
 		k = r.keep(f)
 	}
@@ -169,7 +175,7 @@ func (r *Repeats) take(f *CacheEntry, c *Request, at time.Time, listed int64) (n
 	}
 	k.entry, k.high, k.tick = *f, max(k.high, number), r.tick
 	r.stats.Answered++
-	if r.added >= r.cfg.Early {
+	if r.added >= r.cfg.Early || r.cfg.EarlyKeys > 0 && r.keys >= r.cfg.EarlyKeys {
 		r.signal()
 	}
 	return number, true

@@ -13,10 +13,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// earlyFlush is the number of buffered duplicates that triggers an early flush.
-// Larger flushes cost PostgreSQL less overall, but on a small server they take a core from the
-// requests for so long that calls to Redis time out.
-const earlyFlush = 20
+// An early flush starts at so many buffered duplicates, or keys. Larger flushes cost PostgreSQL less
+// overall, but on a small server they take a core from the requests until calls to Redis time out.
+const earlyFlush, earlyKeys = 2000, 20
 
 // Store is PostgreSQL.
 type Store interface {
@@ -76,7 +75,7 @@ func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
 		counter = drain.Ahead(counter)
 	}
 	repeats := ledger.NewRepeats(ledger.RepeatsConfig{
-		Early: earlyFlush, Cold: counter, Confirm: o.Tiers.Confirm, Keep: o.Config.Sightings.KeepPerKey, Log: log, Wait: o.Config.HTTP.CallTimeout / 4,
+		Early: earlyFlush, EarlyKeys: earlyKeys, Cold: counter, Confirm: o.Tiers.Confirm, Keep: o.Config.Sightings.KeepPerKey, Log: log, Wait: o.Config.HTTP.CallTimeout / 4,
 	})
 	o.OnStop("repeats that Redis answered", repeats.Close)
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{

@@ -2,6 +2,7 @@ package cold_test
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -119,4 +120,16 @@ func TestDuplicatesOfManyScopesShareTransactions(t *testing.T) {
 	require.Eventually(t, func() bool { return r.Stats().Flushed == scopes }, hung.Limit, 5*time.Millisecond)
 	require.NoError(t, r.Close(t.Context()))
 	require.Equal(t, "1000 in 2", b.one(`select (select sum(count) from dedup_hour) || ' in ' || sum(number) from dedup_flush`))
+}
+
+func TestAFewKeysAreFlushedEarlyButALoopIsSummedUp(t *testing.T) {
+	t.Parallel()
+	b, now := setup(t), time.Now()
+	r := ledger.NewRepeats(ledger.RepeatsConfig{Cold: b.l, Every: time.Hour, EarlyKeys: 2})
+	for _, key := range append(slices.Repeat([]string{"loop"}, 500), "other") {
+		r.Take(&ledger.CacheEntry{Scope: "t1:as2", Key: key, FirstSeenAt: now}, &ledger.Request{Registration: ledger.Registration{Account: "t1:as2"}}, now)
+	}
+	require.Eventually(t, func() bool { return r.Stats().Flushed == 501 }, hung.Limit, 5*time.Millisecond)
+	require.NoError(t, r.Close(t.Context()))
+	require.Equal(t, "1", b.one(`select sum(number) from dedup_flush`))
 }
