@@ -132,8 +132,8 @@ func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
 	b.requireClean(t, 9+2)
 	f.awaitLog(t, fmt.Sprintf(`awaited="%s/0 (outputs_gone)"`, b.raw[0]))
 	b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where not intake and partition = 0`)
-	f.term(t) // a start is quicker than the next check of a blocked partition
 	b.act(t, 0, "recovers from the remaining outputs", withoutRedis(), "repair", b.raw[0]+"/0", "--accept-gap")
+	f.term(t) // a start is quicker than the next check of a blocked partition
 	b.launch(t, 0, withoutRedis()...)
 	b.awaitDrained(t)
 	b.requireClean(t, 9+2)
