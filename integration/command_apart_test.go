@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -76,4 +77,24 @@ func TestDocumentsThatAreKeptApartAreReportedWithRemediesThatWork(t *testing.T) 
 
 	env = append(env, "DEDUP_SEPARATE_FLOWS=other:*")
 	require.Regexp(t, `(?s)ok +rules .*warn +channels +acme:edi`, doctor(), "a declaration needs no activation")
+}
+
+//suite:full
+func TestTheImportAndTheWatcherWarnOfAMistypedChannel(t *testing.T) {
+	t.Parallel()
+	const warning = "sfpt is not a channel"
+	w := newWatched(t)
+	require.Contains(t, w.try(t, nil, "import", "--documents", "../examples/inbox/1-invoice.edi", "--scope=acme:sfpt", "--dry-run").stderr, warning)
+	require.NotContains(t, w.try(t, nil, "import", "--documents", "../examples/inbox/1-invoice.edi", "--scope=acme:sftp").stderr, "kept apart")
+
+	w.scope = "acme:{1}"
+	w.watch(t, w.brokers[0])
+	w.upload(t, "prices/list", "a;b")
+	w.upload(t, "sftp/invoice", sampleInvoice(t, 0))
+	for n := 1; n <= 2; n++ {
+		w.upload(t, "sfpt/invoice", sampleInvoice(t, n))
+		w.awaitFiles(t, "sent/*/*/*/*", 2+n)
+	}
+	require.Contains(t, w.text(t), warning)
+	require.Equal(t, 1, strings.Count(w.text(t), "kept apart"))
 }

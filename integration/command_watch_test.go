@@ -24,12 +24,12 @@ import (
 type watched struct {
 	*bundle
 	*filter
-	in, done string
+	in, done, scope string
 }
 
 func newWatched(t *testing.T) *watched {
 	t.Helper()
-	return &watched{bundle: newBundle(t, setup{Hub: true, Partitions: 1}), in: t.TempDir(), done: t.TempDir()}
+	return &watched{bundle: newBundle(t, setup{Hub: true, Partitions: 1}), in: t.TempDir(), done: t.TempDir(), scope: "{1}:sftp"}
 }
 
 func (w *watched) watch(t *testing.T, broker string) {
@@ -40,7 +40,7 @@ func (w *watched) watch(t *testing.T, broker string) {
 	require.NoError(t, err)
 	log := t.TempDir() + "/log"
 	p, err := rig.Program{Path: binary}.With("DEDUP_KAFKA_BROKERS="+broker, "DEDUP_PRESET=hub", "DEDUP_TOPICS_INTAKE=intake.{raw}").
-		Start(log, "send", w.in, "--watch", "--done", w.done, "--topic", w.raw[0], "--scope={1}:sftp", "--settle=50ms", "--listen", address)
+		Start(log, "send", w.in, "--watch", "--done", w.done, "--topic", w.raw[0], "--scope", w.scope, "--settle=50ms", "--listen", address)
 	require.NoError(t, err)
 	f := &filter{child: p.Child, url: "http://" + address, log: log, http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 	t.Cleanup(func() { f.cleanUp(t) })

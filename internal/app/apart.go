@@ -14,7 +14,7 @@ import (
 )
 
 // KeptApart returns the warnings of `dedup send`, whose files the ledger may not have yet.
-func KeptApart(ctx context.Context, cfg *config.Config, set *rules.Set, scope string, numbered bool) (warnings []string) {
+func KeptApart(ctx context.Context, cfg *config.Config, set *rules.Set, scope string, numbered bool) []string {
 	traffic := rules.Traffic{ledger.SharedScope(scope): true} // unless the ledger knows better, the tenant uses channels
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
 	defer cancel()
@@ -26,6 +26,16 @@ func KeptApart(ctx context.Context, cfg *config.Config, set *rules.Set, scope st
 		}
 	}
 	traffic[scope] = traffic[scope] || numbered
+	return apartWarnings(cfg, set, traffic)
+}
+
+// OffChannel warns of a flow with numbered documents that does not share them. An import and a watcher
+// often bring a tenant's first documents, so the ledger knows no other flow yet.
+func OffChannel(cfg *config.Config, set *rules.Set, scope string) []string {
+	return apartWarnings(cfg, set, rules.Traffic{ledger.SharedScope(scope): true, scope: true})
+}
+
+func apartWarnings(cfg *config.Config, set *rules.Set, traffic rules.Traffic) (warnings []string) {
 	for _, f := range doctor.JudgeTraffic(cfg, set, traffic) {
 		warnings = append(warnings, fmt.Sprintf("%s\n  repair: %s", f.Text, f.Repair))
 	}

@@ -44,6 +44,9 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 				return l.ImportDocuments(ctx, regs, dryRun)
 			},
 		})
+		if report.Numbered {
+			report.Warnings = OffChannel(cfg, set, from.Scope.String())
+		}
 		report.State = importer.StateAfter(ctx, err)
 		if err = cmp.Or(err, o.Record(ctx, report.State, report.ImportCounts)); err != nil && ctx.Err() == nil {
 			err = ExplainPostgres(cfg.Postgres, err)

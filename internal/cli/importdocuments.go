@@ -53,6 +53,9 @@ func (p *program) importDocuments(c *cobra.Command, names []string, o *importer.
 	if report.Unsplit > 0 {
 		p.note("warning: this flow does not split batches, so %s with several messages got one verdict each", files.Counted(report.Unsplit, "file"))
 	}
+	for _, warning := range report.Warnings {
+		p.note("warning: %s", warning)
+	}
 	return cmp.Or(err, p.print(report, report.Print), report.Incomplete())
 }
 

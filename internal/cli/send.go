@@ -93,7 +93,7 @@ func (s *sendCommand) options(c *cobra.Command) (*send.Options, error) {
 
 func (s *sendCommand) runWatcher(c *cobra.Command, folder string, o *send.Options) error {
 	w, registry := &s.watcher, prometheus.NewRegistry()
-	w.In, w.Options, w.Log = folder, o, s.logger(o.Config)
+	w.In, w.Options, w.Log, w.OffChannel = folder, o, s.logger(o.Config), app.OffChannel
 	lock, err := w.Lock()
 	if err != nil {
 		return usage(c, fmt.Errorf("cannot watch %s: %w", folder, err))

@@ -143,7 +143,7 @@ func (s *sender) produceAll(ctx context.Context) error {
 			}
 			chunk = append(chunk, rec)
 			s.warnOfBatch(&rec)
-			if s.KeptApart != nil && s.set.Preset().Hub && rec.Line == 0 {
+			if (s.KeptApart != nil || s.claimed != "") && s.set.Preset().Hub && rec.Line == 0 {
 				s.traffic.Add(s.set, s.scope, rec.Value)
 			}
 		}

@@ -16,7 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"dedupledger/internal/command/files"
+	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/rules"
 	"dedupledger/internal/wait"
 	"dedupledger/topics"
 )
@@ -27,6 +29,8 @@ type Watcher struct {
 	sender
 	Settle time.Duration // between two scans
 	Log    *slog.Logger
+	// OffChannel is asked once for each flow that brings numbered documents.
+	OffChannel func(c *config.Config, set *rules.Set, scope string) []string
 
 	seen    map[files.Version]int64 // waiting since, in Unix milliseconds
 	oldest  atomic.Int64            // of those times, or 0
@@ -60,6 +64,7 @@ func (w *Watcher) Run(ctx context.Context, metrics prometheus.Registerer) error 
 		}
 	}
 	w.claimed, w.acked, w.Progress = w.Sending()+"/", map[files.Version]bool{}, func(string, int64, int64) {}
+	w.traffic = rules.Traffic{}
 	defer w.disconnect()
 	w.Log.Info("watching", "folder", w.In, "done", w.Done)
 	for ctx.Err() == nil {
@@ -158,7 +163,14 @@ func (w *Watcher) sendScope(ctx context.Context, scope topics.Scope, list []file
 			w.Listing.Paths = append(w.Listing.Paths, w.claimed+v.Name)
 		}
 	}
-	if err := w.produceAll(ctx); err != nil {
+	flow := w.scope.String()
+	asked := w.traffic[flow]
+	if err = w.produceAll(ctx); w.traffic[flow] && !asked {
+		for _, warning := range w.OffChannel(w.Config, w.set, flow) {
+			w.Log.Warn("documents can pass twice", "cause", warning)
+		}
+	}
+	if err != nil {
 		return err
 	}
 	skipped := map[string]string{}

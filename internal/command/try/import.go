@@ -119,6 +119,7 @@ func (m *fileImport) count(p *piece, reg *ledger.Registration, res *ledger.Impor
 	if r.Documents++; p.warning != "" {
 		r.Unsplit++
 	}
+	r.Numbered = r.Numbered || reg.Document.Kind != ""
 	switch res.Outcome {
 	case ledger.Entered:
 		r.Imported++

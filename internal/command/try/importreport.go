@@ -14,6 +14,9 @@ type ImportReport struct {
 	State   string          `json:"state"`
 	LeftOut []*Document     `json:"leftOut"` // changed bank accounts, other changes, and then the unreadable
 	Skipped []files.Skipped `json:"skipped"`
+
+	Numbered bool     `json:"-"` // a document has a key of its own
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // ImportCounts go into the audit log. Those after Documents add up to it.
