@@ -34,15 +34,44 @@ func goLive(term *terminal) {
 	term.run("dedup send next.edi archive/2-batch.edi --scope acme:sftp")
 	require.NoError(t, watcher.Terminate(t.Context()))
 
-	offsets, err := term.admin.FetchOffsets(t.Context(), "erp")
-	require.NoError(t, err)
-	var unread []string
-	for _, r := range term.committedIn(t, "clean.edi") {
+	next := term.read("next.edi")
+	require.Equal(t, []string{next, next}, term.unreadByERP("clean.edi"), "the rejected invoice and its resend")
+
+	term.addSecondTenant()
+	require.Equal(t, []string{next, next, term.read("live.edi")}, term.unreadByERP("clean.edi"))
+	require.Equal(t, []string{next}, term.unreadByERP("clean.beta"))
+}
+
+// addSecondTenant takes beta live while acme gets live.edi. Beta's old route has missed next.edi.
+func (term *terminal) addSecondTenant() {
+	const beta = " --topic raw-ingest.beta --scope beta:sftp"
+	activate := func(file string) {
+		term.launch("dedup run -c " + file)
+		term.run("dedup config activate --reason beta -c " + file)
+		term.ready(term.filter)
+	}
+	term.run("dedup init raw-ingest.beta && dedup import --documents archive/1-invoice.edi --scope beta:as2")
+	term.write("observe.yaml", term.read("dedup.yaml")+`flows: [{match: "beta:*", mode: observe}]`)
+	activate("observe.yaml")
+	term.run("dedup import --documents archive/2-batch.edi --scope beta:as2 -c observe.yaml")
+	missed := strings.Fields(term.run("dedup send next.edi -c observe.yaml" + beta + " | grep -o 'raw-ingest.beta/[0-9/]*'"))[0]
+	term.run("dedup send archive/1-invoice.edi new.edi -c observe.yaml" + beta)
+	term.run("sed s/INV-44/INV-46/ new.edi > live.edi && dedup send live.edi -c observe.yaml --topic raw-ingest.edi --scope acme:as2")
+	term.run("kafka-consumer-groups.sh --bootstrap-server kafka:9092 --group erp --topic clean.beta --reset-offsets --to-latest --execute")
+	activate("dedup.yaml")
+	term.run("dedup reject " + missed + " --reason 'not processed'")
+	term.run("dedup send archive/1-invoice.edi archive/2-batch.edi new.edi next.edi" + beta)
+}
+
+func (term *terminal) unreadByERP(topic string) (values []string) {
+	offsets, err := term.admin.FetchOffsets(term.t.Context(), "erp")
+	require.NoError(term.t, err)
+	for _, r := range term.committedIn(term.t, topic) {
 		if from, _ := offsets.Lookup(r.Topic, r.Partition); r.Offset >= from.At {
-			unread = append(unread, string(r.Value))
+			values = append(values, string(r.Value))
 		}
 	}
-	require.Equal(t, []string{term.read("next.edi"), term.read("next.edi")}, unread, "the rejected invoice and its resend")
+	return values
 }
 
 // olderHub moves a hub with the rules of 0.5.0's init to the preset.
