@@ -21,7 +21,7 @@ type Upkeep struct {
 	// KeepPayloadTrees leaves an open month the B-tree that an earlier run with PayloadAll built.
 	KeepPayloadTrees bool
 	Every            time.Duration // between two reports on a build; 0 means 5 s
-	// Say receives progress lines, never concurrently.
+	// Say receives progress lines, never concurrently. It may be nil.
 	Say func(format string, args ...any)
 }
 
@@ -44,6 +44,9 @@ func Ensure(ctx context.Context, c Config, u Upkeep) (*ledger.Ensured, error) {
 	}
 	defer disconnect(ctx, conn)
 	set(&u.Every, 5*time.Second)
+	if u.Say == nil {
+		u.Say = func(string, ...any) {}
+	}
 	k := &monthMaintainer{Upkeep: u, config: c, conn: conn, done: ledger.Ensured{Made: []string{}, Dropped: []string{}, Indexed: []string{}}}
 	for _, step := range []func(context.Context) error{k.requireOwner, k.awaitTurn, k.makeMonths, k.makeIndexes, k.dropSharedTree} {
 		if err := step(ctx); err != nil {
