@@ -8,14 +8,14 @@ import (
 )
 
 // copies are n resends of the same message, and after every second one a changed
-// one, over both partitions.
-func copies(id string, n int) (messages []message) {
+// one, over both partitions. Each distinct change opens a review item.
+func copies(id string, n, changes int) (messages []message) {
 	for i := range n {
 		m := order("acme:edifact", id, 5)
 		m.Partition = int32(i % 2)
 		messages = append(messages, m)
 		if i%2 == 1 {
-			m = order("acme:edifact", id, 6+i%3)
+			m = order("acme:edifact", id, 6+i%changes)
 			m.Partition = int32(i / 2 % 2)
 			messages = append(messages, m)
 		}
@@ -46,7 +46,7 @@ func (b *bundle) full(t *testing.T, status string) (with, without int) {
 func TestNoPayloadCopies(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2})
-	b.produce(t, in(0, copies("x", 8)...)...)
+	b.produce(t, in(0, copies("x", 8, 3)...)...)
 	f := b.start(t, 0, "DEDUP_DUPLICATES_PAYLOAD_COPIES=0")
 	b.check(t)
 	for status, want := range map[string][2]int{"SEEN": {0, 7}, "DRIFT": {3, 1}} {
@@ -60,7 +60,8 @@ func TestNoPayloadCopies(t *testing.T) {
 // TestPayloadCopies: the first repeats of a row carry their payload, and so do
 // the first changed ones, however many plain ones came before; the same under
 // kills between registration and commit, when everything comes again behind what
-// was counted meanwhile.
+// was counted meanwhile. With several changes, the order of the partitions would
+// decide whether an item comes past the limit.
 //
 //suite:full
 func TestPayloadCopies(t *testing.T) {
@@ -78,13 +79,13 @@ func TestPayloadCopies(t *testing.T) {
 			f := b.start(t, 0, env...)
 			b.awaitOutputs(t)
 			s := k.stop(t, b, 0, moment)
-			b.produce(t, copies("x", 6)...)
+			b.produce(t, copies("x", 6, 1)...)
 			s.await(t)
-			b.produce(t, copies("x", 6)...)
+			b.produce(t, copies("x", 6, 1)...)
 			f.kill(t)
 			close(s.free)
 			f = b.start(t, 0, env...)
-			b.produce(t, copies("x", 4)...)
+			b.produce(t, copies("x", 4, 1)...)
 			b.check(t)
 			with, without := b.full(t, "SEEN")
 			require.Equal(t, [2]int{allowed, 16 - allowed}, [2]int{with, without}, "plain repeats with and without payload")
