@@ -77,7 +77,7 @@ func (s *server) readRejection(ctx context.Context, o *object) (*state.Rejection
 		return nil, invalidField(client.CodeQueryMalformed, "body.place", "cannot be combined with scope, key, id or replayId")
 	case place != "":
 		return r, s.identify(ctx, place, r)
-	case r.Key == "" || r.ID == uuid.Nil || uuid.Validate(id) != nil:
+	case scope == "" || r.Key == "" || r.ID == uuid.Nil || uuid.Validate(id) != nil:
 		return nil, invalidField(client.CodeQueryMalformed, "body", "needs place, or the clean record's dedup-scope, dedup-key and dedup-id (a UUID) as scope, key and id")
 	}
 	named, problem := s.scopeOf(c, scope, "body.scope")
