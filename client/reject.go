@@ -4,7 +4,7 @@ import "context"
 
 // RejectRequest is the body of POST /v1/reject. It has Place, or else Scope, Key and ID.
 type RejectRequest struct {
-	Scope    string `json:"scope,omitempty" nullable:"true" maxLength:"81" example:"acme:as2" doc:"the clean record's header dedup-scope"`
+	Scope    string `json:"scope,omitempty" nullable:"true" pattern:"^(([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40})?$" example:"acme:as2" doc:"the clean record's header dedup-scope"`
 	Key      string `json:"key,omitempty" nullable:"true" maxLength:"200" example:"hdr:order-1" doc:"its dedup-key"`
 	ID       string `json:"id,omitempty" nullable:"true" format:"uuid" doc:"its dedup-id, which tells the deliveries of a document apart"`
 	ReplayID string `json:"replayId,omitempty" nullable:"true" maxLength:"200" doc:"its dedup-replay-id, if it has one"`
