@@ -90,12 +90,13 @@ func (c *campaign) run(t *testing.T) {
 		wg.Go(func() {
 			if err := c.follow(ctx, n, todo); err != nil {
 				c.w.report(err)
+				cancel()
 			}
 		})
 	}
 	over := make(chan struct{})
 	go func() { wg.Wait(); close(over) }()
-	c.progress(over, began, cancel)
+	c.progress(over, began)
 	c.w.table.write(c.out, c.all)
 	wrong := c.w.wrong()
 	n, took := c.w.table.total(), time.Since(began)
@@ -143,7 +144,7 @@ func (c *campaign) deal(ctx context.Context, todo [3]chan round) {
 	rng := rand.New(rand.NewPCG(c.seed, 0))
 	for some := oneOfEach(c.all, rng); ; some = c.all {
 		for _, r := range rounds(some, rng) {
-			if c.w.table.total() >= c.want {
+			if !c.wantsMore() {
 				return
 			}
 			to := todo[anywhere]
@@ -165,12 +166,18 @@ func (c *campaign) deal(ctx context.Context, todo [3]chan round) {
 // follow does rounds in one lane after the other until there are none.
 func (c *campaign) follow(ctx context.Context, n int, todo [3]chan round) error {
 	learns := n%3 == 2
-	for ; c.w.table.total() < c.want && ctx.Err() == nil; n += c.lanes {
+	for ; c.wantsMore() && ctx.Err() == nil; n += c.lanes {
 		if err := c.lane(ctx, n, learns, todo); err != nil {
 			return fmt.Errorf("lane %d: %w", n, err)
 		}
 	}
 	return nil
+}
+
+// wantsMore is false after a fault. Rounds under way go on to their audit, which
+// can name the cause of a wrong output.
+func (c *campaign) wantsMore() bool {
+	return c.w.table.total() < c.want && len(c.w.wrong()) == 0
 }
 
 func (c *campaign) lane(ctx context.Context, n int, learns bool, todo [3]chan round) error {
@@ -184,7 +191,7 @@ func (c *campaign) lane(ctx context.Context, n int, learns bool, todo [3]chan ro
 		own = todo[whereLearned]
 	}
 	visited := false
-	for done := 0; (common != nil || own != nil) && c.w.table.total() < c.want && done < laneRounds && len(l.raws) < laneTopics; done++ {
+	for done := 0; (common != nil || own != nil) && c.wantsMore() && done < laneRounds && len(l.raws) < laneTopics; done++ {
 		var r round
 		var ok bool
 		select {
@@ -231,8 +238,8 @@ func (l *lane) last() error {
 	return l.audit(l.ctx)
 }
 
-// progress tells how it goes. A fault ends the run.
-func (c *campaign) progress(over <-chan struct{}, began time.Time, end func()) {
+// progress tells how it goes.
+func (c *campaign) progress(over <-chan struct{}, began time.Time) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for n := 1; ; n++ {
@@ -241,12 +248,8 @@ func (c *campaign) progress(over <-chan struct{}, began time.Time, end func()) {
 			return
 		case <-tick.C:
 		}
-		wrong := len(c.w.wrong())
-		if wrong > 0 {
-			end()
-		}
 		if n%10 == 0 {
-			fmt.Fprintf(c.out, "%4.0f s: %d visits, %d faults\n", time.Since(began).Seconds(), c.w.table.total(), wrong)
+			fmt.Fprintf(c.out, "%4.0f s: %d visits, %d faults\n", time.Since(began).Seconds(), c.w.table.total(), len(c.w.wrong()))
 		}
 	}
 }
