@@ -5,10 +5,10 @@ import "context"
 // RejectRequest is the body of POST /v1/reject. It has Place, or else Scope, Key and ID.
 type RejectRequest struct {
 	Scope    string `json:"scope,omitempty" nullable:"true" pattern:"^(([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40})?$" example:"acme:as2" doc:"the clean record's header dedup-scope"`
-	Key      string `json:"key,omitempty" nullable:"true" maxLength:"200" example:"hdr:order-1" doc:"its dedup-key"`
+	Key      string `json:"key,omitempty" nullable:"true" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"hdr:order-1" doc:"its dedup-key"`
 	ID       string `json:"id,omitempty" nullable:"true" format:"uuid" doc:"its dedup-id, which tells the deliveries of a document apart"`
-	ReplayID string `json:"replayId,omitempty" nullable:"true" maxLength:"200" doc:"its dedup-replay-id, if it has one"`
-	Place    string `json:"place,omitempty" nullable:"true" maxLength:"300" doc:"in place of the headers: topic/partition/offset of the clean record, or of a raw record for its last delivery"`
+	ReplayID string `json:"replayId,omitempty" nullable:"true" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"its dedup-replay-id, if it has one"`
+	Place    string `json:"place,omitempty" nullable:"true" maxLength:"300" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"in place of the headers: topic/partition/offset of the clean record, or of a raw record for its last delivery"`
 	Reason   string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"unknown supplier" doc:"why it was not processed; reviewers and auditors read it"`
 	DryRun   bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 }
