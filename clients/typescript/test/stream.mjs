@@ -41,11 +41,11 @@ export async function newStream(t, settings = {}) {
   const small = [{ name: "max.message.bytes", value: "2000" }];
   await admin.createTopics({ waitForLeaders: false, topics: [{ topic, numPartitions: 2 }, { topic: deadLetterTopic, numPartitions: 1, configEntries: small }] });
   created.push(topic, deadLetterTopic);
-  // A client asks for the metadata of all its topics, so one that is not there yet would fail other tests.
-  const waiting = kafka.admin();
-  await waiting.connect();
-  for (const name of [topic, deadLetterTopic]) await until("the topic has leaders", () => waiting.fetchTopicOffsets(name).catch(() => false));
-  await waiting.disconnect();
+  // Tests cannot share this client: a metadata refresh fails on another test's new topic, or drops it from the cache.
+  const ownAdmin = kafka.admin();
+  await ownAdmin.connect();
+  t.after(() => ownAdmin.disconnect());
+  for (const name of [topic, deadLetterTopic]) await until("the topic has leaders", () => ownAdmin.fetchTopicOffsets(name).catch(() => false));
   const options = {
     pool, consumer, topics: [topic], deadLetterTopic, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 2,
     ...clients[env.CLIENT], ...settings,
@@ -76,7 +76,7 @@ export async function newStream(t, settings = {}) {
     effects: async () => (await pool.query("select value from effect where consumer = $1 order by n", [consumer])).rows.map((row) => row.value),
     runner: (handler, changes) => new KafkaRunner({ ...options, ...changes }, handler),
     async committed() {
-      const [{ partitions }] = await admin.fetchOffsets({ groupId: consumer, topics: [topic] });
+      const [{ partitions }] = await ownAdmin.fetchOffsets({ groupId: consumer, topics: [topic] });
       return partitions.reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
     },
     start(runner) {
@@ -93,7 +93,7 @@ export async function newStream(t, settings = {}) {
     },
     /** Returns the headers of the dead letters. */
     async letters() {
-      const [{ high }] = await admin.fetchTopicOffsets(deadLetterTopic);
+      const [{ high }] = await ownAdmin.fetchTopicOffsets(deadLetterTopic);
       const letters = [];
       if (high === "0") return letters;
       const reader = kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: 20 });
