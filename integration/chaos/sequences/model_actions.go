@@ -117,7 +117,9 @@ func (m *model) replay(topic string, succeeded bool, sent []*output) error {
 		case o.at.number == r.at.number:
 			next[r.at.partition] = r.at.offset + 1
 		}
-		m.counts["replayed"]++
+		if r.message.tenant != probeTenant || r.message.flow != keyed { // a late receipt adds probes
+			m.counts["replayed"]++
+		}
 	}
 	left := m.last(func(r *record) bool {
 		return r.at.topic == topic && !r.rawGone && !r.erased && (r.is(statusNew) || len(r.releases) > 0) &&
