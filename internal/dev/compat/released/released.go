@@ -33,10 +33,11 @@ var (
 	V040 = Release{Version: "0.4.0", Commit: "f1051eb2afca021d26b7934013f2f0350aa2a23e", Schema: 57}
 	V050 = Release{Version: "0.5.0", Commit: "40fb966a5547cbf57a11a97f73f44ad93933c09f", Schema: 69}
 	V060 = Release{Version: "0.6.0", Commit: "738de982b4c9fb78e2f083d7fac54c87577e7a75", Schema: 73}
+	V070 = Release{Version: "0.7.0", Commit: "3e38cd0a95720f6b31e68496dcc7ab75ec385ef0", Schema: 76}
 )
 
 // All returns the releases, oldest first.
-func All() []Release { return []Release{V010, V020, V030, V040, V050, V060} }
+func All() []Release { return []Release{V010, V020, V030, V040, V050, V060, V070} }
 
 // Last returns the newest release.
 func Last() Release {
