@@ -35,6 +35,7 @@ type Config struct {
 	SchemaRegistry SchemaRegistry
 
 	Preset        string // rules.PresetAuto counts as rules.PresetHub until FollowLedger
+	Formats       string
 	Channels      []string
 	SeparateFlows []string     // globs
 	BuiltinRules  bool         // the built-in rules follow Flows
@@ -227,7 +228,7 @@ type Metrics struct {
 // Rules compiles the flows. It cannot fail after Load; otherwise the error is
 // setting.Problems.
 func (c *Config) Rules() (*rules.Set, error) {
-	return rules.Preset{Hub: c.Preset == rules.PresetHub || c.Preset == rules.PresetAuto, Channels: c.Channels, Splits: c.Topics.Intake != ""}.New(c.Flows, c.BuiltinRules)
+	return rules.Preset{Hub: c.Preset == rules.PresetHub || c.Preset == rules.PresetAuto, Channels: c.Channels, Splits: c.Topics.Intake != "", Formats: c.Formats}.New(c.Flows, c.BuiltinRules)
 }
 
 // FastQueue is redis.fast_queue, or 0 where no rule says durability: fast.

@@ -44,7 +44,8 @@ func (c *Config) keys() []key {
 		_, err := rules.MatchScopes(glob)
 		return err
 	})
-	return append(all, choice("preset", &c.Preset, rules.PresetNone, rules.PresetNone, rules.PresetHub, rules.PresetAuto), channels, separate, flag("builtin_rules", &c.BuiltinRules, "true"))
+	formats := choice("formats", &c.Formats, rules.FormatsAuto, rules.FormatsAuto, rules.FormatsAll, rules.FormatsKnown)
+	return append(all, choice("preset", &c.Preset, rules.PresetNone, rules.PresetNone, rules.PresetHub, rules.PresetAuto), channels, formats, separate, flag("builtin_rules", &c.BuiltinRules, "true"))
 }
 
 func (c *Config) logKeys() []key {

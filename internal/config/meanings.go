@@ -160,6 +160,7 @@ func meanings() map[string]string {
 		"otel.sample_ratio":          "Fraction of batches, and of requests without `traceparent`, to trace: 0 to 1",
 		"preset":                     "`hub` makes each numbered document [its own key](documents.md#preset), whatever envelope or channel brought it. `auto` is `hub` with splitting for a new ledger, and otherwise what the ledger has. A change needs an activation",
 		"separate_flows":             "Globs of the `tenant:flow` whose numbered documents are kept apart on purpose. It only ends the warning, and needs no activation",
+		"formats":                    "Under `preset: hub`, `all` delivers [files of any format](formats.md) and splits packages of documents, and `known` does neither. `auto` is `all` for a new ledger, and otherwise what the ledger has. A change needs an activation",
 		"channels":                   "Under `preset: hub`, the flows of a tenant that share the keys of numbered documents. A change needs an activation",
 		"builtin_rules":              "Apply the built-in rules after yours. If `false`, records of a flow without a rule are INVALID `flow.unknown`",
 	}

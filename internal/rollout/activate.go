@@ -95,6 +95,10 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if err != nil {
 		return nil, fmt.Errorf("reading the active rules: %w", err)
 	}
+	if !active.Empty {
+		theirs, _ := rules.ParseKeyRules(active.Text) // newChange reports rules that cannot be read
+		ours = ours.withFormatsOf(theirs)
+	}
 	out := &Activation{Fingerprint: ours.Fingerprint, Was: active.Fingerprint, dryRun: o.DryRun}
 	if active.Fingerprint == ours.Fingerprint && len(o.WrongKeys) == 0 {
 		return out, nil // already active

@@ -31,7 +31,7 @@ func (m *KeyRules) under(theirs rules.KeyRules) rules.KeyRules {
 	if v, err := theirs.Version(); err == nil && v >= msgkey.Version3 && v < msgkey.CurrentVersion() {
 		return m.older[v-msgkey.Version1].definition
 	}
-	return m.definition
+	return m.withFormatsOf(theirs).definition
 }
 
 // extended returns m's rules with the additions that they lack, and what they add themselves.

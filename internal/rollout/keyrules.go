@@ -22,10 +22,11 @@ type KeyRules struct {
 
 	rawPattern string // topics.raw
 
-	set      *rules.Set
-	older    []KeyRules // the same configuration from key version 1 on
-	followed *atomic.Pointer[following]
-	checks   *checks
+	set          *rules.Set
+	older        []KeyRules // the same configuration from key version 1 on
+	knownFormats *KeyRules  // the same under formats: known, if the ledger decides that setting
+	followed     *atomic.Pointer[following]
+	checks       *checks
 }
 
 // NewKeyRules extracts the key rules from a configuration.
@@ -42,7 +43,26 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 	m.set, m.older, m.followed, m.checks = set, all[:len(all)-1], new(atomic.Pointer[following]), new(checks)
 	m.rawPattern = c.Topics.Names.Raw
 	m.followed.Store(&following{Rules: m.rules()})
-	return m, nil
+	if set.KnownFormats() == nil {
+		return m, nil
+	}
+
+	encoded, err := encodeRules(set.KnownFormats().KeyRules(c.InputKeyRules()...))
+	known := m
+	known.definition = encoded.definition
+	known.Fingerprint = encoded.Fingerprint
+	known.text = encoded.text
+	m.knownFormats = &known
+	return m, err
+}
+
+// withFormatsOf resolves formats: auto for a ledger in use. Its consumers may expect only known
+// formats, so neither an upgrade nor an activation turns on the others.
+func (m *KeyRules) withFormatsOf(theirs rules.KeyRules) *KeyRules {
+	if m.knownFormats == nil || theirs.Preset().AllFormats() {
+		return m
+	}
+	return m.knownFormats
 }
 
 func encodeRules(definition rules.KeyRules) (KeyRules, error) {
@@ -122,5 +142,5 @@ func (m *KeyRules) differences(active *ledger.Rules) ([]string, error) {
 	if version < msgkey.CurrentVersion() {
 		m = &m.older[version-msgkey.Version1]
 	}
-	return m.definition.Differences(theirs), nil
+	return m.withFormatsOf(theirs).definition.Differences(theirs), nil
 }

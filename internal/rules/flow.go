@@ -34,12 +34,13 @@ type Flow struct {
 	hashed        bitset // those of them that name hashed keys
 
 	// The deciding rules among those without key, and the resulting ledger scope.
-	chosen    chosen
-	space     string
-	ownKeys   bool    // the preset applies, which aliases: [] prevents
-	documents string  // the ledger scope of numbered documents under the preset
-	observed  string  // of a channel: as in ledger.Document
-	options   options // the rules that decide with
+	chosen     chosen
+	space      string
+	ownKeys    bool    // the preset applies, which aliases: [] prevents
+	allFormats bool    // it does so with formats: all
+	documents  string  // the ledger scope of numbered documents under the preset
+	observed   string  // of a channel: as in ledger.Document
+	options    options // the rules that decide with
 }
 
 // chosen holds the index of the deciding rule for each key-dependent setting.

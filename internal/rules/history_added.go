@@ -144,6 +144,9 @@ func (s *Set) withAddedScopes(active KeyRules) (*Set, error) {
 		return nil, err
 	}
 	own := s.At(version)
+	if own.knownFormats != nil && !active.Preset().AllFormats() {
+		own = own.knownFormats
+	}
 	if active.Added().Empty() {
 		return own, nil
 	}

@@ -23,6 +23,8 @@ type content struct {
 	decided Decision     // by that key
 	idoc    string       // the key of an IDoc
 	damage  msgkey.Code  // why no other key may stand in: it would hold back the complete document
+
+	unnumbered unnumberedType
 }
 
 // identify reads the content of a record for which the flow's extractors have returned found and code.

@@ -19,10 +19,18 @@ const (
 	DefaultChannels = "as2,as4,oftp2,sftp,peppol,rest"
 )
 
+// The values of formats.
+const (
+	FormatsAuto  = "auto"  // all on a new ledger, and otherwise what the ledger has
+	FormatsAll   = "all"   // unknown files are delivered, and packages of several documents are split
+	FormatsKnown = "known" // both are treated as before key version 6
+)
+
 // The names of the preset's entry in the key rules.
 const (
 	presetSetting   = "preset"
 	channelsSetting = "channels"
+	formatsSetting  = "formats"
 )
 
 // Preset says whether numbered documents are their own keys. The zero value keys them by their envelopes.
@@ -30,7 +38,11 @@ type Preset struct {
 	Hub      bool
 	Channels []string // the flows of a tenant that share those keys
 	Splits   bool     // the split stage runs
+	Formats  string   // "" means FormatsAuto
 }
+
+// AllFormats reports whether the hub takes files of any format.
+func (p Preset) AllFormats() bool { return p.Hub && p.Formats != FormatsKnown }
 
 // Preset returns the one in use.
 func (s *Set) Preset() Preset { return s.inUse().preset }
@@ -38,11 +50,19 @@ func (s *Set) Preset() Preset { return s.inUse().preset }
 // Preset returns the one that made the rules.
 func (m KeyRules) Preset() Preset {
 	splits := len(m) > 0 && slices.Contains(m[len(m)-1].Set["message_level"], LevelMessage) // of the defaults
-	return Preset{Hub: slices.Contains(m.Outside(presetSetting), PresetHub), Channels: m.Outside(channelsSetting), Splits: splits}
+	p := Preset{Hub: slices.Contains(m.Outside(presetSetting), PresetHub), Channels: m.Outside(channelsSetting), Splits: splits}
+	if p.Hub && !slices.Contains(m.Outside(formatsSetting), FormatsAll) {
+		p.Formats = FormatsKnown
+	}
+	return p
 }
 
 func (p Preset) keyRule() KeyRule {
-	return KeyRule{Path: presetSetting, At: "the configuration", Set: map[string][]string{presetSetting: {PresetHub}, channelsSetting: union(p.Channels, nil)}}
+	set := map[string][]string{presetSetting: {PresetHub}, channelsSetting: union(p.Channels, nil)}
+	if p.AllFormats() {
+		set[formatsSetting] = []string{FormatsAll}
+	}
+	return KeyRule{Path: presetSetting, At: "the configuration", Set: set}
 }
 
 // apply changes the built-in rules and the defaults, which are the last of them.

@@ -34,9 +34,10 @@ type Set struct {
 	observedShared bool // as in Replaced
 
 	// These are set only by New.
-	own      []Rule
-	versions []*Set // from version 1 up to this set
-	followed atomic.Pointer[followed]
+	own          []Rule
+	versions     []*Set // from version 1 up to this set
+	knownFormats *Set   // this set under formats: known, if the ledger decides that setting
+	followed     atomic.Pointer[followed]
 
 	shared  namespaces // that a flow with entry: both may feed
 	claimed namespaces // that a flow with durability: fast may feed
@@ -70,12 +71,21 @@ func (p Preset) New(own []Rule, builtinRules bool) (*Set, error) {
 	}
 	latest := versions[len(versions)-1]
 	latest.own, latest.versions = own, versions
-	return latest, nil
+	if !p.AllFormats() || p.Formats == FormatsAll {
+		return latest, nil
+	}
+
+	var err error
+	p.Formats = FormatsKnown
+	latest.knownFormats, err = compileSet(own, builtinRules, latest.version, p)
+	return latest, err
 }
 
 func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set, error) {
 	if !p.Hub {
 		p = Preset{}
+	} else if v < msgkey.Version6 {
+		p.Formats = FormatsKnown
 	}
 	all := own
 	if builtinRules {
@@ -217,6 +227,7 @@ func (s *Set) resolve(scope string) *Flow {
 	f.PassesUnkeyed = s.rules[missing].OnMissingKey.Value == OnMissingKeyPass
 	f.space = LedgerScope(scope, s.rules[f.chosen.namespace].Namespace.Value)
 	f.ownKeys = s.preset.Hub && len(f.Aliases) > 0
+	f.allFormats = f.ownKeys && s.preset.AllFormats()
 	f.options = with
 	f.placeDocuments()
 	return f

@@ -13,11 +13,12 @@ const (
 	Version3 Version = 3
 	Version4 Version = 4
 	Version5 Version = 5
+	Version6 Version = 6
 )
 
 // CurrentVersion returns the version of new ledgers, which changes between releases. To make keys
 // for an existing ledger, name its version instead.
-func CurrentVersion() Version { return Version5 }
+func CurrentVersion() Version { return Version6 }
 
 // Newest stays at version 3, so that programs built with it keep their keys.
 //
