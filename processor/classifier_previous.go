@@ -6,12 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // PayloadFinder looks up keys without registering them.
@@ -77,15 +73,18 @@ type keyChooser struct {
 func (k keyChooser) choose(ctx context.Context, items []item) error {
 	for i := range items {
 		it := &items[i]
-		it.reg.RecordTime, it.reg.Observe = topics.RecordTime(it.rec), it.observe && it.reg.Reason != topics.CodeRecordTooLarge
+		it.reg.RecordTime = topics.RecordTime(it.rec)
+		it.reg.Observe = it.observe && it.reg.Reason != topics.CodeRecordTooLarge
 	}
 	if k.ledger == nil {
 		return nil
 	}
+
 	c, err := k.candidates(ctx, items)
 	if err != nil || len(c.of) == 0 {
 		return err
 	}
+
 	if k.verify != nil {
 		if err := k.verify(ctx, c.asBatch()); err != nil {
 			return err
@@ -94,74 +93,28 @@ func (k keyChooser) choose(ctx context.Context, items []item) error {
 	return c.takeBest(ctx)
 }
 
-// candidates returns the other registrations that the items may get.
+// candidates returns the other registrations that the items may get: first those that the
+// current rules offer, then those of each replaced set of rules, newest first.
 func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, error) {
 	c := &candidates{keyChooser: k}
 	for i := range items {
 		it := &items[i]
 		c.addAll(ctx, it, it.reg, it.previous, k.current.input, false)
 	}
+
 	history, ok := k.current.keyer.(RuleHistory)
 	if !ok {
 		return c, nil
 	}
 	for _, rules := range history.EarlierRules() {
-		d := decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: k.current.maxRecord}
-		if rules.Avro {
-			d.values = k.current.values
-		}
-		for i := range items {
-			it := &items[i]
-			if !rules.Differ(it.reg.Account) {
-				continue
-			}
-			it.rulesChanged = true
-			var r ledger.Registration
-			keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, k.routes[it.rec.Topic])
-			if err != nil {
-				return nil, err
-			}
-			wrong := rules.Wrong != nil && rules.Wrong(r.Account)
-			r.RecordTime, r.Observe = it.reg.RecordTime, it.reg.Observe
-			holds := keyed.Previous != nil && (keyed.Previous.AnyIssuer || keyed.Previous.Fallback)
-			// For a document with one key, rivalsOf asks about the payload once a row is found.
-			if !holds || wrong || len(keyed.Aliases) > 0 || r.Document.Kind == "" || it.reg.Document.Kind == "" {
-				c.add(ctx, it, &r, &keyed, wrong)
-			}
-			if holds {
-				c.addAll(ctx, it, &r, keyed.Previous, rules.Input, wrong)
-			}
+		if err := c.addEarlier(ctx, items, rules); err != nil {
+			return nil, err
 		}
 	}
 	return c, nil
 }
 
-// candidates are registrations that items may get in place of their own.
-type candidates struct {
-	keyChooser
-	lookups []ledger.Registration // what must be live with the same payload
-	of      []candidate           // parallel to lookups
-}
-
-type candidate struct {
-	item               *item
-	reg                ledger.Registration
-	observe, noPayload bool
-	rank               rank
-	own                bool // it has the keys that the item already has
-	olderHash          bool // it stands for the row of those keys, should an earlier key version have made it
-}
-
-// rank says which of a record's live keys counts.
-type rank int
-
-const (
-	byEnvelope rank = iota + 1 // ledger.Keyed.Fallback
-	byDocument
-	byPayload
-)
-
-// takeBest gives each item its best candidate that is live. Among equals its own keys win, and then the newest rules.
+// takeBest gives each item its best live candidate. An item without one keeps its registration.
 func (c *candidates) takeBest(ctx context.Context) error {
 	live, err := c.live(ctx)
 	if err != nil {
@@ -171,30 +124,64 @@ func (c *candidates) takeBest(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	best := map[*item]*candidate{}
-	for _, of := range slices.Concat(live, rivals) {
-		if other := best[of.item]; other == nil || of.rank > other.rank || of.rank == other.rank && (of.own || of.olderHash && !other.own) {
-			best[of.item] = of
+	for _, next := range slices.Concat(live, rivals) {
+		if next.beats(best[next.item]) {
+			best[next.item] = next
 		}
 	}
-	for it, of := range best {
-		if of.reg.Observe = of.observe; !of.own {
-			*it.reg, it.observe, it.noPayload, it.rekeyed = of.reg, of.observe, of.noPayload, true
+
+	for _, winner := range best {
+		if !winner.own {
+			winner.apply()
 		}
 	}
 	return nil
 }
 
+// beats reports whether c is better than the best candidate so far, which may be nil.
+//
+// The higher rank wins. Within a rank the item's own keys win, and then the row that an earlier
+// key version made for those keys. Otherwise best stays, because it comes from newer rules.
+func (c *candidate) beats(best *candidate) bool {
+	switch {
+	case best == nil:
+		return true
+	case c.rank != best.rank:
+		return c.rank > best.rank
+	case c.own:
+		return true
+	default:
+		return c.olderHash && !best.own
+	}
+}
+
+// apply replaces the registration of the candidate's item.
+func (c *candidate) apply() {
+	it := c.item
+	*it.reg = c.reg
+	it.reg.Observe = c.observe
+	it.observe = c.observe
+	it.noPayload = c.noPayload
+	it.rekeyed = true
+}
+
 // live returns the candidates that the ledger has, in their order.
-func (c *candidates) live(ctx context.Context) (live []*candidate, err error) {
+func (c *candidates) live(ctx context.Context) ([]*candidate, error) {
 	if len(c.lookups) == 0 {
 		return nil, nil
 	}
 	found, err := c.ledger.SamePayload(ctx, c.lookups)
+	if err != nil {
+		return nil, err
+	}
+
+	var live []*candidate
 	for _, i := range slices.Sorted(slices.Values(found)) {
 		live = append(live, &c.of[i])
 	}
-	return live, err
+	return live, nil
 }
 
 // rivalsOf returns what may beat the live candidates: the records' own keys, and for a document
@@ -204,122 +191,29 @@ func (c *candidates) live(ctx context.Context) (live []*candidate, err error) {
 //	the flows become channels, and the change is resent
 func (c *candidates) rivalsOf(live []*candidate) *candidates {
 	rivals := &candidates{keyChooser: c.keyChooser}
-	add := func(of candidate, by rank) {
-		lookup, n := of.reg, slices.IndexFunc(of.reg.Keys, namesDocument)
-		lookup.Keys, lookup.AnyPayload, lookup.AnyIssuer, of.rank = lookup.Keys[:max(n, 0)+1], by != byPayload, n >= 0, by
-		rivals.lookups, rivals.of = append(rivals.lookups, lookup), append(rivals.of, of)
-	}
-	for _, of := range live {
-		switch own := (candidate{item: of.item, reg: *of.item.reg, own: true}); {
-		case of.rank == byEnvelope && !of.olderHash && len(own.reg.Keys) > 0:
-			add(own, byEnvelope)
-		case of.reg.AnyIssuer && own.reg.Document.Kind != "":
-			add(own, byDocument)
-			add(own, byPayload)
-			add(*of, byPayload)
+	for _, found := range live {
+		own := candidate{item: found.item, reg: *found.item.reg, own: true}
+		isFallback := found.rank == byEnvelope && !found.olderHash
+
+		switch {
+		case isFallback && len(own.reg.Keys) > 0:
+			rivals.addRival(own, byEnvelope)
+		case found.reg.AnyIssuer && isDocument(&own.reg):
+			rivals.addRival(own, byDocument)
+			rivals.addRival(own, byPayload)
+			rivals.addRival(*found, byPayload)
 		}
 	}
 	return rivals
 }
 
-func namesDocument(k ledger.Key) bool { return ledger.IsDocumentKey(k.Key) }
+// addRival looks a candidate up by the key that names its document, or else by its primary key.
+func (c *candidates) addRival(rival candidate, by rank) {
+	document := slices.IndexFunc(rival.reg.Keys, namesDocument)
 
-// addAll adds keyed and those before it, as variants of a registration.
-func (c *candidates) addAll(ctx context.Context, it *item, of *ledger.Registration, keyed *ledger.Keyed, input topics.Input, wrong bool) {
-	for ; keyed != nil; keyed = keyed.Previous {
-		r := *of
-		applyKeyed(&r, keyed, input, it.rec)
-		c.add(ctx, it, &r, keyed, wrong)
-	}
-}
-
-// add skips a registration without a key, one that the item's own covers, and one of
-// another tenant, whose rows must not hold back this tenant's record.
-func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, keyed *ledger.Keyed, wrong bool) {
-	otherTenant := it.reg.Account != ledger.UnreadableScope && ledger.Tenant(r.Account) != ledger.Tenant(it.reg.Account)
-	if r.Reason != "" || otherTenant || covers(it.reg.Keys, keyed) && samePreset(it.reg, r) {
-		return
-	}
-	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
-	of := candidate{item: it, observe: keyed.Observe, noPayload: keyed.NoPayload}
-	if covers(it.reg.Keys, &ledger.Keyed{Key: keyed.Key}) && olderHash(r, it.reg) { // a record always meets its own row
-		of.olderHash, of.observe, r.OtherMode, wrong = true, it.observe, false, false
-	}
-	lookUp := func(keys []ledger.Key, hashMode string, by rank) {
-		lookup := *r
-		lookup.Keys, lookup.HashMode, of.reg, of.rank = keys, hashMode, *r, by
-		c.lookups, c.of = append(c.lookups, lookup), append(c.of, of)
-	}
-	sound := slices.DeleteFunc(slices.Clone(r.Keys), func(k ledger.Key) bool {
-		unchanged := hasKey(it.reg.Keys, k.Key)
-		if wrong { // a channel's document that has only moved keeps its row
-			return !unchanged || !namesDocument(k) || !ledger.IsShared(it.reg.Keys[0].Scope)
-		}
-		return strings.HasPrefix(k.Key, msgkey.Content+":") && !unchanged
-	})
-	switch {
-	case len(sound) == 0:
-	case keyed.Fallback || keyed.AnyIssuer:
-		for n, k := range sound {
-			if keyed.AnyIssuer && namesDocument(k) {
-				lookUp(sound[:n+1], r.HashMode, byDocument)
-			} else if keyed.Fallback && !namesDocument(k) {
-				lookUp(sound[:n+1], r.HashMode, byEnvelope)
-			}
-		}
-	case keyed.AnyPayload:
-		lookUp(sound, r.HashMode, byDocument)
-	default:
-		lookUp(sound, r.HashMode, byPayload)
-	}
-	if len(sound) < len(r.Keys) && !r.AnyPayload && c.keyedByValue(ctx, it) {
-		lookUp(r.Keys, ledger.HashRaw, byPayload)
-	}
-}
-
-// keyedByValue reports whether the current rules find one of the item's keys without its
-// headers and record key. A header that names the value's schema is part of the value.
-func (c *candidates) keyedByValue(ctx context.Context, it *item) bool {
-	route := c.routes[it.rec.Topic]
-	scope, err := c.current.scope(it.rec, route)
-	if err != nil {
-		return false
-	}
-	schema := slices.DeleteFunc(slices.Clone(it.rec.Headers), func(h kgo.RecordHeader) bool {
-		return h.Key != "__value_schema_id" && !strings.HasPrefix(h.Key, "apicurio.value.")
-	})
-	keyed, err := c.current.key(ctx, &kgo.Record{Topic: it.rec.Topic, Value: it.rec.Value, Headers: schema}, scope.Scope, route.Fixed())
-	return err == nil && keyed.Code == "" &&
-		slices.ContainsFunc(appendKeys(nil, keyed.Key, keyed.Aliases), func(k ledger.Key) bool { return hasKey(it.reg.Keys, k.Key) })
-}
-
-func hasKey(keys []ledger.Key, key string) bool {
-	return slices.ContainsFunc(keys, func(k ledger.Key) bool { return k.Key == key })
-}
-
-// covers reports whether keys have the primary key of keyed, and all its aliases.
-func covers(keys []ledger.Key, keyed *ledger.Keyed) bool {
-	if len(keys) == 0 || keys[0].Scope != keyed.Key.Scope || keys[0].Key != keyed.Key.Key {
-		return false
-	}
-	return !slices.ContainsFunc(keyed.Aliases, func(alias string) bool { return !hasKey(keys, alias) })
-}
-
-// samePreset is false if preset: hub or its key version has changed how a record is hashed or judged.
-func samePreset(a, b *ledger.Registration) bool {
-	return a.Document.Kind == b.Document.Kind && docalias.PresetHash(a.HashMode) == docalias.PresetHash(b.HashMode)
-}
-
-// olderHash reports whether was is hashed as before key version 5, and otherwise keyed like is.
-func olderHash(was, is *ledger.Registration) bool {
-	return docalias.PresetHash(is.HashMode) == msgkey.HashDocument && was.HashMode != is.HashMode && (was.Document.Kind == "") == (is.Document.Kind == "")
-}
-
-// asBatch returns the candidates as items, for the cache lookup.
-func (c *candidates) asBatch() *batch {
-	items := make([]item, len(c.of))
-	for i := range items {
-		items[i] = item{part: c.of[i].item.part, reg: &c.lookups[i]}
-	}
-	return &batch{items: items}
+	lookup := rival.reg
+	lookup.Keys = lookup.Keys[:max(document, 0)+1]
+	lookup.AnyPayload = by != byPayload
+	lookup.AnyIssuer = document >= 0
+	c.addLookup(rival, lookup, by)
 }

@@ -38,9 +38,14 @@ func (k Keyer) KeyAt(firstSeen time.Time, s topics.Scope, value []byte, header f
 	return k.At(firstSeen).Key(s, value, header)
 }
 
-// rules returns the set that keys a scope's records.
+// rules returns the set that keys a scope's records. That is the set which made the row of At, if
+// it hashes differently from today's. Otherwise it is the set in use.
 func (k Keyer) rules(s topics.Scope) *Set {
-	if then := k.setAt(s, k.firstSeen); then.preset.Hub != k.set.Preset().Hub || then.preset.Hub && then.version != k.set.Version() {
+	then := k.setAt(s, k.firstSeen)
+	presetChanged := then.preset.Hub != k.set.Preset().Hub
+	versionChanged := then.preset.Hub && then.version != k.set.Version()
+
+	if presetChanged || versionChanged {
 		return then
 	}
 	return k.set.inUse()
@@ -57,75 +62,149 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 	if !known {
 		now = then
 	}
-	was.Document.Observed, was.OtherMode = now.observed, ledger.IsShared(was.Key.Scope) && then.Observes() != now.Observes()
-	var key string    // today's, if both rules have the preset
-	if s.preset.Hub { // these rules have the mode of their time
-		is := s.active.keyRecord(&reading{noHash: true}, of, value, header)
-		if was.Observe, was.Previous = is.Observe, nil; s.active.preset.Hub {
-			key = is.Key.Key
+	was.Document.Observed = now.observed
+	was.OtherMode = ledger.IsShared(was.Key.Scope) && then.Observes() != now.Observes()
+
+	var todaysKey string // empty unless both sets have the preset
+	if s.preset.Hub {
+		today := s.active.keyRecord(&reading{noHash: true}, of, value, header)
+		was.Observe = today.Observe // s has the mode of its own time
+		was.Previous = nil
+		if s.active.preset.Hub {
+			todaysKey = today.Key.Key
 		}
 	}
-	if key != "" && key != was.Key.Key && docalias.Is(was.Key.Key) && !slices.Equal(then.Decide(read.envelope).Classes, now.Decide(read.envelope).Classes) {
+	replaced := func(key string) bool { return todaysKey != "" && todaysKey != key }
+
+	if replaced(was.Key.Key) && docalias.Is(was.Key.Key) && !sameClasses(then, now, read) {
 		return // the type has another class, because its number did not tell its documents apart
 	}
-	if s.preset.Hub != s.active.preset.Hub || s.version != s.active.version && key == was.Key.Key && (read.idoc || NamesBatch(key)) {
+
+	presetChanged := s.preset.Hub != s.active.preset.Hub
+	sameKeyInNewVersion := s.version != s.active.version && todaysKey == was.Key.Key
+	onlyHashChanged := sameKeyInNewVersion && (read.idoc || NamesBatch(todaysKey))
+	if presetChanged || onlyHashChanged {
 		lookFirst(was, asFallback(*was))
 	}
-	if !ledger.IsDocumentKey(was.Key.Key) && !slices.ContainsFunc(was.Aliases, ledger.IsDocumentKey) {
+
+	if !hasDocumentKey(was) {
 		return
 	}
 	for _, lookup := range slices.Backward(s.documentLookups(was, of, now.Observes(), value, header)) {
-		if key != "" && key != lookup.Key.Key { // the old key may have joined different documents
+		if replaced(lookup.Key.Key) { // the old key may have joined different documents
 			lookup.OnDrift = ledger.DriftReview
 		}
 		lookFirst(was, lookup)
 	}
 }
 
-// documentLookups returns one look-up for each row that s may have given a document, on any flow that shares it now.
-func (s *Set) documentLookups(was *ledger.Keyed, of topics.Scope, observes bool, value []byte, header split.Lookup) (all []*ledger.Keyed) {
-	add := func(k *ledger.Keyed, scope string, observed bool) {
-		if !slices.ContainsFunc(all, func(l *ledger.Keyed) bool { return l.Key.Scope == scope && l.Key.Key == k.Key.Key }) {
-			lookup := byDocument(*k, scope)
-			lookup.OtherMode, all = observed != observes, append(all, lookup)
-		}
-	}
+// sameClasses reports whether two flows sort the document types of a record's partner into the same classes.
+func sameClasses(a, b *Flow, read *reading) bool {
+	return slices.Equal(a.Decide(read.envelope).Classes, b.Decide(read.envelope).Classes)
+}
+
+func hasDocumentKey(k *ledger.Keyed) bool {
+	return ledger.IsDocumentKey(k.Key.Key) || slices.ContainsFunc(k.Aliases, ledger.IsDocumentKey)
+}
+
+// documentLookups returns one look-up for each row that s may have given a document, on any flow that
+// shares it now. observes says whether the record's flow is in observe mode today.
+func (s *Set) documentLookups(
+	was *ledger.Keyed, of topics.Scope, observes bool, value []byte, header split.Lookup,
+) []*ledger.Keyed {
+	lookups := rowLookups{observes: observes}
 	flows := s.sharing(s.active, of)
-	for i, f := range flows {
-		k, scope := was, was.Key.Scope
-		if s.preset.Hub && (f.options != flows[0].options || f.ownKeys != flows[0].ownKeys) { // that flow made other keys
-			k = new(s.key(topics.Scope{Tenant: of.Tenant, Flow: strings.TrimPrefix(f.scope, of.Tenant+":")}, value, header))
-			k.Aliases, k.Observe, k.OnDrift, k.NoPayload, k.Both = nil, was.Observe, was.OnDrift, was.NoPayload, true
-			k.Document.Observed = was.Document.Observed
+	own := flows[0]
+
+	for i, flow := range flows {
+		keyed := was
+		madeOtherKeys := s.preset.Hub && (flow.options != own.options || flow.ownKeys != own.ownKeys)
+		if madeOtherKeys {
+			channel := topics.Scope{Tenant: of.Tenant, Flow: strings.TrimPrefix(flow.scope, of.Tenant+":")}
+			keyed = treatedLike(was, s.key(channel, value, header))
 		}
+
+		scope := was.Key.Scope
 		if i > 0 {
-			scope = f.LedgerScopeOf(k.Key.Key)
+			scope = flow.LedgerScopeOf(keyed.Key.Key)
 		}
-		if add(k, scope, f.Observes()); f.Observes() && ledger.IsShared(scope) { // as in linkObserved
-			if add(k, ledger.SharedScope(scope), false); !s.observedShared {
-				add(k, f.space, true)
+		lookups.add(keyed, scope, flow.Observes())
+
+		if flow.Observes() && ledger.IsShared(scope) { // as in linkObserved
+			lookups.add(keyed, ledger.SharedScope(scope), false)
+			if !s.observedShared {
+				lookups.add(keyed, flow.space, true)
 			}
 		}
 	}
-	// Every channel must prefer the same row, or two copies in one batch would each be a new version.
-	slices.SortFunc(all, func(a, b *ledger.Keyed) int {
+	return lookups.sorted()
+}
+
+// treatedLike returns the key and hash that another channel gives a record, with the settings of its own flow.
+func treatedLike(own *ledger.Keyed, other ledger.Keyed) *ledger.Keyed {
+	other.Aliases = nil
+	other.Both = true
+	other.Observe = own.Observe
+	other.OnDrift = own.OnDrift
+	other.NoPayload = own.NoPayload
+	other.Document.Observed = own.Document.Observed
+	return &other
+}
+
+// rowLookups collects the look-ups of one document, one for each ledger scope and key.
+type rowLookups struct {
+	observes bool // the record's flow is in observe mode today
+	all      []*ledger.Keyed
+}
+
+// add adds a look-up in a ledger scope, unless it is there. observed says whether observe mode made that row.
+func (r *rowLookups) add(keyed *ledger.Keyed, scope string, observed bool) {
+	same := func(l *ledger.Keyed) bool { return l.Key.Scope == scope && l.Key.Key == keyed.Key.Key }
+	if slices.ContainsFunc(r.all, same) {
+		return
+	}
+
+	lookup := byDocument(*keyed, scope)
+	lookup.OtherMode = observed != r.observes
+	r.all = append(r.all, lookup)
+}
+
+// sorted returns the look-ups in an order that is the same on every channel. If channels preferred
+// different rows, two copies in one batch would each be a new version.
+func (r *rowLookups) sorted() []*ledger.Keyed {
+	slices.SortFunc(r.all, func(a, b *ledger.Keyed) int {
 		return cmp.Or(cmp.Compare(a.Key.Scope, b.Key.Scope), cmp.Compare(a.Key.Key, b.Key.Key))
 	})
-	return all
+	return r.all
 }
 
 // sharing returns a flow, and then the channels with which it shares documents now, as s had them.
 func (s *Set) sharing(active *Set, of topics.Scope) []*Flow {
 	first, _ := s.flowOf([]byte(of.String()))
 	flows := []*Flow{first}
+
 	own, known := active.flowOf([]byte(of.String()))
+	if !known {
+		return flows
+	}
+
 	for _, name := range active.preset.Channels {
+		if name == of.Flow {
+			continue
+		}
 		channel := []byte(of.Tenant + ":" + name)
-		now, is := active.flowOf(channel)
-		then, was := s.flowOf(channel)
-		if known && is && was && name != of.Flow && (now.documents == own.documents || ledger.IsShared(now.documents) && ledger.IsShared(own.documents)) {
+		now, exists := active.flowOf(channel)
+		then, existed := s.flowOf(channel)
+		if exists && existed && sharesDocuments(now, own) {
 			flows = append(flows, then)
 		}
 	}
 	return flows
+}
+
+// sharesDocuments reports whether two flows of a tenant keep their documents together. Observed
+// and filtered channels do, although their ledger scopes differ.
+func sharesDocuments(a, b *Flow) bool {
+	bothChannels := ledger.IsShared(a.documents) && ledger.IsShared(b.documents)
+	return bothChannels || a.documents == b.documents
 }

@@ -1,0 +1,243 @@
+package processor
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/docalias"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// candidates are registrations that items may get in place of their own. This file collects
+// them, and takeBest chooses among them.
+type candidates struct {
+	keyChooser
+	lookups []ledger.Registration // what must be live with the same payload
+	of      []candidate           // parallel to lookups
+}
+
+type candidate struct {
+	item *item
+
+	// What the item gets if this candidate wins.
+	reg       ledger.Registration
+	observe   bool
+	noPayload bool
+
+	rank      rank
+	own       bool // it has the keys that the item already has
+	olderHash bool // it stands for the row of those keys, should an earlier key version have made it
+}
+
+// rank says which of a record's live keys counts. The highest wins.
+type rank int
+
+const (
+	byEnvelope rank = iota + 1 // ledger.Keyed.Fallback
+	byDocument
+	byPayload
+)
+
+// addEarlier adds the registrations that replaced rules would have made of the items.
+func (c *candidates) addEarlier(ctx context.Context, items []item, rules topics.EarlierRules) error {
+	d := decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: c.current.maxRecord}
+	if rules.Avro {
+		d.values = c.current.values
+	}
+
+	for i := range items {
+		it := &items[i]
+		if !rules.Differ(it.reg.Account) {
+			continue
+		}
+		it.rulesChanged = true
+
+		var r ledger.Registration
+		keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, c.routes[it.rec.Topic])
+		if err != nil {
+			return err
+		}
+		r.RecordTime = it.reg.RecordTime
+		r.Observe = it.reg.Observe
+
+		wrong := rules.Wrong != nil && rules.Wrong(r.Account)
+		holdsAnyPayload := keyed.Previous != nil && (keyed.Previous.AnyIssuer || keyed.Previous.Fallback)
+		documentWithOneKey := len(keyed.Aliases) == 0 && isDocument(&r) && isDocument(it.reg)
+
+		// For such a document, rivalsOf asks about the payload once a row is found.
+		payloadAskedLater := holdsAnyPayload && documentWithOneKey && !wrong
+		if !payloadAskedLater {
+			c.add(ctx, it, &r, &keyed, wrong)
+		}
+		if holdsAnyPayload {
+			c.addAll(ctx, it, &r, keyed.Previous, rules.Input, wrong)
+		}
+	}
+	return nil
+}
+
+// addAll adds keyed and its chain of Previous, each as a variant of base.
+func (c *candidates) addAll(
+	ctx context.Context, it *item, base *ledger.Registration, keyed *ledger.Keyed, input topics.Input, wrong bool,
+) {
+	for ; keyed != nil; keyed = keyed.Previous {
+		r := *base
+		applyKeyed(&r, keyed, input, it.rec)
+		c.add(ctx, it, &r, keyed, wrong)
+	}
+}
+
+// add adds r, with the keys of keyed, as a candidate for an item. wrong says that an operator
+// has declared the keys of those rules wrong.
+//
+// It skips a registration without a key, one that the item's own covers, and one of another
+// tenant, whose rows must not hold back this tenant's record.
+func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, keyed *ledger.Keyed, wrong bool) {
+	if r.Reason != "" || ofOtherTenant(r, it.reg) {
+		return
+	}
+	if covers(it.reg.Keys, keyed) && samePreset(it.reg, r) {
+		return
+	}
+
+	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
+	next := candidate{item: it, reg: *r, observe: keyed.Observe, noPayload: keyed.NoPayload}
+
+	// A record always meets the row of its own key, even if an earlier key version hashed it.
+	if hasPrimaryKey(it.reg.Keys, keyed.Key) && olderHash(r, it.reg) {
+		next.olderHash = true
+		next.observe = it.observe
+		next.reg.OtherMode = false
+		wrong = false
+	}
+
+	sound := soundKeys(r.Keys, it.reg.Keys, wrong)
+	c.addSoundKeys(next, sound, keyed)
+
+	// The other keys count only for identical bytes; see choose.
+	if len(sound) < len(r.Keys) && !r.AnyPayload && c.keyedByValue(ctx, it) {
+		identical := next.reg
+		identical.HashMode = ledger.HashRaw
+		c.addLookup(next, identical, byPayload)
+	}
+}
+
+// soundKeys returns those of a record's earlier keys whose row is evidence of a resend.
+//
+// A content key is sound only if the record still has it. Of wrong keys, only that of a channel's
+// document is sound, if it has merely moved to the shared scope. All other keys are sound.
+func soundKeys(earlier, current []ledger.Key, wrong bool) []ledger.Key {
+	isSound := func(k ledger.Key) bool {
+		unchanged := hasKey(current, k.Key)
+		if wrong {
+			return unchanged && namesDocument(k) && ledger.IsShared(current[0].Scope)
+		}
+		return unchanged || !strings.HasPrefix(k.Key, msgkey.Content+":")
+	}
+	return slices.DeleteFunc(slices.Clone(earlier), func(k ledger.Key) bool { return !isSound(k) })
+}
+
+// addSoundKeys adds the look-ups of a candidate's sound keys, ranked by what a match would show.
+func (c *candidates) addSoundKeys(next candidate, sound []ledger.Key, keyed *ledger.Keyed) {
+	if len(sound) == 0 {
+		return
+	}
+	lookUp := func(keys []ledger.Key, by rank) {
+		lookup := next.reg
+		lookup.Keys = keys
+		c.addLookup(next, lookup, by)
+	}
+
+	switch {
+	case keyed.Fallback || keyed.AnyIssuer:
+		for n, k := range sound {
+			if keyed.AnyIssuer && namesDocument(k) {
+				lookUp(sound[:n+1], byDocument)
+			} else if keyed.Fallback && !namesDocument(k) {
+				lookUp(sound[:n+1], byEnvelope)
+			}
+		}
+	case keyed.AnyPayload:
+		lookUp(sound, byDocument)
+	default:
+		lookUp(sound, byPayload)
+	}
+}
+
+// addLookup adds a candidate that counts with the given rank if the ledger finds lookup.
+func (c *candidates) addLookup(next candidate, lookup ledger.Registration, by rank) {
+	next.rank = by
+	c.of = append(c.of, next)
+	c.lookups = append(c.lookups, lookup)
+}
+
+// keyedByValue reports whether the current rules find one of the item's keys without its
+// headers and record key. A header that names the value's schema is part of the value.
+func (c *candidates) keyedByValue(ctx context.Context, it *item) bool {
+	route := c.routes[it.rec.Topic]
+	scope, err := c.current.scope(it.rec, route)
+	if err != nil {
+		return false
+	}
+
+	schema := slices.DeleteFunc(slices.Clone(it.rec.Headers), func(h kgo.RecordHeader) bool {
+		return h.Key != "__value_schema_id" && !strings.HasPrefix(h.Key, "apicurio.value.")
+	})
+	valueOnly := &kgo.Record{Topic: it.rec.Topic, Value: it.rec.Value, Headers: schema}
+	keyed, err := c.current.key(ctx, valueOnly, scope.Scope, route.Fixed())
+	if err != nil || keyed.Code != "" {
+		return false
+	}
+
+	found := appendKeys(nil, keyed.Key, keyed.Aliases)
+	return slices.ContainsFunc(found, func(k ledger.Key) bool { return hasKey(it.reg.Keys, k.Key) })
+}
+
+// asBatch returns the candidates as items, for the cache lookup.
+func (c *candidates) asBatch() *batch {
+	items := make([]item, len(c.of))
+	for i := range items {
+		items[i] = item{part: c.of[i].item.part, reg: &c.lookups[i]}
+	}
+	return &batch{items: items}
+}
+
+func namesDocument(k ledger.Key) bool { return ledger.IsDocumentKey(k.Key) }
+
+// isDocument reports whether a registration is of a document that is its own key, as under the preset.
+func isDocument(r *ledger.Registration) bool { return r.Document.Kind != "" }
+
+// ofOtherTenant reports whether r belongs to another tenant than own. It is false if own has no readable scope.
+func ofOtherTenant(r, own *ledger.Registration) bool {
+	return own.Account != ledger.UnreadableScope && ledger.Tenant(r.Account) != ledger.Tenant(own.Account)
+}
+
+func hasKey(keys []ledger.Key, key string) bool {
+	return slices.ContainsFunc(keys, func(k ledger.Key) bool { return k.Key == key })
+}
+
+func hasPrimaryKey(keys []ledger.Key, key ledger.Key) bool {
+	return len(keys) > 0 && keys[0].Scope == key.Scope && keys[0].Key == key.Key
+}
+
+// covers reports whether keys have the primary key of keyed, and all its aliases.
+func covers(keys []ledger.Key, keyed *ledger.Keyed) bool {
+	missing := func(alias string) bool { return !hasKey(keys, alias) }
+	return hasPrimaryKey(keys, keyed.Key) && !slices.ContainsFunc(keyed.Aliases, missing)
+}
+
+// samePreset is false if preset: hub or its key version has changed how a record is hashed or judged.
+func samePreset(a, b *ledger.Registration) bool {
+	return a.Document.Kind == b.Document.Kind && docalias.PresetHash(a.HashMode) == docalias.PresetHash(b.HashMode)
+}
+
+// olderHash reports whether was is hashed as before key version 5, and otherwise keyed like is.
+func olderHash(was, is *ledger.Registration) bool {
+	hasNewestHash := docalias.PresetHash(is.HashMode) == msgkey.HashDocument
+	return hasNewestHash && was.HashMode != is.HashMode && isDocument(was) == isDocument(is)
+}
