@@ -93,6 +93,7 @@ type Found struct {
 	AliasOf       string    // primary key of the message, where Key is an alias
 	Envelope      string    // as in Document
 	SourceName    string    // Document.Name
+	Accounts      string    // as in Document
 	SourceService string
 	Flow          string // of the record; the ledger scope may be that of a namespace
 	Topic         string // last known name of the origin's topic, or ""

@@ -59,6 +59,7 @@ type Sighting struct {
 	Aliases        string    // of a DRIFT, separated by spaces; releases up to 0.3.0 stored none
 	Envelope       string    // as in Document
 	SourceName     string    // Document.Name
+	Accounts       string    // as in Document
 	DeliveredAs    string    // DeliveredObserved, DeliveredEqual or ""
 	ReleasedAt     time.Time // of this copy's first release, or zero
 	Rejected       string    // as Found.Rejected

@@ -28,7 +28,7 @@ func IsShared(scope string) bool {
 }
 
 // Document describes a record whose primary key is its document's number, as under preset: hub.
-// Any other record has at most Number, File and Name.
+// Any other record has at most Number, File, Name and Accounts.
 type Document struct {
 	Kind     string // what it does to the document, such as "change"
 	Envelope string // the key of the transmission, or ""; it is stored for searches
@@ -36,6 +36,7 @@ type Document struct {
 	File     string // of a part: the first 16 hex digits of its file's SHA-256; also for searches
 	Observed string // the tenant's channels in observe mode, separated by spaces; it is not stored
 	Name     string // the file name and Message-ID of this copy, as fields of a key; for people and searches
+	Accounts string // of an imported document: a hash of its bank accounts, which no verdict reads
 }
 
 // NamesEnvelope reports whether a key names a transmission, as dedup_envelope_1 does. A
