@@ -51,15 +51,16 @@ func definition(t *testing.T, conn *pgx.Conn, name string) string {
 // currentFiles returns the text of the files in current/ by function name.
 func currentFiles(t *testing.T) map[string]string {
 	t.Helper()
-	paths, err := filepath.Glob("current/*.sql")
-	require.NoError(t, err)
-	kept, err := filepath.Glob("current/kept/*.sql")
+	paths, err := filepath.Glob("current/*/*.sql")
 	require.NoError(t, err)
 	files := map[string]string{}
-	for _, path := range append(paths, kept...) {
+	for _, path := range paths {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
-		files[strings.TrimSuffix(filepath.Base(path), ".sql")] = string(text)
+
+		name := strings.TrimSuffix(filepath.Base(path), ".sql")
+		require.Empty(t, files[name], "%s has a file in two folders", name)
+		files[name] = string(text)
 	}
 	return files
 }

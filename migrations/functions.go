@@ -22,11 +22,11 @@ var numbered = regexp.MustCompile(`_\d+$`)
 
 // functionStatements returns the statements that install current/ and record that they did.
 func functionStatements() ([]Statement, error) {
-	paths, _ := fs.Glob(files, "current/*.sql") // the patterns are valid
-	kept, _ := fs.Glob(files, "current/kept/*.sql")
+	paths, _ := fs.Glob(files, "current/*/*.sql") // the pattern is valid
+
 	// Unchecked bodies take no table locks, and may call a function of a later file.
 	all := []Statement{{SQL: "set local check_function_bodies = off;"}}
-	for _, file := range append(paths, kept...) {
+	for _, file := range paths {
 		text, err := fs.ReadFile(files, file)
 		if err != nil {
 			return nil, fmt.Errorf("reading %s: %w", file, err)

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-//go:embed sql/*.sql current/*.sql current/kept/*.sql
+//go:embed sql/*.sql current/*/*.sql
 var files embed.FS
 
 // after runs at the end of every Up, even without a pending migration: there may be

@@ -54,13 +54,13 @@ var controls = []control{
 	},
 	{
 		name:    "preset: a version passes twice within one chunk",
-		file:    "migrations/current/dedup_on_drift_4.sql",
+		file:    "migrations/current/versions/dedup_on_drift_4.sql",
 		changes: []change{{`'SEEN' or copies.version_again and versions && chunk_delivered`, `'SEEN'`}},
 		in:      verdicts, test: presetCase + "A regenerated change does not set a quantity back", says: `\+send .* DRIFT correction`,
 	},
 	{
 		name:    "preset: an order passes behind its cancellation",
-		file:    "migrations/current/dedup_follows_1.sql",
+		file:    "migrations/current/versions/dedup_follows_1.sql",
 		changes: []change{{`'change' = all(p_delivered)`, `'change' = any(p_delivered)`}},
 		in:      verdicts, test: presetCase + "An order does not pass behind a cancellation, a replacement or an unknown code", says: `\+send .* DRIFT correction`,
 	},
@@ -266,7 +266,7 @@ var controls = []control{
 	},
 	{
 		name: "an orphan decides like any row",
-		file: "migrations/current/dedup_close_orphans_1.sql",
+		file: "migrations/current/register/dedup_close_orphans_1.sql",
 		changes: []change{{
 			`where exists (select from dedup_gap g`,
 			`where false and exists (select from dedup_gap g`,
@@ -275,7 +275,7 @@ var controls = []control{
 	},
 	{
 		name: "rows below the committed end treated as orphans",
-		file: "migrations/current/dedup_close_orphans_1.sql",
+		file: "migrations/current/register/dedup_close_orphans_1.sql",
 		changes: []change{{
 			`                  and (g.from_epoch, g.from_offset) <= (r.epoch, r."offset")
 `, ``,
@@ -342,25 +342,25 @@ var controls = []control{
 	},
 	{
 		name:    "look-back without the scope lock",
-		file:    "migrations/current/dedup_lock_scopes_1.sql",
+		file:    "migrations/current/register/dedup_lock_scopes_1.sql",
 		changes: []change{{`for no key update /* the scope lock */`, ``}},
 		in:      cold, test: "TestRacingWriters", says: `are both NEW|was NEW and is \w+`,
 	},
 	{
 		name:    "rows of future months not looked up",
-		file:    "migrations/current/dedup_horizon_1.sql",
+		file:    "migrations/current/shared/dedup_horizon_1.sql",
 		changes: []change{{`return 'infinity';`, `return v_end;`}},
 		in:      cold, test: "TestRowsInAFutureMonthAreFound", says: `actual +: .*"NEW"`,
 	},
 	{
 		name:    "the last digest of a slice not looked up",
-		file:    "migrations/current/dedup_stored_digests_1.sql",
+		file:    "migrations/current/match/dedup_stored_digests_1.sql",
 		changes: []change{{`i + c_slice - 1]`, `i + c_slice - 2]`}},
 		in:      cold, test: "TestEveryStoredKeyOfALongChunkIsFound", says: `Not equal`,
 	},
 	{
 		name:    "a plain call that looks at live rows only",
-		file:    "migrations/current/dedup_call_plain_1.sql",
+		file:    "migrations/current/api/dedup_call_plain_1.sql",
 		changes: []change{{`d.first_seen_at >= v_from and d.key = p_key`, `d.expires_at > v_at and d.first_seen_at >= v_from and d.key = p_key`}},
 		in:      cold, test: "TestWhatIsNotPlain", says: `Not equal`,
 	},
@@ -411,7 +411,7 @@ var controls = []control{
 	},
 	{
 		name:    "the claim not checked",
-		file:    "migrations/current/dedup_lock_positions_1.sql",
+		file:    "migrations/current/register/dedup_lock_positions_1.sql",
 		changes: []change{{`p.claim <> i.claim or p.timeline`, `p.timeline`}},
 		in:      integration, test: "TestZombieBehindItsPoll", says: `the copy after the window|the answer to the registration that came late`,
 	},
@@ -429,7 +429,7 @@ var controls = []control{
 	},
 	{
 		name:    "a recovered row lacks the duplicates that were recovered before it",
-		file:    "migrations/current/dedup_learn_7.sql",
+		file:    "migrations/current/recover/dedup_learn_7.sql",
 		changes: []change{{`v_retries[v_output.line], v_drifts[v_output.line],`, `0, 0,`}},
 		in:      cold, test: "TestDuplicatesRecoveredBeforeTheirOriginalCount", says: `SEEN alias`,
 	},
@@ -663,7 +663,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name: "a repeat's alias registered although one of its keys is another's",
-		file: "migrations/current/dedup_insert_rows_3.sql",
+		file: "migrations/current/register/dedup_insert_rows_3.sql",
 		changes: []change{{
 			`where v_new[l.line]`, `where v_new[l.nth]`,
 		}},
@@ -703,31 +703,31 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "an imported window counts from the import",
-		file:    "migrations/current/dedup_import_1.sql",
+		file:    "migrations/current/import/dedup_import_1.sql",
 		changes: []change{{`x.first, x.first, x.first + make_interval(secs => x.win), 3,`, `x.first, x.first, clock_timestamp() + make_interval(secs => x.win), 3,`}},
 		in:      cold, test: "TestImport", says: `Not equal`,
 	},
 	{
 		name:    "an import sets the gate",
-		file:    "migrations/current/dedup_import_1.sql",
+		file:    "migrations/current/import/dedup_import_1.sql",
 		changes: []change{{`insert into dedup_scope (scope) select s from unnest(v_scopes) s`, `insert into dedup_scope (scope, gate) select s, 2 from unnest(v_scopes) s`}},
 		in:      cold, test: "TestImport", says: `t1:as2 5184000 2`,
 	},
 	{
 		name:    "an import does not lengthen the look-back",
-		file:    "migrations/current/dedup_import_1.sql",
+		file:    "migrations/current/import/dedup_import_1.sql",
 		changes: []change{{`max_window = greatest(s.max_window, x.win)`, `max_window = s.max_window`}},
 		in:      cold, test: "TestImport", says: `t1:as2 0 -`,
 	},
 	{
 		name:    "an import brings back what was closed here",
-		file:    "migrations/current/dedup_import_1.sql",
+		file:    "migrations/current/import/dedup_import_1.sql",
 		changes: []change{{` or d.first_seen_at >= x.first)`, `)`}},
 		in:      cold, test: "TestWhatAnImportLeavesOut", says: `Not equal`,
 	},
 	{
 		name:    "an import takes no scope lock",
-		file:    "migrations/current/dedup_import_1.sql",
+		file:    "migrations/current/import/dedup_import_1.sql",
 		changes: []change{{`              for no key update /* the scope lock */) x;`, `              ) x;`}},
 		in:      cold, test: "TestImportBesideTheFilter", says: `Not equal`,
 	},
@@ -745,13 +745,13 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "a caller answered although a partition learns",
-		file:    "migrations/current/dedup_caller_1.sql",
+		file:    "migrations/current/api/dedup_caller_1.sql",
 		changes: []change{{`if cardinality(dedup_behind_1(p_scopes, p_entry)) > 0 then`, `if cardinality(dedup_behind_1(p_scopes, p_entry)) < 0 then`}},
 		in:      cold, test: "TestCallsWhilePostgresIsBehind", says: `"NEW 0", "NEW 0", "NEW 0"|SEEN 1`,
 	},
 	{
 		name:    "only partitions that said so taken for behind",
-		file:    "migrations/current/dedup_behind_1.sql",
+		file:    "migrations/current/recover/dedup_behind_1.sql",
 		changes: []change{{`p where p.known_by < v_server or p.known_by > v_server`, `p where p.known_by = ''`}},
 		in:      integration, test: "TestCallsWhilePostgresIsBehind", says: `actual +: map\[string\]int\{.*"NEW"`,
 	},
@@ -793,13 +793,13 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "any record takes over what a caller has registered",
-		file:    "migrations/current/dedup_takeover_3.sql",
+		file:    "migrations/current/register/dedup_takeover_3.sql",
 		changes: []change{{`          and d.origin_gate = 2 and d.origin_client || '/' || d.origin_attempt = x.attempt;`, `          and d.origin_gate = 2;`}},
 		in:      cold, test: "TestTakeover", says: `Not equal`,
 	},
 	{
 		name: "a caller withdraws what another has registered",
-		file: "migrations/current/dedup_withdraw_1.sql",
+		file: "migrations/current/api/dedup_withdraw_1.sql",
 		changes: []change{{
 			`    if v_row.own is not true then
         state := 3;`, `    if v_row.own is null then
@@ -847,7 +847,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "repeats counted once more when their flush is sent again",
-		file:    "migrations/current/dedup_repeats_2.sql",
+		file:    "migrations/current/api/dedup_repeats_2.sql",
 		changes: []change{{` where f.number < excluded.number;`, ` where f.number < excluded.number + 1;`}},
 		in:      cold, test: "TestRepeat", says: `Not equal|Should be`,
 	},
@@ -883,7 +883,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "fast: a row that is drained twice counts twice",
-		file:    "migrations/current/dedup_drain_1.sql",
+		file:    "migrations/current/api/dedup_drain_1.sql",
 		changes: []change{{`when r.own then 2`, `when false then 2`}},
 		in:      cold, test: "TestDrain", says: `Not equal`,
 	},

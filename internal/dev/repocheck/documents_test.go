@@ -284,14 +284,15 @@ func TestComplete(t *testing.T) {
 	}
 }
 
-// TestFunctionsAreListed: the index of SQL functions links to each function's file.
-func TestFunctionsAreListed(t *testing.T) {
+// TestFunctionFoldersAreListed: each SQL function lies in a folder that the README describes.
+func TestFunctionFoldersAreListed(t *testing.T) {
 	t.Parallel()
 	const page = "migrations/current/README.md"
 	index := readRoot(t, page)
 	for _, f := range treeFiles(t, ".sql") {
-		if name, below := strings.CutPrefix(f.path, path.Dir(page)+"/"); below && !strings.Contains(index, "]("+name+")") {
-			t.Errorf("%s does not list %s", page, f.path)
+		name, below := strings.CutPrefix(f.path, path.Dir(page)+"/")
+		if below && !strings.Contains(index, "| `"+path.Dir(name)+"` |") {
+			t.Errorf("%s does not list the folder of %s", page, f.path)
 		}
 	}
 }
