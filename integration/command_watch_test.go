@@ -124,6 +124,57 @@ func TestWatcherDeliversEachInvoiceOnce(t *testing.T) {
 		require.Equal(t, sampleInvoice(t, n), string(clean[i].Value))
 		require.True(t, clean[i].Timestamp.After(began))
 	}
+
+	sends := map[string]int{}
+	for _, rec := range w.committedIn(t, "intake."+w.raw[0]) {
+		sends[transferID(rec.Headers)]++
+	}
+	require.Len(t, sends, 6, "each upload has an ID of its own")
+	require.Equal(t, 2, sends[transferID(clean[2].Headers)], "the claimed file")
+	require.Equal(t, 2, sends[transferID(clean[3].Headers)], "the grown file")
+}
+
+func transferID(headers []kgo.RecordHeader) string {
+	id, _ := topics.Last(headers, topics.HeaderTransferID)
+	return string(id)
+}
+
+//suite:full
+func TestWatcherTransferIDReachesPartsAndRedrives(t *testing.T) {
+	t.Parallel()
+	w := newWatched(t)
+	w.start(t, 0)
+	batch, err := os.ReadFile("../examples/inbox/2-batch.edi")
+	require.NoError(t, err)
+	w.upload(t, "acme/1-cut-off", sampleInvoice(t, 1)[:90])
+	w.upload(t, "acme/2-batch", string(batch))
+	w.watch(t, w.brokers[0])
+
+	parts := awaitCleanRecords(t, w.bundle, 3)
+	sent := w.committedIn(t, "intake."+w.raw[0])
+	require.NotEqual(t, transferID(sent[0].Headers), transferID(sent[1].Headers))
+	for _, part := range parts {
+		require.Equal(t, transferID(sent[1].Headers), transferID(part.Headers))
+	}
+	dead := w.committedIn(t, w.deadLetter)
+	require.Len(t, dead, 1)
+	require.Equal(t, transferID(sent[0].Headers), transferID(topics.InputHeaders(dead[0])))
+}
+
+//suite:full
+func TestWatcherShowsWhatItDoesNotSend(t *testing.T) {
+	t.Parallel()
+	w := newWatched(t)
+	w.upload(t, "acme/id@host.tmp", sampleInvoice(t, 1))
+	w.watch(t, w.brokers[0])
+	w.awaitMetric(t, "dedup_folder_oldest_temporary_file_seconds", nil, func(s float64) bool { return s > 0.5 })
+	require.NoError(t, os.Remove(w.in+"/acme/id@host.tmp"))
+	w.awaitMetric(t, "dedup_folder_oldest_temporary_file_seconds", nil, func(s float64) bool { return s == 0 })
+
+	// Reading a pipe without a writer blocks, like any call on a hung mount.
+	require.NoError(t, syscall.Mkfifo(w.done+"/.grace/hung", 0o600))
+	w.awaitMetric(t, "dedup_folder_oldest_file_seconds", nil, func(s float64) bool { return s > 1 })
+	w.kill(t)
 }
 
 //suite:full

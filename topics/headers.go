@@ -15,6 +15,7 @@ const (
 	HeaderScope       = "dedup-scope"                // clean, duplicates; dead-letter if known; raw under topics.scope_from: tenant:flow
 	HeaderAttempt     = "dedup-attempt"              // raw: client/attempt of the API registration that the record takes over
 	HeaderFileName    = "dedup-file-name"            // intake, raw, all outputs: the name of the file, as the producer set it; it changes no key. Its last 200 bytes are shown and searched, as are those of message-id or as2-message-id. Without it, the name is read from sftp-filename, oftp2-dsn, CamelFileName, filename, file.name or sftp_path
+	HeaderTransferID  = "dedup-transfer-id"          // intake, raw, all outputs: a random ID that the folder watcher gives each file. It stays the same if the watcher sends that file again
 	HeaderAction      = "dedup-action"               // redriven records in raw: redrive/ and the original address
 	HeaderID          = "dedup-id"                   // clean: a UUID that is stable across crashes and redelivery, the consumer's idempotency key
 	HeaderVersionOf   = "dedup-version-of"           // later versions in clean: the dedup-id of the document's first version
@@ -85,7 +86,9 @@ func Nth(headers []kgo.RecordHeader, name string, back int) (value []byte, ok bo
 }
 
 // isForeign reports whether a header is the producer's, and so is forwarded.
-func isForeign(name string) bool { return !Ours(name) || strings.EqualFold(name, HeaderFileName) }
+func isForeign(name string) bool {
+	return !Ours(name) || strings.EqualFold(name, HeaderFileName) || strings.EqualFold(name, HeaderTransferID)
+}
 
 func countForeign(headers []kgo.RecordHeader) int {
 	n := 0

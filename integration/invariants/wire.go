@@ -94,7 +94,8 @@ func foreign(headers []kgo.RecordHeader) (left []kgo.RecordHeader) {
 }
 
 func isOurs(name string) bool {
-	return strings.HasPrefix(strings.ToLower(name), "dedup-") && !strings.EqualFold(name, "dedup-file-name")
+	name = strings.ToLower(name)
+	return strings.HasPrefix(name, "dedup-") && name != "dedup-file-name" && name != "dedup-transfer-id"
 }
 
 // allowed are the filter's headers by output topic (docs/reference/headers.md).

@@ -91,8 +91,11 @@ func NewReader(limit int64, flow *rules.Flow) *Reader {
 func (r *Reader) Records(path string) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		if r.text == nil || !r.lines(path, yield) {
-			// O_NONBLOCK means nothing for a regular file, and saves the calls with which Go sets and clears it.
+			// O_NONBLOCK saves the calls with which Go sets and clears it.
 			value, err := read(path, os.O_RDONLY|syscall.O_NONBLOCK, r.limit)
+			if errors.Is(err, syscall.EWOULDBLOCK) { // a file server holds a lease, for which a plain open waits
+				value, err = Read(path, r.limit)
+			}
 			yield(Record{Source{File: path}, value, err})
 		}
 	}

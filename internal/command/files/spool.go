@@ -1,17 +1,12 @@
 package files
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/rand"
-	"encoding/gob"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -33,15 +28,11 @@ type Version struct {
 	Regular        bool
 }
 
-// batchTime names a batch's list in Done/.grace. With a slash for the T, it names its folder.
+// batchTime names a batch's manifest in Done/.grace. With a slash for the T, it names its folder.
 const batchTime = "2006-01-02T150405.000000000"
 
 // Sending is the folder of the claimed files.
 func (s *Spool) Sending() string { return s.Done + "/sending" }
-
-func (s *Spool) sent(batch string) string {
-	return s.Done + "/sent/" + strings.Replace(batch, "T", "/", 1)
-}
 
 // Lock checks the folders, and keeps other watchers out of Done until the file is closed.
 func (s *Spool) Lock() (lock *os.File, err error) {
@@ -53,10 +44,29 @@ func (s *Spool) Lock() (lock *os.File, err error) {
 	if apart || contains(s.In, s.Done) || contains(s.Done, s.In) {
 		return nil, errors.New("--done must be on the watched folder's filesystem and mount, and neither may contain the other")
 	}
-	if lock, err = os.Create(s.Done + "/.lock"); err == nil && errors.Is(unix.Flock(descriptor(lock), unix.LOCK_EX|unix.LOCK_NB), unix.EWOULDBLOCK) {
-		return nil, errors.Join(errors.New("another watcher uses this --done folder"), lock.Close())
+
+	lock, err = os.Create(s.Done + "/.lock")
+	if err != nil {
+		return nil, err
 	}
-	return lock, err
+	if err := lockError(unix.Flock(descriptor(lock), unix.LOCK_EX|unix.LOCK_NB)); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return lock, nil
+}
+
+// lockError explains a failed flock. Without the lock, one watcher could move the files that
+// another has just claimed to sent, and nobody would send them.
+func lockError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, unix.EWOULDBLOCK):
+		return errors.New("another watcher uses this --done folder")
+	default:
+		return fmt.Errorf("the --done folder cannot be locked against a second watcher: %w; "+
+			"on NFS, start the lock service, or mount with local_lock=flock if only this host runs watchers", err)
+	}
 }
 
 func resolve(folder *string) (err error) {
@@ -66,45 +76,6 @@ func resolve(folder *string) (err error) {
 }
 
 func descriptor(f *os.File) int { return int(f.Fd()) }
-
-// Scan lists a folder's files, oldest first, and follows no link. It goes on after an error.
-func (s *Spool) Scan(folder string) (found []Version, failed error) {
-	_ = filepath.WalkDir(folder+"/", func(path string, e fs.DirEntry, err error) error {
-		var info fs.FileInfo
-		name := path[len(folder)+1:]
-		ignored := folder == s.In && name != "" && s.ignores(name, e)
-		if ignored && e.IsDir() {
-			return fs.SkipDir
-		} else if !ignored && err == nil && !e.IsDir() {
-			info, err = e.Info()
-		}
-		if info != nil {
-			found = append(found, Version{name, info.Size(), info.ModTime().UnixNano(), info.Mode().IsRegular()})
-		} else if path == s.In+"/" || !errors.Is(err, fs.ErrNotExist) {
-			failed = cmp.Or(failed, err)
-		}
-		return nil
-	})
-	slices.SortFunc(found, func(a, b Version) int {
-		if a.Modified == b.Modified {
-			return compareNames(a.Name, b.Name)
-		}
-		return cmp.Compare(a.Modified, b.Modified)
-	})
-	return found, failed
-}
-
-func (s *Spool) ignores(name string, e fs.DirEntry) bool {
-	name = strings.ToLower(name)
-	matches := func(glob string) bool {
-		whole, _ := filepath.Match(strings.ToLower(glob), name)
-		base, _ := filepath.Match(strings.ToLower(glob), filepath.Base(name))
-		return whole || base
-	}
-	temporary := slices.Contains([]string{".tmp", ".temp", ".part", ".partial", ".filepart"}, filepath.Ext(name))
-	return temporary || hidden(e.Name()) || slices.ContainsFunc(s.Exclude, matches) ||
-		!e.IsDir() && len(s.Include) > 0 && !slices.ContainsFunc(s.Include, matches)
-}
 
 // Move renames files into a folder that has none, so nothing is overwritten.
 func Move(from, to string, list []Version) (failed error) {
@@ -130,38 +101,4 @@ func (s *Spool) SetAside(name, cause string) error {
 	s.Warn(fmt.Errorf("%s cannot be sent (%s), and goes to %s", name, cause, folder))
 	note := Skipped{File: name, Cause: cause}.String() + "\n"
 	return cmp.Or(Move(s.Sending(), folder, []Version{{Name: name}}), os.WriteFile(folder+".txt", []byte(note), 0o600))
-}
-
-// Finish notes the versions that Kafka has, and then moves all claimed files with one rename.
-func (s *Spool) Finish(sent map[Version]bool) error {
-	var list bytes.Buffer
-	batch := time.Now().UTC().Format(batchTime)
-	if err := cmp.Or(gob.NewEncoder(&list).Encode(sent), os.MkdirAll(filepath.Dir(s.sent(batch)), 0o750),
-		os.MkdirAll(s.Done+"/.grace", 0o750), os.WriteFile(s.Done+"/.grace/"+batch, list.Bytes(), 0o600)); err != nil {
-		return err
-	}
-	return os.Rename(s.Sending(), s.sent(batch))
-}
-
-// Grown returns, by folder, the sent files that have changed. A batch is forgotten only by a check
-// after its grace period, so a stopped watcher misses nothing.
-func (s *Spool) Grown() (grown map[string][]Version, checked int) {
-	grown = map[string][]Version{}
-	expired := time.Now().Add(-s.Grace).UTC().Format(batchTime)
-	batches, err := s.Scan(s.Done + "/.grace")
-	s.Warn(err)
-	for _, batch := range batches {
-		var sent map[Version]bool
-		list, unread := os.ReadFile(s.Done + "/.grace/" + batch.Name)
-		_ = gob.NewDecoder(bytes.NewReader(list)).Decode(&sent) // if a power failure has emptied it, the batch is sent again
-		found, err := s.Scan(s.sent(batch.Name))
-		checked += len(found) + 20 // a batch costs as much as that many files
-		if found = slices.DeleteFunc(found, func(v Version) bool { return sent[v] }); len(found) > 0 && unread == nil {
-			grown[s.sent(batch.Name)] = found
-		} else if err = cmp.Or(unread, err); err == nil && batch.Name < expired {
-			err = os.Remove(s.Done + "/.grace/" + batch.Name)
-		}
-		s.Warn(err)
-	}
-	return grown, checked
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 )
 
 // spoolWith has the named files, each newer than the one before.
@@ -28,6 +29,9 @@ func spoolWith(t *testing.T, names ...string) *Spool {
 func scanned(t *testing.T, s *Spool, folder string) (found []Version, names []string) {
 	t.Helper()
 	found, err := s.Scan(folder)
+	if folder == s.In {
+		found, _, err = s.ScanIn()
+	}
 	require.NoError(t, err)
 	for _, v := range found {
 		names = append(names, v.Name)
@@ -48,7 +52,7 @@ func TestSpoolChoosesFiles(t *testing.T) {
 	_, err := s.Scan(s.In + "/a.edi")
 	require.Error(t, err, "a file in a folder's place")
 	require.NoError(t, os.RemoveAll(s.In))
-	_, err = s.Scan(s.In)
+	_, _, err = s.ScanIn()
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
 
@@ -87,20 +91,37 @@ func TestSpoolChecksABatchOnceMoreAfterItsGrace(t *testing.T) {
 	upload, err := os.OpenFile(s.In+"/a", os.O_WRONLY|os.O_APPEND, 0)
 	require.NoError(t, err)
 	defer upload.Close()
-	found, _ := scanned(t, s, s.In)
-	require.NoError(t, Move(s.In, s.Sending(), found))
-	require.NoError(t, s.Finish(map[Version]bool{found[0]: true, found[1]: true}))
+	claimAll(t, s)
+	finish(t, s)
 	_, err = upload.WriteString("more")
 	require.NoError(t, err)
 
-	grown, _ := s.Grown()
-	for folder, list := range grown {
-		require.NoError(t, Move(folder, s.Sending(), list))
-	}
+	claimGrown(t, s)
 	_, names := scanned(t, s, s.Sending())
 	require.Equal(t, []string{"a"}, names)
-	grown, _ = s.Grown()
+	grown, _ := s.Grown()
 	require.Empty(t, grown)
 	_, checked := s.Grown()
 	require.Zero(t, checked, "the batch is forgotten")
+}
+
+func TestSpoolListsWhatItLeavesOut(t *testing.T) {
+	t.Parallel()
+	s := spoolWith(t, "a.edi", "a.md5", "id@host.tmp", ".DS_Store", ".partner/b.edi")
+	s.Exclude = []string{"*.md5", ".DS_Store"}
+	require.NoError(t, os.WriteFile(s.In+"/.keep", nil, 0o600))
+
+	_, left, err := s.ScanIn()
+	require.NoError(t, err)
+	require.Equal(t, []Version{{Name: ".DS_Store"}, {Name: "a.md5"}}, left.Excluded)
+	require.Len(t, left.Temporary, 2)
+	require.Equal(t, ".partner", left.Temporary[0].Name)
+	require.Equal(t, "id@host.tmp", left.Temporary[1].Name)
+}
+
+func TestSpoolNeedsItsLock(t *testing.T) {
+	t.Parallel()
+	for _, cause := range []error{unix.ENOLCK, unix.ENOTSUP} {
+		require.ErrorIs(t, lockError(cause), cause)
+	}
 }

@@ -59,6 +59,8 @@ type sender struct {
 	traffic rules.Traffic
 	sent    []Result // without verdicts, in order
 	claimed string   // a Watcher's folder of claimed files, with a slash
+
+	transfers files.Transfers // of the claimed files
 }
 
 // Run sends the files in order. The report is nil if it failed before the first one.
@@ -174,10 +176,7 @@ func (s *sender) produce(ctx context.Context, chunk []files.Record) error {
 	}
 	records, errs := make([]*kgo.Record, len(chunk)), map[*kgo.Record]error{}
 	for i := range chunk {
-		// A watched file's subfolders tell the partner. The name comes first, so that --header can replace it.
-		path, _ := filepath.Rel(cmp.Or(s.claimed, filepath.Dir(chunk[i].File)), chunk[i].File)
-		name := []kgo.RecordHeader{{Key: topics.HeaderFileName, Value: []byte(strings.ToValidUTF8(path, "\uFFFD"))}}
-		records[i] = &kgo.Record{Topic: s.topic, Key: s.key, Value: chunk[i].Value, Headers: append(name, s.headers...)}
+		records[i] = &kgo.Record{Topic: s.topic, Key: s.key, Value: chunk[i].Value, Headers: s.headersOf(chunk[i].File)}
 	}
 	producing, cancel := context.WithTimeout(ctx, produceTimeout)
 	defer cancel()
@@ -203,6 +202,18 @@ func (s *sender) produce(ctx context.Context, chunk []files.Record) error {
 		}
 	}
 	return stopped
+}
+
+// headersOf puts the file's name first, so that --header can replace it.
+func (s *sender) headersOf(path string) []kgo.RecordHeader {
+	name, _ := filepath.Rel(cmp.Or(s.claimed, filepath.Dir(path)), path) // a watched file's subfolders tell the partner
+	headers := []kgo.RecordHeader{{Key: topics.HeaderFileName, Value: []byte(strings.ToValidUTF8(name, "\uFFFD"))}}
+	headers = append(headers, s.headers...)
+
+	if id := s.transfers[name]; id != "" {
+		headers = append(headers, kgo.RecordHeader{Key: topics.HeaderTransferID, Value: []byte(id)})
+	}
+	return headers
 }
 
 func (s *sender) mayNotWrite() error {

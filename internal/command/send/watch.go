@@ -9,11 +9,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"dedupledger/internal/command/files"
 	"dedupledger/internal/config"
@@ -32,10 +30,11 @@ type Watcher struct {
 	// OffChannel is asked once for each flow that brings numbered documents.
 	OffChannel func(c *config.Config, set *rules.Set, scope string) []string
 
-	seen    map[files.Version]int64 // waiting since, in Unix milliseconds
-	oldest  atomic.Int64            // of those times, or 0
-	acked   map[files.Version]bool  // of the claimed files
-	recheck time.Time               // of the sent files
+	unsent, temporary, excluded waitingFiles
+
+	polling stopwatch
+	acked   map[files.Version]bool // of the claimed files
+	recheck time.Time              // of the sent files
 }
 
 // ScopeOf puts a file's folders in place of {1}, {2} and so on. An empty template gives no scope.
@@ -52,17 +51,7 @@ func ScopeOf(template, name string) (topics.Scope, error) {
 
 // Run sends files until ctx ends. It retries after every error but a ChoiceError.
 func (w *Watcher) Run(ctx context.Context, metrics prometheus.Registerer) error {
-	promauto.With(metrics).NewGaugeFunc(prometheus.GaugeOpts{Name: "dedup_folder_oldest_file_seconds", Help: "How long this watcher has seen its oldest unsent file, or 0."}, func() float64 {
-		now := time.Now().UnixMilli()
-		return float64(now-cmp.Or(w.oldest.Load(), now)) / 1000
-	})
-	problems := promauto.With(metrics).NewCounter(prometheus.CounterOpts{Name: "dedup_folder_errors_total", Help: "Files set aside, and failures to read a folder, move files or reach Kafka."})
-	w.Warn = func(err error) {
-		if err != nil {
-			problems.Inc()
-			w.Log.Warn("not all files can be sent", "error", err)
-		}
-	}
+	w.registerMetrics(metrics)
 	w.claimed, w.acked, w.Progress = w.Sending()+"/", map[files.Version]bool{}, func(string, int64, int64) {}
 	w.traffic = rules.Traffic{}
 	defer w.disconnect()
@@ -81,6 +70,9 @@ func (w *Watcher) Run(ctx context.Context, metrics prometheus.Registerer) error 
 
 // poll first sends what a crash or an error has left claimed.
 func (w *Watcher) poll(ctx context.Context) error {
+	w.polling.Store(time.Now().UnixMilli())
+	defer w.polling.Store(0)
+
 	settled := w.settled()
 	if err := w.connect(ctx); err != nil {
 		return clients.ExplainKafka(w.Config.Kafka, err)
@@ -91,7 +83,7 @@ func (w *Watcher) poll(ctx context.Context) error {
 	for _, folder := range slices.Sorted(maps.Keys(settled)) {
 		for batch := range slices.Chunk(settled[folder], chunkRecords) {
 			clear(w.acked)
-			w.Warn(files.Move(folder, w.Sending(), batch))
+			w.Warn(w.Claim(folder, batch))
 			if err := cmp.Or(w.sendClaimed(ctx), ctx.Err()); err != nil {
 				return err
 			}
@@ -109,20 +101,19 @@ func (w *Watcher) settled() map[string][]files.Version {
 			w.recheck = time.Now().Add(time.Duration(checked) * 2 * time.Millisecond) // keeps the checks below 1 % of a core
 		}
 	}
-	var err error
-	found[w.Sending()], _ = w.Scan(w.Sending()) // only for their age
-	found[w.In], err = w.Scan(w.In)
+
+	arrived, left, err := w.ScanIn()
 	w.Warn(err)
-	before, now, oldest := w.seen, time.Now().UnixMilli(), int64(0)
-	w.seen = make(map[files.Version]int64, len(found[w.In]))
+	found[w.In] = arrived
+	w.temporary.update(left.Temporary)
+	w.excluded.update(left.Excluded)
+
+	unsent, _ := w.Scan(w.Sending()) // sendClaimed reports the error
 	for folder, list := range found {
-		found[folder] = slices.DeleteFunc(list, func(v files.Version) bool {
-			since := cmp.Or(before[v], now)
-			w.seen[v], oldest = since, min(since, cmp.Or(oldest, since))
-			return since == now || folder == w.Sending()
-		})
+		unsent = append(unsent, list...)
+		found[folder] = slices.DeleteFunc(list, func(v files.Version) bool { return w.unsent.since[v] == 0 })
 	}
-	w.oldest.Store(oldest)
+	w.unsent.update(unsent)
 	return found
 }
 
@@ -132,6 +123,11 @@ func (w *Watcher) sendClaimed(ctx context.Context) error {
 	if err != nil || len(claimed) == 0 {
 		return err
 	}
+	w.transfers, err = w.TransfersOf(claimed)
+	if err != nil {
+		return err
+	}
+
 	byScope := map[topics.Scope][]files.Version{}
 	for _, v := range claimed {
 		if scope, bad := ScopeOf(w.Scope, v.Name); bad != nil || !v.Regular {
@@ -147,7 +143,7 @@ func (w *Watcher) sendClaimed(ctx context.Context) error {
 	}
 	if err != nil {
 		return err
-	} else if err = w.Finish(w.acked); err == nil {
+	} else if err = w.Finish(w.acked, w.transfers); err == nil {
 		w.Log.Info("sent", "files", len(w.acked), "topic", w.topic)
 	}
 	return err
