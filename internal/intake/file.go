@@ -18,7 +18,7 @@ import (
 // What became of a file: the label of dedup_split_files_total.
 const (
 	resultSplit   = "split"
-	resultSingle  = "single" // or not EDI
+	resultSingle  = "single" // or left to the filter
 	resultFaulty  = "faulty" // split, but some of its parts are refused
 	resultKnown   = "known"  // the ledger has it as a whole
 	resultFlow    = "other_flow"
@@ -34,6 +34,7 @@ type File struct {
 	scope     topics.Scope // zero if it is malformed
 	batch     *split.Batch // nil unless its flow is split
 	unpacked  bool         // the batch was in a container
+	isPackage bool         // as container.Cutting.Package
 	held      int          // the bytes of its content
 	parent    int          // its number, if it is a redriven part
 	asSent    bool         // it is redriven, and there is nothing to split

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/docalias"
 	"dedupledger/internal/payload/split"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
@@ -122,6 +121,9 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 			keyed := earlier.Keyer.Key(u.file.scope, u.value, u.lookup(earlier.Input))
 			keyed.Previous = nil
 			keys := slices.DeleteFunc(wholeKeys(&keyed), func(k ledger.Key) bool { return slices.Contains(u.asked, k) })
+			if u.file.isPackage && u.interchange < 0 && keyed.Document.Kind != "" { // those rules saw only one of its documents
+				keys = append(keys, keyed.Key)
+			}
 			owners, regs = append(owners, u), append(regs, ledger.Registration{
 				Keys: keys, PayloadSHA256: sha256.Sum256(u.value), HashMode: keyed.HashMode, CanonicalSHA256: keyed.CanonicalSHA256,
 			})
@@ -139,9 +141,12 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 
 // wholeKeys omits the keys of single documents, which their parts have too.
 func wholeKeys(keyed *ledger.Keyed) (keys []ledger.Key) {
-	for ; keyed != nil && keyed.Code == ""; keyed = keyed.Previous {
+	for ; keyed != nil; keyed = keyed.Previous {
+		if keyed.Code != "" {
+			continue
+		}
 		for _, key := range slices.Concat([]string{keyed.Key.Key}, keyed.Aliases) {
-			if !docalias.Is(key) || rules.NamesBatch(key) {
+			if !ledger.IsDocumentKey(key) {
 				keys = append(keys, ledger.Key{Scope: keyed.Key.Scope, Key: key})
 			}
 		}

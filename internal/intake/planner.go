@@ -1,14 +1,12 @@
 package intake
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
@@ -66,12 +64,20 @@ func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *Fil
 	if !known || !flow.Splits() {
 		return f
 	}
-	content, damage := container.Content(rec.Value, f.lookup(p.Input))
-	f.batch, f.result, f.unpacked = flow.Batch(content), resultSplit, !bytes.Equal(content, rec.Value)
-	if f.held = len(content); damage != "" {
+
+	cut := flow.Cut(rec.Value, f.lookup(p.Input))
+	f.batch = cut.Batch
+	f.result = resultSplit
+	f.unpacked = cut.Unpacked
+	f.isPackage = cut.Package
+	f.held = cut.Held
+	if cut.Code != "" {
 		f.held = maxWork // it may have been unpacked up to the limit
 	}
-	switch code := cmp.Or(string(damage), f.batch.Refused()); {
+
+	switch code := cmp.Or(string(cut.Code), f.batch.Refused()); {
+	case cut.Package && code == split.CodeAttachments: // the filter refuses it, unless it has passed before
+		f.result = resultSingle
 	case code != "":
 		f.refuse(code)
 	case f.batch.Len() == 0:

@@ -83,21 +83,28 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	m := messages.Get().(*msgkey.Message)
 	defer release(m)
 	m.Reset(value, header)
-	found, code := flow.extract(m)
+
 	var c content
-	if flow.ownKeys {
-		if c = flow.identify(m, &found, code); c.Key != "" {
-			return flow.keyDocument(read, m, &found, &c)
-		}
-		if m.Enclosed != nil && c.own.Key != "" && !isSendersID(&found) {
-			found, code = c.own, ""
-		}
-		code = cmp.Or(c.damage, code)
+	found, code := flow.read(m, &c)
+	keyed := flow.keyContent(read, m, &found, code, &c)
+	if c.opened.Several {
+		return flow.keyPackage(keyed, &found, &c)
 	}
-	if code != "" {
-		return flow.withoutKey(m, code)
+	return keyed
+}
+
+// keyContent chooses between a record's document and what the extractors have found.
+func (f *Flow) keyContent(read *reading, m *msgkey.Message, found *msgkey.Found, code msgkey.Code, c *content) ledger.Keyed {
+	if c.Key != "" {
+		return f.keyDocument(read, m, found, c)
 	}
-	return flow.keyMessage(read, m, found, &c)
+	if m.Enclosed != nil && c.own.Key != "" && !isSendersID(found) {
+		return f.keyMessage(read, m, c.own, c)
+	}
+	if code = cmp.Or(c.damage, code); code != "" {
+		return f.withoutKey(m, code)
+	}
+	return f.keyMessage(read, m, *found, c)
 }
 
 // keyMessage completes the key that an extractor has found.

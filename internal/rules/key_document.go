@@ -24,6 +24,7 @@ type content struct {
 	idoc    string       // the key of an IDoc
 	damage  msgkey.Code  // why no other key may stand in: it would hold back the complete document
 
+	opened     container.Contents // from key version 6, unless one of Go's formats has read the record itself
 	unnumbered unnumberedType
 }
 

@@ -17,9 +17,6 @@ import (
 // their parts would share a key.
 func (f *Flow) Splits() bool { return f.with.EDIFACTMessages && f.Entry != EntryAPI }
 
-// Batch reads a file as strictly as the flow's extractors do.
-func (f *Flow) Batch(value []byte) *split.Batch { return split.Read(value, f.with.Lenient) }
-
 // partKey adds a part's number to a key from the record's headers or key, which all parts of a
 // file share. It returns any other key as it is.
 func (f *Flow) partKey(found *msgkey.Found, m *msgkey.Message) string {
@@ -31,10 +28,17 @@ func (f *Flow) partKey(found *msgkey.Found, m *msgkey.Message) string {
 		return found.Key
 	}
 	part, _ := split.PositionOf(m.Header)
-	if part == 0 {
+	if part == 0 || f.isMembersOwn(found, m.Header) {
 		return found.Key
 	}
 	return withPart(f.with.Version, withPart(f.with.Version, found.Key, split.Number(m.Header, split.HeaderParent)), part)
+}
+
+// isMembersOwn reports whether a key comes from the content of a package's member, or of a packet's
+// IDoc. Only from key version 6 does the stage make such parts, but replaced rules see them too.
+func (f *Flow) isMembersOwn(found *msgkey.Found, header split.Lookup) bool {
+	_, staged := header(split.HeaderOrigin, 0)
+	return (staged || f.opensPackages()) && slices.Contains(msgkey.Sniffed(), found.Extractor)
 }
 
 // withPart adds a number other than 0. Not every scheme has room for another field. Such a key
@@ -91,6 +95,14 @@ func (k Keyer) WholeKey(s topics.Scope, value []byte, header split.Lookup) ledge
 	return keyed
 }
 
+// documentsOf reads all that it can of a batch, in the wrappers that the flow's key version opens.
+func (f *Flow) documentsOf(value []byte) *split.Batch {
+	if f.opensPackages() {
+		return container.Batch(value)
+	}
+	return container.CutEDI(value, nil, true).Batch
+}
+
 // maxLinked bounds the look-ups for one unsplit batch.
 const maxLinked = 200
 
@@ -105,11 +117,12 @@ func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, 
 	if at < 0 || s.version < msgkey.Version4 {
 		return
 	}
-	if flow, _ := s.flowOf([]byte(of.String())); !flow.Splits() {
+	flow, _ := s.flowOf([]byte(of.String()))
+	if !flow.Splits() {
 		return
 	}
 	n := 0
-	for part := range container.Batch(value).Documents() {
+	for part := range flow.documentsOf(value).Documents() {
 		if n++; n > maxLinked {
 			return
 		}

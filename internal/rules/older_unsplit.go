@@ -61,6 +61,5 @@ func isStagedOrBatch(value []byte, header split.Lookup) bool {
 			return true
 		}
 	}
-	content, _ := container.Content(value, header)
-	return split.Read(content, true).Messages > 1
+	return container.CutEDI(value, header, true).Messages > 1
 }

@@ -192,6 +192,17 @@ const (
 	P7MDetached         Code = "p7m.detached"          // a signature without the signed file
 )
 
+// Codes of the packages that key version 6 opens under preset: hub.
+const (
+	ContainerMultipleDocuments Code = "container.multiple_documents" // a package of several documents has not passed the split stage
+	ContainerTooManyFiles      Code = "container.too_many_files"     // a package has more than 10,000 members or parts
+	MIMEBroken                 Code = "mime.broken"                  // the message is cut off, or a part cannot be decoded
+	ZipBroken                  Code = "zip.broken"                   // the container is damaged
+	ZipEncrypted               Code = "zip.encrypted"                // the container is encrypted
+	PayloadArchive             Code = "payload.archive"              // a wrapper that is not opened, such as 7z, RAR, tar or bzip2; unpack it
+	PayloadEncrypted           Code = "payload.encrypted"            // OpenPGP, XML Encryption or other ciphertext; decrypt it
+)
+
 // Codes of XML that is read by paths.
 const (
 	XMLUnknownRoot        Code = "xml.unknown_root"        // the record is of another format
@@ -233,6 +244,9 @@ const DocumentMissingNumber Code = "document.missing_number"
 
 // DocumentReportsState means that an interchange gets no alias, because it holds only reports of a state.
 const DocumentReportsState Code = "document.reports_state"
+
+// DocumentMultipleDocuments means that a file of a money type has several numbers; split it.
+const DocumentMultipleDocuments Code = "document.multiple_documents"
 
 // Codes of the record key and of configured headers.
 const (
@@ -279,6 +293,7 @@ func Codes() []Code {
 		HL7MissingControlID, HL7Truncated, HL7MultipleMessages,
 		RecordKeyMissing, RecordKeyEmpty, RecordKeyTooLong, HeadersMissing, HeadersEmpty, HeadersTooLong,
 		DebeziumNoEnvelope, DebeziumNoRecordKey,
-		FatturaPAMultipleInvoices, VDAMissingNumber, DocumentMissingNumber, DocumentReportsState,
+		FatturaPAMultipleInvoices, VDAMissingNumber, DocumentMissingNumber, DocumentReportsState, DocumentMultipleDocuments,
+		ContainerMultipleDocuments, ContainerTooManyFiles, MIMEBroken, ZipBroken, ZipEncrypted, PayloadArchive, PayloadEncrypted,
 	}
 }

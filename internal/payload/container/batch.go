@@ -9,11 +9,8 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Batch reads the EDI messages of a value, also inside containers and signatures.
-func Batch(value []byte) *split.Batch {
-	content, _ := Content(value, nil)
-	return split.Read(content, true)
-}
+// This file has the rules of key version 5. Later ones apply them first, so that the parts, keys
+// and hashes that they give stay the same.
 
 // Content returns what a file that may be a batch holds inside its containers and signatures, or
 // else the file. The code is that of a container which is damaged, past a limit or cannot be split.

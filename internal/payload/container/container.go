@@ -1,4 +1,5 @@
-// Package container takes the document out of gzip, .p7m and Factur-X PDF files.
+// Package container takes documents out of their wrappers: gzip, signatures, Factur-X, MIME, AS4, SBDH
+// and ZIP. Inspect opens them all, and README.md has the rules.
 //
 // All limits count bytes or objects, never time: a redelivered record must get the same
 // verdict on any machine. No signature is verified and nothing is decrypted.
@@ -27,6 +28,9 @@ type Opened struct {
 	// Attachments is a digest of the other files in a PDF, and Pages one of its pages. Each is
 	// nil if there is nothing that counts.
 	Attachments, Pages []byte
+
+	inPDF     bool // Content was embedded in a PDF
+	otherData bool // a PDF without an invoice embeds a file that may be a document
 }
 
 // Open unpacks a value. The result is zero for one that is no container.
@@ -43,6 +47,7 @@ func openWithin(value []byte, b *budget) Opened {
 	for range maxNesting {
 		o := open(value, b)
 		o.Attachments, o.Pages = append(reached.Attachments, o.Attachments...), append(reached.Pages, o.Pages...)
+		o.inPDF = o.inPDF || reached.inPDF
 		if o.Code != "" {
 			o.Content = reached.Content
 			return o
@@ -55,9 +60,10 @@ func openWithin(value []byte, b *budget) Opened {
 	return refused(msgkey.ContainerTooDeep)
 }
 
-// Is reports whether Unpack may try to unpack a value.
+// Is reports whether Inspect may try to unpack a value.
 func Is(value []byte) bool {
-	return openerOf(value) != nil || bytes.Contains(value, []byte("BinaryContent")) || msgkey.Sniff(value) == msgkey.FormatMIME
+	return openerOf(value) != nil || IsZIP(value) || bytes.Contains(value, []byte("BinaryContent")) ||
+		hasPrefix(value, "From ") || msgkey.Sniff(value) == msgkey.FormatMIME
 }
 
 func refused(code msgkey.Code) Opened { return Opened{Code: code, Refused: true} }
@@ -111,6 +117,8 @@ type budget struct {
 	// packed bounds the input of decompression by the record's size. Deflate can be slow
 	// without any output, and a small outer gzip could hold much of that.
 	packed int
+	// pdfWork counts the bytes that were parsed or unpacked under the limits that each PDF has for itself.
+	pdfWork int
 }
 
 func newBudget(value []byte) *budget {

@@ -57,7 +57,7 @@ func TestOpen(t *testing.T) {
 	for name, value := range containersOfTheInvoice() {
 		o := Open([]byte(value))
 		require.Equal(t, name == "other attachments", o.Attachments != nil, name)
-		require.Equal(t, Opened{Content: []byte(invoice), Attachments: o.Attachments}, o, name)
+		require.EqualExportedValues(t, Opened{Content: []byte(invoice), Attachments: o.Attachments}, o, name)
 	}
 	for _, value := range []string{"", "0", "0123456789", invoice, "MSH|^~\\&|LAB|NORTH|HUB||202611020930", "-----BEGIN CERTIFICATE-----", smimeHeader + "\ncompressed"} {
 		require.Zero(t, Open([]byte(value)), value)

@@ -12,11 +12,32 @@ const Since = msgkey.Version3
 // Unpack replaces the value of m by its content, if it is a container that has any. Then
 // aliases and hashes see the document too. A document in an envelope becomes m.Enclosed.
 func Unpack(m *msgkey.Message) Opened {
-	o := unpack(m)
-	if m.Enclosed = m.Unwrap(); m.Enclosed != nil && unpack(m.Enclosed).Code == msgkey.P7MCompressed {
-		o.Code = msgkey.P7MCompressed // AS2 may compress before it signs
+	outer := OpenOuter(m)
+	return outer.result()
+}
+
+// Outer is a message after Unpack. For most records that is all, so Inspect is a step of its own.
+type Outer struct {
+	m, enclosed   *msgkey.Message
+	first, second Opened // the containers of m and of enclosed
+}
+
+// OpenOuter changes m as Unpack does.
+func OpenOuter(m *msgkey.Message) Outer {
+	o := Outer{m: m, first: unpack(m)}
+	if m.Enclosed = m.Unwrap(); m.Enclosed != nil {
+		o.enclosed = m.Enclosed
+		o.second = unpack(m.Enclosed)
 	}
 	return o
+}
+
+func (o *Outer) result() Opened {
+	result := o.first
+	if o.second.Code == msgkey.P7MCompressed { // AS2 may compress before it signs
+		result.Code = msgkey.P7MCompressed
+	}
+	return result
 }
 
 func unpack(m *msgkey.Message) Opened {
@@ -43,17 +64,23 @@ func EnclosedKey(chain msgkey.Chain, m *msgkey.Message) (msgkey.Found, bool) {
 
 // Extract unpacks m and runs the chain, whose extractors are names.
 func Extract(chain msgkey.Chain, names []string, m *msgkey.Message) (msgkey.Found, msgkey.Code) {
-	o := Unpack(m)
-	found, code := chain.Extract(m)
-	if o.Code == "" {
+	outer := OpenOuter(m)
+	return outer.Extract(chain, names)
+}
+
+// Extract runs the chain, whose extractors are names.
+func (o *Outer) Extract(chain msgkey.Chain, names []string) (msgkey.Found, msgkey.Code) {
+	found, code := chain.Extract(o.m)
+	opened := o.result()
+	if opened.Code == "" {
 		return found, code
 	}
 	reader := slices.IndexFunc(names, readsDocuments)
 	switch {
-	case reader < 0, code == "" && (!o.Refused || slices.Contains(names[:reader], found.Extractor)):
+	case reader < 0, code == "" && (!opened.Refused || slices.Contains(names[:reader], found.Extractor)):
 		return found, code
-	case o.Refused, code == msgkey.KeyNotFound, code == msgkey.PayloadGzip, code == msgkey.AS4BadMultipart, code == msgkey.AS4NoSOAPPart:
-		return msgkey.Found{}, o.Code
+	case opened.Refused, code == msgkey.KeyNotFound, code == msgkey.PayloadGzip, code == msgkey.AS4BadMultipart, code == msgkey.AS4NoSOAPPart:
+		return msgkey.Found{}, opened.Code
 	}
 	return found, code // a transport header is wrong
 }

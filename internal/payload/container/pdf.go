@@ -42,13 +42,15 @@ func openPDF(value []byte, b *budget) Opened {
 	}
 	var found invoices
 	invoice, code := f.invoice(&found)
+	b.pdfWork += maxLexed - f.lexed
 	if code == "" {
-		o := Opened{Content: invoice}
+		o := Opened{Content: invoice, inPDF: true}
 		o.Attachments, o.Pages = f.supplementsOf(found.catalog, found.streams, invoice)
+		b.pdfWork += maxSupplementsLexed - f.lexed + maxUnpacked - f.budget.unpacked
 		return o
 	}
 	// Viewers repair much that is not read here. Without an attachment nothing is missed.
-	return Opened{Code: code, Refused: code != msgkey.PDFNoInvoice && f.mayHaveAttachment()}
+	return Opened{Code: code, Refused: code != msgkey.PDFNoInvoice && f.mayHaveAttachment(), otherData: found.otherData}
 }
 
 // isComplete reports that data ends with a revision, and not within the next one.
@@ -141,7 +143,12 @@ type invoices struct {
 	catalog pdf.Value
 	rank    int
 	streams []pdf.Value
+
+	otherData bool // as in Opened
 }
+
+// dataFile matches the names of attachments that may be or hold a document.
+var dataFile = regexp.MustCompile(`(?i)\.(xml|ubl|edi|x12|json|p7m|zip|gz|pdf|eml)$`)
 
 // eachEmbedded visits a name tree. The limit on what the library reads ends a cycle.
 func eachEmbedded(node pdf.Value, depth int, add func(spec pdf.Value, listed string)) {
@@ -163,7 +170,11 @@ func eachAssociated(catalog pdf.Value, add func(spec pdf.Value, listed string)) 
 
 // add takes a file specification and its name in the tree.
 func (v *invoices) add(spec pdf.Value, listed string) {
-	rank := max(invoiceRank(spec.Key("UF").Text()), invoiceRank(spec.Key("F").Text()), invoiceRank(listed))
+	rank := -1
+	for _, name := range []string{spec.Key("UF").Text(), spec.Key("F").Text(), listed} {
+		rank = max(rank, invoiceRank(name))
+		v.otherData = v.otherData || rank < 0 && dataFile.MatchString(name)
+	}
 	if rank < 0 || len(v.streams) > 0 && rank > v.rank {
 		return
 	}

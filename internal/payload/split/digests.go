@@ -44,10 +44,14 @@ func (b *Batch) digests(yield func([sha256.Size]byte) bool) {
 			return
 		}
 	}
-	start := 0
-	msgkey.WalkEnvelopes(b.text, true, func(s msgkey.ServiceSegment) bool {
-		between := b.text[start:s.Start]
-		start = s.End
-		return s.After == 0 || yield(sha256.Sum256(bytes.TrimSpace(between)))
-	})
+	more := true
+	for _, text := range append([][]byte{b.text}, b.members...) {
+		start := 0
+		msgkey.WalkEnvelopes(text, true, func(s msgkey.ServiceSegment) bool {
+			between := text[start:s.Start]
+			start = s.End
+			more = more && (s.After == 0 || yield(sha256.Sum256(bytes.TrimSpace(between))))
+			return more
+		})
+	}
 }

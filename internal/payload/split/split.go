@@ -3,10 +3,13 @@
 //
 // Each interchange is split or refused by itself. Parts get new counts, so one that may be
 // incomplete is refused: its parts would look sound.
+//
+// ReadAny also cuts IDoc packets, and Join makes one batch of the files in a package.
 package split
 
 import (
 	"bytes"
+	"cmp"
 	"iter"
 	"slices"
 
@@ -28,7 +31,7 @@ const (
 	CodeIncomplete   = "split.incomplete"     // a batch's envelope shows that messages may be missing
 	CodeMalformed    = "split.malformed"      // a batch has text outside its messages, or a message without a trailer
 	CodeSecured      = "split.secured"        // a batch has a signature over several messages, or a binary object
-	CodeAttachments  = "split.attachments"    // a MIME message holds several EDI messages, and a part that is no EDI or cannot be read
+	CodeAttachments  = "split.attachments"    // a package holds several documents, and a file that is no document or cannot be read
 )
 
 // Codes lists the reason codes.
@@ -51,6 +54,7 @@ type Batch struct {
 	wide             encoding.Encoding // of a file in UTF-16, whose text is UTF-8
 	parts, documents []part
 	cut              []cutInterchange
+	members          [][]byte // the texts of a package, which has none of its own
 }
 
 // cutInterchange is an interchange with several parts.
@@ -63,6 +67,7 @@ type cutInterchange struct {
 type envelope struct{ header, trailer []byte }
 
 type part struct {
+	source             *Batch // the member of a package that has its text, or nil
 	interchange, group *envelope
 	start, end         int
 	repeat             int
@@ -142,26 +147,28 @@ func (b *Batch) KeepWhole(interchanges []int) {
 func (b *Batch) build(p *part) []byte {
 	pieces := b.pieces(p)
 	text := slices.Concat(pieces[:]...)
-	if b.wide != nil {
+	if wide := cmp.Or(p.source, b).wide; wide != nil {
 		const mark = "\uFEFF"
-		text, _ = b.wide.NewEncoder().Bytes(append([]byte(mark), bytes.TrimPrefix(text, []byte(mark))...)) // UTF-16 has every character
+		text, _ = wide.NewEncoder().Bytes(append([]byte(mark), bytes.TrimPrefix(text, []byte(mark))...)) // UTF-16 has every character
 	}
 	return text
 }
 
 func (b *Batch) pieces(p *part) [5][]byte {
-	return [...][]byte{p.interchange.header, p.group.header, b.text[p.start:p.end], p.group.trailer, p.interchange.trailer}
+	return [...][]byte{p.interchange.header, p.group.header, cmp.Or(p.source, b).text[p.start:p.end], p.group.trailer, p.interchange.trailer}
 }
 
 // Size returns the bytes of all parts; for UTF-16, an estimate.
 func (b *Batch) Size() (n int64) {
 	for i := range b.parts {
-		for _, piece := range b.pieces(&b.parts[i]) {
-			n += int64(len(piece))
+		p := &b.parts[i]
+		width := int64(1)
+		if cmp.Or(p.source, b).wide != nil {
+			width = 2
 		}
-	}
-	if b.wide != nil {
-		n *= 2
+		for _, piece := range b.pieces(p) {
+			n += width * int64(len(piece))
+		}
 	}
 	return n
 }

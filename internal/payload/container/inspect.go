@@ -1,0 +1,192 @@
+package container
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"slices"
+
+	"dedupledger/internal/payload/split"
+	"dedupledger/topics/msgkey"
+)
+
+// Kind says what an Item is to its package.
+type Kind int
+
+// The kinds of items.
+const (
+	Attachment Kind = iota // any file that is not known to be something else
+	MailText
+	Document
+	SecondForm // a Factur-X PDF of the invoice that the package also has as XML
+)
+
+// Item is a file that is no wrapper, or a wrapper that could not be opened.
+type Item struct {
+	Kind    Kind
+	Content []byte
+	// Code says why the item is damaged or may hide a document.
+	Code msgkey.Code
+	// Attachments and Pages are as in Opened.
+	Attachments, Pages []byte
+
+	inPDF    bool
+	sent     []byte          // Content in its own PDF, signature or SBDH, if it has any
+	envelope []byte          // the SBDH that holds Content as XML
+	binary   *msgkey.Message // knows the SBDH that holds Content in base64
+}
+
+// Contents is what a record holds inside all its wrappers.
+type Contents struct {
+	// Items are in the order of the package. There is at least one.
+	Items []Item
+	// Wrappers names the kinds of packages that were opened, from the outside in. Without any,
+	// there is one item, and nobody was asked whether it is a document.
+	Wrappers []string
+	// Files has the contents of the items, sorted. It leaves out the text of a mail with attachments.
+	Files [][]byte
+	// Supplements is a digest of what counts beside Files, such as that text. It may be nil.
+	Supplements []byte
+	// Code says why Files do not identify the record: it is damaged, or may hide a document.
+	Code msgkey.Code
+
+	// Document is the only document of a package. Its Supplements cover all other items.
+	Document *msgkey.Message
+	// Several means that the package has several documents. Code then says whether it can be split.
+	Several bool
+}
+
+// Inspect opens all wrappers of a value, also inside each other. isDocument is IsDocument, or a
+// function that also knows a flow's own formats. header may be nil.
+func Inspect(value []byte, header split.Lookup, isDocument func([]byte) bool) Contents {
+	outer := OpenOuter(&msgkey.Message{Value: value, Header: header})
+	return outer.Inspect(isDocument)
+}
+
+// Inspect opens the wrappers that remain.
+func (o *Outer) Inspect(isDocument func([]byte) bool) Contents {
+	c := o.walk()
+	c.listFiles()
+	if len(c.Wrappers) == 0 {
+		return c
+	}
+
+	c.markDocuments(isDocument)
+	first := slices.IndexFunc(c.Items, func(it Item) bool { return it.Kind == Document })
+	several := c.count(Document) > 1
+	switch {
+	case first < 0:
+	case c.count(Attachment) > 0 && (several || split.ReadAny(c.Items[first].Content, true).Messages > 1):
+		c.Several = true
+		c.Code = split.CodeAttachments
+	case several:
+		c.Several = true
+		c.Code = msgkey.ContainerMultipleDocuments
+	default:
+		c.Document = c.message(first)
+		c.Document.Header = o.m.Header
+		c.Document.Container = firstGiven(o.m.Container, o.m.Value)
+	}
+	return c
+}
+
+func (c *Contents) count(kind Kind) (n int) {
+	for i := range c.Items {
+		if c.Items[i].Kind == kind {
+			n++
+		}
+	}
+	return n
+}
+
+// listFiles runs before documents are marked, so that a new document type does not change its result.
+func (c *Contents) listFiles() {
+	onlyText := c.count(MailText) == len(c.Items)
+	var digests [][]byte
+	for i := range c.Items {
+		it := &c.Items[i]
+		c.Code = cmp.Or(c.Code, it.Code)
+		if it.Kind == MailText && !onlyText {
+			digests = append(digests, it.digest())
+			continue
+		}
+
+		c.Files = append(c.Files, it.Content)
+		if it.inPDF {
+			digests = append(digests, it.supplements())
+		}
+	}
+
+	slices.SortFunc(c.Files, bytes.Compare)
+	c.Supplements = joinSorted(digests)
+}
+
+func (c *Contents) markDocuments(isDocument func([]byte) bool) {
+	var documents []*Item
+	for i := range c.Items {
+		it := &c.Items[i]
+		if it.envelope != nil && !IsDocument(it.envelope) { // only UBL and CII are read inside their SBDH
+			it.envelope = nil
+		}
+
+		readable := it.Code == "" || it.Code == msgkey.PayloadEncrypted // perhaps only in one element
+		if it.envelope != nil || readable && isDocument(it.Content) {
+			it.Kind = Document
+			documents = append(documents, it)
+		}
+	}
+
+	if len(documents) != 2 || documents[0].inPDF == documents[1].inPDF {
+		return
+	}
+	if key := invoiceKeyOf(documents[0].Content); key == "" || key != invoiceKeyOf(documents[1].Content) {
+		return
+	}
+	for _, it := range documents {
+		if it.inPDF {
+			it.Kind = SecondForm
+		}
+	}
+}
+
+// message returns an item as the extractors and the hash read it.
+func (c *Contents) message(at int) *msgkey.Message {
+	document := &c.Items[at]
+	var others [][]byte
+	for i := range c.Items {
+		switch it := &c.Items[i]; {
+		case i == at:
+		case it.Kind == SecondForm && bytes.Equal(it.Content, document.Content):
+			others = append(others, it.supplements())
+		default:
+			others = append(others, it.digest())
+		}
+	}
+
+	var m msgkey.Message
+	if document.binary != nil {
+		m = *document.binary
+	}
+	m.Value = firstGiven(document.envelope, document.Content)
+	m.Supplements = slices.Concat(document.supplements(), joinSorted(others))
+	return &m
+}
+
+func (it *Item) supplements() []byte { return slices.Concat(it.Attachments, it.Pages) }
+
+func (it *Item) digest() []byte {
+	sum := sha256.Sum256(it.Content)
+	return append(sum[:], it.supplements()...)
+}
+
+func joinSorted(digests [][]byte) []byte {
+	slices.SortFunc(digests, bytes.Compare)
+	return slices.Concat(digests...)
+}
+
+func firstGiven(preferred, other []byte) []byte {
+	if preferred != nil {
+		return preferred
+	}
+	return other
+}

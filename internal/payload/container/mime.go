@@ -1,0 +1,56 @@
+package container
+
+import (
+	"encoding/json"
+	"strings"
+
+	"dedupledger/internal/payload/split"
+	"dedupledger/topics/msgkey"
+)
+
+// openMIME opens a mail, or a package of AS2 or AS4.
+func (w *walker) openMIME(it Item, header split.Lookup, depth int) msgkey.Code {
+	m := msgkey.Message{Value: it.Content, Header: header}
+	parts, code := m.Parts(w.filesLeft)
+	if code == msgkey.MIMEBroken && it.Kind == MailText { // it quotes another mail's header
+		return notThisWrapper
+	}
+	if code != "" {
+		return code
+	}
+
+	w.opened(MIME, len(it.Content), len(parts))
+	first := len(w.Items)
+	for _, part := range parts {
+		inner := Item{Content: part.Content}
+		followsText := len(w.Items) > first && w.Items[first].Kind == MailText
+		if isMailText(part, followsText) {
+			inner.Kind = MailText
+		}
+		w.visit(inner, part.Header, depth)
+	}
+	return ""
+}
+
+// isMailText recognizes the text of a mail, and the images in it, such as a logo. A split leaves
+// them out, so a part that may be a file is no text.
+func isMailText(part msgkey.Part, followsText bool) bool {
+	field := func(name string) string {
+		value, _ := part.Header(name, 0)
+		return strings.ToLower(strings.TrimSpace(string(value)))
+	}
+	contentType := field(msgkey.HeaderContentType)
+	disposition := field("content-disposition")
+
+	switch {
+	case strings.HasPrefix(disposition, "attachment"):
+		return false
+	case strings.HasPrefix(contentType, "image/"):
+		return followsText && field("content-id") != ""
+	case strings.Contains(disposition, "filename"), strings.Contains(contentType, "name"):
+		return false
+	case strings.HasPrefix(contentType, "text/plain"):
+		return msgkey.Sniff(part.Content) != msgkey.FormatXML && !json.Valid(part.Content)
+	}
+	return strings.HasPrefix(contentType, "text/html")
+}

@@ -1,0 +1,124 @@
+package container
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"strings"
+
+	"dedupledger/topics/msgkey"
+)
+
+// Signatures of a ZIP's records.
+const (
+	zipMember = "PK\x03\x04"
+	zipEntry  = "PK\x01\x02" // of the central directory
+	zipEnd    = "PK\x05\x06"
+)
+
+const zipEncrypted = 1 // a bit of a member's flags
+
+// IsZIP reports whether a value starts like a ZIP.
+func IsZIP(value []byte) bool { return hasPrefix(value, zipMember) || hasPrefix(value, zipEnd) }
+
+// openZIP unpacks all members before it reads any, so a ZIP past a limit costs little.
+func (w *walker) openZIP(value []byte, depth int) msgkey.Code {
+	// The library would allocate every entry first, whatever number the ZIP declares.
+	if bytes.Count(value, []byte(zipEntry)) > w.filesLeft {
+		return msgkey.ContainerTooManyFiles
+	}
+
+	archive, err := zip.NewReader(bytes.NewReader(value), int64(len(value)))
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // no name is used as a path
+		return msgkey.ZipBroken
+	}
+	if isOfficeFile(archive) {
+		return notThisWrapper
+	}
+
+	w.opened(ZIP, 0, len(archive.File))
+	if !coversFile(archive, value) {
+		return msgkey.ZipBroken
+	}
+
+	var members [][]byte
+	for _, file := range slices.DeleteFunc(archive.File, isNoAttachment) {
+		content, code := w.budget.unzip(file)
+		if code != "" {
+			return code
+		}
+		members = append(members, content)
+	}
+
+	for _, content := range members {
+		w.visit(Item{Content: content}, nil, depth)
+	}
+	return ""
+}
+
+// isOfficeFile recognizes Office Open XML and OpenDocument.
+func isOfficeFile(archive *zip.Reader) bool {
+	has := func(name string) bool {
+		return slices.ContainsFunc(archive.File, func(f *zip.File) bool { return f.Name == name })
+	}
+	return has("[Content_Types].xml") || has("mimetype") && has("content.xml")
+}
+
+// coversFile is false if two ZIPs were joined. The directory then lists the members of only one.
+func coversFile(archive *zip.Reader, value []byte) bool {
+	const nameLengthAt, extraLengthAt, headerLength = 26, 28, 30
+	if !hasPrefix(value, zipMember) {
+		return len(archive.File) == 0
+	}
+	if len(value) < headerLength || bytes.Contains(value[bytes.LastIndex(value, []byte(zipEnd)):], []byte(zipMember)) {
+		return false
+	}
+
+	name := binary.LittleEndian.Uint16(value[nameLengthAt:])
+	extra := binary.LittleEndian.Uint16(value[extraLengthAt:])
+	return slices.ContainsFunc(archive.File, func(f *zip.File) bool {
+		at, err := f.DataOffset()
+		return err == nil && at == headerLength+int64(name)+int64(extra)
+	})
+}
+
+// isNoAttachment is true of folders, empty files, and what macOS adds.
+func isNoAttachment(f *zip.File) bool {
+	name := "/" + strings.ReplaceAll(f.Name, `\`, "/")
+	isEmpty := f.UncompressedSize64 == 0 && f.CRC32 == 0
+	return isEmpty || strings.Contains(name, "/__MACOSX/") || strings.HasSuffix(name, "/.DS_Store")
+}
+
+func (b *budget) unzip(f *zip.File) ([]byte, msgkey.Code) {
+	if f.Flags&zipEncrypted != 0 {
+		return nil, msgkey.ZipEncrypted
+	}
+
+	size := int(min(f.UncompressedSize64, maxUnpacked+1))
+	if size > b.unpacked {
+		return nil, msgkey.ContainerTooLarge
+	}
+	if f.Method != zip.Store {
+		if code := b.charge(int(min(f.CompressedSize64, 1<<30))); code != "" { // members may overlap
+			return nil, code
+		}
+	}
+
+	r, err := f.Open()
+	if errors.Is(err, zip.ErrAlgorithm) {
+		return nil, msgkey.PayloadArchive
+	} else if err != nil {
+		return nil, msgkey.ZipBroken
+	}
+
+	// The library fails at a wrong checksum, and as soon as a member exceeds its declared size.
+	b.unpacked -= size
+	content := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
+	_, err = content.ReadFrom(r)
+	if errors.Join(err, r.Close()) != nil {
+		return nil, msgkey.ZipBroken
+	}
+	return content.Bytes(), ""
+}
