@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"go.yaml.in/yaml/v3"
+	"github.com/spf13/cobra"
 
 	"dedupledger/client"
 	"dedupledger/internal/app"
@@ -14,7 +14,6 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/setting/yamlfile"
 )
 
 // localFile is the configuration that `dedup init` writes by default.
@@ -54,27 +53,68 @@ func (p *program) noteLocalFile() {
 const useLocalFile = "start the filter with `dedup run -c " + localFile + "`, or `export DEDUP_CONFIG=" + localFile + "` for all commands. " +
 	"If a filter has run without these key rules, first run `dedup config activate -c " + localFile + "`"
 
-// skippedRules warns if the local file has rules, and `dedup run` would not read it here.
-// Reading it instead would change the verdicts of installations that are in use.
-func (p *program) skippedRules() doctor.Findings {
+// hasUnreadRules reports whether a command with these required settings would leave the local file
+// unread, although that has other rules than the environment alone. Reading it instead would
+// change the verdicts of installations that are in use.
+func (p *program) hasUnreadRules(required ...string) bool {
 	if !p.skipsLocalFile() {
+		return false
+	}
+	without, _, err := config.Load("", p.environ, required...)
+	if err != nil {
+		return false // the command reads the file, or fails
+	}
+	with, _, err := config.Load(localFile, p.environ, required...)
+	if err != nil {
+		return true // a faulty file can have any rules
+	}
+	return !sameRules(with, without)
+}
+
+// sameRules compares the settings that decide keys, windows and splitting.
+func sameRules(a, b *config.Config) bool {
+	return (a.Preset == rules.PresetAuto) == (b.Preset == rules.PresetAuto) &&
+		app.FlowsDigest(a) == app.FlowsDigest(b) &&
+		a.Topics.Intake == b.Topics.Intake &&
+		fingerprintOf(a) == fingerprintOf(b)
+}
+
+func fingerprintOf(cfg *config.Config) string {
+	set, err := cfg.Rules()
+	if err != nil {
+		return ""
+	}
+	keyRules := set.KeyRules(cfg.InputKeyRules()...)
+	return keyRules.Fingerprint()
+}
+
+// refuseUnreadRules stops a command that would write to the ledger under rules that its user may not mean.
+func (p *program) refuseUnreadRules(c *cobra.Command) error {
+	if !p.hasUnreadRules("postgres.url") {
 		return nil
 	}
-	var file struct { // its other settings need not be valid
-		Preset string
-		Flows  []yaml.Node
-	}
-	text, err := yamlfile.Read(localFile, 4<<20)
-	if err != nil || yaml.Unmarshal(text, &file) != nil || len(file.Flows) == 0 && file.Preset != rules.PresetHub {
-		return nil
-	}
-	if _, _, err := config.Load("", p.environ, config.ForRun); err != nil {
+	return usage(c, fmt.Errorf("nothing was changed: ./%[1]s has other rules than the environment, and is not read because DEDUP_POSTGRES_URL is set.\n"+
+		"To use the file, pass -c %[1]s or export DEDUP_CONFIG=%[1]s. To use only the environment, pass -c %[2]s", localFile, os.DevNull))
+}
+
+// skippedRules warns if the local file has other rules, and `dedup run` would not read it here.
+func (p *program) skippedRules() doctor.Findings {
+	if !p.hasUnreadRules(config.ForRun) {
 		return nil
 	}
 	return doctor.Findings{{
 		Level: doctor.Warn, Area: "rules", Repair: useLocalFile,
 		Text: fmt.Sprintf("the rules in ./%s are not in force: the file is not read, because the environment has every required setting", localFile),
 	}}
+}
+
+// warnOfRulesUnreadByServe covers the environments that are enough for `dedup serve`, but not for
+// `dedup run`. In the others, noteLocalFile has warned.
+func (p *program) warnOfRulesUnreadByServe() {
+	if p.hasUnreadRules(config.RequiredByAPI()...) && !p.hasUnreadRules(config.ForRun) {
+		p.note("warning: the rules in ./%[1]s are not in force: the file is not read, because the environment has every required setting; "+
+			"start the server with `dedup serve -c %[1]s`", localFile)
+	}
 }
 
 // warnOfUnusedRules asks the server whether it has the local file's rules. This process's

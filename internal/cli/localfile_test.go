@@ -51,3 +51,41 @@ func TestLocalFile(t *testing.T) {
 	require.Equal(t, exitUsage, o.code)
 	require.Contains(t, o.stderr, "dedup.yaml:4: log.level")
 }
+
+//nolint:paralleltest // changes the working directory
+func TestUnreadRulesStopCommandsThatWrite(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("keys.csv", nil, 0o600))
+	exported := call{environ: []string{"DEDUP_POSTGRES_URL=postgres://u@127.0.0.1:1/d"}}
+	commands := [][]string{
+		{"config", "activate"},
+		{"config", "activate", "--dry-run"},
+		{"import", "--documents", ".", "--scope", "acme:as2"},
+		{"import", "keys.csv", "--reason", "why"},
+		{"import", ".", "--reason", "why"},
+	}
+	for _, file := range []string{
+		"preset: hub",
+		"preset: auto",
+		"flows: [{match: '*:*', window: 17d}]",
+		"topics: {scopes: {orders: 'acme:orders'}}",
+		"topics: {intake: 'intake.{raw}'}",
+		"preset: hub\nlog: {level: loud}",
+	} {
+		require.NoError(t, os.WriteFile(localFile, []byte(file), 0o600))
+		for _, args := range commands {
+			o := exported.run(t, args...)
+			require.Equal(t, exitUsage, o.code, file)
+			require.Regexp(t, "-c dedup.yaml.*-c /dev/null", o.stderr, file)
+		}
+	}
+
+	require.NoError(t, os.WriteFile(localFile, []byte("preset: hub\nlog: {level: debug}"), 0o600))
+	for name, p := range map[string]*program{
+		"the same rules":   {environ: append([]string{"DEDUP_PRESET=hub"}, exported.environ...)},
+		"a chosen file":    {environ: exported.environ, configFile: os.DevNull},
+		"the file is read": {},
+	} {
+		require.False(t, p.hasUnreadRules("postgres.url"), name)
+	}
+}

@@ -30,6 +30,7 @@ func newServe(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			p.warnOfRulesUnreadByServe()
 			return p.serve(c.Context(), cfg)
 		},
 	}
