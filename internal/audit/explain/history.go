@@ -148,7 +148,7 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 	if text += "."; row.Rejected != "" {
 		text += " " + GivenBack(row.Rejected)
 	}
-	return text + Came(row.Scope, row.Flow, row.SourceName) + stamp(&row.Origin, row.RecordTime)
+	return text + onlyObserved(row) + Came(row.Scope, row.Flow, row.SourceName) + stamp(&row.Origin, row.RecordTime)
 }
 
 // whyNew explains a NEW from the previous registration.
@@ -271,7 +271,7 @@ func payloads(x *ledger.Sighting, row *ledger.Found) string {
 
 // ending closes the sentence about a copy, and says what became of it.
 func ending(x *ledger.Sighting) string {
-	return strings.TrimSuffix(". "+Fate(x), " ") + Came(x.Scope, x.Flow, x.SourceName) + stamp(&x.Origin, x.RecordTime)
+	return strings.TrimSuffix(". "+Fate(x), " ") + heldByObserved(x) + Came(x.Scope, x.Flow, x.SourceName) + stamp(&x.Origin, x.RecordTime)
 }
 
 func describeAction(a *ledger.AuditEvent) string {

@@ -41,6 +41,22 @@ func Fate(x *ledger.Sighting) string {
 	}
 }
 
+// onlyObserved says, after a space, that a first copy was accepted in observe mode. It returns "" for any other.
+func onlyObserved(row *ledger.Found) string {
+	if row.Scope != ledger.ObservedScope(row.Scope) {
+		return ""
+	}
+	return " It was only observed, so a receiver that started to read later has not processed it."
+}
+
+// heldByObserved says the same of the first copy that holds a duplicate back.
+func heldByObserved(x *ledger.Sighting) string {
+	if x.Scope != ledger.ObservedScope(x.Scope) || x.Verdict == ledger.Invalid || !x.DeliveredAt().IsZero() {
+		return ""
+	}
+	return " The first copy was only observed, so check that the receiver has it."
+}
+
 // Came says, after a space, where a copy came from. It returns "" if the message's scope says it all.
 func Came(scope, flow, name string) (words string) {
 	if flow != "" && !strings.HasSuffix(scope, ":"+flow) {
@@ -80,7 +96,7 @@ func (p *Report) Summary() string {
 	case x == nil && p.Row.Rejected != "":
 		return "It was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + GivenBack(p.Row.Rejected)
 	case x == nil && p.Row.Origin.Gate == ledger.IngressKafka:
-		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded)
+		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded) + onlyObserved(p.Row)
 	case x == nil:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
 	case x.Reason == ledger.ReasonOtherDocument:
@@ -103,7 +119,7 @@ func (p *Report) Summary() string {
 			ledger.ReasonSameBody:      "Only this copy's envelope or batch number differs.",
 		}[x.Reason], "This copy's file differs.")
 	}
-	return strings.TrimSpace("A message with the same number was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + difference + " " + Fate(x))
+	return strings.TrimSpace("A message with the same number was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + difference + " " + Fate(x)) + heldByObserved(x)
 }
 
 // NextStep is what a reviewer should do with an open item. Settled, if set, says why that is to dismiss it.
