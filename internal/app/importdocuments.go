@@ -29,6 +29,7 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 			return nil, err
 		}
 		e.Keyer, o.Ledger = rules.NewKeyer(set).Enforcing(), guard
+		o.CheckTenant(ctx, from.Scope.Tenant)
 		if err := o.Begin(ctx); err != nil {
 			return nil, ExplainPostgres(cfg.Postgres, err)
 		}
@@ -45,7 +46,7 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 			},
 		})
 		if report.Numbered {
-			report.Warnings = OffChannel(cfg, set, from.Scope.String())
+			report.Warnings = append(report.Warnings, OffChannel(cfg, set, from.Scope.String())...)
 		}
 		report.State = importer.StateAfter(ctx, err)
 		if err = cmp.Or(err, o.Record(ctx, report.State, report.ImportCounts)); err != nil && ctx.Err() == nil {

@@ -12,6 +12,7 @@ import (
 	"dedupledger/internal/app"
 	"dedupledger/internal/archive"
 	"dedupledger/internal/command/importer"
+	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 )
@@ -25,7 +26,8 @@ func newImport(p *program) *cobra.Command {
 		Long: "Registers messages that another system has accepted, so that their resends are duplicates.\n\n" +
 			"--documents reads processed files as `dedup try` does, and registers what the filter would have\n" +
 			"delivered, in the order of the files' times, which also start the windows. It sends nothing. Other\n" +
-			"changed copies are only listed. So are unreadable files, and the exit code is then 1.\n\n" +
+			"changed copies are only listed. So are unreadable files, and the exit code is then 1. It is also 1\n" +
+			"if a file is dated before 1990, or if everything has expired.\n\n" +
 			"FILE is CSV with the header scope,key,sha256,first_seen and optionally window, in any order, or JSON\n" +
 			"with these fields. Exports from psql and Excel are read as they are, also with gzip.\n\n" +
 			"scope is TENANT:FLOW. key is a message key; any other text becomes hdr:TEXT. sha256 is the\n" +
@@ -42,6 +44,9 @@ func newImport(p *program) *cobra.Command {
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
 		Args:        arguments(oneFile),
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := p.refuseUnreadRules(c); err != nil {
+				return err
+			}
 			if c.Flags().Changed("documents") {
 				return p.importDocuments(c, append([]string{documents}, args...), &o)
 			}
@@ -108,6 +113,7 @@ func (p *program) importFile(c *cobra.Command, name, window string, o *importer.
 	}
 	defer end()
 	o.Say = p.progress
+	o.OnTenant = p.tenantCheck(cfg).Check
 	o.Bad = func(problem setting.Problem) { p.note("%s", problem.Error()) }
 	o.Warn = func(problem setting.Problem) { p.note("warning: %s", problem.Error()) }
 	report, failed := app.Import(c.Context(), cfg, o, p.logger(cfg))
@@ -122,7 +128,15 @@ func (p *program) importFile(c *cobra.Command, name, window string, o *importer.
 	if report.Bad > 0 {
 		return fmt.Errorf("%d of %d lines are invalid: fix them and import the file again; lines already imported are skipped", report.Bad, report.Lines)
 	}
+	if report.Lines > 0 && report.Expired+report.Future == report.Lines {
+		return errors.New("nothing was imported, because every line has expired or lies in the future: check first_seen and the window")
+	}
 	return nil
+}
+
+// tenantCheck notes each new tenant on stderr.
+func (p *program) tenantCheck(cfg *config.Config) *app.TenantCheck {
+	return &app.TenantCheck{Config: cfg, Say: func(text string) { p.note("%s", text) }}
 }
 
 // input opens a file, or takes stdin for "-".

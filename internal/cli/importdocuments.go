@@ -42,6 +42,7 @@ func (p *program) importDocuments(c *cobra.Command, names []string, o *importer.
 		return err
 	}
 	p.warnOfTimes(from.Listing)
+	o.OnTenant = p.tenantCheck(cfg).Check
 	from.Progress = bar.showIfSlow
 	report, err := app.ImportDocuments(c.Context(), cfg, o, from, p.logger(cfg))
 	if bar.clear(); report == nil {

@@ -94,6 +94,9 @@ func (s *sendCommand) options(c *cobra.Command) (*send.Options, error) {
 func (s *sendCommand) runWatcher(c *cobra.Command, folder string, o *send.Options) error {
 	w, registry := &s.watcher, prometheus.NewRegistry()
 	w.In, w.Options, w.Log, w.OffChannel = folder, o, s.logger(o.Config), app.OffChannel
+	tenants := &app.TenantCheck{Config: o.Config, Say: func(text string) { w.Log.Warn("check the tenant's name", "cause", text) }}
+	o.OnTenant = tenants.Check
+
 	lock, err := w.Lock()
 	if err != nil {
 		return usage(c, fmt.Errorf("cannot watch %s: %w", folder, err))
@@ -128,6 +131,7 @@ func (s *sendCommand) run(c *cobra.Command, names []string) error {
 		return s.runWatcher(c, names[0], o)
 	}
 	o.Progress, o.KeptApart = bar.showIfSlow, app.KeptApart
+	o.OnTenant = s.tenantCheck(o.Config).Check
 	report, err := send.Run(c.Context(), o)
 	bar.clear()
 	if errors.As(err, new(send.ChoiceError)) {

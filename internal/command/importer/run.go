@@ -32,6 +32,15 @@ type Order struct {
 	Say           func(format string, args ...any) // reports progress
 	Bad           func(setting.Problem)            // reports an invalid line
 	Warn          func(setting.Problem)            // reports something accepted but doubtful; may be nil
+	// OnTenant, if set, gets each line's tenant before the line is stored.
+	OnTenant func(ctx context.Context, tenant string)
+}
+
+// CheckTenant calls OnTenant.
+func (o *Order) CheckTenant(ctx context.Context, tenant string) {
+	if o.OnTenant != nil {
+		o.OnTenant(ctx, tenant)
+	}
 }
 
 const (
@@ -112,6 +121,9 @@ func (w *work) importChunk(ctx context.Context, c *chunk) error {
 	}
 	for _, p := range c.bad {
 		w.bad(p)
+	}
+	for i := range c.lines {
+		w.CheckTenant(ctx, ledger.Tenant(c.lines[i].Key.Scope))
 	}
 	if len(c.lines) > 0 {
 		states, err := w.Ledger.Import(ctx, &ledger.Import{From: kept(w.Name), DryRun: w.DryRun, Lines: c.lines})

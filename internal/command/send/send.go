@@ -47,6 +47,8 @@ type Options struct {
 	Progress files.Progress
 	// KeptApart, if set, warns of the tenant's flows after documents were sent.
 	KeptApart func(ctx context.Context, c *config.Config, set *rules.Set, scope string, numbered bool) []string
+	// OnTenant, if set, gets a tenant before its files are sent.
+	OnTenant func(ctx context.Context, tenant string)
 }
 
 // sender is the state of one run.
@@ -115,7 +117,22 @@ func (s *sender) connect(ctx context.Context) (err error) {
 		return fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	s.admin = kadm.NewClient(s.client)
-	return s.findTarget(ctx)
+	if err := s.findTarget(ctx); err != nil {
+		return err
+	}
+	s.checkTenant(ctx)
+	return nil
+}
+
+// checkTenant does nothing while a Watcher waits for a file whose folder names the tenant.
+func (s *sender) checkTenant(ctx context.Context) {
+	tenant := s.scope.Tenant
+	if named, _, _ := strings.Cut(s.Scope, ":"); tenant == "" && !strings.Contains(named, "{") {
+		tenant = named // as in acme:{1}
+	}
+	if s.OnTenant != nil && tenant != "" {
+		s.OnTenant(ctx, tenant)
+	}
 }
 
 func (s *sender) disconnect() {

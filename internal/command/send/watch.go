@@ -152,6 +152,9 @@ func (w *Watcher) sendClaimed(ctx context.Context) error {
 func (w *Watcher) sendScope(ctx context.Context, scope topics.Scope, list []files.Version) (err error) {
 	w.Listing, w.report = &files.Listing{}, &Report{}
 	refused := w.nameScope(scope)
+	if refused == nil {
+		w.checkTenant(ctx)
+	}
 	for _, v := range list {
 		if refused != nil {
 			w.skip(files.Source{File: v.Name}, refused)

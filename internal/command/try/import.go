@@ -38,6 +38,7 @@ type fileImport struct {
 	report *ImportReport
 	known  fileIndex
 	pairs  []pair
+	doubts int // versions whose order the times do not show
 }
 
 // Import is Files with the real ledger, which keeps what the filter would have delivered. If it
@@ -53,6 +54,7 @@ func Import(ctx context.Context, o *ImportOptions) (*ImportReport, error) {
 		}
 		return err
 	})
+	m.sumUpDoubts()
 	m.known = fileIndex{} // the comparison needs its memory
 	err = cmp.Or(err, o.compare(ctx, m.pairs))
 	slices.SortStableFunc(r.LeftOut, func(a, b *Document) int { return cmp.Compare(a.rank(), b.rank()) })
@@ -126,14 +128,16 @@ func (m *fileImport) count(p *piece, reg *ledger.Registration, res *ledger.Impor
 		m.known.add(p, reg)
 	case ledger.EnteredVersion:
 		r.Versions++
+		m.checkOrder(p, reg)
 		m.known.add(p, reg)
 	case ledger.Known:
 		r.Known++
 		m.known.add(p, reg)
 	case ledger.Over:
-		r.Expired++
+		m.countExpired(p)
 	case ledger.KnownOtherHash:
 		r.Changed++
+		m.checkOrder(p, reg)
 		m.list(p, reg, res)
 	default:
 		r.Unreadable++

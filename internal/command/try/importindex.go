@@ -50,6 +50,15 @@ func (x *fileIndex) find(regs ...ledger.Registration) (places []place) {
 	return slices.Compact(places)
 }
 
+// lastFile returns the newest file with a key, as an index in the listing.
+func (x *fileIndex) lastFile(k ledger.Key) (file int, found bool) {
+	n := x.last[uint32(k.Digest())] //nolint:gosec // as in add
+	if n == 0 {
+		return 0, false
+	}
+	return int(x.places[x.links[n-1].place].file), true
+}
+
 func (at place) document(l *files.Listing) *Document {
 	source := files.Source{File: l.Paths[at.file], Line: int(at.nth)}
 	if at.parts > 0 {

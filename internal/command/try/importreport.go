@@ -1,6 +1,7 @@
 package try
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -17,6 +18,9 @@ type ImportReport struct {
 
 	Numbered bool     `json:"-"` // a document has a key of its own
 	Warnings []string `json:"warnings,omitempty"`
+
+	undated int    // of the expired documents, those whose files have no real time
+	oldest  string // the first expired file and its date, in words
 }
 
 // ImportCounts go into the audit log. Those after Documents add up to it.
@@ -51,6 +55,21 @@ func (r *ImportReport) Print(w io.Writer) error {
 
 // Incomplete returns an error if a document was not judged or not listed.
 func (r *ImportReport) Incomplete() error {
+	return errors.Join(r.wrongTimes(), r.unread())
+}
+
+func (r *ImportReport) wrongTimes() error {
+	const repair = "give the files the times at which they were processed, and repeat the import (docs/import.md#file-times)"
+	switch {
+	case r.undated > 0:
+		return fmt.Errorf("skipped %s in files without a real time (%s): %s", files.Counted(r.undated, "document"), r.oldest, repair)
+	case r.Expired > 0 && r.Expired == r.Documents-r.Unreadable:
+		return fmt.Errorf("nothing was imported, because every window has ended (%s): if that date is wrong, %s", r.oldest, repair)
+	}
+	return nil
+}
+
+func (r *ImportReport) unread() error {
 	if all := r.Changed + r.Unreadable; all > len(r.LeftOut) {
 		return fmt.Errorf("only %d of %d changed or unreadable documents are listed: import fewer files to see the others", len(r.LeftOut), all)
 	}
