@@ -9,6 +9,7 @@ import (
 
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/connect"
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/topics"
@@ -35,6 +36,7 @@ type Config struct {
 	SchemaRegistry SchemaRegistry
 
 	Preset        string // rules.PresetAuto counts as rules.PresetHub until FollowLedger
+	DocumentTypes []doctype.Declaration
 	Formats       string
 	Channels      []string
 	SeparateFlows []string     // globs
@@ -228,7 +230,14 @@ type Metrics struct {
 // Rules compiles the flows. It cannot fail after Load; otherwise the error is
 // setting.Problems.
 func (c *Config) Rules() (*rules.Set, error) {
-	return rules.Preset{Hub: c.Preset == rules.PresetHub || c.Preset == rules.PresetAuto, Channels: c.Channels, Splits: c.Topics.Intake != "", Formats: c.Formats}.New(c.Flows, c.BuiltinRules)
+	preset := rules.Preset{
+		Hub:      c.Preset == rules.PresetHub || c.Preset == rules.PresetAuto,
+		Channels: c.Channels,
+		Splits:   c.Topics.Intake != "",
+		Formats:  c.Formats,
+		Types:    c.DocumentTypes,
+	}
+	return preset.New(c.Flows, c.BuiltinRules)
 }
 
 // FastQueue is redis.fast_queue, or 0 where no rule says durability: fast.

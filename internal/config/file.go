@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/internal/setting/yamlfile"
@@ -20,6 +21,7 @@ type file struct {
 	yamlfile.File
 	values map[string]setting.Written // by path, of known keys only
 	flows  []rules.Rule
+	types  []doctype.Declaration
 }
 
 // readFile parses the file into known keys.
@@ -53,6 +55,8 @@ func (f *file) section(n *yaml.Node, path string, known []key) {
 			f.values[child] = f.Written(e.Value)
 		case child == "flows":
 			f.rules(e.Value)
+		case child == doctype.Section:
+			f.types = doctype.Parse(&f.File, e.Value)
 		case !slices.Contains(names, e.Name):
 			f.Report(e.Node, child, "unknown key; expected one of "+strings.Join(names, ", "))
 		default:
@@ -75,7 +79,7 @@ func namesBelow(path string, known []key) []string {
 		}
 	}
 	if path == "" {
-		names = append(names, "flows")
+		names = append(names, doctype.Section, "flows")
 	}
 	return names
 }

@@ -89,6 +89,7 @@ func (l *loader) fromFile(path string) {
 	f := readFile(path, l.keys)
 	l.problems = append(l.problems, f.Problems...)
 	l.config.Flows = f.flows
+	l.config.DocumentTypes = f.types
 	for i := range l.keys {
 		if w, ok := f.values[l.keys[i].path]; ok {
 			l.set(&l.keys[i], w)
@@ -109,6 +110,8 @@ func (l *loader) fromEnvironment(environ []string) []Warning {
 			l.set(&l.keys[i], l.keys[i].parse(value, at))
 		case name == "DEDUP_FLOWS":
 			warnings = append(warnings, Warning{at, "ignored: flows can be set only in the file"})
+		case name == "DEDUP_DOCUMENT_TYPES":
+			warnings = append(warnings, Warning{at, "ignored: document_types can be set only in the file"})
 		case strings.HasPrefix(name, "DEDUP_") && !isNonSetting(name):
 			warnings = append(warnings, Warning{at, "ignored: no setting has this name"})
 		}

@@ -154,7 +154,7 @@ func TestRefusals(t *testing.T) {
 		{"a: [", "not YAML: line 1: did not find expected node content"},
 		{"log: {}\n---\nlog: {}\n", "more than one YAML document"},
 		{"- a\n", ":1: not a section; known keys are log, http, kafka, topics, schema_registry, processor, redis, postgres, months, sightings, " +
-			"duplicates, archive, metrics, otel, preset, channels, separate_flows, builtin_rules, flows"},
+			"duplicates, archive, metrics, otel, preset, channels, formats, separate_flows, builtin_rules, document_types, flows"},
 		{"log: &a {level: *a}\n", ":1: log.level: a list or section where one value is needed"},
 		{"<<: {a: b}\n", ":1: <<: unknown key; expected one of"},
 		{"topics: {raw: 'raw\\.(.+)'}\n", `:1: topics.raw: "raw\\.(.+)": must be anchored`},

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 )
@@ -33,7 +34,7 @@ func WriteDefaults(w io.Writer) error {
 		}
 		return plain(v.Meaning)
 	})
-	text += "flows: []\n" + builtinComment("Your rules come first, then these built-in rules:")
+	text += typesYAML(nil) + "flows: []\n" + builtinComment("Your rules come first, then these built-in rules:")
 	return write(w, text)
 }
 
@@ -51,7 +52,27 @@ func (e *Effective) WriteYAML(w io.Writer) error {
 		}
 		return comment
 	})
-	return write(w, text+e.flowsYAML())
+	return write(w, text+typesYAML(e.Config.DocumentTypes)+e.flowsYAML())
+}
+
+func typesYAML(types []doctype.Declaration) string {
+	if len(types) == 0 {
+		return doctype.Section + ": []\n"
+	}
+
+	var b strings.Builder
+	b.WriteString(doctype.Section + ":\n")
+	for _, d := range types {
+		fmt.Fprintf(&b, "  - name: %s  # %s\n", scalarYAML(d.Value("name")), d.At)
+		for _, name := range doctype.SettingNames()[1:] {
+			if values := d.Settings[name]; len(values) == 1 {
+				fmt.Fprintf(&b, "    %s: %s\n", name, scalarYAML(values[0]))
+			} else if len(values) > 1 {
+				fmt.Fprintf(&b, "    %s: %s\n", name, valueYAML(setting.Written{Shape: setting.List, Items: values}))
+			}
+		}
+	}
+	return b.String()
 }
 
 func (e *Effective) flowsYAML() string {

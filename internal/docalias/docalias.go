@@ -16,6 +16,9 @@ const (
 	Prefix     = Scheme + ":"
 	AnyVersion = "any"  // the function that all versions of a document share
 	BatchType  = "set:" // starts the type of several documents, and their count follows
+
+	OriginalFunction = "9" // the function of other documents, as in EDIFACT
+	NoRecipient      = "-" // stands in the key of a declared type
 )
 
 // Alias holds percent-encoded fields. That of a batch lists its numbers in Number, and has a hash in Year.
@@ -26,6 +29,25 @@ type Alias struct {
 	Issuer            string // the party that chose the number, or "" if the key names none
 	Rest              string // the group's parties and the test indicator, each after a slash
 }
+
+// Field percent-encodes and joins the parts of a field, like msgkey.Encode but at any length.
+func Field(parts ...string) string {
+	const hex = "0123456789ABCDEF"
+	field := make([]byte, 0, 64)
+	for _, part := range parts {
+		for _, c := range []byte(part) {
+			if strings.IndexByte(plainBytes, c) >= 0 {
+				field = append(field, c)
+			} else {
+				field = append(field, '%', hex[c>>4], hex[c&0xF])
+			}
+		}
+		field = append(field, ':')
+	}
+	return strings.TrimRight(string(field), ":")
+}
+
+const plainBytes = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-._@+=,"
 
 // Is reports whether a key has the scheme.
 func Is(key string) bool { return strings.HasPrefix(key, Prefix) }
@@ -55,7 +77,7 @@ func Parse(key string) (a Alias, ok bool) {
 }
 
 func hasIssuers(function string) bool {
-	return function == "9" || function == "00" || function == AnyVersion
+	return function == OriginalFunction || function == "00" || function == AnyVersion
 }
 
 func (a *Alias) String() string { return Prefix + a.Sender + "/" + a.Recipient + "/" + a.Document() }

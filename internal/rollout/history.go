@@ -140,7 +140,7 @@ func (c *change) forget(r *rules.Replaced, limit string, patterns []string) erro
 
 // history returns the replaced rules after this change, newest first.
 func (c *change) history() []rules.Replaced {
-	history, changed := c.was.History(c.usage.At), c.was.Changed(c.ours.definition)
+	history, changed := c.was.History(c.usage.At), c.was.Outdated(c.ours.definition)
 	if !c.usage.Incomplete {
 		changed = c.was.WithKeys(changed, c.usage.Scopes)
 	}
@@ -161,8 +161,8 @@ func (c *change) history() []rules.Replaced {
 func distinct(history []rules.Replaced, active rules.KeyRules) int {
 	sets := map[string]bool{}
 	for _, r := range history {
-		if was := r.Rules.For(r.Scopes...).Fingerprint(); was != active.For(r.Scopes...).Fingerprint() {
-			sets[fmt.Sprint(was, r.Scopes)] = true
+		if was := r.Rules.For(r.Scopes...); len(was.Outdated(active.For(r.Scopes...))) > 0 {
+			sets[fmt.Sprint(was.Fingerprint(), r.Scopes)] = true
 		}
 	}
 	return len(sets)

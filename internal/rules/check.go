@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
@@ -162,7 +163,10 @@ func (c *checker) documentClasses() {
 	moves := c.rule.DocumentClasses
 	for i, move := range moves.Value {
 		kind, _, _ := strings.Cut(move, "=")
-		why := msgkey.CheckClass(move)
+		var why string
+		if !doctype.IsName(kind) { // see checkTypes
+			why = msgkey.CheckClass(move)
+		}
 		if slices.ContainsFunc(moves.Value[:i], func(earlier string) bool { return strings.HasPrefix(earlier, kind+"=") }) {
 			why = "the type is named twice"
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/doctype"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -24,11 +25,12 @@ type Flow struct {
 	PassesUnkeyed bool
 
 	set           *Set
-	chain         msgkey.Chain   // of Extractors
-	aliases       []msgkey.Chain // of one extractor each
-	formats, sbdh msgkey.Chain   // for the preset
-	with          msgkey.Options // of the chains
-	hash          msgkey.Mode    // compares payloads whose bytes differ
+	chain         msgkey.Chain     // of Extractors
+	aliases       []msgkey.Chain   // of one extractor each
+	formats, sbdh msgkey.Chain     // for the preset
+	with          msgkey.Options   // of the chains
+	hash          msgkey.Mode      // compares payloads whose bytes differ
+	types         *doctype.Catalog // nil without the preset, and before key version 6
 	scope         string
 	keyed         bitset // rules with key that match the scope
 	hashed        bitset // those of them that name hashed keys

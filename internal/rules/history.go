@@ -62,7 +62,7 @@ func (m KeyRules) History(now time.Time) []Replaced {
 
 // OfTenant returns the rules and replaced rules of one tenant, which name no other.
 func (m KeyRules) OfTenant(tenant string, now time.Time) KeyRules {
-	own := m.For()
+	own := append(m.For().withoutTypes(), m.typesOf(tenant)...)
 	for _, r := range m {
 		for _, r.Match = range patternsOf(tenant, r.Match) {
 			own = append(own, r)

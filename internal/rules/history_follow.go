@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/doctype"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -52,7 +53,7 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 			later.set.afterVersion3 = later.set.afterVersion3 || later.set.active != nil && set.version == msgkey.Version3
 		}
 		newer = set
-		covers, changed := globOf(reached).match, globOf(inUse.preset.withChannels(r.Rules.For(r.Scopes...).Changed(active.For(r.Scopes...))))
+		covers, changed := globOf(reached).match, globOf(inUse.preset.withChannels(r.Rules.For(r.Scopes...).Outdated(active.For(r.Scopes...))))
 		f.replaced = append(f.replaced, replacedSet{set, r.At, globOf(r.Scopes).match})
 		if id := fmt.Sprint(fingerprint, r.Scopes); len(changed) > 0 && !slices.Contains(distinct, id) {
 			distinct = append(distinct, id)
@@ -101,7 +102,15 @@ func (s *Set) withKeyRules(m KeyRules, patterns ...string) (*Set, topics.Input, 
 			all = append(all, r.withoutKeySettings())
 		}
 	}
-	set, err := compileSet(all, false, version, m.Preset())
+
+	preset := m.Preset()
+	for i, stored := range preset.Types {
+		same := func(d doctype.Declaration) bool { return KeyRules{typeRule(d)}.equal(KeyRules{typeRule(stored)}) }
+		if at := slices.IndexFunc(s.preset.Types, same); at >= 0 {
+			preset.Types[i] = s.preset.Types[at] // with its accounts
+		}
+	}
+	set, err := compileSet(all, false, version, preset)
 	return set, input, err
 }
 

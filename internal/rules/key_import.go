@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/docalias"
+	"dedupledger/internal/doctype"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -19,6 +20,10 @@ func (f *Flow) Imported(full string) ledger.Key {
 	a, isAlias := docalias.Parse(full)
 	if c.Money = !isAlias || len(a.Year) == len("2026"); a.Type != strings.ToUpper(a.Type) { // only that class has a year
 		c.own.Extractor = msgkey.UBL
+	}
+	if name, _, _ := strings.Cut(a.Type, ":"); f.types != nil && f.types.Named(name) != nil {
+		c = content{}
+		c.Money = movedClass(f.types.Named(name), d.Classes) == doctype.Money
 	}
 	key.Scope, key.Window = f.LedgerScopeOf(key.Key), documentWindow(&c, d.WindowRule, f.Decide(envelopeLike(full)).WindowRule)
 	if ledger.IsShared(key.Scope) { // see Keyer.Enforcing

@@ -80,6 +80,8 @@ func (f *Flow) canonical(m *msgkey.Message, c *content) (mode string, sum [sha25
 	case !f.ownKeys:
 		sum, ok = f.hash.Canonical(m)
 		return f.hash.String(), sum, ok
+	case c.Type != "":
+		return f.hashOfType(c.Type).Identified(m, &c.Identity, "")
 	case c.decided.WithDate:
 		return f.hash.Identified(m, &c.Identity, c.own.KeyWithDate())
 	}

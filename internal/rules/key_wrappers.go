@@ -16,7 +16,7 @@ func (f *Flow) opensPackages() bool { return f.ownKeys && f.with.Version >= msgk
 
 // isDocument reports whether a file in a package would have a key of its own, were it complete.
 func (f *Flow) isDocument(value []byte) bool {
-	return container.IsDocument(value) || f.hasConfiguredKey(value)
+	return container.IsDocument(value) || f.hasConfiguredKey(value) || f.hasType(value)
 }
 
 // hasConfiguredKey reports whether the flow's xml_paths or json_pointers find a key.
@@ -51,6 +51,9 @@ func (f *Flow) read(m *msgkey.Message, c *content) (found msgkey.Found, code msg
 	opened := outer.Inspect(f.isDocument)
 	isNew := opened.Document != nil && !attached && f.takeDocument(m, &opened, code, c)
 	c.opened = opened
+	if isNew || attached || len(opened.Wrappers) == 0 {
+		f.identifyType(cmp.Or(m.Enclosed, m), &found, code, c)
+	}
 	if c.Key != "" || opened.Several {
 		return found, code
 	}

@@ -56,6 +56,9 @@ func (s *Set) KeyRules(outside ...KeyRule) KeyRules {
 	if s.preset.Hub {
 		m = append(m, s.preset.keyRule())
 	}
+	for _, d := range s.preset.Types { // under every version, so that an older ledger asks for an activation
+		m = append(m, typeRule(d))
+	}
 	for i := range s.rules {
 		r := &s.rules[i]
 		made := r.made()
@@ -206,6 +209,9 @@ func (m *KeyRule) label() string {
 }
 
 func (m *KeyRule) String() string {
+	if isType(*m) {
+		return m.label()
+	}
 	var set []string
 	for _, name := range slices.Sorted(maps.Keys(m.Set)) {
 		set = append(set, name+" "+shown(m.Set[name], true))

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/docalias"
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -39,6 +40,7 @@ type Preset struct {
 	Channels []string // the flows of a tenant that share those keys
 	Splits   bool     // the split stage runs
 	Formats  string   // "" means FormatsAuto
+	Types    []doctype.Declaration
 }
 
 // AllFormats reports whether the hub takes files of any format.
@@ -51,6 +53,7 @@ func (s *Set) Preset() Preset { return s.inUse().preset }
 func (m KeyRules) Preset() Preset {
 	splits := len(m) > 0 && slices.Contains(m[len(m)-1].Set["message_level"], LevelMessage) // of the defaults
 	p := Preset{Hub: slices.Contains(m.Outside(presetSetting), PresetHub), Channels: m.Outside(channelsSetting), Splits: splits}
+	p.Types = m.types()
 	if p.Hub && !slices.Contains(m.Outside(formatsSetting), FormatsAll) {
 		p.Formats = FormatsKnown
 	}
@@ -106,6 +109,10 @@ func envelopeLike(key string) string {
 	switch {
 	case !ok:
 		return strings.Replace(key, SchemeInvoice+":", msgkey.UBL+":", 1)
+	case strings.HasPrefix(a.Type, doctype.IDocInvoice+":"):
+		return msgkey.IDoc + ":" + a.Sender + "/" + a.Recipient + "/INVOIC/"
+	case doctype.IsName(a.Type) && a.Recipient == docalias.NoRecipient: // a declared type has no envelope
+		return key
 	case a.Type < "A":
 		return msgkey.X12 + ":" + a.Sender + "/" + a.Recipient + "/"
 	}

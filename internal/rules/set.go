@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/setting"
 	"dedupledger/topics/msgkey"
 )
@@ -21,6 +22,10 @@ type Set struct {
 	grams  *gramIndex
 	flows  cache[*Flow]
 	chains cache[*chains] // by deciding rules, which most scopes share
+
+	types      []scopedType
+	catalogs   cache[*doctype.Catalog] // by the names of the types that apply
+	movesTypes bool                    // a rule has one in document_classes
 
 	version msgkey.Version
 
@@ -69,6 +74,10 @@ func (p Preset) New(own []Rule, builtinRules bool) (*Set, error) {
 		}
 		versions = append(versions, s)
 	}
+	if problems := p.checkTypes(own); len(problems) > 0 {
+		return nil, problems
+	}
+
 	latest := versions[len(versions)-1]
 	latest.own, latest.versions = own, versions
 	if !p.AllFormats() || p.Formats == FormatsAll {
@@ -91,8 +100,8 @@ func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set
 	if builtinRules {
 		all = append(slices.Clip(all), p.apply(builtinOf(v))...)
 	}
-	s := &Set{version: v, preset: p}
-	var problems setting.Problems
+	types, problems := compileTypes(p.Types)
+	s := &Set{version: v, preset: p, types: types}
 	for i := range all {
 		c := checker{rule: &all[i]}
 		s.rules = append(s.rules, c.compile())
@@ -108,6 +117,7 @@ func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set
 		if keys[i] = s.rules[i].key; s.rules[i].Mode.Set && !s.rules[i].keyed {
 			s.modes = append(s.modes, i)
 		}
+		s.movesTypes = s.movesTypes || slices.ContainsFunc(s.rules[i].DocumentClasses.Value, doctype.IsName)
 		s.keyedNamespaces = s.keyedNamespaces || s.rules[i].keyed && s.rules[i].Namespace.Set
 	}
 	s.keys, s.grams = newKeyIndex(keys)
@@ -229,6 +239,7 @@ func (s *Set) resolve(scope string) *Flow {
 	f.ownKeys = s.preset.Hub && len(f.Aliases) > 0
 	f.allFormats = f.ownKeys && s.preset.AllFormats()
 	f.options = with
+	f.types = s.catalogOf(f)
 	f.placeDocuments()
 	return f
 }

@@ -70,6 +70,9 @@ func (b *bodyHasher) sum(contentType []byte, p payload) ([sha256.Size]byte, bool
 func (b *bodyHasher) xmlSum(data []byte, header *sbdhCheck) ([sha256.Size]byte, bool) {
 	sum, ok := sumOf(b.kept, len(data), func(w *bufio.Writer) bool { return writeXML(w, data, b.mode, header) })
 	b.hasXML = true
+	if b.mode.bare {
+		return sum, ok
+	}
 	return b.with(header.finish(), sum), ok
 }
 

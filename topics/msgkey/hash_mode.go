@@ -27,6 +27,7 @@ type Mode struct {
 	version           int
 	ignored           ignored
 	compact, timeless bool   // see Identified
+	bare              bool   // see Identity.Type
 	masks             bool   // see HashDocument
 	stored            string // what String returns, made once
 	// write writes the form of a payload; false if it cannot be read. Raw has no form, and

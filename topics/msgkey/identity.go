@@ -19,6 +19,7 @@ type Identity struct {
 	Declared bool   // as Found.Declared
 	Money    bool
 	Number   string // its own, encoded, if it is an EDIFACT change and Key has another
+	Type     string // the name of its declared type, whose hash leaves out all of an SBDH
 
 	// Report is a hash of a message that reports a state. With its envelope, that identifies it.
 	Report string

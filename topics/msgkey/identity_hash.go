@@ -22,6 +22,7 @@ const edifactCreatedAt, x12CreatedAt = "DTM\x1D137\x1F", "DTM\x1D097\x1D"
 // body in another envelope may be a second payment, so it must not be SEEN.
 func (m Mode) Identified(msg *Message, id *Identity, date string) (stored string, sum [sha256.Size]byte, ok bool) {
 	m.compact, m.timeless = m.name == HashBody, m.name == HashBody && id.timeless
+	m.bare = id.Type != ""
 	known := id.Key != "" || id.Report != "" || id.Body != ""
 	if inner := msg.Enclosed; m.compact && id.unstamped != nil {
 		if msg = (&Message{Value: id.unstamped}); m.masks && inner != nil {

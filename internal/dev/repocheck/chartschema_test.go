@@ -23,7 +23,7 @@ func closedObject(properties schema) schema {
 
 // settingsSchema checks names and shapes. The program checks the values, in the first hook.
 func settingsSchema() schema {
-	top := schema{"flows": schema{"type": "array"}}
+	top := schema{"flows": schema{"type": "array"}, "document_types": schema{"type": "array"}}
 	for _, k := range config.Keys() {
 		at, names := top, strings.Split(k.Path, ".")
 		for _, name := range names[:len(names)-1] {

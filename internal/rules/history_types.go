@@ -1,0 +1,120 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"dedupledger/internal/doctype"
+	"dedupledger/internal/setting"
+)
+
+// typePrefix keeps the settings of a type apart from those of rules, which also have a namespace.
+const typePrefix = "type."
+
+// typeRule is a declaration's entry in the key rules. Accounts make no key, so they need no activation.
+func typeRule(d doctype.Declaration) KeyRule {
+	r := KeyRule{Path: doctype.Section + "." + d.Value("name"), At: d.At.String(), Set: map[string][]string{}}
+	for name, values := range d.Settings {
+		if name != "accounts" {
+			r.Set[typePrefix+name] = values
+		}
+	}
+	return r
+}
+
+func isType(r KeyRule) bool { return r.Set[typePrefix+"name"] != nil }
+
+// types returns the declarations that typeRule has stored.
+func (m KeyRules) types() (all []doctype.Declaration) {
+	for _, r := range m {
+		if !isType(r) {
+			continue
+		}
+
+		d := doctype.Declaration{Path: r.Path, At: setting.Place{Name: r.At}, Settings: map[string][]string{}}
+		for name, values := range r.Set {
+			d.Settings[strings.TrimPrefix(name, typePrefix)] = values
+		}
+		all = append(all, d)
+	}
+	return all
+}
+
+func (m KeyRules) withoutTypes() KeyRules { return slices.DeleteFunc(slices.Clone(m), isType) }
+
+// typesOf returns the entries of a tenant's types, which name no other tenant.
+func (m KeyRules) typesOf(tenant string) (own KeyRules) {
+	for _, d := range m.types() {
+		if globs := d.Settings["match"]; globs != nil {
+			d.Settings["match"] = patternsOf(tenant, globs...)
+			if d.Settings["match"] == nil {
+				continue
+			}
+		}
+		own = append(own, typeRule(d))
+	}
+	return own
+}
+
+// Outdated returns the patterns of the scopes that must still be looked up under m once next is
+// active. It is Changed without the types that next only adds: their files look for the keys that
+// they had without a type.
+func (m KeyRules) Outdated(next KeyRules) []string {
+	all := union(m.withoutTypes().Changed(next.withoutTypes()), m.ChangedTypes(next))
+	if slices.Contains(all, AllScopes) {
+		return []string{AllScopes}
+	}
+	return all
+}
+
+// ChangedTypes returns the patterns of the scopes in which a file that has a type under m can get
+// another, or none, under next.
+func (m KeyRules) ChangedTypes(next KeyRules) (patterns []string) {
+	was, is := m.typeUses(), next.typeUses()
+	for id, old := range was {
+		if _, kept := is[id]; !kept {
+			patterns = append(patterns, old.pattern)
+		}
+	}
+
+	for id, use := range is {
+		before, existed := was[id]
+		for otherID, other := range was {
+			now, kept := is[otherID]
+			first := use.rank < now.rank
+			if !kept || now.Type == use.Type || existed && first == (before.rank < other.rank) {
+				continue
+			}
+			if use.TakesFrom(other.Type, first) && overlap(use.pattern, other.pattern) {
+				patterns = append(patterns, use.pattern)
+			}
+		}
+	}
+	return union(patterns, nil)
+}
+
+// typeUse is a type in the scopes of one pattern. So a further tenant in its match is only an addition.
+type typeUse struct {
+	*doctype.Type
+	pattern string
+	rank    int
+}
+
+// typeUses returns the declared and built-in types, by a fingerprint of their settings and pattern.
+func (m KeyRules) typeUses() map[string]typeUse {
+	types, _ := compileTypes(m.types()) // checked when the rules were compiled
+	for _, t := range doctype.Builtin() {
+		types = append(types, scopedType{t, []string{AllScopes}})
+	}
+
+	uses := map[string]typeUse{}
+	for rank, t := range types {
+		settings := maps.Clone(t.Settings)
+		delete(settings, "match")
+		for _, pattern := range t.patterns {
+			uses[KeyRules{{Match: pattern, Set: settings}}.Fingerprint()] = typeUse{t.Type, pattern, rank}
+		}
+	}
+	return uses
+}
