@@ -96,15 +96,22 @@ func (s *server) decode(ctx context.Context, scope topics.Scope, rec *kgo.Record
 
 // checkSingle reads a file as the split stage does, and refuses what that would cut or refuse.
 func (s *server) checkSingle(scope topics.Scope, value []byte, header split.Lookup) *Problem {
-	content, damage := container.Content(value, header)
-	if batch := split.Read(content, true); batch.Messages > 1 || batch.Len() > 0 || damage == split.CodeAttachments {
+	cut := container.CutEDI(value, header, true)
+	several := cut.Messages > 1 || cut.Len() > 0 || cut.Code == split.CodeAttachments
+
+	splits := false
+	if s.cfg.Flows.Set != nil {
+		flow, known := s.cfg.Flows.Set.Flow(scope.String())
+		splits = known && flow.Splits()
+		several = several || known && cut.Messages == 0 && cut.Code == "" && flow.Cut(value, header).Package
+	}
+
+	switch {
+	case several:
 		return newProblem(client.CodeDocumentBatch, "It has several messages, and nothing was registered. "+
 			"Cut it with `dedup split` and send each part, or produce it to the hub's intake topic.")
-	}
-	if damage != "" && s.cfg.Flows.Set != nil { // it may hide a batch
-		if flow, known := s.cfg.Flows.Set.Flow(scope.String()); known && flow.Splits() {
-			return deadLetter(string(damage))
-		}
+	case cut.Code != "" && splits: // it may hide a batch
+		return deadLetter(string(cut.Code))
 	}
 	return nil
 }

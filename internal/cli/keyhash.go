@@ -28,6 +28,9 @@ func withHash(extract func([]byte) *client.KeyReport, name string, header header
 	mode = mode.For(msgkey.CurrentVersion())
 	return func(value []byte) keyResult {
 		m := &msgkey.Message{Value: value, Header: header}
+		if name == msgkey.HashBody { // other modes hash the package
+			m = container.OnlyDocument(m)
+		}
 		container.Unpack(m)
 		if sum, ok := mode.Canonical(m); ok {
 			return keyResult{extract(value), mode.String(), hex.EncodeToString(sum[:])}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/config"
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/topics/msgkey"
@@ -32,9 +35,9 @@ func newSplit(p *program) *cobra.Command {
 	var lenient bool
 	c := &cobra.Command{
 		Use:   "split FILE --out DIR",
-		Short: "cut an EDIFACT or X12 file into one interchange per message",
+		Short: "cut a batch, an IDoc packet or a package into single documents",
 		Long: "Writes the parts of FILE (- for stdin) to DIR, as the split stage would make them, and prints their\n" +
-			"names in order. Their flow needs message_level: message. A packed or signed batch is unpacked. A file\n" +
+			"names in order. Their flow needs message_level: message. A ZIP, mail or other wrapper is opened. A file\n" +
 			"with one message, or of another format, is copied unchanged. So is one of which the stage would\n" +
 			"refuse anything, and the exit code is then 1. No file in DIR is ever replaced.",
 		Example:     "  dedup split invoices.edi --out parts",
@@ -57,23 +60,26 @@ func (p *program) split(name, dir string, lenient bool) error {
 	if err != nil && !errors.Is(err, errTooLarge) {
 		return err
 	}
-	unpacked, damage := container.Content(value, nil)
-	batch := split.Read(unpacked, lenient)
+	cut := container.Cut(value, nil, lenient, container.WithTypes(p.typesOfAllFlows()))
+	batch := cut.Batch
 	if code := batch.Refused(); err != nil || code == split.CodeTooLarge || code == split.CodeTooManyParts {
 		return fmt.Errorf("%q exceeds the limit of %d parts or %d MiB in all; nothing was written", name, split.MaxParts, split.MaxBytes>>20)
 	}
-	result := splitResult{SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(value)), Fault: whyWhole(batch, damage), Repeats: map[string]int{}}
+	result := splitResult{SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(value)), Fault: whyWhole(&cut), Repeats: map[string]int{}}
 	if name == "-" {
 		name = result.SHA256[:16] + ".edi"
 	}
 	content, n := batch.Part, batch.Len()
 	if n == 0 || result.Fault != "" {
 		content, n = func(int) []byte { return value }, 0
-	} else if !bytes.Equal(unpacked, value) {
+	} else if cut.Unpacked {
 		name = strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".p7m")
 	}
 	result.Files = partNames(filepath.Join(dir, filepath.Base(name)), n)
 	for i := range n {
+		if cut.Package && cut.Unpacked {
+			result.Files[i] = strings.TrimSuffix(result.Files[i], filepath.Ext(name)) + extensionOf(batch.Part(i))
+		}
 		if repeat := batch.Repeat(i); repeat > 0 {
 			result.Repeats[result.Files[i]] = repeat
 			p.progress("%q repeats a reference: produce it with the header %s: %d", result.Files[i], split.HeaderRepeat, repeat)
@@ -92,17 +98,40 @@ func (p *program) split(name, dir string, lenient bool) error {
 	return err
 }
 
-// whyWhole returns "" unless a file that may have several messages was not split.
-func whyWhole(batch *split.Batch, damage msgkey.Code) string {
-	if batch.Fault != nil {
-		return batch.Fault.Error()
+// typesOfAllFlows returns nil without a valid configuration, which this command does not need.
+func (p *program) typesOfAllFlows() *doctype.Catalog {
+	explained, _, invalid := config.Explain(p.fileOrLocal(), p.environ)
+	if invalid != nil {
+		return nil
 	}
+	return explained.Set.Types("default:files")
+}
+
+// whyWhole returns "" unless a file that may have several messages was not split.
+func whyWhole(cut *container.Cutting) string {
+	if cut.Fault != nil {
+		return cut.Fault.Error()
+	}
+	damage := cmp.Or(cut.Code, cut.Closed)
 	if damage == split.CodeAttachments {
 		return "its parts would lack another attachment"
 	} else if damage != "" {
 		return "it cannot be unpacked (" + string(damage) + ")"
 	}
 	return ""
+}
+
+// extensionOf names a part of a package by its content. The package's own names are never used as paths.
+func extensionOf(part []byte) string {
+	switch format := msgkey.Sniff(part); {
+	case format == msgkey.FormatXML, format == msgkey.FormatJSON:
+		return "." + string(format)
+	case bytes.HasPrefix(part, []byte("%PDF-")):
+		return ".pdf"
+	case container.Is(part):
+		return ".p7m"
+	}
+	return ".edi"
 }
 
 // partNames numbers the parts so that their names sort in order.

@@ -35,6 +35,7 @@ type File struct {
 	batch     *split.Batch // nil unless its flow is split
 	unpacked  bool         // the batch was in a container
 	isPackage bool         // as container.Cutting.Package
+	packageID string       // the transport ID that was inside the package
 	held      int          // the bytes of its content
 	parent    int          // its number, if it is a redriven part
 	asSent    bool         // it is redriven, and there is nothing to split
@@ -101,6 +102,9 @@ func (f *File) headers(sent []kgo.RecordHeader) []kgo.RecordHeader {
 		}
 	case cut:
 		all = append(all, header(split.HeaderParent, strconv.Itoa(f.parent)))
+	}
+	if cut && f.packageID != "" {
+		all = append(all, header(topics.HeaderTransferID, f.packageID))
 	}
 	if f.result == resultRefused {
 		all = append(all, header(split.HeaderRefused, f.refusal))

@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // Ledger is what the stage reads of the ledger. It writes nothing there.
@@ -71,6 +72,9 @@ func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *Fil
 	f.unpacked = cut.Unpacked
 	f.isPackage = cut.Package
 	f.held = cut.Held
+	if cut.Package {
+		f.packageID = as4ID(rec.Value, f.lookup(p.Input))
+	}
 	if cut.Code != "" {
 		f.held = maxWork // it may have been unpacked up to the limit
 	}
@@ -86,6 +90,13 @@ func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *Fil
 		f.refuse(split.CodeTooLarge)
 	}
 	return f
+}
+
+// as4ID returns the key of an AS4 package, or "". Other transports have their ID in headers, which parts keep.
+func as4ID(value []byte, header split.Lookup) string {
+	chain, _ := msgkey.Options{Version: msgkey.Version6}.NewChain(msgkey.AS4) // a known name
+	found, _ := chain.Extract(&msgkey.Message{Value: value, Header: header})
+	return found.Key
 }
 
 // Preview decides on a file as if the ledger were empty, for `dedup try`.

@@ -17,7 +17,7 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-func frozenText(t *testing.T, name string) string {
+func frozenText(t testing.TB, name string) string {
 	t.Helper()
 	file, err := os.ReadFile("testdata/frozen-hashes.jsonl")
 	require.NoError(t, err)

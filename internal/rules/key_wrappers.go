@@ -48,10 +48,14 @@ func (f *Flow) read(m *msgkey.Message, c *content) (found msgkey.Found, code msg
 		return found, code
 	}
 
+	if c.damage == msgkey.AS4NoSOAPPart { // it is only a mail
+		c.damage = ""
+	}
+
 	opened := outer.Inspect(f.isDocument)
-	isNew := opened.Document != nil && !attached && f.takeDocument(m, &opened, code, c)
+	isNew := opened.Document != nil && !attached && c.idoc == "" && f.takeDocument(m, &opened, code, c)
 	c.opened = opened
-	if isNew || attached || len(opened.Wrappers) == 0 {
+	if isNew || attached || c.idoc != "" || len(opened.Wrappers) == 0 {
 		f.identifyType(cmp.Or(m.Enclosed, m), &found, code, c)
 	}
 	if c.Key != "" || opened.Several {

@@ -70,7 +70,7 @@ func (m *Message) entity() (entity, Code) {
 
 	header, _, _ := splitHeader(p.data)
 	isMail := headerField(header, "from") != nil && headerField(header, HeaderMessageID) != nil
-	if !isMail && headerField(header, HeaderContentType) == nil {
+	if !isMail && !endsWithFirstDelimiter(p.data) && headerField(header, HeaderContentType) == nil {
 		return entity{}, KeyNotFound
 	}
 
@@ -79,6 +79,14 @@ func (m *Message) entity() (entity, Code) {
 		return entity{}, MIMEBroken
 	}
 	return e, ""
+}
+
+// endsWithFirstDelimiter recognizes the body of a multipart entity whose first part has no type.
+func endsWithFirstDelimiter(data []byte) bool {
+	line, _, _ := bytes.Cut(data, []byte("\n"))
+	delimiter := trimBlanks(line)
+	rest, closed := bytes.CutSuffix(trimBlanks(data), []byte("--"))
+	return closed && hasPrefix(delimiter, "--") && bytes.ContainsFunc(delimiter, isAlphanumeric) && bytes.HasSuffix(rest, delimiter)
 }
 
 func mentionsContentType(text []byte) bool {

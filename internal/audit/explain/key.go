@@ -43,6 +43,9 @@ func Extract(v msgkey.Version, format string, lenient bool, header Headers) (fun
 	}
 	return func(value []byte) *client.KeyReport {
 		m := &msgkey.Message{Value: value, Header: header}
+		if v >= msgkey.Version6 && (format == msgkey.Auto || slices.Contains(msgkey.Sniffed(), format)) {
+			m = container.OnlyDocument(m)
+		}
 		var result msgkey.Attempt
 		switch {
 		case format == msgkey.Auto && v >= container.Since:
@@ -69,9 +72,7 @@ func newKey(found msgkey.Found, code msgkey.Code, value []byte) *client.KeyRepor
 
 // interchanges lists the control numbers in a file, which may be packed.
 func interchanges(value []byte) []string {
-	m := msgkey.Message{Value: value}
-	container.Unpack(&m)
-	return msgkey.Interchanges(m.Value)
+	return msgkey.Interchanges(container.Main(value, nil))
 }
 
 // isSeveral reports whether code means a file with several interchanges.

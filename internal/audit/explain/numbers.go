@@ -13,16 +13,23 @@ import (
 var (
 	// numberAt has the element with a segment's control or document number.
 	numberAt  = map[string]int{"UNB": 5, "BGM": 2, "ISA": 13, "BIG": 2, "BCD": 2, "BEG": 3, "BCH": 3, "BAK": 3, "BSN": 2, "TRN": 2}
-	xmlNumber = regexp.MustCompile(`<(?:\w+:)?(?:ID|Numero|P_2)(?:\s[^>]*)?>([^<]+)<`)
+	xmlNumber = regexp.MustCompile(`<(?:\w+:)?(?:ID|Numero|P_2|BELNR)(?:\s[^>]*)?>([^<]+)<`)
 )
 
 // Numbers returns the first control and document numbers that a record without a key shows, as
 // fields of a key, so that a search finds its dead letter.
 func Numbers(value []byte, header Headers) (fields string) {
-	const maxFields = 1500 // bytes
-	if len(value) <= maxWhole {
-		value, _ = container.Content(value, header)
+	if len(value) > maxWhole {
+		return addNumbers("", value)
 	}
+	for _, item := range container.Inspect(value, header, container.IsDocument).Items {
+		fields = addNumbers(fields, item.Content)
+	}
+	return fields
+}
+
+func addNumbers(fields string, value []byte) string {
+	const maxFields = 1500 // bytes
 	add := func(number string) {
 		if number = strings.TrimSpace(number); number != "" && len(fields) < maxFields {
 			fields += "/" + msgkey.Encode("", msgkey.Field{number})[len(":"):]

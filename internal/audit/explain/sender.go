@@ -30,6 +30,9 @@ func Sender(value []byte, header Headers) string {
 		if found, code := container.Extract(chain, []string{msgkey.Auto}, m); code == "" && review.Sender(found.Key) != "" {
 			return review.Sender(found.Key)
 		}
+		if msgkey.Sniff(m.Value) != msgkey.FormatXML { // an SBDH names a sender itself
+			m.Value = container.Main(m.Value, header)
+		}
 	}
 	head := bytes.TrimLeft(m.Value[:min(len(m.Value), maxXMLHead)], "\ufeff \t\r\n")
 	field := interchangeSender(string(head[:min(len(head), maxFirstLine)]))

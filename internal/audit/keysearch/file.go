@@ -12,15 +12,25 @@ import (
 // choice of date.
 func KeysIn(value []byte) (keys []string) {
 	m := msgkey.Message{Value: value}
-	container.Unpack(&m)
+	outer := container.OpenOuter(&m)
+	layers := [][]byte{m.Value}
+	for _, inner := range []*msgkey.Message{m.Enclosed, outer.Inspect(container.WithTypes(nil)).Document} {
+		if inner != nil && len(inner.Value) != len(layers[len(layers)-1]) {
+			layers = append(layers, inner.Value)
+		}
+	}
+
 	for _, name := range msgkey.Names() {
 		for v := msgkey.Version1; v <= msgkey.CurrentVersion() && name != msgkey.Content; v++ { // the hash is searched anyway
-			keys = append(keys, keysOf(m.Value, name, v)...)
-			if m.Enclosed != nil {
-				keys = append(keys, keysOf(m.Enclosed.Value, name, v)...)
+			for _, layer := range layers {
+				keys = append(keys, keysOf(layer, name, v)...)
 			}
 		}
 	}
+	if d := container.ReadType(nil, layers[len(layers)-1]); d != nil && d.Type.Numbered() && !d.Several {
+		keys = append(keys, msgkey.CurrentVersion().Shorten(d.Key()))
+	}
+
 	slices.Sort(keys)
 	return slices.Compact(keys)
 }

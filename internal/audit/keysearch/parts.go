@@ -21,15 +21,15 @@ func PartsIn(value []byte, limit int) (hashes, keys []string, parts int) {
 		part := batch.Part(i)
 		hashes, keys = append(hashes, fmt.Sprintf("%x", msgkey.PayloadSHA256(part))), append(keys, messageKey(part)...)
 	}
-	if batch.Len() == 0 && batch.Messages > 0 {
-		keys = messageKey(value)
+	if batch.Len() == 0 {
+		keys = messageKey(container.Main(value, nil))
 	}
 	return hashes, keys, batch.Len()
 }
 
 // messageKey returns the key under message_level: message, if there is one.
 func messageKey(value []byte) []string {
-	chain, _ := msgkey.Options{Version: msgkey.CurrentVersion(), Lenient: true, EDIFACTMessages: true, X12Level: msgkey.X12Transactions}.NewChain(msgkey.EDIFACT, msgkey.X12) // these are valid
+	chain, _ := msgkey.Options{Version: msgkey.CurrentVersion(), Lenient: true, EDIFACTMessages: true, X12Level: msgkey.X12Transactions}.NewChain(msgkey.EDIFACT, msgkey.X12, msgkey.IDoc) // these are valid
 	if found, code := chain.Extract(&msgkey.Message{Value: value}); code == "" {
 		return []string{found.Key}
 	}

@@ -7,7 +7,7 @@ import (
 	"dedupledger/internal/payload/split"
 )
 
-// unsplit counts the sampled records that hold several EDI messages.
+// unsplit counts the sampled records that hold several documents.
 type unsplit struct{ records, messages int }
 
 func (u *unsplit) add(value []byte) {

@@ -14,6 +14,8 @@ type Cutting struct {
 
 	// Code is that of a container which is damaged, past a limit or cannot be split.
 	Code msgkey.Code
+	// Closed says why Cut cannot see into a file. The filter decides on it, because it may have a transport ID.
+	Closed msgkey.Code
 	// Unpacked means that the parts were taken out of a container.
 	Unpacked bool
 	// Held is the size of what was read, in bytes.
@@ -46,6 +48,9 @@ func Cut(value []byte, header split.Lookup, lenient bool, isDocument func([]byte
 
 	outer := OpenOuter(&msgkey.Message{Value: edi.content, Header: header})
 	c := outer.walk()
+	if code := c.Items[0].Code; len(c.Items) == 1 && code != msgkey.EmptyPayload {
+		edi.Closed = code
+	}
 	if len(c.Wrappers) > 0 {
 		edi.Held = c.size()
 	}
@@ -64,7 +69,7 @@ func Cut(value []byte, header split.Lookup, lenient bool, isDocument func([]byte
 }
 
 // Batch reads the documents of a file without a flow's settings.
-func Batch(value []byte) *split.Batch { return Cut(value, nil, true, IsDocument).Batch }
+func Batch(value []byte) *split.Batch { return Cut(value, nil, true, WithTypes(nil)).Batch }
 
 func (c *Contents) batch(lenient bool, isDocument func([]byte) bool) *split.Batch {
 	if only := &c.Items[0]; len(c.Items) == 1 && only.Code == "" {

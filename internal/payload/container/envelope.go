@@ -2,24 +2,31 @@ package container
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/xml"
 	"regexp"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"dedupledger/internal/payload/xmlspan"
 	"dedupledger/topics/msgkey"
 )
 
-// openEnvelope opens a Standard Business Document, or the SOAP envelope of ebMS.
+// openEnvelope opens a Standard Business Document, or a SOAP envelope such as that of ebMS.
 func (w *walker) openEnvelope(it Item, depth int) msgkey.Code {
 	switch root, isXML := xmlspan.Root(it.Content); {
 	case isXML && root.Is("StandardBusinessDocument"):
 		return w.openSBDH(it, root, depth)
-	case isXML && root.Is("Envelope") && bytes.Contains(it.Content, []byte("/ebxml-msg/")):
-		return w.openEbMS(it.Content, root, depth)
+	case isXML && isSOAP(it.Content):
+		return w.openSOAP(it.Content, root, depth)
 	}
 	return notThisWrapper
+}
+
+func isSOAP(value []byte) bool {
+	root, isXML := xmlspan.Root(value)
+	return isXML && root.Is("Envelope") && bytes.Contains(value[root.Start:root.Inner], []byte("/soap"))
 }
 
 func (w *walker) openSBDH(it Item, root xmlspan.Element, depth int) msgkey.Code {
@@ -38,14 +45,12 @@ func (w *walker) openSBDH(it Item, root xmlspan.Element, depth int) msgkey.Code 
 	it.Kind = Attachment
 	it.sent = firstGiven(it.sent, data)
 	it.envelope = nil
+	it.binary = (&msgkey.Message{Value: data}).Unwrap()
 	switch body := bodies[0]; {
-	case body.Is("BinaryContent"):
-		if it.binary = (&msgkey.Message{Value: data}).Unwrap(); it.binary == nil {
-			return msgkey.PayloadEncoding
-		}
+	case it.binary != nil:
 		it.Content = it.binary.Value
-	case body.Is("TextContent"):
-		if it.Content, code = textOf(data[body.Start:body.End]); code != "" {
+	case body.Is("TextContent"), body.Is("BinaryContent"):
+		if it.Content, code = textOf(data, body); code != "" {
 			return code
 		}
 	default:
@@ -56,26 +61,35 @@ func (w *walker) openSBDH(it Item, root xmlspan.Element, depth int) msgkey.Code 
 	return ""
 }
 
-// textOf reads Peppol's TextContent, which holds formats such as EDIFACT.
-func textOf(element []byte) ([]byte, msgkey.Code) {
+// textOf reads Peppol's TextContent, which holds formats such as EDIFACT, or a BinaryContent in
+// another namespace.
+func textOf(data []byte, e xmlspan.Element) ([]byte, msgkey.Code) {
 	var content struct {
 		Text  []byte    `xml:",chardata"`
 		Other *struct{} `xml:",any"`
 	}
-	if xml.Unmarshal(element, &content) != nil || content.Other != nil {
+	if xml.Unmarshal(data[e.Start:e.End], &content) != nil || content.Other != nil {
 		return nil, msgkey.PayloadEncoding
 	}
-	return content.Text, ""
+	if !e.Is("BinaryContent") {
+		return content.Text, ""
+	}
+
+	decoded, err := base64.StdEncoding.AppendDecode(nil, slices.DeleteFunc(content.Text, func(c byte) bool { return c <= ' ' }))
+	if err != nil {
+		return nil, msgkey.PayloadEncoding
+	}
+	return decoded, ""
 }
 
-// openEbMS adds the payloads in the SOAP body. Most packages have theirs in further MIME parts.
-func (w *walker) openEbMS(data []byte, root xmlspan.Element, depth int) msgkey.Code {
+// openSOAP adds the payloads in the SOAP body. Most AS4 packages have theirs in further MIME parts.
+func (w *walker) openSOAP(data []byte, root xmlspan.Element, depth int) msgkey.Code {
 	sections, code := w.children(data, root, true)
 	if code != "" {
 		return code
 	}
 
-	w.opened(EbMS, len(data), 0)
+	w.opened(SOAP, len(data), 0)
 	w.encrypted = w.encrypted || hasEncryptedXML(data)
 	for _, section := range sections {
 		if section.Is("Header") {
@@ -94,13 +108,11 @@ func (w *walker) openEbMS(data []byte, root xmlspan.Element, depth int) msgkey.C
 	return ""
 }
 
-// markPayloads applies what an ebMS header says of the other parts. They are files whatever their
-// type. A gateway that has decrypted them may have left the header as it was.
-func (w *walker) markPayloads() {
+// markCiphertext applies what an ebMS header says of the payloads. A gateway that has decrypted them
+// may have left the header as it was.
+func (w *walker) markCiphertext() {
 	for i := range w.Items {
-		it := &w.Items[i]
-		it.Kind = Attachment
-		if w.encrypted && !utf8.Valid(it.Content) && !hasPrefix(it.Content, "%PDF-") {
+		if it := &w.Items[i]; !utf8.Valid(it.Content) && !hasPrefix(it.Content, "%PDF-") && !IsDocument(it.Content) {
 			it.Code = msgkey.PayloadEncrypted
 		}
 	}
@@ -133,7 +145,7 @@ func (w *walker) visitElements(data []byte, elements []xmlspan.Element, depth in
 
 const (
 	maxTag        = 64 << 10 // how far namespaces are looked for
-	maxNamespaces = 64
+	maxNamespaces = 32
 	maxProlog     = 200
 )
 
@@ -150,7 +162,7 @@ func standalone(data []byte, e xmlspan.Element, ancestors ...xmlspan.Element) []
 		for _, match := range namespaceDeclaration.FindAllSubmatch(tag, maxNamespaces) {
 			prefix := string(match[1])
 			// An envelope's own default namespace reaches its content only by mistake.
-			needed := prefix == "" && bytes.Contains(holder.Name, []byte(":")) || prefix != "" && bytes.Contains(element, []byte(prefix+":"))
+			needed := prefix == "" && bytes.Contains(holder.Name, []byte(":")) || prefix != "" && usesPrefix(element, prefix)
 			if i > 0 && needed && !declared[prefix] {
 				inherited = append(append(inherited, ' '), match[0]...)
 			}
@@ -160,6 +172,17 @@ func standalone(data []byte, e xmlspan.Element, ancestors ...xmlspan.Element) []
 
 	afterName := len("<") + len(e.Name)
 	return slices.Concat(xmlDeclaration(data), element[:afterName], inherited, element[afterName:])
+}
+
+// usesPrefix looks for a name with a prefix, in a tag or in a value.
+func usesPrefix(element []byte, prefix string) bool {
+	for {
+		before, after, found := bytes.Cut(element, []byte(prefix+":"))
+		if !found || len(before) > 0 && strings.IndexByte(`<>"'`+blanks, before[len(before)-1]) >= 0 {
+			return found
+		}
+		element = after
+	}
 }
 
 // xmlDeclaration returns that of a document whose encoding is not UTF-8, or nil.

@@ -13,7 +13,7 @@ const Since = msgkey.Version3
 // aliases and hashes see the document too. A document in an envelope becomes m.Enclosed.
 func Unpack(m *msgkey.Message) Opened {
 	outer := OpenOuter(m)
-	return outer.result()
+	return outer.Result()
 }
 
 // Outer is a message after Unpack. For most records that is all, so Inspect is a step of its own.
@@ -32,7 +32,8 @@ func OpenOuter(m *msgkey.Message) Outer {
 	return o
 }
 
-func (o *Outer) result() Opened {
+// Result is that of Unpack.
+func (o *Outer) Result() Opened {
 	result := o.first
 	if o.second.Code == msgkey.P7MCompressed { // AS2 may compress before it signs
 		result.Code = msgkey.P7MCompressed
@@ -71,7 +72,7 @@ func Extract(chain msgkey.Chain, names []string, m *msgkey.Message) (msgkey.Foun
 // Extract runs the chain, whose extractors are names.
 func (o *Outer) Extract(chain msgkey.Chain, names []string) (msgkey.Found, msgkey.Code) {
 	found, code := chain.Extract(o.m)
-	opened := o.result()
+	opened := o.Result()
 	if opened.Code == "" {
 		return found, code
 	}

@@ -2,8 +2,11 @@ package container
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
+	"sync"
 
+	"dedupledger/internal/doctype"
 	"dedupledger/topics/msgkey"
 )
 
@@ -15,6 +18,21 @@ var documentFormats, _ = msgkey.Options{Version: msgkey.Version6, InvoiceDate: m
 func IsDocument(value []byte) bool {
 	is, _ := ReadDocument(value)
 	return is
+}
+
+var builtinTypes = sync.OnceValue(func() *doctype.Catalog { return doctype.NewCatalog(nil) })
+
+// WithTypes returns an IsDocument that also knows document types. Without a catalog it knows the built-in ones.
+func WithTypes(types *doctype.Catalog) func([]byte) bool {
+	return func(value []byte) bool { return IsDocument(value) || ReadType(types, value) != nil }
+}
+
+// ReadType returns the document of a type that a value is, or nil. types is as in WithTypes.
+func ReadType(types *doctype.Catalog, value []byte) *doctype.Document {
+	if d := cmp.Or(types, builtinTypes()).Read(value); d != nil && d.Lacks == "" {
+		return d
+	}
+	return nil
 }
 
 // ReadDocument is IsDocument, and also says why the document has no key under the default options.

@@ -29,6 +29,8 @@ type Item struct {
 	Code msgkey.Code
 	// Attachments and Pages are as in Opened.
 	Attachments, Pages []byte
+	// Packed means that gzip, a signature, a PDF or a ZIP held the item.
+	Packed bool
 
 	inPDF    bool
 	sent     []byte          // Content in its own PDF, signature or SBDH, if it has any
@@ -78,7 +80,7 @@ func (o *Outer) Inspect(isDocument func([]byte) bool) Contents {
 	case first < 0:
 	case c.count(Attachment) > 0 && (several || split.ReadAny(c.Items[first].Content, true).Messages > 1):
 		c.Several = true
-		c.Code = split.CodeAttachments
+		c.Code = cmp.Or(c.Code, split.CodeAttachments)
 	case several:
 		c.Several = true
 		c.Code = msgkey.ContainerMultipleDocuments
@@ -88,6 +90,25 @@ func (o *Outer) Inspect(isDocument func([]byte) bool) Contents {
 		c.Document.Container = firstGiven(o.m.Container, o.m.Value)
 	}
 	return c
+}
+
+// OnlyDocument returns the one document in a ZIP or a MIME package, or else m.
+func OnlyDocument(m *msgkey.Message) *msgkey.Message {
+	if msgkey.Sniff(m.Value) == msgkey.FormatXML {
+		return m
+	}
+	return cmp.Or(Inspect(m.Value, m.Header, IsDocument).Document, m)
+}
+
+// Main returns the first document in a value's wrappers, or else its first file, to describe a record by.
+func Main(value []byte, header split.Lookup) []byte {
+	c := Inspect(value, header, WithTypes(nil))
+	for i := range c.Items {
+		if it := &c.Items[i]; it.Kind == Document {
+			return firstGiven(it.envelope, it.Content)
+		}
+	}
+	return c.Files[0]
 }
 
 func (c *Contents) count(kind Kind) (n int) {

@@ -2,6 +2,7 @@ package container
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"dedupledger/internal/payload/split"
@@ -20,11 +21,12 @@ func (w *walker) openMIME(it Item, header split.Lookup, depth int) msgkey.Code {
 	}
 
 	w.opened(MIME, len(it.Content), len(parts))
+	isAS4 := slices.ContainsFunc(parts, func(p msgkey.Part) bool { return isSOAP(p.Content) })
 	first := len(w.Items)
 	for _, part := range parts {
 		inner := Item{Content: part.Content}
 		followsText := len(w.Items) > first && w.Items[first].Kind == MailText
-		if isMailText(part, followsText) {
+		if !isAS4 && isMailText(part, followsText) {
 			inner.Kind = MailText
 		}
 		w.visit(inner, part.Header, depth)

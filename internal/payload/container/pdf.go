@@ -16,6 +16,12 @@ const (
 	endLook      = 1024 // how far from its end a PDF may have %%EOF
 )
 
+// These convert other costs to those of parsing a byte, for budget.pdfWork.
+const (
+	workPerEntry    = 16 // of a cross-reference table
+	unpackedPerWork = 8
+)
+
 // invoiceRank orders the names that Factur-X, ZUGFeRD and Order-X give their attachment.
 // An invoice may have its order attached. The rank of any other name is negative.
 func invoiceRank(name string) int {
@@ -42,11 +48,11 @@ func openPDF(value []byte, b *budget) Opened {
 	}
 	var found invoices
 	invoice, code := f.invoice(&found)
-	b.pdfWork += maxLexed - f.lexed
+	b.pdfWork += maxLexed - f.lexed + f.scanned + len(f.objects) + workPerEntry*f.entries
 	if code == "" {
 		o := Opened{Content: invoice, inPDF: true}
 		o.Attachments, o.Pages = f.supplementsOf(found.catalog, found.streams, invoice)
-		b.pdfWork += maxSupplementsLexed - f.lexed + maxUnpacked - f.budget.unpacked
+		b.pdfWork += maxSupplementsLexed - f.lexed + (maxUnpacked-f.budget.unpacked)/unpackedPerWork
 		return o
 	}
 	// Viewers repair much that is not read here. Without an attachment nothing is missed.

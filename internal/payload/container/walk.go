@@ -11,7 +11,7 @@ import (
 const (
 	maxFiles   = 10_000
 	maxDepth   = 12       // a forwarded, signed mail with a ZIP of signed PDFs needs 9
-	maxPDFWork = 96 << 20 // as budget.pdfWork
+	maxPDFWork = 24 << 20 // as budget.pdfWork
 	maxScanned = 64 << 20 // bytes of nested MIME and envelopes, beyond four times the record
 )
 
@@ -20,7 +20,7 @@ const (
 	ZIP  = "ZIP"
 	MIME = "MIME"
 	SBDH = "SBDH"
-	EbMS = "ebMS"
+	SOAP = "SOAP"
 )
 
 // notThisWrapper is the code of a function that was given another format than its own.
@@ -62,16 +62,17 @@ func (o *Outer) walk() Contents {
 		root.Code = msgkey.EmptyPayload
 		return Contents{Items: []Item{root}}
 	}
-	if slices.Contains(w.Wrappers, EbMS) {
-		w.markPayloads()
+	if w.encrypted {
+		w.markCiphertext()
 	}
 	return w.Contents
 }
 
-// enter notes what a PDF has beside the item.
+// enter notes a container around the item, and what a PDF has beside it.
 func (it *Item) enter(o *Opened) {
 	it.Attachments = slices.Concat(it.Attachments, o.Attachments)
 	it.Pages = slices.Concat(it.Pages, o.Pages)
+	it.Packed = it.Packed || o.Content != nil
 	it.inPDF = it.inPDF || o.inPDF
 }
 

@@ -13,9 +13,10 @@ import (
 
 // Signatures of a ZIP's records.
 const (
-	zipMember = "PK\x03\x04"
-	zipEntry  = "PK\x01\x02" // of the central directory
-	zipEnd    = "PK\x05\x06"
+	zipMember    = "PK\x03\x04"
+	zipEntry     = "PK\x01\x02" // of the central directory
+	zipEnd       = "PK\x05\x06"
+	zip64Locator = "PK\x06\x07"
 )
 
 const zipEncrypted = 1 // a bit of a member's flags
@@ -39,7 +40,7 @@ func (w *walker) openZIP(value []byte, depth int) msgkey.Code {
 	}
 
 	w.opened(ZIP, 0, len(archive.File))
-	if !coversFile(archive, value) {
+	if !isOneZIP(value) {
 		return msgkey.ZipBroken
 	}
 
@@ -53,7 +54,7 @@ func (w *walker) openZIP(value []byte, depth int) msgkey.Code {
 	}
 
 	for _, content := range members {
-		w.visit(Item{Content: content}, nil, depth)
+		w.visit(Item{Content: content, Packed: true}, nil, depth)
 	}
 	return ""
 }
@@ -66,22 +67,21 @@ func isOfficeFile(archive *zip.Reader) bool {
 	return has("[Content_Types].xml") || has("mimetype") && has("content.xml")
 }
 
-// coversFile is false if two ZIPs were joined. The directory then lists the members of only one.
-func coversFile(archive *zip.Reader, value []byte) bool {
-	const nameLengthAt, extraLengthAt, headerLength = 26, 28, 30
-	if !hasPrefix(value, zipMember) {
-		return len(archive.File) == 0
-	}
-	if len(value) < headerLength || bytes.Contains(value[bytes.LastIndex(value, []byte(zipEnd)):], []byte(zipMember)) {
+// isOneZIP reports whether the directory lies where the end record says. If two files were joined it
+// does not, and the library would list the members of only one.
+func isOneZIP(value []byte) bool {
+	const endLength, locatorLength, end64Length = 22, 20, 56
+	at := bytes.LastIndex(value, []byte(zipEnd))
+	if at < 0 || len(value)-at < endLength || bytes.Contains(value[at:], []byte(zipMember)) {
 		return false
 	}
 
-	name := binary.LittleEndian.Uint16(value[nameLengthAt:])
-	extra := binary.LittleEndian.Uint16(value[extraLengthAt:])
-	return slices.ContainsFunc(archive.File, func(f *zip.File) bool {
-		at, err := f.DataOffset()
-		return err == nil && at == headerLength+int64(name)+int64(extra)
-	})
+	if locator := value[max(at-locatorLength, 0):]; hasPrefix(locator, zip64Locator) {
+		return binary.LittleEndian.Uint64(locator[8:])+end64Length+locatorLength == uint64(at)
+	}
+	size := binary.LittleEndian.Uint32(value[at+12:])
+	start := binary.LittleEndian.Uint32(value[at+16:])
+	return int64(start)+int64(size) == int64(at)
 }
 
 // isNoAttachment is true of folders, empty files, and what macOS adds.

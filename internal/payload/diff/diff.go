@@ -10,6 +10,7 @@ import (
 	"github.com/aymanbagabas/go-udiff/lcs"
 
 	"dedupledger/client"
+	"dedupledger/internal/doctype"
 )
 
 const (
@@ -33,6 +34,7 @@ type Result struct {
 	ChangeCount int
 	Bank        string // of a comparison: client.BankChanged, BankUnchanged or BankUnchecked
 	finding     string // the note that stands for the changes if there are none
+	types       *doctype.Catalog
 
 	Rows  []client.DiffRow
 	Notes []string // what the rows leave out
@@ -50,7 +52,10 @@ func Show(d *Document) Result {
 	for i := range min(len(text), maxRows+1) {
 		rows = append(rows, client.DiffRow{Copy: line(text, i)})
 	}
-	return truncate(rows).noting(d.packed, "This is the document inside the payload's container.").noting(d.avro, avroNote)
+	return truncate(rows).
+		noting(d.packed, "This is the document inside the payload's container.").
+		noting(len(d.companions) > 0, "The package has further files or a mail's text. Download it to read them.").
+		noting(d.avro, avroNote)
 }
 
 // Compare returns two documents side by side.
@@ -65,6 +70,9 @@ func Compare(original, resent *Document) Result {
 func compare(original, resent *Document) Result {
 	const advice = ". " + Unchecked + " Download both payloads to compare them."
 	switch {
+	case original.why != "" && original.content == resent.content && original.pdf == resent.pdf:
+		finding := sameFields(original, resent, false)
+		return Result{Notes: []string{finding}, finding: finding}
 	case original.why != "":
 		return refusal("The original " + original.why + advice)
 	case resent.why != "":
@@ -79,12 +87,14 @@ func compare(original, resent *Document) Result {
 	r := truncate(rows).
 		noting(original.packed || resent.packed, "Only the documents inside are shown, not PDF pages, signatures or compression.").
 		noting(unwrapped, "Only the documents inside the envelopes are compared.")
+	r.types = cmp.Or(resent.Types, original.Types)
 	r.compareFields(original.inner, resent.inner)
 	if others := original.pdf.changesTo(resent.pdf); others != nil {
 		r.Changes, r.ChangeCount = append(r.Changes[:min(len(r.Changes), maxChanges-len(others))], others...), r.ChangeCount+len(others)
 		r.Bank = client.BankUnchecked
 		r.finding = strings.TrimSpace("The PDF's pages or attachments differ, and may show another bank account" + downloadBoth + " " + r.finding)
 	}
+	r.compareCompanions(original, resent)
 	if r.ChangeCount == 0 && r.finding == "" {
 		r.finding = sameFields(original, resent, linesDiffer)
 	}
@@ -107,7 +117,7 @@ func (r *Result) compareFields(original, resent string) {
 	if original == resent {
 		return
 	}
-	a, b := parse(original), parse(resent)
+	a, b := parseWith(original, r.types), parseWith(resent, r.types)
 	if a == nil || b == nil {
 		if a, b = lineTree(format(original)), lineTree(format(resent)); a.full() || b.full() {
 			r.finding, r.Bank, r.Incomplete = "The documents have too many fields to list the changes. "+Unchecked, client.BankUnchecked, true

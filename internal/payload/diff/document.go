@@ -1,12 +1,15 @@
 package diff
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/container"
 	"dedupledger/topics/msgkey"
 )
@@ -15,9 +18,12 @@ import (
 // A nil Avro decodes nothing.
 type Avro func(payload []byte) []byte
 
-// Document is what a comparison needs of a payload. Its size is bounded by twice maxBytes, so the
+// Document is what a comparison needs of a payload. Its size is bounded by three times maxBytes, so the
 // payload can be freed before the next one is read.
 type Document struct {
+	// Types are those of its flow, and name further accounts. nil means the built-in ones.
+	Types *doctype.Catalog
+
 	text         string
 	inner        string // the text without its envelopes
 	envelopes    string // their names
@@ -25,10 +31,14 @@ type Document struct {
 	why          string // it cannot be shown
 	avro, packed bool
 	pdf          supplements
+	companions   []companion
 	// Hashes of the payload, of its JSON form if it is Avro, and of what its containers hold.
 	payload, decoded, content [sha256.Size]byte
 	body                      [sha256.Size]byte // the hash of the mode body, without indentation
 }
+
+// maxWrapped is larger than maxBytes, because an envelope may hold a PDF in base64.
+const maxWrapped = 8 << 20
 
 // indentation is the white space between XML tags. The mode body counts it, but it repairs nothing.
 var indentation = regexp.MustCompile(`>\s+<`)
@@ -41,35 +51,85 @@ func (a Avro) Open(payload []byte) *Document {
 			decoded, d.avro = text, true
 		}
 	}
-	content := decoded
-	switch opened := container.Unpack(&msgkey.Message{Value: decoded}); {
-	case opened.Code != "":
-		d.why = "is binary, a container without a readable document (" + string(opened.Code) + ")"
+	d.payload = sha256.Sum256(payload)
+	d.decoded = sha256.Sum256(decoded)
+
+	m := &msgkey.Message{Value: decoded}
+	outer := container.OpenOuter(m)
+	d.content = sha256.Sum256(m.Value)
+	if code := outer.Result().Code; code != "" {
+		d.why = closed(code)
 		return d
-	case opened.Content != nil:
-		content, d.packed, d.pdf = opened.Content, true, supplementsOf(opened)
 	}
-	d.payload, d.decoded, d.content = sha256.Sum256(payload), sha256.Sum256(decoded), sha256.Sum256(content)
-	large := len(content) > maxWrapped
-	if large {
-		content = withoutFiles(content)
+
+	contents := outer.Inspect(container.WithTypes(nil))
+	sortItems(contents.Items)
+	main := &contents.Items[0]
+	d.companions = companionsOf(contents.Items[1:])
+	d.pdf = supplementsIn(main)
+	d.packed = main.Packed
+	d.envelopes = strings.Join(contents.Wrappers, " ")
+	if m.Enclosed != nil {
+		d.envelopes += " enclosed"
 	}
-	d.text, d.why = readable(content)
-	d.inner = d.text
-	if w := unwrap(content); w.envelopes != "" {
-		if inner, why := readable(w.content); why == "" {
-			d.inner, d.envelopes, d.encoded = inner, w.envelopes, w.encoded || d.why != ""
-			d.pdf, d.packed = cmp.Or(w.pdf, d.pdf), d.packed || w.packed
+
+	// An XML envelope can be read, and a repair may lie in it. A mail or a ZIP is not shown.
+	shown := m.Value
+	if len(contents.Wrappers) > 0 && msgkey.Sniff(shown) != msgkey.FormatXML {
+		shown = main.Content
+		if contents.Document != nil {
+			shown = contents.Document.Value
 		}
 	}
-	if d.encoded && d.why != "" {
-		d.text, d.why = d.inner, ""
-	}
-	if d.why == "" && !large {
-		body, _ := msgkey.NewMode(msgkey.HashBody) // a known name
-		d.body, _ = body.Canonical(&msgkey.Message{Value: indentation.ReplaceAllLiteral(content, []byte("><"))})
-	}
+	d.encoded = len(shown) != len(m.Value) || bytes.Contains(shown, []byte("BinaryContent")) || m.Enclosed != nil
+	d.read(shown, main)
 	return d
+}
+
+func closed(code msgkey.Code) string {
+	return "is binary, a container without a readable document (" + string(code) + ")"
+}
+
+// read takes the texts of the main document, with and without its XML envelope.
+func (d *Document) read(shown []byte, main *container.Item) {
+	d.inner, d.why = readable(main.Content)
+	if isPDF(main.Content) || d.why != "" && main.Code != "" && main.Code != msgkey.EmptyPayload {
+		d.why = closed(cmp.Or(main.Code, msgkey.PDFNoInvoice))
+	}
+	if d.why != "" && len(d.companions) == 0 {
+		d.content = sha256.Sum256(main.Content)
+	}
+
+	d.text = d.inner
+	if len(shown) != len(main.Content) {
+		switch text, why := readable(shown); {
+		case why != "":
+			d.encoded = true
+		case d.why != "": // the envelope shows its file's checksum
+			d.text = text
+			d.inner = text
+			d.why = ""
+		default:
+			d.text = text
+		}
+	}
+
+	if d.why == "" && len(shown) <= maxWrapped {
+		body, _ := msgkey.NewMode(msgkey.HashBody) // a known name
+		d.body, _ = body.Canonical(&msgkey.Message{Value: indentation.ReplaceAllLiteral(shown, []byte("><"))})
+	}
+}
+
+// parseWith is parse, and marks the accounts that the document's type names.
+func parseWith(text string, types *doctype.Catalog) *tree {
+	t := parse(text)
+	if t == nil {
+		return nil
+	}
+	for _, n := range t.declaredAccounts(text, types) {
+		n.declared = true
+	}
+	return t
 }
 
 // Text returns the document without its envelopes, or false if it is binary or too large.
@@ -78,14 +138,14 @@ func (d *Document) Text() (string, bool) { return d.inner, d.why == "" }
 // supplements are short checksums of what counts in a PDF beside its XML. Each is "" if there is nothing.
 type supplements struct{ pages, attachments string }
 
-func supplementsOf(o container.Opened) supplements {
+func supplementsIn(it *container.Item) supplements {
 	short := func(digest []byte) string {
 		if len(digest) == 0 {
 			return ""
 		}
 		return fmt.Sprintf("checksum %.6x", sha256.Sum256(digest))
 	}
-	return supplements{short(o.Pages), short(o.Attachments)}
+	return supplements{short(it.Pages), short(it.Attachments)}
 }
 
 func (a supplements) changesTo(b supplements) (all []client.FieldChange) {

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"hash"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +18,8 @@ const minEmbedded, minEncodedLine = 512, 60
 
 // embeddedPrefix starts the text that stands for an embedded file.
 const embeddedPrefix = "(file of "
+
+var mimeStart = regexp.MustCompile(`^(?i:([!-9;-~]+:.*\n([ \t].*\n)*)*content-type:)`)
 
 // withoutFiles replaces each value in base64 with the file's size and checksum. It gives up, and
 // returns content, once the rest exceeds maxBytes.

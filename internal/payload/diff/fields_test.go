@@ -133,13 +133,13 @@ func TestWrappedDocumentIsComparedWithItsBareCopy(t *testing.T) {
 		require.Len(t, comparePayloads([]byte(ubl), []byte(changed)).Rows, 1+3+1+3+1, name)
 		require.Contains(t, comparePayloads([]byte(wrap(ubl)), []byte(ubl)).Summary(), "only the envelope", name)
 	}
-	require.Equal(t, []string{"added Extra 1"}, listed(ubl, sbd(ubl+"<Extra>1</Extra>")), "what travels beside the document is content")
+	require.Equal(t, []string{"added Attachment <Extra>1</Extra>"}, listed(ubl, sbd(ubl+"<Extra>1</Extra>")), "what travels beside the document is content")
 }
 
 func TestChangedPagesOfAPDFAreListed(t *testing.T) {
 	t.Parallel()
 	first, second := Avro(nil).Open([]byte(ubl)), Avro(nil).Open([]byte(ubl))
-	first.pdf, second.pdf = supplementsOf(container.Opened{Pages: []byte{1}}), supplementsOf(container.Opened{Pages: []byte{2}, Attachments: []byte{3}})
+	first.pdf, second.pdf = supplementsIn(&container.Item{Pages: []byte{1}}), supplementsIn(&container.Item{Pages: []byte{2}, Attachments: []byte{3}})
 	require.Regexp(t, `^PDF pages checksum \w+ → checksum \w+ \(and 1 more`, Compare(first, second).Summary())
 }
 

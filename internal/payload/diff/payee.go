@@ -83,7 +83,7 @@ func (s step) below(child step) step {
 }
 
 func (n *node) isBank() bool {
-	return n.hasBankRole() || len(n.name) <= maxName && bankName.MatchString(n.name)
+	return n.declared || n.hasBankRole() || len(n.name) <= maxName && bankName.MatchString(n.name)
 }
 
 func (n *node) hasBankRole() bool {

@@ -51,6 +51,7 @@ type node struct {
 	// unnumbered leaves out all line numbers. identifier is the hash of the first one below, or 0.
 	unnumbered, identifier uint64
 	kind                   nodeKind
+	declared               bool // its type names it as an account
 }
 
 // tree is a document's fields, without its envelope.

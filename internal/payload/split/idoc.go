@@ -127,10 +127,6 @@ func idocNumber(record []byte, at int) string {
 // scanXMLIDocs gives each IDOC element all that stands before the first and after the last.
 func (b *Batch) scanXMLIDocs(root xmlspan.Element) {
 	children, end, complete := xmlspan.Children(b.text, root, MaxParts)
-	if root.Is("Envelope") {
-		children = b.inSOAPBody(children)
-	}
-
 	idocs := slices.DeleteFunc(slices.Clone(children), func(e xmlspan.Element) bool { return !e.Is("IDOC") })
 	if len(idocs) < 2 {
 		return
@@ -148,23 +144,4 @@ func (b *Batch) scanXMLIDocs(root xmlspan.Element) {
 	case len(idocs) < len(children):
 		b.refusePacket(CodeMalformed, idocs[0].Start, "stands beside an element that is no IDoc")
 	}
-}
-
-// inSOAPBody returns the children of the only element in a SOAP body, or nil.
-func (b *Batch) inSOAPBody(sections []xmlspan.Element) []xmlspan.Element {
-	at := slices.IndexFunc(sections, func(e xmlspan.Element) bool { return e.Is("Body") })
-	if at < 0 {
-		return nil
-	}
-
-	packets, _, ok := xmlspan.Children(b.text, sections[at], 1)
-	if !ok || len(packets) == 0 {
-		return nil
-	}
-
-	children, _, ok := xmlspan.Children(b.text, packets[0], MaxParts)
-	if !ok {
-		return nil
-	}
-	return children
 }
