@@ -51,6 +51,7 @@ type workload = object[struct {
 	UpdateStrategy      struct{ Type string } `yaml:"updateStrategy"`
 	MinReadySeconds     int                   `yaml:"minReadySeconds"`
 	Strategy            struct {
+		Type          string
 		RollingUpdate struct {
 			MaxUnavailable *int `yaml:"maxUnavailable"`
 			MaxSurge       int  `yaml:"maxSurge"`
@@ -174,6 +175,9 @@ type volume struct {
 	Secret    struct {
 		SecretName string `yaml:"secretName"`
 	}
+	Claim struct {
+		Name string `yaml:"claimName"`
+	} `yaml:"persistentVolumeClaim"`
 	Projected struct {
 		DefaultMode int `yaml:"defaultMode"`
 		Sources     []struct {

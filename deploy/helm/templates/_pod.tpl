@@ -1,13 +1,15 @@
 {{/*
 What all pod templates share. Takes root, component, role, suffix (of the role's objects) and
-optionally account (another suffix for the service account) and init (a last init container).
+optionally account (another suffix for the service account), init (a last init container) and
+folder (an entry of folders).
 The caller adds its containers to the spec.
 */}}
 {{- define "dedup.pod" -}}
 {{- $ := .root -}}
-{{- $pods := $.Values.pods -}}
+{{- $pods := deepCopy $.Values.pods -}}
+{{- with (.folder).securityContext }}{{ $_ := set $pods "securityContext" . }}{{ end -}}
 {{- $name := print (include "dedup.name" $) (.suffix | default "") -}}
-{{- $server := has .component (list "filter" "serve") -}}
+{{- $server := or (has .component (list "filter" "serve")) .folder -}}
 {{- $labels := include "dedup.labels" (list $ .component) -}}
 {{- $annotations := deepCopy $pods.annotations -}}
 {{- if and $server (not $.Values.monitoring.serviceMonitor) -}}
@@ -69,6 +71,10 @@ spec:
         {{- if $pods.securityContext.fsGroup }}
         defaultMode: 0440
         {{- end }}
+    {{- end }}
+    {{- with .folder }}
+    - name: folder
+      persistentVolumeClaim: {claimName: {{ quote .claim }}}
     {{- end }}
     {{- with $pods.volumes }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
@@ -136,6 +142,9 @@ spec:
     - {name: config, mountPath: /etc/dedup/config, readOnly: true}
     {{- if include "dedup.mounted" $pod | fromJsonArray }}
     - {name: secrets, mountPath: /etc/dedup/secrets, readOnly: true}
+    {{- end }}
+    {{- if $pod.folder }}
+    - {name: folder, mountPath: /folder}
     {{- end }}
     {{- with $v.pods.volumeMounts }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
