@@ -275,3 +275,28 @@ groups:
         annotations:
           summary: "{{ $labels.consumer }} wrote dead letters"
           runbook: docs/runbook.md#inbox
+
+      - alert: DedupFolderStalled
+        expr: max by (instance) (dedup_folder_oldest_file_seconds) > 300
+        labels: {severity: page}
+        annotations:
+          summary: "The watcher {{ $labels.instance }} has had an unsent file or a hung scan for over 5 minutes"
+          runbook: docs/runbook.md#folder
+
+      # increase() alone would miss files that were set aside before the first scrape.
+      - alert: DedupFolderErrors
+        expr: |
+          sum by (instance) (
+            (dedup_folder_errors_total unless dedup_folder_errors_total offset 1h)
+              or increase(dedup_folder_errors_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "The watcher {{ $labels.instance }} could not send all files"
+          runbook: docs/runbook.md#folder
+
+      - alert: DedupFolderLeftOver
+        expr: max by (instance) (dedup_folder_oldest_temporary_file_seconds) > 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: "The watcher {{ $labels.instance }} has left a file with a temporary name alone for over an hour"
+          runbook: docs/runbook.md#folder

@@ -526,3 +526,35 @@ tests:
             exp_annotations:
               summary: "3 review queues are beyond the limit of series, so their tenants get no alert"
               runbook: docs/runbook.md#review
+
+  - name: a folder watcher
+    interval: 1m
+    input_series:
+      - {series: 'dedup_folder_oldest_file_seconds{instance="w"}', values: '0+60x70'}
+      - {series: 'dedup_folder_oldest_temporary_file_seconds{instance="w"}', values: '0+60x70'}
+      - {series: 'dedup_folder_errors_total{instance="w"}', values: '1x70'}
+    alert_rule_test:
+      - {alertname: DedupFolderStalled, eval_time: 4m, exp_alerts: []}
+      - alertname: DedupFolderStalled
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: page, instance: w}
+            exp_annotations:
+              summary: "The watcher w has had an unsent file or a hung scan for over 5 minutes"
+              runbook: docs/runbook.md#folder
+      - {alertname: DedupFolderErrors, eval_time: 65m, exp_alerts: []}
+      - alertname: DedupFolderErrors
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: w}
+            exp_annotations:
+              summary: "The watcher w could not send all files"
+              runbook: docs/runbook.md#folder
+      - {alertname: DedupFolderLeftOver, eval_time: 59m, exp_alerts: []}
+      - alertname: DedupFolderLeftOver
+        eval_time: 62m
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: w}
+            exp_annotations:
+              summary: "The watcher w has left a file with a temporary name alone for over an hour"
+              runbook: docs/runbook.md#folder
