@@ -21,7 +21,7 @@ type Diff struct {
 	Changes     []FieldChange `json:"changes,omitempty" nullable:"false" doc:"the first 100 changed fields outside the envelope: bank accounts, then totals, then the rest"`
 	ChangeCount int           `json:"changeCount,omitempty" doc:"the number of all changed fields"`
 
-	Summary    string `json:"summary,omitempty" doc:"the change in one line; absent without an original"`
+	Summary    string `json:"summary,omitempty" doc:"the change in one line; absent without an original, unless that was imported"`
 	Incomplete bool   `json:"incomplete,omitempty" doc:"the original is missing, or a payload is binary, too large or cut short"`
 
 	BankAccount string `json:"bankAccount,omitempty" enum:"changed,unchanged,unchecked" doc:"of a comparison: whether a field that says where money goes has changed"`

@@ -94,7 +94,15 @@ func (s *server) driftStep(ctx context.Context, x *ledger.Sighting) explain.Next
 	if instead != "" {
 		step.Advice, general = strings.Replace(step.Advice, general, instead, 1), instead
 	}
-	step.Advice = withAccount(facts+explain.ByChanges(step.Advice, x, &changes), general, changes.Bank) // a release checks again
+	if changes.imported == nil {
+		step.Advice = explain.ByChanges(step.Advice, x, &changes.Result)
+	} else {
+		facts += changes.imported.Error() + " "
+		if changes.Bank == client.BankUnchanged { // withAccount words the other results
+			facts += explain.Account(changes.Bank) + " "
+		}
+	}
+	step.Advice = withAccount(facts+step.Advice, general, changes.Bank) // a release checks again
 	return step
 }
 
@@ -130,8 +138,14 @@ func (s *server) checkAccounts(ctx context.Context, items []actions.Item, result
 	}
 }
 
-func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddress) (diff.Result, error) {
-	unchecked := diff.Result{Bank: client.BankUnchecked}
+// comparison says how a held copy differs from its original. If that was imported, only Bank is known.
+type comparison struct {
+	diff.Result
+	imported *explain.ImportedError
+}
+
+func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddress) (comparison, error) {
+	unchecked := comparison{Result: diff.Result{Bank: client.BankUnchecked}}
 	defer records.EndTurn(ctx)
 	resent, err := s.inspector.Payload(ctx, clientOf(ctx), at, ledger.Key{})
 	if errors.As(err, new(explain.ExpiredError)) {
@@ -141,6 +155,12 @@ func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddres
 	}
 	second := s.open(ctx, resent)
 	original, err := s.inspector.Original(ctx, clientOf(ctx), resent)
+	if imported, is := errors.AsType[*explain.ImportedError](err); is {
+		if err := records.TakeTurn(ctx); err != nil {
+			return unchecked, err
+		}
+		return comparison{diff.Result{Bank: second.CheckAccounts(imported.Accounts)}, imported}, nil
+	}
 	if err != nil {
 		return unchecked, err
 	}
@@ -148,5 +168,5 @@ func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddres
 	if err := records.TakeTurn(ctx); err != nil {
 		return unchecked, err
 	}
-	return diff.Compare(first, second), nil
+	return comparison{Result: diff.Compare(first, second)}, nil
 }

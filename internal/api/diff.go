@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -44,9 +45,10 @@ func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
 	}
 	d := client.Diff{Copy: diffPayload(resent)}
 	first, second := (*diff.Document)(nil), s.open(ctx, resent)
+	var imported *explain.ImportedError
 	if in.Original != "" {
 		var original *explain.Payload
-		if original, problem = s.original(ctx, in.Original, resent); original != nil {
+		if original, imported, problem = s.original(ctx, in.Original, resent); original != nil {
 			d.Original = new(diffPayload(original))
 			first = s.open(ctx, original)
 		}
@@ -62,6 +64,12 @@ func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
 		result = diff.Show(second)
 	}
 	d.Rows, d.Notes, d.Incomplete = append([]client.DiffRow{}, result.Rows...), result.Notes, result.Incomplete
+	if imported != nil {
+		d.BankAccount = second.CheckAccounts(imported.Accounts)
+		d.Summary = explain.Account(d.BankAccount) + " " + imported.Error()
+		d.Notes = append(d.Notes, d.Summary+" To see what has changed, run: dedup diff "+in.Place+" FILE")
+		d.Incomplete = true
+	}
 	if problem != nil { // windows outlast retention, so the copy alone is still worth showing
 		d.Notes, d.Incomplete = append(d.Notes, "The original is not available. "+diff.Unchecked+" "+problem.Detail), true
 		d.BankAccount = client.BankUnchecked
@@ -86,19 +94,24 @@ func (s *server) avro(ctx context.Context) diff.Avro {
 	}
 }
 
-func (s *server) original(ctx context.Context, place string, resent *explain.Payload) (*explain.Payload, *Problem) {
+// original returns one of three: the payload, what an import has kept of it, or why there is neither.
+func (s *server) original(ctx context.Context, place string, resent *explain.Payload) (*explain.Payload, *explain.ImportedError, *Problem) {
 	if place != client.DiffAuto {
 		b, _, problem := s.readPayload(ctx, place, resent.Key)
-		return b, problem
+		return b, nil, problem
 	}
+
 	b, err := s.inspector.Original(ctx, clientOf(ctx), resent)
+	if imported, is := errors.AsType[*explain.ImportedError](err); is {
+		return nil, imported, nil
+	}
 	if err != nil {
-		return nil, s.inspectProblem(ctx, err)
+		return nil, nil, s.inspectProblem(ctx, err)
 	}
 	if _, problem := s.auditPayload(ctx, b.From.String(), b); problem != nil {
-		return nil, problem
+		return nil, nil, problem
 	}
-	return b, nil
+	return b, nil, nil
 }
 
 func diffPayload(b *explain.Payload) client.DiffPayload {

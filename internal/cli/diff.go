@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,21 +16,23 @@ import (
 
 func newDiff(p *program) *cobra.Command {
 	return &cobra.Command{
-		Use:   "diff PLACE [ORIGINAL] | FILE FILE",
+		Use:   "diff PLACE [ORIGINAL] | PLACE FILE | FILE FILE",
 		Short: "show how a duplicate differs from its original, or two files",
 		Long: "Compares the record at PLACE with the original that it duplicates, or with the record at ORIGINAL. Both\n" +
 			"are topic/partition/offset. It lists the changed fields, a bank account first, and then the lines; csv and\n" +
 			"jsonl have only the lines. Expired raw records are read from the output topics. Needs the role payload;\n" +
 			"each read is audited. Exits with 1 if the comparison is missing or cut short, not if the payloads differ.\n\n" +
+			"An imported original is not stored, so name its FILE. Of a batch, the document with the record's number\n" +
+			"is compared.\n\n" +
 			"Two files need no server. Name the original first.",
-		Example:     "  dedup diff duplicates/3/1290\n  dedup diff invoice.edi corrected.edi",
+		Example:     "  dedup diff duplicates/3/1290\n  dedup diff duplicates/3/1290 archive/invoice.edi\n  dedup diff invoice.edi corrected.edi",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.RangeArgs(1, 2)),
 		RunE: func(c *cobra.Command, args []string) error {
-			if namesTwoFiles(args) {
-				d, err := p.diffFiles(args)
+			if len(args) == 2 && slices.ContainsFunc(args, namesFile) {
+				d, err := p.diffWithFile(c, args[0], args[1])
 				if err != nil {
-					return usage(c, err)
+					return err
 				}
 				return p.printDiff(d, d)
 			}

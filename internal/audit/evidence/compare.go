@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/audit/explain"
 	"dedupledger/internal/payload/diff"
 	"dedupledger/ledger"
 )
@@ -50,8 +51,10 @@ func (p *page) compareWithOriginal(s *Source, c *arrival) {
 	for i, side := range []*arrival{c.before, c} {
 		var why string
 		if documents[i], why = side.Version.content(s); why != "" {
-			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared with copy %d. The content of copy %d is missing: %s. The checksums show that they differ. "+diff.Unchecked,
-				c.Number, c.before.Number, side.Number, why))
+			bank := accountOfImport(s, c)
+			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared with copy %d. The content of copy %d is missing: %s. The checksums show that they differ. %s",
+				c.Number, c.before.Number, side.Number, why, explain.Account(bank)))
+			p.warnOfAccount(c, bank)
 			return
 		}
 	}
@@ -67,8 +70,25 @@ func (p *page) compareWithOriginal(s *Source, c *arrival) {
 	if result.Notes = notes; !slices.ContainsFunc(result.Rows, func(row client.DiffRow) bool { return row.Changed }) {
 		result.Rows = nil
 	}
-	if result.Bank == client.BankChanged {
+	p.warnOfAccount(c, result.Bank)
+	p.Comparisons = append(p.Comparisons, comparison{c.before, c, result})
+}
+
+// accountOfImport checks a copy's accounts against the hash that the import of its original has kept.
+func accountOfImport(s *Source, c *arrival) string {
+	imported := explain.ImportOf(c.before.event)
+	if imported == nil {
+		return client.BankUnchecked
+	}
+	document, why := c.Version.content(s)
+	if why != "" {
+		return client.BankUnchecked
+	}
+	return document.CheckAccounts(imported.Accounts)
+}
+
+func (p *page) warnOfAccount(c *arrival, bank string) {
+	if bank == client.BankChanged {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("Copy %d names another bank account than copy %d.", c.Number, c.before.Number))
 	}
-	p.Comparisons = append(p.Comparisons, comparison{c.before, c, result})
 }

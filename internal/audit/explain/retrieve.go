@@ -163,7 +163,7 @@ func (in *Inspector) Original(ctx context.Context, tenants ledger.Tenants, dupli
 		return nil, err
 	}
 	if e := Predecessor(a, events); e != nil {
-		return in.Retrieve(ctx, ArrivalOf(e), events)
+		return in.retrieveOriginal(ctx, e, events)
 	}
 	return nil, NotFoundError("Its ledger row was archived or removed.")
 }

@@ -58,6 +58,19 @@ type Listing struct {
 	Times   []int64 // per path, under ByTime: its modification in Unix microseconds
 	Order   string  // in words
 	Skipped []Skipped
+
+	folders []string // those that were named
+}
+
+// ShortName returns a listed path from the name of its folder on, such as archive/2026/a.edi for
+// the folder /srv/archive. Of a file that was named itself, it returns the last element.
+func (l *Listing) ShortName(path string) string {
+	for _, folder := range l.folders {
+		if within, err := filepath.Rel(folder, path); err == nil && filepath.IsLocal(within) {
+			return filepath.Join(filepath.Base(folder), within)
+		}
+	}
+	return filepath.Base(path)
 }
 
 // List expands folders. A named file is always listed, even if it is hidden or named twice.
@@ -117,6 +130,9 @@ func (w *walker) visit(ctx context.Context, path, target string, mode fs.FileMod
 	case again && (mode.IsDir() || !named):
 		w.Skipped = append(w.Skipped, Skipped{File: path, Cause: "already listed, through a link or another argument"})
 	case mode.IsDir():
+		if named {
+			w.folders = append(w.folders, path)
+		}
 		return w.folder(ctx, path, target)
 	case mode.IsRegular():
 		w.Paths = append(w.Paths, path)

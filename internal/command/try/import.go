@@ -13,6 +13,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/command/files"
+	"dedupledger/internal/payload/diff"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -74,6 +75,9 @@ func (m *fileImport) decode(ctx context.Context, batch []piece) ([]ledger.Regist
 		g.Go(func() error {
 			from, to := n*len(batch)/maxDecoders, (n+1)*len(batch)/maxDecoders
 			share, err := m.Decode(ctx, records[from:to], origins[from:to])
+			for i := range share {
+				m.describe(&batch[from+i], &share[i])
+			}
 			copy(regs[from:], share)
 			return err
 		})
@@ -86,6 +90,16 @@ func (m *fileImport) decode(ctx context.Context, batch []piece) ([]ledger.Regist
 		}
 	}
 	return regs, err
+}
+
+// describe adds what a reviewer needs when a changed copy comes, because the payload is not stored.
+func (m *fileImport) describe(p *piece, reg *ledger.Registration) {
+	if m.DryRun || len(reg.Keys) == 0 {
+		return
+	}
+	name := kgo.RecordHeader{Key: topics.HeaderFileName, Value: []byte(m.Listing.ShortName(p.File))}
+	reg.Document.Name = topics.Input{}.SourceName([]kgo.RecordHeader{name})
+	reg.Document.Accounts = diff.Avro(nil).Open(p.Value).AccountsHash()
 }
 
 // register imports one chunk. A dry run has stored nothing, so it puts the earlier documents with
