@@ -8,31 +8,27 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// goLive ends with a consumer that gets nothing of what the old route has processed.
-func goLive(term *terminal) {
+// observeFirst ends with a consumer that gets nothing of what the old route has processed.
+func observeFirst(term *terminal) {
 	t := term.t
 	term.copySamples("archive")
 	term.run("createdb -U me dedup && dedup init raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
-	term.open("go-live")
-	term.follow("dedup try")
-	term.followExit(1, "dedup import")
-	term.follow("mkdir")
-	watcher := term.background("", term.find("dedup send in").line)
-	term.followAll("sed", "cp archive")
-	term.await("1-invoice.edi\nnew.edi", "ls done/sent/*/*")
-	term.delivered("clean.edi", 0)
+	term.run("dedup import --documents archive/1-invoice.edi archive/2-batch.edi --scope acme:as2")
+	term.run("sed s/INV-41/INV-44/ archive/1-invoice.edi > new.edi && sed s/INV-44/INV-45/ new.edi > next.edi")
 
+	term.open("observe")
 	term.followAll("cp dedup.yaml", "echo", "dedup config activate", "dedup run", "dedup config flow")
+	term.run("dedup send archive/1-invoice.edi new.edi --scope acme:sftp -c observe.yaml")
 	term.await("exit 0", "dedup doctor --drained -c observe.yaml ; echo exit $?")
 	term.delivered("clean.edi", 2)
-	term.followAll("dedup report", "dedup doctor")
 	term.says("1-invoice.edi", "dedup explain INV-41")
-	term.stop()
-	for len(term.page.blocks) > 0 {
-		term.follow(term.page.blocks[0].line)
-	}
+	term.followAll("dedup report", "dedup doctor", "kafka-consumer-groups", "dedup config activate", "dedup run")
+
+	term.says("SEEN", "dedup send new.edi --scope acme:as2")
+	term.says("only observed", "dedup explain INV-44")
+	term.run("dedup reject $(dedup send next.edi --scope acme:as2 | grep -o 'raw-ingest.edi/[0-9/]*') --reason 'unknown supplier'")
+	term.says("new version", "dedup send next.edi --scope acme:as2")
 	term.run("dedup send next.edi archive/2-batch.edi --scope acme:sftp")
-	require.NoError(t, watcher.Terminate(t.Context()))
 
 	next := term.read("next.edi")
 	require.Equal(t, []string{next, next}, term.unreadByERP("clean.edi"), "the rejected invoice and its resend")

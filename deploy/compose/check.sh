@@ -1,6 +1,7 @@
 #!/bin/bash
 # Runs docker-compose.yml with the sample, restarts it and checks that nothing is
-# emitted twice. Needs Docker Compose and bin/dedup (or DEDUP_TARGET=minimal). Uses its
+# emitted twice. Then takes a tenant live with the folder profile, by the commands of
+# docs/go-live.md. Needs Docker Compose and bin/dedup (or DEDUP_TARGET=minimal). Uses its
 # own project, volumes and ports, and removes them.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -23,7 +24,9 @@ free_port() {
 }
 export DEDUP_TARGET=${DEDUP_TARGET:-binary}
 KAFKA_PORT=$(free_port) REDIS_PORT=$(free_port) POSTGRES_PORT=$(free_port) HTTP_PORT=$(free_port)
-export KAFKA_PORT REDIS_PORT POSTGRES_PORT HTTP_PORT
+FOLDER_PORT=$(free_port)
+FOLDER=$(mktemp -d)
+export KAFKA_PORT REDIS_PORT POSTGRES_PORT HTTP_PORT FOLDER_PORT FOLDER
 
 compose() { docker compose -p "$project" --profile sample "$@"; }
 
@@ -32,9 +35,10 @@ finish() {
 	trap - EXIT INT TERM
 	if [ "$code" != 0 ]; then
 		compose ps || true
-		compose logs --no-color --tail 40 || true
+		compose --profile folder logs --no-color --tail 40 || true
 	fi
-	compose down -v --remove-orphans >/dev/null 2>&1 || true
+	compose --profile folder down -v --remove-orphans >/dev/null 2>&1 || true
+	rm -rf "$FOLDER"
 	exit "$code"
 }
 trap finish EXIT
@@ -102,4 +106,24 @@ expect "duplicates, DRIFT" 2 "$(count duplicates DRIFT)"
 accounts=$(compose exec -T postgres psql -U postgres -d dedup -Atc \
 	"select string_agg(status || ' ' || n, ' ' order by status) from (select status::text, sum(count) n from dedup_hour group by 1) s")
 echo "   ledger counts: $accounts"
+
+echo "4. the tenant gamma goes live with the folder profile"
+started() { docker inspect -f '{{.State.StartedAt}}' "$(compose ps -q dedup)"; }
+invoice() { sed "s/INV-41/INV-$1/" examples/inbox/1-invoice.edi >"$FOLDER/$2/$1.edi"; } # NUMBER SUBFOLDER
+all_sent() { [ "$(find "$FOLDER/done" -path '*/sent/*.edi' | wc -l)" -eq 3 ]; }
+mkdir -p "$FOLDER"/{archive,rest/archive,in}
+invoice 51 archive
+invoice 52 rest/archive
+for number in 51 52 53; do
+	invoice "$number" in
+done
+before=$(started)
+FOLDER_USER=$(id -u) FOLDER_SCOPE=gamma:sftp COMPOSE_PROJECT_NAME=$project \
+	bash -exc "$(grep '^docker compose ' docs/go-live.md)" </dev/null
+await "the two imported invoices in duplicates" holds duplicates SEEN 10
+await "the new invoice in clean" holds clean NEW 5
+await "the files in done/sent" all_sent
+expect "clean" 5 "$(count clean NEW)"
+expect "INV-53 in clean" 1 "$(compose logs --no-color clean | grep -c ' dedup-key: .*/INV-53/')"
+expect "the filter's start, before and after" "$before" "$(started)"
 echo "compose-check: passed in $SECONDS s"

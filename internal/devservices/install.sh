@@ -54,7 +54,7 @@ need() { missing="$missing $1" formulae="$formulae $2"; } # DEBIAN HOMEBREW
 have_postgres || need postgresql postgresql
 have redis-server || need redis-server redis
 have java || need default-jre-headless openjdk
-have_jars() { [ -f "$folder/$1/$2-$kafka.jar" ]; } # SUBFOLDER ARTIFACT
+have_jars() { [ -f "$folder/$1/$2-${3:-$kafka}.jar" ]; } # SUBFOLDER ARTIFACT [VERSION]
 { have_jars libs kafka_2.13 && { [ -z "$tools" ] || have_jars mirror connect-mirror; }; } ||
 	have mvn || need maven maven
 if [ -n "$tools" ]; then
@@ -73,7 +73,11 @@ if [ -n "$tools" ]; then
 	have git || need git git
 fi
 
-[ -z "$long" ] || have kcat || need kcat kcat # for the README's examples
+if [ -n "$long" ]; then # for the guides
+	have kcat || need kcat kcat
+	have lftp || need lftp lftp
+	[ -x /usr/lib/openssh/sftp-server ] || ! have apt-get || need openssh-sftp-server openssh
+fi
 
 if [ -n "$missing" ]; then
 	if [ "$(id -u)" != 0 ] || ! have apt-get; then
@@ -114,8 +118,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # The subfolder gets its name when it is complete: an interrupted run leaves none.
-fetch_jars() { # SUBFOLDER ARTIFACT
-	! have_jars "$1" "$2" || return 0
+fetch_jars() { # SUBFOLDER ARTIFACT [GROUP VERSION]
+	! have_jars "$1" "$2" "${4:-}" || return 0
 	# slf4j-simple writes the broker's warnings to its log file; with slf4j-nop a
 	# broker that cannot start would say nothing.
 	cat >"$work/pom.xml" <<POM
@@ -126,12 +130,12 @@ fetch_jars() { # SUBFOLDER ARTIFACT
   <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>$2</artifactId><version>$kafka</version></dependency>
+    <dependency><groupId>${3:-org.apache.kafka}</groupId><artifactId>$2</artifactId><version>${4:-$kafka}</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
   </dependencies>
 </project>
 POM
-	echo "install.sh: fetching $2 $kafka by Maven"
+	echo "install.sh: fetching $2 ${4:-$kafka} by Maven"
 	mkdir -p "$folder"
 	mvn -q -B -f "$work/pom.xml" dependency:copy-dependencies -DoutputDirectory="$work/$1"
 	rm -rf "${folder:?}/$1.new" "${folder:?}/$1"
@@ -181,3 +185,4 @@ fi
 fetch_jars libs kafka_2.13
 [ -z "$tools" ] || fetch_jars mirror connect-mirror
 [ -z "$long" ] || fetch_jars tools kafka-tools
+[ -z "$long" ] || fetch_jars openas2 openas2-server net.sf.openas2 2.10.1
