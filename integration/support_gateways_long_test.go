@@ -78,8 +78,8 @@ func (term *terminal) startOpenAS2(recipients ...string) string {
 	term.write("config.xml", openAS2Config, "PORT", port, "STORAGE", storage)
 	term.run("keytool -J-Dkeystore.pkcs12.legacy -genkeypair -keyalg RSA -dname CN=hub -keystore keys.p12 -storepass unused")
 
-	// Several jars have javax.activation, and those with only its API cannot write a receipt.
-	classes := jars + "/activation-1.1.1.jar:" + jars + "/*"
+	// Unless JavaMail comes first, its content handlers may not be found, and no receipt is written.
+	classes := jars + "/javax.mail-1.6.1.jar:" + jars + "/*"
 	server := term.background("", "java -cp '"+classes+"' org.openas2.app.OpenAS2Server "+term.folder+"/config.xml")
 	require.NoError(term.t, server.Until(term.t.Context(), func() bool { return strings.Contains(server.Log(), " started.") }))
 	return "http://" + address
