@@ -81,6 +81,7 @@ func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
 func (s *server) open(ctx context.Context, b *explain.Payload) *diff.Document {
 	defer records.EndTurn(ctx)
 	document := s.avro(ctx).Open(b.Value)
+	document.Types = s.cfg.Flows.Set.Types(b.Scope)
 	b.Value = nil
 	return document
 }

@@ -65,6 +65,7 @@ func (s *server) evidence(ctx context.Context, in *explainInput) (*evidenceOutpu
 	reading, cancel := context.WithTimeout(ctx, evidenceTime)
 	defer cancel()
 	source.Reader, source.SeesReplays, source.Now, source.Avro = actor(c), c.AllTenants(), time.Now(), s.avro(reading)
+	source.Rules = s.cfg.Flows.Set
 	source.Content = func(a *explain.Arrival) ([]byte, string) { return s.evidenceContent(reading, a, source.Events) }
 	source.File = func(e *ledger.Event) *split.Source { return s.inspector.SourceOf(reading, e) }
 	html, complete, err := evidence.Write(source)

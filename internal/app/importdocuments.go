@@ -34,7 +34,7 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 			return nil, ExplainPostgres(cfg.Postgres, err)
 		}
 		report, err := try.Import(ctx, &try.ImportOptions{
-			FileOptions: from, From: o.Name, DryRun: o.DryRun,
+			FileOptions: from, From: o.Name, DryRun: o.DryRun, Types: set.Types(from.Scope.String()),
 			Decode: func(ctx context.Context, recs []*kgo.Record, origins []ledger.Origin) ([]ledger.Registration, error) {
 				return e.Topic(setup.FilesTopic).Registrations(ctx, l, recs, origins)
 			},

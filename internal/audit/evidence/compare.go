@@ -24,6 +24,7 @@ func (v *version) content(s *Source) (*diff.Document, string) {
 	if !v.read {
 		payload, why := s.Content(v.first)
 		v.document, v.why, v.read = s.Avro.Open(payload), why, true
+		v.document.Types = s.Rules.Types(v.first.Scope.String())
 	}
 	return v.document, v.why
 }

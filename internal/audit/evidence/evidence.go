@@ -14,6 +14,7 @@ import (
 	"dedupledger/internal/payload/diff"
 	"dedupledger/internal/payload/split"
 	"dedupledger/internal/review"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
 
@@ -38,7 +39,8 @@ type Source struct {
 	// The payload is dropped before the next call.
 	Content func(*explain.Arrival) (payload []byte, why string)
 	Avro    diff.Avro
-	Reader  string // who asked
+	Rules   *rules.Set // for the accounts of declared types; it may be nil
+	Reader  string     // who asked
 	Now     time.Time
 }
 

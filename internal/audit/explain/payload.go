@@ -15,6 +15,7 @@ import (
 // Payload is a record's original value and where it was read.
 type Payload struct {
 	Key    ledger.Key // for the audit event; Key.Key may be empty
+	Scope  string     // its tenant:flow
 	Value  []byte
 	SHA256 [32]byte
 	From   topics.RecordAddress
@@ -49,7 +50,7 @@ func (in *Inspector) outputPayload(ctx context.Context, tenants ledger.Tenants, 
 	if err != nil {
 		return nil, err
 	}
-	b := &Payload{Key: in.auditKey(out.Scope, out.Key), SHA256: out.PayloadSHA256, raw: rawPlace(&out)}
+	b := &Payload{Key: in.auditKey(out.Scope, out.Key), Scope: out.Scope.String(), SHA256: out.PayloadSHA256, raw: rawPlace(&out)}
 	if !out.Reference && sha256.Sum256(rec.Value) == out.PayloadSHA256 {
 		b.Value, b.From = rec.Value, placeOfRecord(rec)
 		return b, nil
@@ -93,7 +94,7 @@ func (in *Inspector) rawPayload(tenants ledger.Tenants, rec *records.Record) (*P
 	if scope, _ := topics.ParseScope(reg.Account); !maySee(tenants, scope) {
 		return nil, ErrHidden
 	}
-	b := &Payload{Key: ledger.Key{Scope: reg.Account}, Value: rec.Value, SHA256: reg.PayloadSHA256, From: placeOfRecord(rec)}
+	b := &Payload{Key: ledger.Key{Scope: reg.Account}, Scope: reg.Account, Value: rec.Value, SHA256: reg.PayloadSHA256, From: placeOfRecord(rec)}
 	b.raw = ledger.RecordAddress{Topic: rec.TopicID.String(), Partition: rec.Partition, Offset: rec.Offset}
 	if len(reg.Keys) > 0 {
 		b.Key = ledger.Key{Scope: reg.Keys[0].Scope, Key: reg.Keys[0].Key}

@@ -119,7 +119,7 @@ func (p *Report) Summary() string {
 			ledger.ReasonSameBody:      "Only this copy's envelope or batch number differs.",
 		}[x.Reason], "This copy's file differs.")
 	}
-	return strings.TrimSpace("A message with the same number was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + difference + " " + Fate(x)) + heldByObserved(x)
+	return strings.TrimSpace("A message with the same number was accepted on "+plainTime(x.RowFirstSeenAt)+". "+difference+" "+Fate(x)) + heldByObserved(x)
 }
 
 // NextStep is what a reviewer should do with an open item. Settled, if set, says why that is to dismiss it.

@@ -60,7 +60,7 @@ func (in *Inspector) Retrieve(ctx context.Context, a *Arrival, events []ledger.E
 		return nil, ExpiredError("Only its hash was registered, and no copy with that hash passed through Kafka.")
 	}
 	found := func(rec *records.Record) (*Payload, error) {
-		return &Payload{Key: a.Key, Value: rec.Value, SHA256: a.SHA256, From: placeOfRecord(rec), arrival: a, record: asProduced(rec)}, nil
+		return &Payload{Key: a.Key, Scope: a.Scope.String(), Value: rec.Value, SHA256: a.SHA256, From: placeOfRecord(rec), arrival: a, record: asProduced(rec)}, nil
 	}
 	for _, c := range copies[:min(len(copies), 2)] {
 		rec, err := in.read(ctx, topics.RecordAddress{Topic: c.Origin.Topic.String(), Partition: c.Origin.Partition, Offset: c.Origin.Offset})

@@ -13,6 +13,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/command/files"
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/diff"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -27,6 +28,7 @@ type ImportOptions struct {
 	*FileOptions
 	From   string // the origin's client
 	DryRun bool
+	Types  *doctype.Catalog // of the flow
 	// Decode chooses keys as the filter does. It is called concurrently.
 	Decode func(context.Context, []*kgo.Record, []ledger.Origin) ([]ledger.Registration, error)
 	// Register is cold.Ledger.ImportDocuments.
@@ -99,7 +101,7 @@ func (m *fileImport) describe(p *piece, reg *ledger.Registration) {
 	}
 	name := kgo.RecordHeader{Key: topics.HeaderFileName, Value: []byte(m.Listing.ShortName(p.File))}
 	reg.Document.Name = topics.Input{}.SourceName([]kgo.RecordHeader{name})
-	reg.Document.Accounts = diff.Avro(nil).Open(p.Value).AccountsHash()
+	reg.Document.Accounts = diff.AccountsHash(p.Value, m.Types)
 }
 
 // register imports one chunk. A dry run has stored nothing, so it puts the earlier documents with

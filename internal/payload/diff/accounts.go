@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/doctype"
+	"dedupledger/internal/payload/edi"
 )
 
 // This file checks the accounts of a document whose payload is not stored, such as an imported one.
@@ -21,7 +23,7 @@ type accountsHash struct {
 	kind   string // only documents of one kind share fields
 	fields string // those that say where money goes, with their places
 	ibans  string // for a copy of another kind
-	files  string // PDF pages and embedded files, which may show another account
+	files  string // PDF pages, attachments and a mail's text, which may show another account
 }
 
 func (h accountsHash) String() string {
@@ -37,8 +39,16 @@ func parseAccountsHash(text string) (accountsHash, bool) {
 }
 
 // AccountsHash returns what CheckAccounts needs of an original, in at most 80 characters. It
-// returns "" if the document's accounts cannot be read.
-func (d *Document) AccountsHash() string {
+// returns "" if the payload's accounts cannot be read.
+func AccountsHash(payload []byte, types *doctype.Catalog) string {
+	d := &Document{}
+	if shorter, isEDI := withoutLineItems(payload); isEDI {
+		d.inner, d.why = readable(shorter)
+	} else {
+		d = Avro(nil).Open(payload)
+	}
+	d.Types = types
+
 	t := d.accountsTree()
 	if t == nil {
 		return ""
@@ -80,7 +90,7 @@ func (d *Document) accountsTree() *tree {
 	if d.why != "" {
 		return nil
 	}
-	t := parse(d.inner)
+	t := parseWith(d.inner, d.Types)
 	if t == nil {
 		t = lineTree(format(d.inner))
 	}
@@ -95,6 +105,9 @@ func (d *Document) hashAccounts(t *tree) accountsHash {
 	found.collect(step{node: &t.root})
 	if d.pdf != (supplements{}) {
 		found.files = append(found.files, d.pdf.pages, d.pdf.attachments)
+	}
+	for _, c := range d.companions {
+		found.files = append(found.files, string(c.sum[:]), c.pdf.pages, c.pdf.attachments)
 	}
 
 	// Equal fields and files mean "unchanged", so their hashes are long enough not to be forged.
@@ -136,21 +149,66 @@ func (a *accountFields) collect(s step) {
 	}
 
 	for _, child := range s.children {
+		if child.kind == loop { // it is no field, and withoutLineItems may have removed its start
+			a.collect(step{node: child})
+			continue
+		}
 		a.path = append(a.path, child.name)
 		a.collect(s.below(step{node: child}))
 		a.path = a.path[:len(a.path)-1]
 	}
 }
 
-// mayHoldAccount spares most values the slow search: an account in a text has letters and digits.
+// mayHoldAccount spares most values the slow search. An IBAN, or a number that a note calls an
+// account, has letters and then digits.
 func mayHoldAccount(text string) bool {
 	var letters, digits int
-	for _, c := range []byte(text) {
-		if isLetter(c) {
+	for i := range len(text) {
+		if isLetter(text[i]) {
 			letters++
-		} else if isDigit(c) {
+		} else if letters >= 2 && isDigit(text[i]) {
 			digits++
 		}
 	}
-	return letters >= 2 && digits >= 2
+	return digits >= 2 && len(text) >= len("giro123456")
+}
+
+// withoutLineItems removes the segments of a bare interchange that add nothing to its hash. They
+// are most of an invoice, and parsing them would take most of an import's time.
+func withoutLineItems(payload []byte) (shorter []byte, isEDI bool) {
+	if start := string(payload[:min(len(payload), 3)]); start != "ISA" && start != "UNA" && start != "UNB" {
+		return nil, false
+	}
+	const longestHeader = 256
+	for header := range edi.Segments(string(payload[:min(len(payload), longestHeader)])) {
+		whole := true // the last terminator has no release character before it
+		for segment := range strings.SplitAfterSeq(string(payload), header.Terminator) {
+			values := strings.TrimSuffix(segment, header.Terminator)
+			starts := whole
+			whole = values != "" && (isLetter(values[len(values)-1]) || isDigit(values[len(values)-1]))
+			if !starts || !whole || !isPlainLineItem(values, header.Separator) {
+				shorter = append(shorter, segment...)
+			}
+		}
+		return shorter, true //nolint:staticcheck // SA4004: the first segment has the separators
+	}
+	return nil, false
+}
+
+func isPlainLineItem(segment, separator string) bool {
+	tag, elements, _ := strings.Cut(segment, separator)
+	switch strings.TrimLeft(tag, "\r\n") {
+	case "IT1", "PO1", "PO4", "PID", "SAC", "TXI", "LIN", "PIA", "IMD", "QTY", "PRI", "MOA", "TAX", "DTM":
+	default:
+		return false
+	}
+	if len(segment) >= minEmbedded || strings.Contains(segment, "?") {
+		return false // an embedded file, or a released separator
+	}
+	for element := range strings.SplitSeq(elements, separator) {
+		if mayHoldAccount(element) {
+			return false
+		}
+	}
+	return true
 }
