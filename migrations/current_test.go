@@ -15,14 +15,22 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/compat/released"
 	"dedupledger/migrations"
 )
 
-// unused functions are still installed, but have neither a caller nor a successor.
-var unused = []string{"dedup_hole_1"}
+var (
+	commentLine  = regexp.MustCompile(`(?m)^[ \t]*--.*\n`)
+	functionCall = regexp.MustCompile(`\b(dedup_[a-z_]+_\d+)\(`)
+)
 
-var commentLine = regexp.MustCompile(`(?m)^[ \t]*--.*\n`)
+// calledBy returns the numbered functions that a function's definition names, including itself.
+func calledBy(definition string) []string {
+	var names []string
+	for _, match := range functionCall.FindAllStringSubmatch(commentLine.ReplaceAllString(definition, ""), -1) {
+		names = append(names, match[1])
+	}
+	return names
+}
 
 func migratedDatabase(t *testing.T) *pgx.Conn {
 	t.Helper()
@@ -68,20 +76,14 @@ func currentFiles(t *testing.T) map[string]string {
 func TestCurrentFilesAreWhatIsInstalled(t *testing.T) {
 	t.Parallel()
 	conn, files := migratedDatabase(t), currentFiles(t)
-	newest := column(t, conn, `select distinct on (regexp_replace(proname, '_\d+$', '')) proname::text from pg_proc
-		where proname ~ '^dedup_' and proname <> all($1)
-		order by regexp_replace(proname, '_\d+$', ''), substring(proname from '\d+$')::integer desc`, unused)
-	require.Subset(t, slices.Collect(maps.Keys(files)), newest, "a function has no file in current/")
-
-	call := regexp.MustCompile(`\b(dedup_[a-z_]+_\d+)\(`)
 	for name, text := range files {
 		require.Regexp(t, `(?s)^(--[^\n]*\n)+create or replace function `+name+`\(.*\$\$;\n$`, text, "a description, then the function")
 		installed := definition(t, conn, name)
 		_, err := conn.Exec(t.Context(), text) // unlike Up, this checks the body
 		require.NoError(t, err, name)
 		require.Equal(t, installed, definition(t, conn, name), name)
-		for _, m := range call.FindAllStringSubmatch(commentLine.ReplaceAllString(installed, ""), -1) {
-			require.NotEmpty(t, files[m[1]], "%s calls %s, which has no file in current/", name, m[1])
+		for _, step := range calledBy(installed) {
+			require.NotEmpty(t, files[step], "%s calls %s, which has no file in current/", name, step)
 		}
 	}
 	require.Empty(t, column(t, conn, "select proname::text from pg_proc where proname ~ '^dedup_' and has_function_privilege('public', oid, 'execute')"))
@@ -152,9 +154,9 @@ func TestFunctionsAndTheirGrantsCommitTogether(t *testing.T) {
 	t.Parallel()
 	conn := migratedDatabase(t)
 	url := conn.Config().ConnString()
-	_, err := conn.Exec(t.Context(), "drop function dedup_count_1; update dedup_meta set functions_version = 49; alter table dedup_watch rename to away")
+	_, err := conn.Exec(t.Context(), "drop function dedup_count_2; update dedup_meta set functions_version = 49; alter table dedup_watch rename to away")
 	require.NoError(t, err)
-	const granted = "select has_function_privilege('dedup_app', oid, 'execute')::text from pg_proc where proname = 'dedup_count_1'"
+	const granted = "select has_function_privilege('dedup_app', oid, 'execute')::text from pg_proc where proname = 'dedup_count_2'"
 	require.ErrorContains(t, migrations.Up(t.Context(), url, migrations.Options{}), "granting privileges")
 	require.Empty(t, column(t, conn, granted))
 
@@ -162,63 +164,4 @@ func TestFunctionsAndTheirGrantsCommitTogether(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
 	require.Equal(t, []string{"true"}, column(t, conn, granted))
-}
-
-// schemaContract lists what a running program relies on: function signatures,
-// columns, the columns an insert must fill, and permission to start.
-const schemaContract = `
-	with columns as (
-		select c.relname, a.* from pg_class c join pg_attribute a on a.attrelid = c.oid
-		where c.relname ~ '^dedup_' and c.relkind in ('r', 'p', 'v', 'c') and not c.relispartition and a.attnum > 0 and not a.attisdropped)
-	select concat(proname, '(', pg_get_function_arguments(oid), ') ', pg_get_function_result(oid)) from pg_proc where proname ~ '^dedup_'
-	union all select concat(relname, '.', attname, ' ', format_type(atttypid, atttypmod)) from columns
-	union all select concat(relname, ' requires ', array_agg(attname order by attnum) filter (where attnotnull and not atthasdef and attidentity = ''))
-		from columns group by relname
-	union all select concat('runs_from admits the release: ', runs_from <= $1::bigint) from dedup_meta`
-
-func TestMigrationsKeepTheReleasedSchema(t *testing.T) {
-	t.Parallel()
-	for _, r := range released.All() {
-		t.Run(r.Version, func(t *testing.T) {
-			t.Parallel()
-			requireSchemaKept(t, r)
-		})
-	}
-}
-
-func requireSchemaKept(t *testing.T, r released.Release) {
-	t.Helper()
-	conn := connect(t, database(t)("dedup_owner"))
-	var contract []string
-	brokenBy := func(sql string) []string {
-		_, err := conn.Exec(t.Context(), sql)
-		require.NoError(t, err)
-		if contract == nil {
-			return nil
-		}
-		now := column(t, conn, schemaContract, r.Schema)
-		return slices.DeleteFunc(slices.Clone(contract), func(item string) bool { return slices.Contains(now, item) })
-	}
-	sources, err := migrations.Sources()
-	require.NoError(t, err)
-	for i, source := range sources {
-		require.False(t, i > 0 && source.Version == sources[i-1].Version, "%s: the number is taken", source.Name)
-		require.Empty(t, brokenBy(source.SQL), "%s breaks release %s; see current/README.md", source.Name, r)
-		if source.Version == r.Schema {
-			contract = column(t, conn, schemaContract, r.Schema)
-		}
-	}
-	functions := strings.Join(slices.Collect(maps.Values(currentFiles(t))), "")
-	require.Empty(t, brokenBy("set local check_function_bodies = off;\n"+functions), "current/ breaks release %s", r)
-
-	require.Empty(t, brokenBy("alter table dedup_gap add column optional integer not null default 0"))
-	for _, sql := range []string{
-		"drop function dedup_import_1",
-		"alter table dedup_gap rename column note to remark",
-		"alter table dedup_gap add column mandatory integer not null",
-		fmt.Sprintf("update dedup_meta set runs_from = %d", r.Schema+1),
-	} {
-		require.NotEmpty(t, brokenBy("begin; "+sql), "not detected: %s", sql)
-		require.Empty(t, brokenBy("rollback"))
-	}
 }

@@ -17,6 +17,9 @@ const functionsSince = 50
 
 const functionsVersionSQL = "select functions_version from public.dedup_meta"
 
+// The after.sql of every release takes this lock before it alters a function.
+const lockFunctionsSQL = "select pg_advisory_xact_lock(hashtext('dedup_grants'))"
+
 // numbered matches the functions that after.sql grants to dedup_app. Only the owner may call the others.
 var numbered = regexp.MustCompile(`_\d+$`)
 
@@ -69,8 +72,7 @@ func finish(ctx context.Context, db *sql.DB, log *slog.Logger) error {
 
 // installFunctions leaves the functions of this or a newer program alone.
 func installFunctions(ctx context.Context, tx *sql.Tx) (installed bool, err error) {
-	// The after.sql of every release takes this lock before it alters a function.
-	if _, err := tx.ExecContext(ctx, "select pg_advisory_xact_lock(hashtext('dedup_grants'))"); err != nil {
+	if _, err := tx.ExecContext(ctx, lockFunctionsSQL); err != nil {
 		return false, err
 	}
 	var have int64

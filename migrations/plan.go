@@ -51,7 +51,7 @@ func Plan(ctx context.Context, url string) ([]Planned, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, Planned{functionsName, parts})
+		all = append(all, Planned{functionsName, append(parts, retiredStatement())})
 	}
 	last, _, err := annotated(after)
 	if err != nil {

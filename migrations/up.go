@@ -45,8 +45,8 @@ const (
 )
 
 // Up applies the pending migrations, each in its own transaction. It then builds the online
-// indexes, installs the functions, grants privileges and creates the next month partitions.
-// Concurrent calls are safe. url is a connection string for the schema's owner.
+// indexes, installs the functions, grants privileges, creates the next month partitions and drops
+// unused functions. Concurrent calls are safe. url is a connection string for the schema's owner.
 func Up(ctx context.Context, url string, o Options) error {
 	o = o.withDefaults()
 	u := upgrade{url: url, options: o}
@@ -118,8 +118,13 @@ func (u *upgrade) attempt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := buildIndexes(ctx, db, o.Logger, len(applied) > 0 && applied[0].Source.Version == 1); err != nil {
+
+	newLedger := len(applied) > 0 && applied[0].Source.Version == 1
+	if err := buildIndexes(ctx, db, o.Logger, newLedger); err != nil {
 		return fmt.Errorf("building indexes (the schema is usable; run `dedup migrate up` again to finish): %w", err)
+	}
+	if err := dropRetired(ctx, db, o, newLedger); err != nil {
+		return fmt.Errorf("dropping unused functions (the schema is usable; run `dedup migrate up` again to finish): %w", err)
 	}
 	return nil
 }

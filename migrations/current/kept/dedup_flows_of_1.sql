@@ -1,4 +1,4 @@
--- Reads p_on_drift and p_revised of dedup_on_drift_3 from the lines of releases 0.3.0 and 0.4.0,
+-- Reads p_on_drift and p_revised of dedup_register_7 from the lines of releases 0.3.0 and 0.4.0,
 -- which send them as the reason of a line with a key.
 create or replace function dedup_flows_of_1(p_lines dedup_line_1[], out on_drift text[], out revised boolean[])
 language plpgsql immutable

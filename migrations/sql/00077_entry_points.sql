@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 2606561adf2aa072
