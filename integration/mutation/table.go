@@ -704,7 +704,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	{
 		name:    "an imported window counts from the import",
 		file:    "migrations/current/import/dedup_import_1.sql",
-		changes: []change{{`x.first, x.first, x.first + make_interval(secs => x.win), 3,`, `x.first, x.first, clock_timestamp() + make_interval(secs => x.win), 3,`}},
+		changes: []change{{`x.first, x.first, x.first + make_interval(secs => x.win),`, `x.first, x.first, clock_timestamp() + make_interval(secs => x.win),`}},
 		in:      cold, test: "TestImport", says: `Not equal`,
 	},
 	{
@@ -794,7 +794,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	{
 		name:    "any record takes over what a caller has registered",
 		file:    "migrations/current/register/dedup_takeover_3.sql",
-		changes: []change{{`          and d.origin_gate = 2 and d.origin_client || '/' || d.origin_attempt = x.attempt;`, `          and d.origin_gate = 2;`}},
+		changes: []change{{` and d.origin_client || '/' || d.origin_attempt = x.attempt;`, `;`}},
 		in:      cold, test: "TestTakeover", says: `Not equal`,
 	},
 	{

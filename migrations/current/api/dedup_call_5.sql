@@ -27,7 +27,7 @@ declare
 begin
     if true = any(l_named) then
         -- A retry is answered even if its scope now belongs to Kafka.
-        select s.windows into v_windows from dedup_lock_scopes_1(3::smallint, p_scopes, null, null) s;
+        select s.windows into v_windows from dedup_lock_scopes_1(dedup_gate_any_1(), p_scopes, null, null) s;
         at := clock_timestamp();
         if p_documents then
             perform dedup_check_attempts_1(at, p_lines, v_windows, l_named);

@@ -34,7 +34,8 @@ begin
 
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_gate, scope, key, payload_sha256, canonical_sha256,
                               hash_mode, source_service, flow, origin_client, origin_attempt, document_kind, envelope, source_name)
-    values (p_h, v_at, v_at, v_at + make_interval(secs => p_window), 1, 2, p_scope, p_key, p_payload, p_canonical,
+    values (p_h, v_at, v_at, v_at + make_interval(secs => p_window), 1, dedup_gate_api_1(),
+            p_scope, p_key, p_payload, p_canonical,
             coalesce(p_mode, 'raw'), p_source, split_part(p_account, ':', 2), p_client, p_attempt, p_kind,
             nullif(split_part(p_envelope, '|', 1), ''), nullif(split_part(p_envelope, '|', 2), ''));
     insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)

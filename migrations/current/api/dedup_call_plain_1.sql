@@ -36,7 +36,7 @@ begin
         raise exception 'dedup_call_plain_1 works under read committed only, not %', current_setting('transaction_isolation')
             using errcode = 'DL001';
     end if;
-    select s.max_window into v_window from dedup_scope s where s.scope = p_scope and s.gate = 2
+    select s.max_window into v_window from dedup_scope s where s.scope = p_scope and s.gate = dedup_gate_api_1()
     for no key update /* the scope lock */;
     if not found or v_window < p_window then
         return null;
@@ -61,7 +61,7 @@ begin
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_gate,
                               scope, key, payload_sha256, canonical_sha256, hash_mode, source_service, flow,
                               origin_client, origin_attempt)
-    values (p_h, v_at, v_at, v_at + make_interval(secs => p_window), 1, 2,
+    values (p_h, v_at, v_at, v_at + make_interval(secs => p_window), 1, dedup_gate_api_1(),
             p_scope, p_key, p_payload, p_canonical, coalesce(p_mode, 'raw'), p_source, split_part(p_account, ':', 2),
             p_client, p_attempt);
     insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)

@@ -1,4 +1,4 @@
--- Returns 2, the API's ingress number, or raises DL004 if dedup_behind_1(p_scopes,
+-- Returns the API's ingress, or raises DL004 if dedup_behind_1(p_scopes,
 -- p_entry) reports a scope. Used as an argument of a registration, it runs that
 -- check first and in the same statement.
 create or replace function dedup_caller_1(p_scopes text[], p_entry text[]) returns smallint
@@ -9,11 +9,11 @@ declare
     v_server constant text := dedup_server_1();
 begin
     if not exists (select from dedup_position p where p.known_by < v_server or p.known_by > v_server) then
-        return 2; -- as a rule
+        return dedup_gate_api_1(); -- as a rule
     end if;
     if cardinality(dedup_behind_1(p_scopes, p_entry)) > 0 then
         raise exception 'Kafka may have committed what is not learned yet' using errcode = 'DL004';
     end if;
-    return 2;
+    return dedup_gate_api_1();
 end
 $$;

@@ -19,7 +19,7 @@ begin
                   select (e.event).origin_gate, (e.event).origin_client, (e.event).origin_attempt, (e.event).payload_sha256,
                          case when e.status = 'SEEN' then d.canonical_sha256 else (e.event).canonical_sha256 end
                   from dedup_row_events_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) e) sent
-    where p_named[k.line] and sent.origin_gate = 2 and sent.origin_client = l.client and sent.origin_attempt = l.attempt
+    where p_named[k.line] and sent.origin_gate = dedup_gate_api_1() and sent.origin_client = l.client and sent.origin_attempt = l.attempt
     group by k.line having bool_or(sent.payload_sha256 = l.payload or l.mode <> 'raw' and sent.canonical_sha256 = l.canonical) is not true limit 1;
     if found then
         raise exception 'the attempt has sent this document with other content' using errcode = '22DL1', detail = v_line;

@@ -42,7 +42,8 @@ begin
             using errcode = 'DL001';
     end if;
     -- Insert missing scopes before locking, in sorted order, to avoid deadlocks.
-    insert into dedup_scope (scope, gate) select s, 2 from unnest(v_scopes) s order by s collate "C" on conflict do nothing;
+    insert into dedup_scope (scope, gate)
+    select s, dedup_gate_api_1() from unnest(v_scopes) s order by s collate "C" on conflict do nothing;
     select count(*), max(x.max_window) into v_locked, v_window
     from (select s.max_window from dedup_scope s where s.scope = any(v_scopes) order by s.scope
           for no key update /* the scope lock */) x;
@@ -58,7 +59,7 @@ begin
                     when r.own then 2
                     when (select true from dedup_sighting s
                           where s.scope = x.scope and s.key = x.key and s.seen_at >= x.first - interval '1 second'
-                            and s.origin_gate = 2 and s.origin_client = x.client and s.origin_attempt = x.attempt limit 1) then 2
+                            and s.origin_gate = dedup_gate_api_1() and s.origin_client = x.client and s.origin_attempt = x.attempt limit 1) then 2
                     when r.ends > at or r.ends >= x.expires then 3
                     else 1 end::smallint as state
         from (select generate_subscripts(l_h, 1) i, unnest(l_scope) scope, unnest(l_h) h, unnest(l_key) key, unnest(l_first) first,
@@ -66,7 +67,7 @@ begin
              lateral (select count(*) as rows, bool_or(o.own and (o.meets or o.expires_at = x.expires)) as own,
                              max(o.ends) filter (where o.meets) as ends
                       from (select d.expires_at, least(d.closed_at, d.expires_at) as ends,
-                                   d.origin_gate = 2 and d.origin_client = x.client and d.origin_attempt = x.attempt as own,
+                                   d.origin_gate = dedup_gate_api_1() and d.origin_client = x.client and d.origin_attempt = x.attempt as own,
                                    greatest(d.first_seen_at, x.first) < least(d.closed_at, d.expires_at, x.expires) as meets
                             from dedup_ledger d
                             where d.h = x.h and d.first_seen_at >= v_from and d.key = x.key and d.scope = x.scope) o) r)
@@ -85,7 +86,9 @@ begin
 
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, closed_at, closed_by, origin_offset, origin_gate,
                               scope, key, payload_sha256, hash_mode, source_service, flow, origin_client, origin_attempt)
-    select x.h, x.first, x.first, x.expires, case x.state when 3 then x.first end, case x.state when 3 then 'fast.doubled' end, 1, 2,
+    select x.h, x.first, x.first, x.expires,
+           case x.state when 3 then x.first end, case x.state when 3 then 'fast.doubled' end,
+           1, dedup_gate_api_1(),
            x.scope, x.key, x.payload, 'raw', x.source, split_part(x.account, ':', 2), x.client, x.attempt
     from (select unnest(l_h) h, unnest(v_begins) first, unnest(l_expires) expires, unnest(l_scope) scope, unnest(l_key) key,
                  unnest(l_payload) payload, unnest(l_source) source, unnest(l_account) account, unnest(l_client) client,
@@ -111,7 +114,7 @@ begin
     from (select generate_subscripts(l_h, 1) i, unnest(l_scope) scope, unnest(l_h) h, unnest(l_key) key) x
     left join lateral (select d.* from dedup_ledger d
                        where d.h = x.h and d.first_seen_at >= v_from and d.key = x.key and d.scope = x.scope
-                         and d.closed_at is null and d.expires_at > at and d.origin_gate <> 1
+                         and d.closed_at is null and d.expires_at > at and d.origin_gate <> dedup_gate_kafka_1()
                        order by d.first_seen_at desc limit 1) l on true;
 end
 $$;

@@ -22,7 +22,7 @@ declare
 begin
     select s.gate, now() - make_interval(secs => s.max_window) - interval '1 hour' into v_gate, v_from
     from dedup_scope s where s.scope = p_scope;
-    if p_both or v_gate is distinct from 2 then
+    if p_both or v_gate is distinct from dedup_gate_api_1() then
         perform dedup_caller_1(array[p_scope], array['both']);
     end if;
     return query

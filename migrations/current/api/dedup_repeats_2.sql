@@ -112,7 +112,7 @@ begin
                                 payload_sha256, source_service, flow, origin_client, origin_attempt, retry_number)
     select v_seen[c.i], r_first[c.nr], nullif(v_key[c.nr], r_key[c.nr]),
            case when v_key[c.nr] <> r_key[c.nr] then r_key[c.nr] end, case when v_key[c.nr] <> r_key[c.nr] then 'alias' end,
-           c.i, 2, p_scopes[r_scope[c.nr]], r_key[c.nr], 'SEEN', r_payload[c.nr],
+           c.i, dedup_gate_api_1(), p_scopes[r_scope[c.nr]], r_key[c.nr], 'SEEN', r_payload[c.nr],
            l_source[c.i], split_part(p_accounts[l_account[c.i]], ':', 2), l_client[c.i], l_attempt[c.i],
            c.ordinal + v_retry[c.nr]
     from (select y.i, y.nr, sum(y.n) over (partition by v_place[y.nr], r_first[y.nr], case when v_place[y.nr] is null then y.nr end order by y.i) as ordinal

@@ -19,7 +19,7 @@ begin
         from unnest(p_lines) l,
              lateral (select dedup_as_row_1(l.line, d.ctid, d) as stored, d.first_seen_at from dedup_ledger d
                       where d.h = l.h and d.first_seen_at >= v_from and d.first_seen_at < v_until and d.key = l.key and d.scope = l.scope
-                        and d.origin_gate = 2 and d.origin_client = l.client and d.origin_attempt = l.attempt
+                        and d.origin_gate = dedup_gate_api_1() and d.origin_client = l.client and d.origin_attempt = l.attempt
                         and (d.closed_at is null or d.closed_by in ('taken_over', 'learned'))
                       offset 0) x
         where p_named[l.nth] order by l.line, x.first_seen_at desc);
@@ -30,7 +30,7 @@ begin
              lateral (select s.seen_at, s.status, s.reason, s.matched, s.origin_offset, s.row_first_seen_at, coalesce(s.row_key, s.key) as row_key
                       from dedup_sighting s
                       where s.scope = l.scope and s.key = l.key and s.seen_at >= v_kept and s.status in ('SEEN', 'DRIFT')
-                        and s.origin_gate = 2 and s.origin_client = l.client and s.origin_attempt = l.attempt
+                        and s.origin_gate = dedup_gate_api_1() and s.origin_client = l.client and s.origin_attempt = l.attempt
                       offset 0) x
         where p_named[l.nth] and l.line <> all(array(select f.line from unnest(v_found) f)) order by l.line, x.seen_at desc
     loop

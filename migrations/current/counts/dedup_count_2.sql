@@ -17,11 +17,11 @@ begin
     with judged as (
         select p_lines[v.line].account, v.status, count(*) as records, sum(p_lines[v.line].bytes)::bigint as bytes,
                count(*) filter (where v.reason = 'correction') as versions, count(*) filter (where not dedup_reviewed_1(v.reason)) as unreviewed,
-               count(*) filter (where p_gate = 1 and p_observed[v.line] and v.reason is distinct from 'correction') as observed
+               count(*) filter (where p_gate = dedup_gate_kafka_1() and p_observed[v.line] and v.reason is distinct from 'correction') as observed
         from unnest(p_verdicts) v where v.fresh group by 1, 2)
     insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)
     select x.account, v_hour, x.status, sum(x.records), sum(x.bytes), sum(x.versions), sum(x.unreviewed - x.versions), sum(x.observed),
-           case when p_gate = 1 then 0 when x.status = 'NEW' then sum(x.records) else sum(x.versions) end
+           case when p_gate = dedup_gate_kafka_1() then 0 when x.status = 'NEW' then sum(x.records) else sum(x.versions) end
     from (select j.* from judged j where j.status <> 'NEW'
           union all select j.account, 'NEW', -j.records, -j.bytes, 0, 0, 0 from judged j
           union all select t.account, 'NEW', t.records, t.bytes, 0, 0, 0 from unnest(p_totals) t) x

@@ -120,7 +120,8 @@ begin
         where s.scope = x.scope and (s.max_window < x.win or s.ledger_until is not null);
         insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode,
                                   flow, origin_client)
-        select x.h, x.first, x.first, x.first + make_interval(secs => x.win), 3, x.scope, x.key, x.payload, 'raw', x.flow, p_client
+        select x.h, x.first, x.first, x.first + make_interval(secs => x.win), dedup_gate_import_1(),
+               x.scope, x.key, x.payload, 'raw', x.flow, p_client
         from (select unnest(l_h) h, unnest(l_first) first, unnest(l_window) win, unnest(l_scope) scope, unnest(l_key) key,
                      unnest(l_payload) payload, unnest(l_flow) flow, unnest(states) state) x
         where x.state = 1;

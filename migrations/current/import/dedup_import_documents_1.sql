@@ -23,7 +23,7 @@ set enable_memoize = off
 set jit = off
 as $$
 declare
-    c_import   constant smallint := 3;
+    c_import   constant smallint := dedup_gate_import_1();
     v_at       timestamptz;
     v_found    bigint[];
     v_asked    dedup_line_1[] := p_lines;

@@ -34,7 +34,7 @@ begin
         -- The consumer has rejected this version, and must still get its next copy.
         continue when v.status = 'DRIFT' and exists (
             select from dedup_rejections_1(this.scope, stored.key, v.row_first) x where x.version = coalesce(this.canonical, this.payload));
-        imported := v.hit = 0 or stored.gate = 3 and stored."offset" is not null;
+        imported := v.hit = 0 or stored.gate = dedup_gate_import_1() and stored."offset" is not null;
 
         if v.hit = 0 or latest[v.head] is not null then
             select p_lines[coalesce(latest[v.head], v.head)].payload, null::bytea as version, null::text as kind into previous;

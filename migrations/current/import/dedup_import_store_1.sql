@@ -22,7 +22,7 @@ begin
     for n in 1 .. cardinality(p_verdicts) loop -- only events are counted, so that a repeated import adds nothing
         p_verdicts[n].adds := false;
     end loop;
-    perform dedup_insert_rows_3(3::smallint, null, p_times, null, p_lines, p_times, p_verdicts);
+    perform dedup_insert_rows_3(dedup_gate_import_1(), null, p_times, null, p_lines, p_times, p_verdicts);
 
     -- After a restore, recovery has brought back the live copies of these rows. The rows must
     -- count them, because dedup_on_drift_4 looks for a change back only after a DRIFT.
@@ -64,12 +64,12 @@ begin
                                     origin_gate, origin_offset, origin_client, origin_attempt, scope, key, flow, record_time, payload_sha256,
                                     canonical_sha256, hash_mode, aliases, document_kind, envelope, own_number, file_hash)
         select v_at, v.row_first, v.row_key, v.matched, v.status, v.reason, v_row.retry_count - v_again::integer,
-               3, greatest(l."offset", v_earlier."offset" + 1), l.client, l.attempt, l.scope, l.key, split_part(l.account, ':', 2), p_times[v.line], l.payload,
+               dedup_gate_import_1(), greatest(l."offset", v_earlier."offset" + 1), l.client, l.attempt, l.scope, l.key, split_part(l.account, ':', 2), p_times[v.line], l.payload,
                case when v.status = 'DRIFT' then l.canonical end, case when v.status = 'DRIFT' then l.mode end, case when v.status = 'DRIFT' then v_aliases[v.line] end,
                dedup_document_1(l.reason, 'kind'), dedup_document_1(l.reason, 'envelope'), dedup_document_1(l.reason, 'number'), decode(dedup_document_1(l.reason, 'file'), 'hex')
         union all
         select v_at + interval '1 microsecond', v.row_first, null, null, 'DRIFT', 'correction', v_row.retry_count,
-               3, v_row.origin_offset, v_row.origin_client, v_row.origin_attempt, l.scope, v_key, v_row.flow, v_row.record_time, v_row.payload_sha256,
+               dedup_gate_import_1(), v_row.origin_offset, v_row.origin_client, v_row.origin_attempt, l.scope, v_key, v_row.flow, v_row.record_time, v_row.payload_sha256,
                v_row.canonical_sha256, v_row.hash_mode, v.matched, v_row.document_kind, v_row.envelope, null, v_row.file_hash
         where v_again;
     end loop;

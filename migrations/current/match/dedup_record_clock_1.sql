@@ -28,7 +28,7 @@ begin
     from unnest(p_scopes, p_windows) x (scope, seconds)
     where s.scope = x.scope and x.seconds > 0 and (s.ledger_until is null or s.max_window < x.seconds);
     -- In a scope that the API used first, its fast paths insert rows without resetting ledger_until.
-    select array_agg(case when s.gate = 2 then 'infinity' else s.ledger_until end order by x.nth), array_agg(s.max_window order by x.nth)
+    select array_agg(case when s.gate = dedup_gate_api_1() then 'infinity' else s.ledger_until end order by x.nth), array_agg(s.max_window order by x.nth)
     into v_until, v_longest
     from unnest(p_scopes) with ordinality x (scope, nth) join dedup_scope s on s.scope = x.scope;
 

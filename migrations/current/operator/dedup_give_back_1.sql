@@ -25,7 +25,7 @@ declare
     d    record;
     held record;
 begin
-    perform dedup_lock_scopes_1(3::smallint, array[p_scope], null, null);
+    perform dedup_lock_scopes_1(dedup_gate_any_1(), array[p_scope], null, null);
     select r.action, r.facts into action, facts from dedup_rejections_1(p_scope, p_key, p_first) r where r.facts->>'delivery' = p_delivery;
     repeated := found;
     if repeated then
@@ -45,7 +45,7 @@ begin
       and case when e.status = 'SEEN' then coalesce(l.canonical_sha256, l.payload_sha256) else coalesce((e.event).canonical_sha256, (e.event).payload_sha256) end = d.version
       and (e.state is null and e.reason is distinct from 'correction' and (e.event).delivered_as is null or p_withdrawn and (e.event).delivered_as = 'equal')
       and (p_withdrawn or (e.event).payload_sha256 <> d.payload and (d.released or (e.seen_at, e.origin_offset) > (d.at, d."offset") or e.seen_at = d.at))
-      and (e.event).origin_gate <> 3 and not d.delivered_since
+      and (e.event).origin_gate <> dedup_gate_import_1() and not d.delivered_since
       and not exists (select from dedup_rejections_1(p_scope, p_key, p_first) r where r.payload = (e.event).payload_sha256 and not p_withdrawn)
       and not exists (select from dedup_in_gap_1(e.origin_topic, e.origin_partition, e.origin_epoch, e.origin_offset))
     order by (e.event).origin_gate, e.seen_at desc, e.origin_offset desc limit 1; -- only a Kafka record can be released

@@ -29,7 +29,7 @@ declare
     v_against record;
 begin
     if p_step = 'send' and v_release then
-        perform dedup_lock_scopes_1(3::smallint, array_agg(x.scope order by x.scope), null, array_agg(0))
+        perform dedup_lock_scopes_1(dedup_gate_any_1(), array_agg(x.scope order by x.scope), null, array_agg(0))
         from (select distinct s collate "C" as scope from unnest(array[v_scope, p_doc#>>'{document,scope}']) s where s is not null) x;
     end if;
     if p_step = 'send' then

@@ -66,7 +66,8 @@ begin
     end if;
 
     -- Scopes first, then the position, as the registration does.
-    insert into dedup_scope (scope, gate) select s, 1 from unnest(p_scopes) s order by s collate "C" on conflict do nothing;
+    insert into dedup_scope (scope, gate)
+    select s, dedup_gate_kafka_1() from unnest(p_scopes) s order by s collate "C" on conflict do nothing;
     select count(*) into v_locked
     from (select s.scope from dedup_scope s where s.scope = any(p_scopes) order by s.scope for no key update) x;
     if v_locked < coalesce(cardinality(p_scopes), 0) then

@@ -44,7 +44,7 @@ begin
                                     origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, source_service, flow, record_time,
                                     state, delivered_as, payload_sha256, canonical_sha256, hash_mode, aliases, document_kind, envelope, own_number, file_hash, source_name, sender)
         values (p_now, coalesce(o.scope, o.account), o.key, o.first_seen_at, nullif(message_key, o.key), o.matched, o.status, o.reason, substring(p_document from '^[1-9][0-9]*')::integer,
-                1, o.topic, o.partition, o.epoch, o."offset", o.source, split_part(o.account, ':', 2), o.record_time,
+                dedup_gate_kafka_1(), o.topic, o.partition, o.epoch, o."offset", o.source, split_part(o.account, ':', 2), o.record_time,
                 case when o.status = 'SEEN' then null when o.observed then 'released' else 'open' end, case when o.observed then 'observed' end,
                 o.payload, case when o.key is not null then o.canonical end, case when is_drift then coalesce(o.mode, 'raw') end,
                 case when is_drift then nullif(array_to_string(o.aliases, ' '), '') end, dedup_document_1(p_document, 'kind'), dedup_document_1(p_document, 'envelope'), dedup_document_1(p_document, 'number'), decode(dedup_document_1(p_document, 'file'), 'hex'), dedup_document_1(p_document, 'name'),
@@ -53,7 +53,7 @@ begin
         where case when r.facts->>'item' = dedup_delivery_1(o.topic, o.partition, o."offset", null)
                    then (dedup_wanted_1(o.scope, message_key, o.first_seen_at, r.payload, r.version, null)).wanted <> 'no' and not exists (
                        select from dedup_ledger d -- a copy has replaced the withdrawn row
-                       where d.h = o.h and d.scope = o.scope and d.key = o.key and d.first_seen_at > o.first_seen_at and d.origin_gate = 1
+                       where d.h = o.h and d.scope = o.scope and d.key = o.key and d.first_seen_at > o.first_seen_at and d.origin_gate = dedup_gate_kafka_1()
                          and coalesce(d.canonical_sha256, d.payload_sha256) = r.version) end;
     end if;
 end

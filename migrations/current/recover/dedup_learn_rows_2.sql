@@ -38,7 +38,7 @@ begin
                                   payload_sha256, canonical_sha256, hash_mode, closed_at, closed_by,
                                   last_seen_at, retry_count, drift_count, document_kind, envelope, file_hash, source_name)
         values (digests[n], o.scope, keys[n], case when not is_primary then o.key end, o.first_seen_at, o.expires_at, o.record_time, o.window_end,
-                1, o.topic, o.partition, o.epoch, o."offset", o.source, split_part(o.account, ':', 2),
+                dedup_gate_kafka_1(), o.topic, o.partition, o.epoch, o."offset", o.source, split_part(o.account, ':', 2),
                 o.payload, o.canonical, coalesce(o.mode, 'raw'), reopened_at, case when reopened_at is not null then 'reopened' end,
                 case when is_primary and p_retries > 0 then p_now else o.first_seen_at end,
                 case when is_primary then p_retries else 0 end, case when is_primary then p_drifts else 0 end,

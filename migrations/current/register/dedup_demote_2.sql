@@ -28,7 +28,7 @@ begin
                                     origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
                                     scope, key, payload_sha256, source_service, flow, record_time, document_kind, envelope, own_number, file_hash, source_name)
         values (p_at, x.row_first, x.row_key, x.matched, x.status, case when x.status = 'DRIFT' then 'open' end, x.reason,
-                1, x.topic, x.partition, x.epoch, x."offset", x.scope, x.key, x.payload, x.source, split_part(x.account, ':', 2),
+                dedup_gate_kafka_1(), x.topic, x.partition, x.epoch, x."offset", x.scope, x.key, x.payload, x.source, split_part(x.account, ':', 2),
                 nullif(p_times[x.line], '-infinity'), dedup_document_1(p_lines[x.line].reason, 'kind'), dedup_document_1(p_lines[x.line].reason, 'envelope'), dedup_document_1(p_lines[x.line].reason, 'number'), decode(dedup_document_1(p_lines[x.line].reason, 'file'), 'hex'), dedup_document_1(p_lines[x.line].reason, 'name'));
         perform dedup_account_1(x.account, date_trunc('hour', x.first_seen_at, 'UTC'), 'NEW', -1, -x.bytes);
         perform dedup_account_1(x.account, date_trunc('hour', p_at, 'UTC'), x.status, 1, x.bytes);

@@ -1,6 +1,6 @@
 -- Takes the scope locks: one writer per ledger scope from here to the commit.
 --
---   p_gate     ingress: 1 Kafka, 2 API; 3 neither checks nor sets a scope's ingress
+--   p_gate     the caller's ingress; dedup_gate_any_1 neither checks nor sets a scope's ingress
 --   p_scopes   ledger scopes, distinct and sorted by byte
 --   p_entry    per scope: 'both' if either ingress may write to it
 --   p_windows  per scope: the longest window about to be inserted on the ledger's clock, in seconds
@@ -14,7 +14,7 @@ create or replace function dedup_lock_scopes_1(
 language plpgsql volatile
 as $$
 declare
-    v_gate   constant smallint := nullif(p_gate, 3);
+    v_gate   constant smallint := nullif(p_gate, dedup_gate_any_1());
     v_locked text[];
     v_gates  smallint[];
     v_timed  boolean[];

@@ -67,7 +67,7 @@ declare
     v_timed       dedup_row_1[];
     v_item        integer;
 begin
-    select * into refused_scopes, v_windows from dedup_lock_scopes_1(case when v_documents then 3::smallint else p_gate end, p_scopes, p_entry, p_windows);
+    select * into refused_scopes, v_windows from dedup_lock_scopes_1(case when v_documents then dedup_gate_any_1() else p_gate end, p_scopes, p_entry, p_windows);
     if cardinality(refused_scopes) > 0 then
         return;
     end if;
@@ -139,8 +139,8 @@ begin
     end if;
     verdicts := dedup_judge_2(p_gate, at, firsts, p_lines, v_redelivered, stored, v_matches);
     if cardinality(verdicts) > 0 then
-        verdicts := dedup_on_drift_4(p_gate, p_lines, stored, verdicts, p_on_drift, p_revised, p_observed, p_reverts and p_gate = 1 or v_documents,
-                                     case when p_gate = 1 then p_times end);
+        verdicts := dedup_on_drift_4(p_gate, p_lines, stored, verdicts, p_on_drift, p_revised, p_observed, p_reverts and p_gate = dedup_gate_kafka_1() or v_documents,
+                                     case when p_gate = dedup_gate_kafka_1() then p_times end);
     end if;
     if v_redelivered is not null then
         select * into verdicts, v_moved from dedup_move_events_1(at, p_lines, v_redelivered, verdicts);
@@ -152,7 +152,7 @@ begin
     if cardinality(verdicts) > 0 then
         perform dedup_store_duplicates_3(p_gate, p_keep, at, p_lines, p_times, stored, verdicts, p_observed);
     end if;
-    if p_gate = 1 or v_documents then
+    if p_gate = dedup_gate_kafka_1() or v_documents then
         perform dedup_close_items_1(p_lines, verdicts, p_observed);
     end if;
     if cardinality(p_advances) > 1 and cardinality(verdicts) > 1 and (p_on_drift is not null or p_observed is not null) then
@@ -167,7 +167,7 @@ begin
     if cardinality(p_advances) > 0 then
         perform dedup_advance_positions_1(at, p_advances);
     end if;
-    if p_gate = 1 and cardinality(verdicts) > 0 then -- dedup_review_once has decided on the items
+    if p_gate = dedup_gate_kafka_1() and cardinality(verdicts) > 0 then -- dedup_review_once has decided on the items
         foreach v_item in array array(select v.ordinality from unnest(verdicts) with ordinality v where v.status = 'DRIFT' and dedup_reviewed_1(v.reason)) loop
             perform from (select (p_lines[verdicts[v_item].line]).*) l, dedup_sighting s
             where (s.origin_topic, s.origin_partition, s.origin_offset) = (l.topic, l.partition, l."offset") and s.state is not null;

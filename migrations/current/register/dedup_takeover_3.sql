@@ -18,7 +18,7 @@ begin
     from (select l.h, l.key, l.scope, p_takeovers[l.line] as attempt, coalesce(p_starts[l.line], p_at) as start from unnest(p_lines) l) x
     where x.attempt is not null and d.h = x.h and d.first_seen_at >= v_from and d.key = x.key and d.scope = x.scope
           and d.closed_at is null and d.expires_at > x.start
-          and d.origin_gate = 2 and d.origin_client || '/' || d.origin_attempt = x.attempt;
+          and d.origin_gate = dedup_gate_api_1() and d.origin_client || '/' || d.origin_attempt = x.attempt;
     perform from unnest(p_lines) l, dedup_return_version_1(l.scope, l.key, p_takeovers[l.nth]) where p_takeovers[l.nth] is not null;
 end
 $$;

@@ -25,7 +25,7 @@ begin
                                         origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
                                         scope, key, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode, aliases,
                                         document_kind, envelope, own_number, file_hash, source_name)
-            select p_at, v.row_first, v.row_key, v.matched, v.status, v.reason, 1, l.topic, l.partition, l.epoch, l."offset",
+            select p_at, v.row_first, v.row_key, v.matched, v.status, v.reason, dedup_gate_kafka_1(), l.topic, l.partition, l.epoch, l."offset",
                    l.scope, l.key, l.payload, l.source, split_part(l.account, ':', 2), nullif(p_times[v.line], '-infinity'), l.canonical, l.mode, v_keys[v.line],
                    dedup_document_1(l.reason, 'kind'), dedup_document_1(l.reason, 'envelope'), dedup_document_1(l.reason, 'number'), decode(dedup_document_1(l.reason, 'file'), 'hex'), dedup_document_1(l.reason, 'name')
             where v.reason = 'correction';

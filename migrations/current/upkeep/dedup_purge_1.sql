@@ -50,7 +50,7 @@ begin
                  lateral (select v_horizon - make_interval(secs => (p_after ->> (split_part(d.scope, ':', 1) || ':' || d.flow))::integer) as cutoff) c
             where d.first_seen_at >= p_month and d.first_seen_at < v_end and d.ctid >= v_from and d.ctid < v_to
               and d.expires_at < v_newest and d.expires_at < c.cutoff and d.alias_of is null
-              and (d.origin_gate <> 2 or d.first_seen_at < now() - interval '14 days')
+              and (d.origin_gate <> dedup_gate_api_1() or d.first_seen_at < now() - interval '14 days')
               and (d.origin_offset >= (v_open ->> (d.origin_topic || '/' || d.origin_partition))::bigint) is not true
               and (d.origin_topic is null or d.origin_topic <> all(array(select g.topic_id from dedup_gap g where g.acknowledged_at is null))
                    or not exists (select from dedup_gap g

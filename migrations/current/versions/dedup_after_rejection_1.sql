@@ -14,7 +14,7 @@ begin
     end if;
     return case when p_in_review or exists (
         select from dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) e
-        where e.reason = 'drift.rejected' and (e.gate = 1 or p_gate <> 1) and (e.state = 'open' or e.state = 'dismissed' and e.seen_at > p_rejected_at)
+        where e.reason = 'drift.rejected' and (e.gate = dedup_gate_kafka_1() or p_gate <> dedup_gate_kafka_1()) and (e.state = 'open' or e.state = 'dismissed' and e.seen_at > p_rejected_at)
           and not exists (select from dedup_deliveries_1(p_line.scope, p_key, p_first) d -- it could no longer be released
                           where (d.at, d."offset") > (e.seen_at, e."offset") and (not d.rejected or d.payload = e.payload and d.released))
     ) then 'drift.repeated' else 'drift.rejected' end;

@@ -59,7 +59,7 @@ begin
             end if;
             if not delivered and (v_exist or cardinality(release_modes) > 0) then -- without an equal copy, only a release can have sent it
                 delivered := exists (select from dedup_delivered_1(l.scope, v_key, v.row_first, l.payload, l.mode, l.canonical) d
-                                     where p_gate <> 1 or d.raw <> concat_ws('/', l.topic, l.partition, l."offset"));
+                                     where p_gate <> dedup_gate_kafka_1() or d.raw <> concat_ws('/', l.topic, l.partition, l."offset"));
             end if;
             replaced_at := case when delivered and v.fresh and dedup_document_1(l.reason, 'kind') is not null
                                 then dedup_reverts_1(p_lines, v.line, v_key, v.row_first, coalesce(v.matched, l.key), null) end;

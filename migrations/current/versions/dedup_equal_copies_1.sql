@@ -36,6 +36,6 @@ as $$
                  and s.origin_offset > e."offset" and s.reason = 'correction')),
            bool_or(e.item and e.payload = p_line.payload) is true
     from (select d.*, (d."offset", d.epoch, d.partition, d.topic) = (p_line."offset", p_line.epoch, p_line.partition, p_line.topic) as own,
-                 d.state is not null and d.delivered_as is distinct from 'observed' and (d.gate = 1 or p_gate <> 1) as item -- as in dedup_review_once
+                 d.state is not null and d.delivered_as is distinct from 'observed' and (d.gate = public.dedup_gate_kafka_1() or p_gate <> public.dedup_gate_kafka_1()) as item -- as in dedup_review_once
           from public.dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) d) e
 $$;

@@ -156,7 +156,7 @@ begin
                            -- An observed channel delivers the version, whatever another one has sent to review.
                            and (p_observed[verdict.line] is not true or dedup_document_1(this.reason, 'observed') is null),
             p_bytes_in_review => copies.bytes_in_review or copies.bytes_again and versions[1] = any(chunk_in_review),
-            p_has_record => p_gate = 1 or p_reverts);
+            p_has_record => p_gate = dedup_gate_kafka_1() or p_reverts);
         if wanted is not null then
             decision := dedup_after_rejection_1(
                 p_gate, this, message_key, verdict.row_first, rejected_at, p_in_review => items && chunk_in_review,

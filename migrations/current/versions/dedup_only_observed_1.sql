@@ -13,7 +13,7 @@ begin
         select from dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) e,
                     lateral (select s.flow from dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at offset 0) s
         where (e.reason = 'correction' or e.delivered_as = 'observed')
-          and (e.gate = 3 or s.flow <> all(string_to_array(dedup_document_1(p_line.reason, 'observed'), ' ')))
+          and (e.gate = dedup_gate_import_1() or s.flow <> all(string_to_array(dedup_document_1(p_line.reason, 'observed'), ' ')))
     ) and not exists (select from dedup_releases_1(p_line.scope, p_key, p_first) r where r.payload = p_line.payload or r.canonical = p_line.canonical);
 end
 $$;

@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 39d49a82f81d3f39
