@@ -136,7 +136,7 @@ func TestIsolationOfTheDatabase(t *testing.T) {
 			}
 			b.produce(t, batch...)
 			b.check(t)
-			b.requireRefusal(t, "dedup_register_7", level)
+			b.requireRefusal(t, "dedup_register_8", level)
 			b.requireRefusal(t, "dedup_reject_3", level)
 			b.requireRefusal(t, "dedup_learn_7", level)
 			f.term(t)

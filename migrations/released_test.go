@@ -28,7 +28,9 @@ const schemaContract = `
 	union all
 	select concat(relname, '.', attname, ' ', format_type(atttypid, atttypmod)) from columns
 	union all
-	select concat(relname, ' has ', count(*), ' fields') from columns where relkind = 'c' group by relname
+	select concat(relname, ' has ', count(*), ' fields') from columns
+	where relkind = 'c' and relname <> 'dedup_line_2' -- programs fill up a line with nulls
+	group by relname
 	union all
 	select concat(relname, ' requires ',
 	              array_agg(attname order by attnum) filter (where attnotnull and not atthasdef and attidentity = ''))

@@ -2,6 +2,8 @@ package cold
 
 import (
 	"encoding/binary"
+	"math"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
 )
@@ -81,6 +83,30 @@ func (c *composites) textIf(valid bool, s string) {
 func (c *composites) rawIf(valid bool, oid uint32, b []byte) {
 	if c.field(oid, len(b), valid) {
 		c.buf = append(c.buf, b...)
+	}
+}
+
+func (c *composites) bool(v bool) {
+	c.field(pgtype.BoolOID, 1, true)
+	if v {
+		c.buf = append(c.buf, 1)
+	} else {
+		c.buf = append(c.buf, 0)
+	}
+}
+
+// optionalTime adds null for the zero time.
+func (c *composites) optionalTime(t time.Time) {
+	if c.field(pgtype.TimestamptzOID, 8, !t.IsZero()) {
+		c.put64(uint64(t.UnixMicro() - epoch2000)) //nolint:gosec // two's complement is the wire format
+	}
+}
+
+// padTo adds nulls until the current element has that many fields.
+func (c *composites) padTo(fields uint32) {
+	const anyType = math.MaxUint32 // PostgreSQL compares only the OIDs of built-in types
+	for c.fields < fields {
+		c.field(anyType, 0, false)
 	}
 }
 

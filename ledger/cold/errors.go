@@ -23,6 +23,7 @@ const (
 	codeDeadlock             = "40P01"
 	codeLockNotAvailable     = "55P03"
 	codeNotPermitted         = "42501"
+	codeDatatypeMismatch     = "42804"
 	codeCanceled             = "57014" // statement_timeout
 	codeReadOnly             = "25006"
 	codeWrongState           = "55000" // many causes, such as a missing replica identity

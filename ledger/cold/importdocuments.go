@@ -7,7 +7,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var importDocuments = newFunction("dedup_import_documents_1", "again, states, reasons, originals", 6)
+var importDocuments = newFunction("dedup_import_documents_2", "again, states, reasons, originals", 4)
 
 // ImportDocuments registers what the filter would have delivered of processed files, in one
 // transaction. regs are sorted by RecordTime, which starts their windows, and which it moves from
@@ -51,18 +51,21 @@ func (l *Ledger) importUndecided(ctx context.Context, regs []ledger.Registration
 	}
 	k.layScopes()
 	k.layHeads()
-	p := &params{}
-	p.bool(dryRun)
-	p.arrays(textArray(k.scopes), k.windows(false))
-	k.addTimes(p)
-	k.addOnDrift(p)
-	k.addLines(p)
+
 	var states []int16
 	var reasons []string
 	var originals [][]byte
-	if err := l.call(ctx, importDocuments, p, func(r *row) { r.scan(&again, &states, &reasons, &originals) }); err != nil {
+	err = l.sendLines(ctx, k, func() error {
+		p := &params{}
+		p.bool(dryRun)
+		p.arrays(textArray(k.scopes), k.windows(onLedgerClock))
+		k.addLines(p)
+		return l.call(ctx, importDocuments, p, func(r *row) { r.scan(&again, &states, &reasons, &originals) })
+	})
+	if err != nil {
 		return false, err
 	}
+
 	for i, res := range undecided {
 		if res.Outcome = ledger.Imported(states[i]); !again { //nolint:gosec // 0 to 7
 			res.Reason = reasons[i]

@@ -57,7 +57,7 @@ func TestPlainCallsAreAsInChunks(t *testing.T) {
 	require.Greater(t, plain, 60/shrink, "too few new keys to show anything")
 	require.Equal(t, two.table(), one.table())
 	// New keys do without the function for chunks, known ones do not.
-	one.exec(`alter function dedup_call_5 rename to dedup_call_away`)
+	one.exec(`alter function dedup_call_6 rename to dedup_call_away`)
 	one.l = one.open(cold.Config{})
 	require.Equal(t, []string{"NEW 0"}, one.asked(ask{key: "another", payload: "a", attempt: "1"}))
 	_, err := one.l.Call(t.Context(), []ledger.Request{ask{key: "another", payload: "a", attempt: "2"}.call()})

@@ -22,6 +22,9 @@ func Probe(ctx context.Context, c Config) error {
 		return err
 	}
 	defer l.Close()
+	if err := l.countLineFields(ctx); err != nil { // sendLines cannot retry within a transaction
+		return err
+	}
 	if l.pinned, err = l.pool.Acquire(ctx); err != nil {
 		return classify("connecting to PostgreSQL", err)
 	}

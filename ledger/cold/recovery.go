@@ -70,10 +70,15 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	return p, nil
 }
 
+// documentText is what dedup_document_1 reads. No key has a bar.
+func documentText(d ledger.Document) string {
+	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number + "|" + d.File + "|" + d.Observed + "|" + d.Name
+}
+
 func addCanonical(p *params, recovered []ledger.RecoveredOutput) {
 	mode, canonical := texts(len(recovered)), byteas(len(recovered))
 	for i := range recovered {
-		if o := &recovered[i]; o.Sender != "" { // as in a line of a chunk
+		if o := &recovered[i]; o.Sender != "" { // see l_canonical of dedup_learn_7
 			mode.null()
 			canonical.raw([]byte(o.Sender))
 		} else if o.HashMode == "" || o.HashMode == ledger.HashRaw {

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	registerArgs = 9 // the number of parameters that dedup_register_7 and dedup_call_5 share
-	linesArg     = 7 // the index of p_lines
+	registerArgs = 13 // the number of parameters of dedup_register_8
+	linesArg     = 7  // the index of p_lines
 )
 
 // record_send gives the bytes that PostgreSQL would send anyway. Left to itself, it keeps
@@ -22,7 +22,7 @@ const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
-var register = newBulkFunction("dedup_register_7", registerAnswer+", dedup_server_1(), firsts, ends", registerArgs+7, linesArg)
+var register = newBulkFunction("dedup_register_8", registerAnswer+", dedup_server_1(), firsts, ends", registerArgs, linesArg)
 
 // Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
 // ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
@@ -37,32 +37,17 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 		if err != nil {
 			return nil, fmt.Errorf("encoding a chunk: %w", err)
 		}
-		p, err := k.params(l.config.KeepPerKey)
-		if err != nil {
-			return nil, err
-		}
-		k.addTimes(p)
-		k.addClocks(p)
-		k.addObserved(p)
-		p.bool(true) // p_reverts
-		k.addOnDrift(p)
-		k.addRevised(p)
-		p.sendLast(linesArg)
+
 		var a answer
-		var server string
-		err = l.callWithin(ctx, c.LockWait, register, p, func(r *row) {
-			a.read(r)
-			r.scan(&server)
-			r.scan(&a.firsts)
-			r.scan(&a.ends)
-		})
+		err = l.sendLines(ctx, k, func() error { return l.registerOnce(ctx, k, &a) })
 		k.release()
 		if err != nil {
 			return nil, err
 		}
+
 		if len(a.refusedScopes) == 0 && len(a.refusedLines) == 0 {
 			out, again := a.results(k)
-			out.Server = server
+			out.Server = a.server
 			if err := l.number(ctx, again); err != nil {
 				return nil, err
 			}
@@ -76,8 +61,26 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 	return nil, fmt.Errorf("registering a chunk: %w: records still rejected at the retry limit", ledger.ErrUnavailable)
 }
 
-// answer is the result of dedup_register_7.
+// registerOnce calls dedup_register_8 and reads its result into a.
+func (l *Ledger) registerOnce(ctx context.Context, k *chunk, a *answer) error {
+	p, err := k.params(l.config.KeepPerKey)
+	if err != nil {
+		return err
+	}
+	p.bool(false) // p_documents
+	k.addRecordWindows(p)
+	p.bool(true) // p_reverts
+	p.sendLast(linesArg)
+
+	return l.callWithin(ctx, k.LockWait, register, p, func(r *row) {
+		a.read(r)
+		r.scan(&a.server, &a.firsts, &a.ends)
+	})
+}
+
+// answer is the result of dedup_register_8.
 type answer struct {
+	server        string // dedup_server_1
 	now           time.Time
 	seqs          []int64
 	refusedScopes []int32

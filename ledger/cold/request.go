@@ -15,16 +15,16 @@ import (
 
 // callFunction has three checks, each of which a null parameter turns off:
 //
-//   - $15, see callerEntries: dedup_caller_1 aborts the statement if PostgreSQL may be missing
+//   - $13, see callerEntries: dedup_caller_1 aborts the statement if PostgreSQL may be missing
 //     committed records. A separate check would race with a restore.
-//   - $16, see soleCheck.
-//   - $17, see callBeforeDeadline.
+//   - $14, see soleCheck.
+//   - $15, see callBeforeDeadline.
 var callFunction = function{
-	name: "dedup_call_5",
-	sql: `select ` + registerAnswer + `, retries, case when $16::bigint[] is not null then dedup_reused_1($3, $16) end
-		from dedup_call_5(case when $15::text[] is null then $1::smallint else dedup_caller_1($3, $15) end,
-		                  $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)
-		where $17::bigint is null or dedup_deadline_1($17)`,
+	name: "dedup_call_6",
+	sql: `select ` + registerAnswer + `, retries, case when $14::bigint[] is not null then dedup_reused_1($3, $14) end
+		from dedup_call_6(case when $13::text[] is null then $1::smallint else dedup_caller_1($3, $13) end,
+		                  $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)
+		where $15::bigint is null or dedup_deadline_1($15)`,
 }
 
 const codeAttemptReused = "22DL1" // see dedup_check_attempts_1
@@ -128,22 +128,29 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	}
 	defer k.release()
 	k.calls = true
-	p, err := k.params(l.config.KeepPerKey)
-	if err != nil {
-		return nil, err
-	}
-	p.array(pgtype.BoolArrayOID, named)
-	k.addOnDrift(p)
-	p.bool(calls[open[0]].ByDocument)
-	k.addObserved(p)
-	k.addRevised(p)
-	entries, mayBeBehind := k.callerEntries(calls, open)
-	p.sparse(pgtype.TextArrayOID, entries, mayBeBehind)
-	var sole soleCheck
-	sole.ask(p, calls, open)
+
 	var a answer
 	var known known
-	err = l.callBeforeDeadline(ctx, calls, callFunction, p, func(r *row) { a.read(r); known.read(r); r.scan(&sole.reused) })
+	var sole soleCheck
+	err = l.sendLines(ctx, k, func() error {
+		p, err := k.params(l.config.KeepPerKey)
+		if err != nil {
+			return err
+		}
+		p.bool(calls[open[0]].ByDocument)
+		p.arrays(named)
+
+		entries, mayBeBehind := k.callerEntries(calls, open)
+		p.sparse(pgtype.TextArrayOID, entries, mayBeBehind)
+		sole = soleCheck{}
+		sole.ask(p, calls, open)
+
+		return l.callBeforeDeadline(ctx, calls, callFunction, p, func(r *row) {
+			a.read(r)
+			known.read(r)
+			r.scan(&sole.reused)
+		})
+	})
 	if errors.Is(err, ledger.ErrBehind) {
 		return l.refuseBehind(ctx, k, calls, open, out)
 	}

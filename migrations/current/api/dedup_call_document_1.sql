@@ -1,7 +1,7 @@
 -- dedup_call_plain_1 for one new document with one key. The scope may have any ingress, and keeps it.
--- A row with the same digest may be the document with or without its issuer, and is left to dedup_call_5.
+-- A row with the same digest may be the document with or without its issuer, and is left to dedup_call_6.
 --
---   p_kind, p_envelope  see dedup_document_1. The envelope may end in '|name'
+--   p_kind, p_envelope  as in dedup_line_2. The envelope may end in '|name'
 create or replace function dedup_call_document_1(
     p_scope text, p_account text, p_bytes bigint, p_h bigint, p_key text, p_window integer,
     p_payload bytea, p_canonical bytea, p_mode text, p_source text, p_client text, p_attempt text, p_named boolean, p_kind text, p_envelope text

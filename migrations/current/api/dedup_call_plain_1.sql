@@ -1,5 +1,5 @@
 -- Fast path for one API request with a new key. It takes the scope lock, looks the
--- key up, inserts the row and counts it, without dedup_register_7's array statements.
+-- key up, inserts the row and counts it, without dedup_register_8's array statements.
 --
 --   p_scope, p_h, p_key             ledger scope, digest and key
 --   p_account, p_bytes              tenant:flow; payload size
@@ -21,7 +21,7 @@ create or replace function dedup_call_plain_1(
 ) returns timestamptz
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
--- As in dedup_register_7: planned once, for the index.
+-- As in dedup_register_8: planned once, for the index.
 set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 set enable_bitmapscan = off

@@ -59,7 +59,8 @@ begin
                     when r.own then 2
                     when (select true from dedup_sighting s
                           where s.scope = x.scope and s.key = x.key and s.seen_at >= x.first - interval '1 second'
-                            and s.origin_gate = dedup_gate_api_1() and s.origin_client = x.client and s.origin_attempt = x.attempt limit 1) then 2
+                            and s.origin_gate = dedup_gate_api_1()
+                            and s.origin_client = x.client and s.origin_attempt = x.attempt limit 1) then 2
                     when r.ends > at or r.ends >= x.expires then 3
                     else 1 end::smallint as state
         from (select generate_subscripts(l_h, 1) i, unnest(l_scope) scope, unnest(l_h) h, unnest(l_key) key, unnest(l_first) first,
@@ -67,7 +68,8 @@ begin
              lateral (select count(*) as rows, bool_or(o.own and (o.meets or o.expires_at = x.expires)) as own,
                              max(o.ends) filter (where o.meets) as ends
                       from (select d.expires_at, least(d.closed_at, d.expires_at) as ends,
-                                   d.origin_gate = dedup_gate_api_1() and d.origin_client = x.client and d.origin_attempt = x.attempt as own,
+                                   d.origin_gate = dedup_gate_api_1()
+                                       and d.origin_client = x.client and d.origin_attempt = x.attempt as own,
                                    greatest(d.first_seen_at, x.first) < least(d.closed_at, d.expires_at, x.expires) as meets
                             from dedup_ledger d
                             where d.h = x.h and d.first_seen_at >= v_from and d.key = x.key and d.scope = x.scope) o) r)
@@ -95,7 +97,7 @@ begin
                  unnest(l_attempt) attempt, unnest(states) state) x
     where x.state <> 2;
 
-    -- Same lock order as dedup_register_7.
+    -- Same lock order as dedup_register_8.
     insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)
     select x.account, date_trunc('hour', x.first, 'UTC'), 'NEW', count(*), 0, 0, 0, 0, count(*)
     from (select unnest(l_account) account, unnest(v_begins) first, unnest(states) state) x

@@ -127,7 +127,7 @@ begin
           where v_place[c.nr] is not null group by 1, 2) x
     where l.ctid = x.place and l.first_seen_at = x.first;
 
-    -- Same lock order as dedup_register_7.
+    -- Same lock order as dedup_register_8.
     insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)
     select p_accounts[c.account], date_trunc('hour', c.seen, 'UTC'), 'SEEN', sum(c.n), sum(c.bytes), 0, 0, 0, 0
     from (select unnest(l_account) account, unnest(v_seen) seen, unnest(l_count) n, unnest(l_bytes) bytes) c

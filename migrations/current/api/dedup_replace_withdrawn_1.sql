@@ -11,7 +11,8 @@ declare
 begin
     select d.* into v_row from dedup_ledger d
     where d.h = dedup_digest_1(p_scope, p_key) and d.scope = p_scope and d.key = p_key and d.alias_of is null and d.closed_at is null and d.expires_at > p_at
-      and d.origin_gate = dedup_gate_api_1() and d.origin_attempt like '% (given back)' and coalesce(d.canonical_sha256, d.payload_sha256) = p_version;
+      and d.origin_gate = dedup_gate_api_1() and d.origin_attempt like '% (given back)'
+      and coalesce(d.canonical_sha256, d.payload_sha256) = p_version;
     if not found then
         return false;
     elsif exists (select from dedup_deliveries_1(p_scope, p_key, v_row.first_seen_at) v where not v.rejected and v.delivery is distinct from p_release) then

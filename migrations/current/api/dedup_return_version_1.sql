@@ -12,12 +12,14 @@ declare
 begin
     -- dedup_event_recounted moves its other counts.
     update dedup_hour d set requests = d.requests - 1 from dedup_sighting s
-    where s.scope = p_scope and s.key = p_key and s.origin_gate = dedup_gate_api_1() and s.origin_client = split_part(p_attempt, '/', 1)
+    where s.scope = p_scope and s.key = p_key and s.origin_gate = dedup_gate_api_1()
+      and s.origin_client = split_part(p_attempt, '/', 1)
       and (s.reason, s.origin_attempt) = ('correction', c_attempt)
       and (d.scope, d.hour, d.status) = (split_part(s.scope, ':', 1) || ':' || s.flow, date_trunc('hour', s.seen_at, 'UTC'), 'DRIFT');
     return query
     update dedup_sighting s set reason = 'drift.dropped', origin_attempt = c_returned
-    where s.scope = p_scope and s.key = p_key and s.origin_gate = dedup_gate_api_1() and s.origin_client = split_part(p_attempt, '/', 1)
+    where s.scope = p_scope and s.key = p_key and s.origin_gate = dedup_gate_api_1()
+      and s.origin_client = split_part(p_attempt, '/', 1)
       and (s.reason, s.origin_attempt) in (('correction', c_attempt), ('drift.dropped', c_returned))
     returning s.*;
 end

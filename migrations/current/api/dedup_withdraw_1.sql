@@ -39,17 +39,23 @@ begin
     end if;
     -- Look for the attempt's latest row, then for a live row of any origin.
     select d as whole, d.*, d.closed_at is null and d.expires_at > at and d.origin_attempt is distinct from c_back as live,
-           d.origin_gate = dedup_gate_api_1() and d.origin_client = p_client and d.origin_attempt in (p_attempt, c_back) as own into v_row
+           d.origin_gate = dedup_gate_api_1() and d.origin_client = p_client
+               and d.origin_attempt in (p_attempt, c_back) as own
+    into v_row
     from dedup_ledger d
     where d.h = p_h and d.key = p_key and d.scope = p_scope
       and d.first_seen_at >= at - make_interval(secs => v_window) - interval '1 hour'
       and (d.closed_at is null and d.expires_at > at
-           or d.closed_by = 'withdrawn' and d.origin_gate = dedup_gate_api_1() and d.origin_client = p_client and d.origin_attempt in (p_attempt, c_back))
-    order by d.origin_gate = dedup_gate_api_1() and d.origin_client = p_client and d.origin_attempt in (p_attempt, c_back) desc, d.closed_at is null desc, d.first_seen_at desc limit 1;
+           or d.closed_by = 'withdrawn' and d.origin_gate = dedup_gate_api_1()
+              and d.origin_client = p_client and d.origin_attempt in (p_attempt, c_back))
+    order by d.origin_gate = dedup_gate_api_1() and d.origin_client = p_client
+                 and d.origin_attempt in (p_attempt, c_back) desc,
+             d.closed_at is null desc, d.first_seen_at desc limit 1;
     if not coalesce(v_row.own and v_row.live, false) then
         for e in
             update dedup_sighting s set origin_attempt = c_back
-            where s.scope = p_scope and s.key = p_key and s.origin_gate = dedup_gate_api_1() and s.origin_client = p_client
+            where s.scope = p_scope and s.key = p_key and s.origin_gate = dedup_gate_api_1()
+              and s.origin_client = p_client
               and ((s.reason, s.origin_attempt) = ('correction', p_attempt) or s.origin_attempt = c_back) returning s.*
         loop
             perform dedup_give_back_1(false, p_client, c_reason, p_scope, coalesce(e.row_key, e.key), e.row_first_seen_at,

@@ -3,7 +3,7 @@
 --
 --   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
 --   keys                     the copy's own, and the one that matched
---   kind, envelope           see dedup_document_1
+--   kind, envelope           as in dedup_line_2
 --   payload, version         the hash of its bytes, and one that equal payloads share
 --   delivered_at             when this very copy went to clean or was queued for it; null if not, or if the consumer has rejected it
 --   release                  the row of dedup_resend, for a release. Without an event it has no seen_at.

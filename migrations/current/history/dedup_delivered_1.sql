@@ -16,7 +16,9 @@ as $$
     where d.ctid = any(public.dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first
       and (d.payload_sha256 = p_payload or d.hash_mode = p_mode and d.canonical_sha256 = p_canonical)
       -- A key from a list has no attempt, and no record that dedup_resend_1, which then gives no mode, could hash again.
-      and (d.origin_gate = public.dedup_gate_kafka_1() or d.origin_gate = public.dedup_gate_import_1() and coalesce(d.origin_attempt, p_mode) is not null) and coalesce(d.closed_by, 'reopened') = 'reopened'
+      and (d.origin_gate = public.dedup_gate_kafka_1()
+           or d.origin_gate = public.dedup_gate_import_1() and coalesce(d.origin_attempt, p_mode) is not null)
+      and coalesce(d.closed_by, 'reopened') = 'reopened'
       and not exists (select from public.dedup_in_gap_1(d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset))
       and not exists (select from public.dedup_rejections_1(p_scope, p_key, p_first) r where r.payload = d.payload_sha256 and r.facts->>'equalBefore' = '0')
     union all

@@ -22,7 +22,9 @@ begin
     select x.*, exists (select from dedup_rejected_1(x.delivery, x.payload))
     from (select dedup_delivery_1(d.origin_topic, d.origin_partition, d.origin_offset, p_first), false, p_first, d.payload_sha256,
                  coalesce(d.canonical_sha256, d.payload_sha256), d.flow::text, d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset
-          from original d where (d.origin_gate, d.origin_client) is distinct from (public.dedup_gate_import_1(), 'release') and d.closed_by is distinct from 'output.rejected'
+          from original d
+          where (d.origin_gate, d.origin_client) is distinct from (public.dedup_gate_import_1(), 'release')
+            and d.closed_by is distinct from 'output.rejected'
           union all
           select dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at), false, s.seen_at, s.payload_sha256,
                  coalesce(s.canonical_sha256, s.payload_sha256), s.flow::text, s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset

@@ -4,6 +4,8 @@ create or replace function dedup_untimed_1(p_scope text, p_at timestamptz) retur
 language plpgsql stable
 as $$
 begin
-    return not exists (select from public.dedup_scope s where s.scope = p_scope and s.gate is distinct from public.dedup_gate_api_1() and s.ledger_until <= p_at);
+    return not exists (
+        select from public.dedup_scope s
+        where s.scope = p_scope and s.gate is distinct from public.dedup_gate_api_1() and s.ledger_until <= p_at);
 end
 $$;

@@ -1,17 +1,19 @@
 -- Returns per record its aliases, separated by spaces, or null.
-create or replace function dedup_aliases_1(p_lines dedup_line_1[]) returns text[]
+create or replace function dedup_aliases_1(p_lines dedup_line_2[]) returns text[]
 language plpgsql immutable
 as $$
 declare
-    l      dedup_line_1;
+    l      dedup_line_2;
     v_keys text[];
 begin
     for n in reverse cardinality(p_lines) .. 1 loop
         l := p_lines[n];
         exit when l.alias_of is null;
+
         v_keys := coalesce(v_keys, array_fill(null::text, array[l.line]));
         v_keys[l.line] := concat_ws(' ', l.key, v_keys[l.line]);
     end loop;
+
     return v_keys;
 end
 $$;

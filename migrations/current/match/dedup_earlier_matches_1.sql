@@ -12,7 +12,7 @@
 --     B (p2, a1) is a duplicate of A (p1, a1), and its batch is aborted
 --     C (p2) is NEW; B is redelivered, and C's row might give it another verdict
 create or replace function dedup_earlier_matches_1(
-    p_gate smallint, p_lines dedup_line_1[], p_redelivered boolean[], p_stored dedup_row_1[], p_hit integer[]
+    p_gate smallint, p_lines dedup_line_2[], p_redelivered boolean[], p_stored dedup_row_1[], p_hit integer[]
 ) returns dedup_match_1[]
 language plpgsql volatile
 as $$
@@ -23,11 +23,13 @@ begin
              lateral (select (p_stored[p_hit[l.head]]).*) r,
              lateral (select 1 as rank, null as matched
                       where (r."offset", r.epoch, r.partition, r.topic, r.gate, r.client, r.attempt)
-                            is not distinct from (l."offset", l.epoch, l.partition, l.topic, p_gate, l.client, l.attempt)
+                            is not distinct from
+                            (l."offset", l.epoch, l.partition, l.topic, p_gate, l.client, l.attempt)
                       union all
                       select case when l.key = coalesce(s.matched, s.key) then 2 else 3 end,
                              case when l.alias_of is not null or r.alias_of is not null then l.key end
-                      from dedup_event_of_1(l.scope, coalesce(l.alias_of, l.key), l.payload, l.topic, l.partition, l.epoch, l."offset") s
+                      from dedup_event_of_1(l.scope, coalesce(l.alias_of, l.key), l.payload,
+                                            l.topic, l.partition, l.epoch, l."offset") s
                       where p_redelivered[l.nth] and s.status in ('SEEN', 'DRIFT')
                         and s.row_first_seen_at = r.first_seen_at and coalesce(s.row_key, s.key) = r.key
                       offset 0) x

@@ -35,9 +35,14 @@ begin
     join dedup_scope s on s.scope = x.scope and (x.h in (select unnest(v_found))) is true,
     lateral (select from dedup_ledger d
              where d.h = x.h and d.scope = x.scope
-               and case when x.any_issuer then dedup_same_document_1(d.key, x.key) and (d.origin_gate, d.hash_mode) <> (dedup_gate_api_1(), 'raw') else d.key = x.key end
+               and case when x.any_issuer
+                        then dedup_same_document_1(d.key, x.key)
+                             and (d.origin_gate, d.hash_mode) <> (dedup_gate_api_1(), 'raw')
+                        else d.key = x.key end
                -- With and without the preset, one text can be the key of rows whose hashes cannot be compared.
-               and ((d.document_kind is not null) = x.own_key or x.own_key and (d.origin_gate = dedup_gate_import_1() or d.hash_mode like 'body/3%' and d.alias_of like 'document:%/set:%')
+               and ((d.document_kind is not null) = x.own_key
+                    or x.own_key and (d.origin_gate = dedup_gate_import_1()
+                                      or d.hash_mode like 'body/3%' and d.alias_of like 'document:%/set:%')
                     or x.any_payload and not x.any_issuer)
                -- Likewise before and after key version 5. All copies of a row must be hashed as it was.
                and not (d.hash_mode like 'body/4%' and left(x.mode, 6) in ('body/1', 'body/2', 'body/3'))

@@ -1,6 +1,6 @@
 -- Matches records that have one key each: with the key's live row, or else with the
 -- first line that has the key.
-create or replace function dedup_match_keys_1(p_lines dedup_line_1[], p_live dedup_row_1[]) returns dedup_match_1[]
+create or replace function dedup_match_keys_1(p_lines dedup_line_2[], p_live dedup_row_1[]) returns dedup_match_1[]
 language plpgsql volatile
 as $$
 declare
@@ -9,6 +9,7 @@ begin
     for i in 1 .. cardinality(p_live) loop
         v_hit[p_live[i].nth] := i;
     end loop;
+
     return array(select row(l.line, l.head, coalesce(v_hit[l.head], 0), null)::dedup_match_1
                  from unnest(p_lines) l where l.head is distinct from l.line or v_hit[l.head] > 0);
 end

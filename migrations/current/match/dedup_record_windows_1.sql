@@ -15,9 +15,9 @@
 --           first_seen_at, so the rows of one key are a microsecond apart.
 --   ends    per record: the end of its own window; -infinity on the ledger's clock
 create or replace function dedup_record_windows_1(
-    p_at timestamptz, p_since timestamptz, p_windows integer[], p_lines dedup_line_1[], p_starts timestamptz[],
+    p_at timestamptz, p_since timestamptz, p_windows integer[], p_lines dedup_line_2[], p_starts timestamptz[],
     p_redelivered boolean[], p_expired dedup_row_1[], p_later boolean,
-    out lines dedup_line_1[], out stored dedup_row_1[], out firsts timestamptz[], out ends timestamptz[]
+    out lines dedup_line_2[], out stored dedup_row_1[], out firsts timestamptz[], out ends timestamptz[]
 )
 language plpgsql volatile
 as $$
@@ -38,17 +38,21 @@ declare
     v_keys   integer[];
     v_new    boolean;
     v_to     integer;
-    l        dedup_line_1;
-    n        dedup_line_1;
+    l        dedup_line_2;
+    n        dedup_line_2;
     k        integer;
     c        integer;
 begin
     lines := p_lines;
     stored := '{}';
     firsts := array_fill(case when p_later then p_at + c_tick else p_at end, array[cardinality(p_starts)]);
-    ends := array(select case when p_windows[x.scope_nth] > 0 then p_starts[x.line] + make_interval(secs => x.seconds) else '-infinity' end
-                  from unnest(p_lines) x where x.nth = x.line);
-    select * into v_rows, v_ends, v_covers, v_same from dedup_window_rows_1(p_at, p_since, p_windows, p_lines, p_starts, p_redelivered);
+    ends := array(
+        select case when p_windows[x.scope_nth] > 0 then p_starts[x.line] + make_interval(secs => x.seconds)
+                    else '-infinity' end
+        from unnest(p_lines) x where x.nth = x.line);
+
+    select * into v_rows, v_ends, v_covers, v_same
+    from dedup_window_rows_1(p_at, p_since, p_windows, p_lines, p_starts, p_redelivered);
     for i in 1 .. coalesce(cardinality(v_rows), 0) loop
         v_hit[v_rows[i].nth] := i;
     end loop;
@@ -56,21 +60,28 @@ begin
     -- A key that has no stored row and occurs once keeps its head.
     for v_line, v_keys in
         select x.line, array_agg(x.nth) from unnest(p_lines) x
-        where p_windows[x.scope_nth] > 0 and (v_hit[x.nth] > 0 or (x.head in (select y.head from unnest(p_lines) y where y.head <> y.nth)) is true)
+        where p_windows[x.scope_nth] > 0
+          and (v_hit[x.nth] > 0
+               or (x.head in (select y.head from unnest(p_lines) y where y.head <> y.nth)) is true)
         group by x.line order by x.line
     loop
         v_new := v_line <> all(v_known);
         foreach k in array v_keys loop
             l := p_lines[k];
+
+            -- Find the first of the chunk's rows that ends after the record's time.
             c := v_last[l.head];
             while c > 0 and ends[p_lines[c].line] > p_starts[v_line] loop
                 v_next[k] := c;
                 c := v_before[c];
             end loop;
             n := p_lines[v_next[k]];
+
+            -- The record's own stored row counts, and otherwise the row that ends first.
             c := v_hit[k];
             v_to := null;
-            if c > 0 and (v_rows[c]."offset", v_rows[c].epoch, v_rows[c].partition, v_rows[c].topic) = (l."offset", l.epoch, l.partition, l.topic) then
+            if c > 0 and (v_rows[c]."offset", v_rows[c].epoch, v_rows[c].partition, v_rows[c].topic)
+                         = (l."offset", l.epoch, l.partition, l.topic) then
                 ends[v_line] := v_ends[c];
             elsif v_next[k] > 0 and (c = 0 or ends[n.line] < v_ends[c]) then
                 c := 0;
@@ -78,6 +89,8 @@ begin
                     v_to := n.nth;
                 end if;
             end if;
+
+            -- The first line that meets a stored row becomes its head.
             if c > 0 and v_covers[c] then
                 if v_head[v_same[c]] = 0 then
                     v_head[v_same[c]] := k;
@@ -85,6 +98,7 @@ begin
                 end if;
                 v_to := v_head[v_same[c]];
             end if;
+
             v_new := v_new and v_to is null;
             if coalesce(v_to, k) <> l.head then
                 lines[k].head := coalesce(v_to, k);
@@ -92,6 +106,7 @@ begin
         end loop;
         continue when not v_new;
 
+        -- The record is NEW. Date its rows, and link each into the list of its key.
         foreach k in array v_keys loop
             firsts[v_line] := greatest(firsts[v_line], v_newest[p_lines[k].head] + c_tick);
         end loop;

@@ -7,28 +7,35 @@
 --   covers  per row: the record is its duplicate or its origin; see rules.Window.Original
 --   same    per row: the first index of the same row
 create or replace function dedup_window_rows_1(
-    p_at timestamptz, p_since timestamptz, p_windows integer[], p_lines dedup_line_1[], p_starts timestamptz[], p_redelivered boolean[],
+    p_at timestamptz, p_since timestamptz, p_windows integer[], p_lines dedup_line_2[],
+    p_starts timestamptz[], p_redelivered boolean[],
     out stored dedup_row_1[], out ends timestamptz[], out covers boolean[], out same integer[]
 )
 language plpgsql volatile
 as $$
 declare
     v_until constant timestamptz := dedup_horizon_1(p_at);
-    v_kept  timestamptz[] := array_fill('-infinity'::timestamptz, array[cardinality(p_lines)]); -- per line: first_seen_at of the row that it keeps
-    v_ends  timestamptz[] := v_kept; -- and that row's window_end
+    c_tick  constant interval := interval '1 microsecond';
+
+    -- Per line: first_seen_at and window_end of the row that it keeps.
+    v_kept  timestamptz[] := array_fill('-infinity'::timestamptz, array[cardinality(p_lines)]);
+    v_ends  timestamptz[] := v_kept;
     k       record;
 begin
     if p_redelivered is not null then
         for k in
             select l.nth, d.first_seen_at, d.window_end, false as own
             from unnest(p_lines) l,
-                 dedup_event_of_1(l.scope, coalesce(l.alias_of, l.key), l.payload, l.topic, l.partition, l.epoch, l."offset") s,
+                 dedup_event_of_1(l.scope, coalesce(l.alias_of, l.key), l.payload,
+                                  l.topic, l.partition, l.epoch, l."offset") s,
                  lateral (select d.* from dedup_ledger d
                           where d.ctid = any(dedup_places_1(l.scope, l.key, s.row_first_seen_at, p_starts[l.line]))
                             and d.first_seen_at = s.row_first_seen_at offset 0) d
-            where p_redelivered[l.nth] and p_windows[l.scope_nth] > 0 and coalesce(s.matched, s.key) = l.key and s.status <> 'INVALID' and d.closed_at is null
+            where p_redelivered[l.nth] and p_windows[l.scope_nth] > 0
+              and coalesce(s.matched, s.key) = l.key and s.status <> 'INVALID' and d.closed_at is null
             union all
-            select o.nth, o.first_seen_at, o.window_end, true from dedup_own_rows_1(p_lines, p_redelivered) o where o.closed_by is null
+            select o.nth, o.first_seen_at, o.window_end, true
+            from dedup_own_rows_1(p_lines, p_redelivered) o where o.closed_by is null
             order by own
         loop
             continue when k.window_end is null or k.first_seen_at < p_since;
@@ -36,21 +43,32 @@ begin
             v_ends[k.nth] := k.window_end;
         end loop;
     end if;
+
     -- h + 0 and IS NOT DISTINCT FROM leave the planner only the index dedup_ledger_windows.
     select array_agg(x.stored order by l.nth),
-           array_agg(case when isfinite(v_kept[l.nth]) and ((x.stored)."offset", (x.stored).partition, (x.stored).topic)
-                               is distinct from (l."offset", l.partition, l.topic) then '-infinity' else x.window_end end order by l.nth),
-           array_agg(isfinite(v_kept[l.nth]) or x.start < p_starts[l.line] + make_interval(secs => l.seconds) order by l.nth)
+           array_agg(case when isfinite(v_kept[l.nth])
+                           and ((x.stored)."offset", (x.stored).partition, (x.stored).topic)
+                               is distinct from (l."offset", l.partition, l.topic)
+                          then '-infinity' else x.window_end end order by l.nth),
+           array_agg(isfinite(v_kept[l.nth]) or x.start < p_starts[l.line] + make_interval(secs => l.seconds)
+                     order by l.nth)
     into stored, ends, covers
     from unnest(p_lines) l,
-         lateral (select dedup_as_row_1(l.nth, d.ctid, d) as stored, d.window_end, dedup_window_start_1(d.record_time, d.first_seen_at) as start
+         lateral (select dedup_as_row_1(l.nth, d.ctid, d) as stored, d.window_end,
+                         dedup_window_start_1(d.record_time, d.first_seen_at) as start
                   from dedup_ledger d
-                  where d.h + 0 = l.h and d.window_end > case when isfinite(v_kept[l.nth]) then v_ends[l.nth] - interval '1 microsecond' else p_starts[l.line] end
+                  where d.h + 0 = l.h
+                    and d.window_end > case when isfinite(v_kept[l.nth]) then v_ends[l.nth] - c_tick
+                                            else p_starts[l.line] end
                     and d.first_seen_at >= p_since and d.first_seen_at < v_until
                     and d.closed_at is null and (d.key, d.scope) is not distinct from (l.key, l.scope)
                     and v_kept[l.nth] in (d.first_seen_at, '-infinity')
                   order by d.window_end limit 1) x
     where p_windows[l.scope_nth] > 0;
-    same := array(select min(r.ordinality) over (partition by r.place, r.first_seen_at) from unnest(stored) with ordinality r order by r.ordinality);
+
+    same := array(
+        select min(r.ordinality) over (partition by r.place, r.first_seen_at)
+        from unnest(stored) with ordinality r
+        order by r.ordinality);
 end
 $$;

@@ -25,7 +25,8 @@ begin
         end if;
     end if;
 
-    perform dedup_lock_scopes_1(dedup_gate_any_1(), array_agg(x.scope order by x.scope), null, array_agg(x.seconds order by x.scope))
+    perform dedup_lock_scopes_1(
+        dedup_gate_any_1(), array_agg(x.scope order by x.scope), null, array_agg(x.seconds order by x.scope))
     from (select (d#>>'{document,scope}') collate "C" as scope, max((d#>>'{document,seconds}')::integer) as seconds
           from jsonb_array_elements(p_batch->'resends') d where d ? 'registeredAt' group by 1) x
     having count(*) > 0;

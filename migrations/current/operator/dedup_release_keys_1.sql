@@ -54,7 +54,8 @@ begin
     if to_regclass('public.dedup_ledger' || to_char(p_at at time zone 'UTC', '_YYYY_MM')) is null then
         perform dedup_month_1(p_at);
     end if;
-    perform dedup_lock_scopes_1(dedup_gate_any_1(), array[v_scope], null, array[(p_doc#>>'{document,seconds}')::integer]); -- notes the window
+    perform dedup_lock_scopes_1(
+        dedup_gate_any_1(), array[v_scope], null, array[(p_doc#>>'{document,seconds}')::integer]); -- notes the window
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_client, origin_attempt,
                               scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, flow, closed_at, closed_by, document_kind, envelope)
     select dedup_digest_1(v_scope, k), p_at, p_at, p_at + make_interval(secs => (p_doc#>>'{document,seconds}')::integer),

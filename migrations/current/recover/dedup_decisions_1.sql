@@ -57,7 +57,8 @@ begin
             if v_doc#>>'{rejected,topic}' is null then -- a withdrawal, which has closed its row if that was the delivery
                 perform dedup_close_withdrawn_1(d, v_at) from dedup_ledger d
                 where d.h = dedup_digest_1(v_doc->>'scope', v_doc->>'key') and d.scope = v_doc->>'scope' and d.key = v_doc->>'key'
-                  and d.origin_gate = dedup_gate_api_1() and dedup_delivery_1(null, null, d.origin_offset, d.first_seen_at) = v_doc#>>'{rejected,delivery}';
+                  and d.origin_gate = dedup_gate_api_1()
+                  and dedup_delivery_1(null, null, d.origin_offset, d.first_seen_at) = v_doc#>>'{rejected,delivery}';
             end if;
             -- An event that is yet to be recovered gets its item from dedup_learn_event_2.
             perform dedup_offer_copy_1(v_doc->>'scope', v_doc->>'key', (v_doc->>'firstSeenAt')::timestamptz, v_doc->'rejected');

@@ -5,13 +5,13 @@
 --   live       the live rows; returned without the orphans
 --   orphans    the lines that closed one
 create or replace function dedup_close_orphans_1(
-    p_at timestamptz, p_lines dedup_line_1[], p_expired dedup_row_1[], inout live dedup_row_1[], out orphans integer[]
+    p_at timestamptz, p_lines dedup_line_2[], p_expired dedup_row_1[], inout live dedup_row_1[], out orphans integer[]
 )
 language plpgsql volatile
 as $$
 declare
     v_row    dedup_row_1;
-    v_first  dedup_line_1;
+    v_first  dedup_line_2;
     v_closed integer[];
 begin
     for v_row in
@@ -25,11 +25,13 @@ begin
         where l.head = v_row.nth and l.line not in (select e.nth from unnest(p_expired) e) order by l.line limit 1;
         continue when not found or (v_row."offset", v_row.epoch, v_row.partition, v_row.topic)
                                    = (v_first."offset", v_first.epoch, v_first.partition, v_first.topic);
+
         update dedup_ledger d set closed_at = p_at, closed_by = 'orphan'
         where d.ctid = v_row.place and d.first_seen_at = v_row.first_seen_at;
         v_closed := v_closed || v_row.nth;
         orphans := orphans || v_first.line;
     end loop;
+
     if v_closed is not null then
         live := array(select r from unnest(live) r where r.nth <> all(v_closed));
     end if;

@@ -5,7 +5,7 @@
 -- follows that clock too. A row from a backlog has expired a microsecond after it is inserted.
 create or replace function dedup_insert_rows_3(
     p_gate smallint, p_at timestamptz, p_firsts timestamptz[], p_ends timestamptz[],
-    p_lines dedup_line_1[], p_times timestamptz[], p_verdicts dedup_verdict_1[]
+    p_lines dedup_line_2[], p_verdicts dedup_verdict_1[]
 ) returns void
 language plpgsql volatile
 as $$
@@ -22,16 +22,26 @@ begin
             v_drift[v.head] := v_drift[v.head] + (v.status = 'DRIFT')::integer;
         end if;
     end loop;
-    insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, window_end, retry_count, drift_count,
-                              origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt,
-                              scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, source_service, flow, record_time, document_kind, envelope, file_hash, source_name)
-    select l.h, w.first, w.first,
-           case when w.ends is null then w.first + make_interval(secs => l.seconds) else greatest(w.ends, w.first + interval '1 microsecond') end,
-           w.ends, v_retry[l.nth], v_drift[l.nth],
-           p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
-           l.scope, l.key, l.alias_of, l.payload, l.canonical, l.mode, l.source, split_part(l.account, ':', 2), nullif(p_times[l.line], '-infinity'),
-           dedup_document_1(l.reason, 'kind'), dedup_document_1(l.reason, 'envelope'), decode(dedup_document_1(l.reason, 'file'), 'hex'), dedup_document_1(l.reason, 'name')
-    from unnest(p_lines) l, lateral (select coalesce(p_firsts[l.line], p_at) as first, nullif(p_ends[l.line], '-infinity') as ends) w
+
+    insert into dedup_ledger (
+        h, scope, key, alias_of,
+        first_seen_at, last_seen_at, window_end,
+        expires_at,
+        retry_count, drift_count,
+        origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt,
+        payload_sha256, canonical_sha256, hash_mode, source_service, flow, record_time,
+        document_kind, envelope, file_hash, source_name)
+    select
+        l.h, l.scope, l.key, l.alias_of,
+        w.first, w.first, w.ends,
+        case when w.ends is null then w.first + make_interval(secs => l.seconds)
+             else greatest(w.ends, w.first + interval '1 microsecond') end,
+        v_retry[l.nth], v_drift[l.nth],
+        p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
+        l.payload, l.canonical, l.mode, l.source, split_part(l.account, ':', 2), l.record_time,
+        l.kind, l.envelope, decode(l.file, 'hex'), l.source_name
+    from unnest(p_lines) l,
+         lateral (select coalesce(p_firsts[l.line], p_at) as first, nullif(p_ends[l.line], '-infinity') as ends) w
     where v_new[l.line] and l.head is not null;
 end
 $$;

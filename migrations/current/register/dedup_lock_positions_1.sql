@@ -3,7 +3,7 @@
 --   seqs         the next sequence number per partition
 --   redelivered  per element of p_lines: it lies below the decided offset; null if none does
 create or replace function dedup_lock_positions_1(
-    p_advances dedup_advance_1[], p_lines dedup_line_1[], out seqs bigint[], out redelivered boolean[]
+    p_advances dedup_advance_1[], p_lines dedup_line_2[], out seqs bigint[], out redelivered boolean[]
 )
 language plpgsql volatile
 as $$
@@ -19,10 +19,12 @@ begin
           from unnest(p_advances) i join dedup_position p on p.topic_id = i.topic and p.partition = i.partition
           order by p.topic_id, p.partition
           for no key update of p) x;
+
     if v_valid <> cardinality(p_advances) then
         raise exception 'claim, timeline, seq or D of % of % partitions is not what the session left',
             cardinality(p_advances) - v_valid, cardinality(p_advances) using errcode = 'DL002';
     end if;
+
     if v_below then
         redelivered := array(
             select (select (l.epoch, l."offset") < (p.d_epoch, p.d_offset) from dedup_position p

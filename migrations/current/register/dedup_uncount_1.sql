@@ -1,6 +1,6 @@
 -- Lowers the counters of the rows that lost a duplicate in dedup_move_events_1. This
 -- changes their ctids, so it must follow dedup_store_duplicates_3.
-create or replace function dedup_uncount_1(p_lines dedup_line_1[], p_moved dedup_left_2[]) returns void
+create or replace function dedup_uncount_1(p_lines dedup_line_2[], p_moved dedup_left_2[]) returns void
 language plpgsql volatile
 as $$
 declare
@@ -12,7 +12,8 @@ begin
         from unnest(p_moved) m, lateral (select (p_lines[m.line]).*) l group by 1, 2, 3
     loop
         update dedup_ledger d
-        set retry_count = greatest(0, d.retry_count - x.retries), drift_count = greatest(0, d.drift_count - x.drifts)
+        set retry_count = greatest(0, d.retry_count - x.retries),
+            drift_count = greatest(0, d.drift_count - x.drifts)
         where d.ctid = any(dedup_places_1(x.scope, x.key, x.first_seen_at, null)) and d.first_seen_at = x.first_seen_at;
     end loop;
 end

@@ -1,22 +1,33 @@
 -- Returns the reason code of a new copy of a version that the consumer wants; see dedup_wanted_1.
+-- It is correction if the copy passes, drift.repeated if a clerk already has an item for the version,
+-- and otherwise drift.rejected, which opens one.
 --
 --   p_key, p_first  the message's row: primary key, first_seen_at
 --   p_passes        the copy may go to clean without a person
 --   p_in_review     an earlier line of the chunk has opened an item for it
 create or replace function dedup_after_rejection_1(
-    p_gate smallint, p_line dedup_line_1, p_key text, p_first timestamptz, p_rejected_at timestamptz, p_passes boolean, p_in_review boolean
+    p_gate smallint, p_line dedup_line_2, p_key text, p_first timestamptz, p_rejected_at timestamptz,
+    p_passes boolean, p_in_review boolean
 ) returns text
 language plpgsql volatile
 as $$
+declare
+    has_item boolean;
 begin
     if p_passes then
         return 'correction';
     end if;
-    return case when p_in_review or exists (
+
+    has_item := p_in_review or exists (
         select from dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) e
-        where e.reason = 'drift.rejected' and (e.gate = dedup_gate_kafka_1() or p_gate <> dedup_gate_kafka_1()) and (e.state = 'open' or e.state = 'dismissed' and e.seen_at > p_rejected_at)
-          and not exists (select from dedup_deliveries_1(p_line.scope, p_key, p_first) d -- it could no longer be released
-                          where (d.at, d."offset") > (e.seen_at, e."offset") and (not d.rejected or d.payload = e.payload and d.released))
-    ) then 'drift.repeated' else 'drift.rejected' end;
+        where e.reason = 'drift.rejected'
+          and (e.gate = dedup_gate_kafka_1() or p_gate <> dedup_gate_kafka_1())
+          and (e.state = 'open' or e.state = 'dismissed' and e.seen_at > p_rejected_at)
+          -- After a later delivery, the item could no longer be released.
+          and not exists (select from dedup_deliveries_1(p_line.scope, p_key, p_first) d
+                          where (d.at, d."offset") > (e.seen_at, e."offset")
+                            and (not d.rejected or d.payload = e.payload and d.released)));
+
+    return case when has_item then 'drift.repeated' else 'drift.rejected' end;
 end
 $$;

@@ -6,14 +6,14 @@
 --   difference       the reason code, should it need a review
 --   expected         it passes like a declared change; see dedup_follows_1
 create or replace function dedup_document_differs_1(
-    p_line dedup_line_1, p_verdict dedup_verdict_1, p_place tid, p_head dedup_line_1, p_chunk_kinds text, p_undecided boolean,
+    p_line dedup_line_2, p_verdict dedup_verdict_1, p_place tid, p_head dedup_line_2, p_chunk_kinds text, p_undecided boolean,
     out difference text, out expected boolean
 )
 language plpgsql volatile
 as $$
 declare
-    v_kind  constant text := dedup_document_1(p_line.reason, 'kind');
-    v_first constant text := case when p_verdict.hit = 0 then dedup_document_1(p_head.reason, 'kind') else (
+    v_kind  constant text := p_line.kind;
+    v_first constant text := case when p_verdict.hit = 0 then p_head.kind else (
         select d.document_kind from dedup_ledger d where d.ctid = p_place and d.first_seen_at = p_verdict.row_first) end;
 begin
     difference := p_verdict.reason;

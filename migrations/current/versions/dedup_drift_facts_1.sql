@@ -7,7 +7,7 @@
 --   replaced_at      for a document under its own key: dedup_reverts_1, if the chunk delivers nothing before it
 --   release_modes    the hash modes of the message's releases; null for a SEEN
 --   version_again, bytes_again, envelope_again  an earlier line has the version; its bytes; the version in the same envelope
-create or replace function dedup_drift_facts_1(p_gate smallint, p_lines dedup_line_1[], p_verdicts dedup_verdict_1[], p_visit integer[])
+create or replace function dedup_drift_facts_1(p_gate smallint, p_lines dedup_line_2[], p_verdicts dedup_verdict_1[], p_visit integer[])
 returns table (
     nth integer, own boolean, decided_as text, observed_first boolean, same_envelope boolean, item_at timestamptz, open_item_at timestamptz, bytes_in_review boolean,
     delivered boolean, replaced_at timestamptz, release_modes text[], version_again boolean, bytes_again boolean, envelope_again boolean
@@ -20,9 +20,9 @@ declare
     v_bytes     boolean[];
     v_envelopes boolean[];
     v           dedup_verdict_1;
-    l           dedup_line_1;
+    l           dedup_line_2;
     v_read_for  dedup_verdict_1; -- the last reading's verdict and line
-    v_read      dedup_line_1;
+    v_read      dedup_line_2;
     v_key       text;
     v_exist     boolean;
     v_same      boolean;
@@ -31,7 +31,7 @@ begin
     select array_agg(x.n), array_agg(x.version), array_agg(x.bytes), array_agg(x.envelope) into v_order, v_versions, v_bytes, v_envelopes
     from (select y.n, y.n > min(y.n) over (partition by y.head, y.hash) as version, y.n > min(y.n) over (partition by y.head, y.payload) as bytes,
                  y.n > min(y.n) over (partition by y.head, y.hash, y.envelope) as envelope
-          from (select n, p_verdicts[n].head, a.key, a.payload, coalesce(a.canonical, a.payload) as hash, dedup_document_1(a.reason, 'envelope') as envelope
+          from (select n, p_verdicts[n].head, a.key, a.payload, coalesce(a.canonical, a.payload) as hash, a.envelope as envelope
                 from unnest(p_visit) n, lateral (select (p_lines[p_verdicts[n].line]).*) a) y
           order by y.head, y.hash, y.key, y.payload, y.n) x;
     for i in 1 .. cardinality(v_order) loop
@@ -61,7 +61,7 @@ begin
                 delivered := exists (select from dedup_delivered_1(l.scope, v_key, v.row_first, l.payload, l.mode, l.canonical) d
                                      where p_gate <> dedup_gate_kafka_1() or d.raw <> concat_ws('/', l.topic, l.partition, l."offset"));
             end if;
-            replaced_at := case when delivered and v.fresh and dedup_document_1(l.reason, 'kind') is not null
+            replaced_at := case when delivered and v.fresh and l.kind is not null
                                 then dedup_reverts_1(p_lines, v.line, v_key, v.row_first, coalesce(v.matched, l.key), null) end;
         end if;
         return next;

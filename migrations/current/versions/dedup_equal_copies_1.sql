@@ -15,27 +15,44 @@
 --
 --     R is a correction and its batch is aborted; a copy on another partition is held
 --     on_drift changes; R is redelivered, and only R can still bring the payload to clean
-create or replace function dedup_equal_copies_1(p_gate smallint, p_line dedup_line_1, p_key text, p_first timestamptz)
+create or replace function dedup_equal_copies_1(p_gate smallint, p_line dedup_line_2, p_key text, p_first timestamptz)
 returns table (
     exist boolean, own boolean, decided_as text, observed_first boolean,
     same_envelope boolean, item_at timestamptz, open_item_at timestamptz, bytes_in_review boolean
 )
 language sql stable
 as $$
-    select count(*) > 0, bool_or(e.own) is true,
+    with events as (
+        select d.*,
+               (d."offset", d.epoch, d.partition, d.topic)
+                   = (p_line."offset", p_line.epoch, p_line.partition, p_line.topic) as own,
+               d.reason in ('correction', 'drift.reverted', 'drift.rejected', 'drift.late', 'drift.dropped') as binding,
+               d.payload = p_line.payload as same_bytes,
+               -- As in dedup_review_once.
+               d.state is not null and d.delivered_as is distinct from 'observed'
+                   and (d.gate = public.dedup_gate_kafka_1() or p_gate <> public.dedup_gate_kafka_1()) as item
+        from public.dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) d
+    )
+    select count(*) > 0 as exist,
+           bool_or(e.own) is true as own,
            coalesce(
-               min(case when e.reason in ('correction', 'drift.reverted', 'drift.rejected', 'drift.late', 'drift.dropped') then e.reason when e.item then 'difference' end) filter (where e.own),
-               case when bool_or(e.own and e.state is null and public.dedup_reviewed_1(e.reason)) -- it came while its bytes were in review
-                     and bool_or(e.item and e.state = 'released' and e.payload = p_line.payload) then 'difference' end),
-           bool_or(e.own and e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated') is true,
-           bool_or(e.key = p_line.key) is true, max(e.seen_at) filter (where e.item),
+               min(case when e.binding then e.reason when e.item then 'difference' end) filter (where e.own),
+               -- It came while its bytes were in review.
+               case when bool_or(e.own and e.state is null and public.dedup_reviewed_1(e.reason))
+                     and bool_or(e.item and e.state = 'released' and e.same_bytes) then 'difference' end
+           ) as decided_as,
+           bool_or(e.own and e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated') is true
+               as observed_first,
+           bool_or(e.key = p_line.key) is true as same_envelope,
+           max(e.seen_at) filter (where e.item) as item_at,
            max(e.seen_at) filter (where e.item and e.state <> 'released' and not exists (
                select from public.dedup_sighting s
-               where coalesce(s.row_key, s.key) || ' ' || s.scope = p_key || ' ' || p_line.scope and s.seen_at = e.seen_at
-                 and (s.seen_at > least(p_first, now()) - interval '31 days' or s.seen_at = p_first) -- or the index of every month is locked
-                 and s.origin_offset > e."offset" and s.reason = 'correction')),
-           bool_or(e.item and e.payload = p_line.payload) is true
-    from (select d.*, (d."offset", d.epoch, d.partition, d.topic) = (p_line."offset", p_line.epoch, p_line.partition, p_line.topic) as own,
-                 d.state is not null and d.delivered_as is distinct from 'observed' and (d.gate = public.dedup_gate_kafka_1() or p_gate <> public.dedup_gate_kafka_1()) as item -- as in dedup_review_once
-          from public.dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) d) e
+               where coalesce(s.row_key, s.key) || ' ' || s.scope = p_key || ' ' || p_line.scope
+                 and s.seen_at = e.seen_at
+                 -- Without this bound, the index of every month is locked.
+                 and (s.seen_at > least(p_first, now()) - interval '31 days' or s.seen_at = p_first)
+                 and s.origin_offset > e."offset" and s.reason = 'correction')
+           ) as open_item_at,
+           bool_or(e.item and e.same_bytes) is true as bytes_in_review
+    from events e
 $$;

@@ -2,17 +2,13 @@
 -- dedup_drift_reason_1 decides on. The steps named dedup_document_… serve a document under its own key, as
 -- the preset makes it, and those named dedup_alias_… any other message.
 --
---   p_on_drift  per record: its flow's review, drop or pass, or declared or report as in ledger.OnDrift; 
---               null if all are review, and none is a document under its own key
---   p_revised   per record: release 0.3.0 may have hashed it otherwise; may be null
---   p_observed, p_times  see dedup_register_7
 --   p_reverts   look for changes back, which can also turn a SEEN into a DRIFT:
 --
 --     order 1 says 20 under the control number 7, then 10 under 8, then 20 under 9
 --     the third matches only by its alias, and without it the consumer would keep 10
 create or replace function dedup_on_drift_4(
-    p_gate smallint, p_lines dedup_line_1[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[],
-    p_on_drift text[], p_revised boolean[], p_observed boolean[], p_reverts boolean, p_times timestamptz[]
+    p_gate smallint, p_lines dedup_line_2[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[],
+    p_reverts boolean
 ) returns dedup_verdict_1[]
 language plpgsql volatile
 as $$
@@ -30,7 +26,7 @@ declare
     visit           integer[];   -- the verdicts that may change
 
     verdict         dedup_verdict_1;
-    this            dedup_line_1;
+    this            dedup_line_2;
     message_key     text;
     own_kind        text;        -- null unless the line is a document under its own key
     setting         text;        -- from p_on_drift
@@ -61,7 +57,7 @@ begin
         where v.status = 'DRIFT' or v.status = 'SEEN' and case
             when v.hit = any(rejected_rows) then true
             when not (p_reverts and (v.hit in (table versioned_rows) or v.head in (table versioned_in_chunk))) then false
-            when dedup_document_1(p_lines[v.line].reason, 'kind') is null then v.matched is not null
+            when p_lines[v.line].kind is null then v.matched is not null
             else p_lines[v.line].payload <> coalesce(p_stored[v.hit].payload, p_lines[v.head].payload) end); -- the row's own bytes are a retry
     if cardinality(visit) = 0 then
         return p_verdicts;
@@ -70,12 +66,12 @@ begin
         verdict := p_verdicts[copies.nth];
         this := p_lines[verdict.line];
         message_key := coalesce(verdict.row_key, this.key);
-        own_kind := dedup_document_1(this.reason, 'kind');
-        setting := coalesce(p_on_drift[verdict.line], 'review');
+        own_kind := this.kind;
+        setting := this.on_drift;
         versions := array[int4send(verdict.head) || this.payload, int4send(verdict.head) || this.canonical || convert_to(this.mode, 'UTF8')];
 
         -- An observed first copy that is redelivered must not become the repeat of a later change back.
-        observed_again := (copies.observed_first and p_observed[verdict.line]) is true;
+        observed_again := (copies.observed_first and this.observed) is true;
         wanted := null;
         if verdict.hit = any(rejected_rows) and not observed_again then
             select * into wanted, rejected_at from dedup_wanted_1(this.scope, message_key, verdict.row_first, this.payload, coalesce(this.canonical, this.payload), array(
@@ -87,7 +83,7 @@ begin
         delivered := verdict.status = 'SEEN' or copies.version_again and versions && chunk_delivered or wanted is not null or copies.delivered and not observed_again;
         wanted := case when verdict.fresh then nullif(wanted, 'no') end; -- a redelivery keeps its verdict
         only_observed := false;
-        if delivered and verdict.status = 'DRIFT' and p_observed[verdict.line] is not true and dedup_document_1(this.reason, 'observed') is not null then
+        if delivered and verdict.status = 'DRIFT' and this.observed is not true and this.observed_flows is not null then
             only_observed := not versions && chunk_enforced and dedup_only_observed_1(this, message_key, verdict.row_first);
             delivered := not only_observed;
         end if;
@@ -108,10 +104,10 @@ begin
                 known_copies[verdict.head] := dedup_known_copies_1(this.scope, message_key, verdict.row_first);
             end if;
             replaced_at := case when not known_copies[verdict.head] ? concat(this.payload) then replaced_at end;
-            envelope := dedup_document_1(this.reason, 'envelope');
+            envelope := this.envelope;
             likely_resend := copies.envelope_again or this.key not like 'document:%'
                 or known_copies[verdict.head] ? concat(coalesce(this.canonical, this.payload), ' ', envelope)
-                or verdict.hit = 0 and verdict.status = 'SEEN' and envelope is not distinct from dedup_document_1(p_lines[verdict.head].reason, 'envelope');
+                or verdict.hit = 0 and verdict.status = 'SEEN' and envelope is not distinct from p_lines[verdict.head].envelope;
         end if;
         continue when verdict.status = 'SEEN' and replaced_at is null and not copies.own and wanted is null;
 
@@ -122,7 +118,7 @@ begin
         end if;
         expected := false;
         if own_kind is null then
-            verdict.reason := dedup_alias_differs_1(this, verdict, setting, other_document[verdict.line], aliases[verdict.line]);
+            verdict.reason := dedup_alias_differs_1(this, verdict, other_document[verdict.line], aliases[verdict.line]);
         elsif other_document[verdict.line] then
             verdict.reason := case when verdict.matched like 'body:%' then 'drift.same_body' else 'drift.other_document' end;
         elsif not delivered then
@@ -133,7 +129,7 @@ begin
 
         -- What does the flow want? A hash that may differ from a delivered one only by how it was computed needs a person.
         old_hash := false;
-        if setting = 'pass' and p_revised[verdict.line] then
+        if setting = 'pass' and this.hash_revised then
             old_hash := (verdict.row_first > (select m.hashes_revised_at from dedup_meta m)) is not true;
         end if;
         on_drift := case
@@ -154,7 +150,7 @@ begin
             p_in_review => (copies.item_at > coalesce(replaced_at, '-infinity') or copies.version_again and items && chunk_in_review
                             or copies.open_item_at = replaced_at) -- the events of one chunk have one time
                            -- An observed channel delivers the version, whatever another one has sent to review.
-                           and (p_observed[verdict.line] is not true or dedup_document_1(this.reason, 'observed') is null),
+                           and (this.observed is not true or this.observed_flows is null),
             p_bytes_in_review => copies.bytes_in_review or copies.bytes_again and versions[1] = any(chunk_in_review),
             p_has_record => p_gate = dedup_gate_kafka_1() or p_reverts);
         if wanted is not null then
@@ -163,16 +159,16 @@ begin
                 p_passes => wanted = 'pass' and p_reverts);
         elsif decision = 'correction' and verdict.fresh and not delivered and (own_kind in ('original', 'blanket', 'release')) is not true
               and (on_drift = 'declared' or own_kind in ('change', 'cancellation', 'other'))
-              and dedup_overtaken_1(p_lines, p_times, verdict, p_stored[verdict.hit].place, chunk_last[verdict.head]) then
+              and dedup_overtaken_1(p_lines, verdict, p_stored[verdict.hit].place, chunk_last[verdict.head]) then
             decision := 'drift.late';
         end if;
 
         p_verdicts[copies.nth].status := 'DRIFT';
         p_verdicts[copies.nth].reason := decision;
-        if decision = 'correction' or p_observed[verdict.line] and decision is distinct from 'drift.repeated' then
+        if decision = 'correction' or this.observed and decision is distinct from 'drift.repeated' then
             chunk_delivered := array_append(chunk_delivered, versions[1]); -- in place, unlike ||
             chunk_delivered := array_append(chunk_delivered, versions[2]);
-            if p_observed[verdict.line] is not true and dedup_document_1(this.reason, 'observed') is not null then
+            if this.observed is not true and this.observed_flows is not null then
                 chunk_enforced := chunk_enforced || versions;
             end if;
             if decision = 'correction' or not other_document[verdict.line] then

@@ -5,15 +5,22 @@
 --     as2 alone is enforced, and brings the change too
 --
 --   p_key, p_first  the document's row: primary key, first_seen_at
-create or replace function dedup_only_observed_1(p_line dedup_line_1, p_key text, p_first timestamptz) returns boolean
+create or replace function dedup_only_observed_1(p_line dedup_line_2, p_key text, p_first timestamptz) returns boolean
 language plpgsql volatile
 as $$
 begin
+    -- An enforced channel or an import has delivered it.
+    perform from dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) e,
+         lateral (select s.flow from dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at offset 0) s
+    where (e.reason = 'correction' or e.delivered_as = 'observed')
+      and (e.gate = dedup_gate_import_1() or s.flow <> all(string_to_array(p_line.observed_flows, ' ')))
+    limit 1;
+    if found then
+        return false;
+    end if;
+
     return not exists (
-        select from dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) e,
-                    lateral (select s.flow from dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at offset 0) s
-        where (e.reason = 'correction' or e.delivered_as = 'observed')
-          and (e.gate = dedup_gate_import_1() or s.flow <> all(string_to_array(dedup_document_1(p_line.reason, 'observed'), ' ')))
-    ) and not exists (select from dedup_releases_1(p_line.scope, p_key, p_first) r where r.payload = p_line.payload or r.canonical = p_line.canonical);
+        select from dedup_releases_1(p_line.scope, p_key, p_first) r
+        where r.payload = p_line.payload or r.canonical = p_line.canonical);
 end
 $$;

@@ -2,45 +2,61 @@
 -- partition. Missing and future times, imports and API calls say nothing. An original may have passed behind
 -- its changes, so it hides no earlier delivery.
 --
---   p_times  see dedup_register_7
 --   p_place  of the document's stored row, if it has one
 --   p_last   see dedup_reverts_1
-create or replace function dedup_overtaken_1(p_lines dedup_line_1[], p_times timestamptz[], v dedup_verdict_1, p_place tid, p_last integer) returns boolean
+create or replace function dedup_overtaken_1(p_lines dedup_line_2[], v dedup_verdict_1, p_place tid, p_last integer)
+returns boolean
 language plpgsql volatile
 as $$
 declare
-    c_skew constant interval := interval '5 minutes';
-    l      constant dedup_line_1 := p_lines[v.line];
-    v_key  constant text := coalesce(v.row_key, l.key);
-    n      integer;
-    d      record;
-    source text;
+    c_skew    constant interval := interval '5 minutes';
+    l         constant dedup_line_2 := p_lines[v.line];
+    v_key     constant text := coalesce(v.row_key, l.key);
+    source    text;
+    n         integer; -- the delivered version's line, if it is in this chunk
+    delivered record;
 begin
-    if (p_times[v.line] > 'epoch' and p_times[v.line] < clock_timestamp() - c_skew) is not true then
+    if l.topic is null or (l.record_time > 'epoch' and l.record_time < clock_timestamp() - c_skew) is not true then
         return false;
     end if;
+
+    -- Newest first: the chunk's last version, the last stored version, the first copy.
     foreach source in array array['chunk', 'event', 'row'] loop
         n := case when source = 'chunk' then p_last when source = 'row' and v.hit = 0 then v.head end;
+
         if n is not null then
-            select p_times[n] as stamp, clock_timestamp() as seen_at, p_lines[n].topic, p_lines[n].partition, dedup_document_1(p_lines[n].reason, 'kind') as kind into d;
+            select p_lines[n].record_time, clock_timestamp() as seen_at, p_lines[n].topic, p_lines[n].partition,
+                   p_lines[n].kind
+            into delivered;
         elsif source = 'chunk' or v.hit = 0 then
             continue;
         elsif source = 'event' then
-            select s.record_time as stamp, e.seen_at, e.topic, e.partition, s.document_kind::text as kind into d
+            select s.record_time, e.seen_at, e.topic, e.partition, s.document_kind as kind
+            into delivered
             from dedup_last_delivery_1(l.scope, v_key, v.row_first, coalesce(v.matched, l.key)) x,
                  dedup_equal_drifts_2(l.scope, v_key, v.row_first, x.payload, null, null) e,
                  lateral (select s.* from dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at offset 0) s
-            where e.seen_at <= x.at and e.reason is distinct from 'drift.repeated' order by e.seen_at desc limit 1;
+            where e.seen_at <= x.at and e.reason is distinct from 'drift.repeated'
+            order by e.seen_at desc
+            limit 1;
             continue when not found;
         else
-            select r.record_time as stamp, r.first_seen_at as seen_at, r.origin_topic as topic, r.origin_partition as partition, r.document_kind::text as kind into d
-            from dedup_ledger r where r.ctid = p_place and r.first_seen_at = v.row_first;
+            select r.record_time, r.first_seen_at as seen_at, r.origin_topic as topic, r.origin_partition as partition,
+                   r.document_kind as kind
+            into delivered
+            from dedup_ledger r
+            where r.ctid = p_place and r.first_seen_at = v.row_first;
         end if;
-        if d.stamp > p_times[v.line] + c_skew and d.stamp < d.seen_at + c_skew and (d.topic, d.partition) <> (l.topic, l.partition) then
+
+        if delivered.record_time > l.record_time + c_skew
+           and delivered.record_time < delivered.seen_at + c_skew
+           and (delivered.topic, delivered.partition) <> (l.topic, l.partition)
+        then
             return true;
         end if;
-        exit when (d.kind in ('original', 'blanket', 'release')) is not true;
+        exit when (delivered.kind in ('original', 'blanket', 'release')) is not true;
     end loop;
+
     return false;
 end
 $$;

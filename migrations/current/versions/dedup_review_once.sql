@@ -15,7 +15,8 @@ begin
     -- A change back or a rejected version has the payload of an earlier item, and needs one of its own.
     if not dedup_reviewed_1(new.reason) or coalesce(new.reason, '') not in ('drift.reverted', 'drift.rejected') and exists (
         select from dedup_equal_drifts_2(new.scope, coalesce(new.row_key, new.key), new.row_first_seen_at, new.payload_sha256, null, null) e
-        where e.state is not null and e.delivered_as is distinct from 'observed' and (e.gate = dedup_gate_kafka_1() or new.origin_gate <> dedup_gate_kafka_1())
+        where e.state is not null and e.delivered_as is distinct from 'observed'
+          and (e.gate = dedup_gate_kafka_1() or new.origin_gate <> dedup_gate_kafka_1())
           and (e.seen_at, e.topic, e.partition, e.epoch, e."offset", tg_op)
               is distinct from (new.seen_at, new.origin_topic, new.origin_partition, new.origin_epoch, new.origin_offset, 'UPDATE'))
     then

@@ -1,14 +1,14 @@
--- Registers a batch of API requests. It wraps dedup_register_7, which documents the shared
+-- Registers a batch of API requests. It wraps dedup_register_8, which documents the shared
 -- parameters and results. A request's origin is (client, attempt).
 --
---   l_named  per line: the client chose the attempt ID, so it may retry with it
 --   p_documents  all lines are documents, which their callers process; no two have one attempt
---   retries  the original answers to retried attempts. If there are any, nothing is
---            registered, and the caller sends the other lines again.
-create or replace function dedup_call_5(
+--   l_named      per line: the client chose the attempt ID, so it may retry with it
+--   retries      the original answers to retried attempts. If there are any, nothing is
+--                registered, and the caller sends the other lines again.
+create or replace function dedup_call_6(
     p_gate smallint, p_keep integer, p_scopes text[], p_entry text[], p_windows integer[],
-    p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_1[], p_takeovers text[], l_named boolean[], p_on_drift text[],
-    p_documents boolean, p_observed boolean[], p_revised boolean[],
+    p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_2[], p_takeovers text[],
+    p_plain boolean, p_documents boolean, l_named boolean[],
     out at timestamptz, out seqs bigint[], out refused_scopes integer[], out refused_lines integer[],
     out orphans integer[], out verdicts dedup_verdict_1[], out stored dedup_row_1[], out retries dedup_retry_1[]
 )
@@ -29,16 +29,20 @@ begin
         -- A retry is answered even if its scope now belongs to Kafka.
         select s.windows into v_windows from dedup_lock_scopes_1(dedup_gate_any_1(), p_scopes, null, null) s;
         at := clock_timestamp();
+
         if p_documents then
             perform dedup_check_attempts_1(at, p_lines, v_windows, l_named);
         end if;
+
         retries := dedup_retries_1(at, p_lines, v_windows, l_named);
         if cardinality(retries) > 0 then
             return;
         end if;
     end if;
+
     select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
-    from dedup_register_7(p_gate, p_keep, p_scopes, case when p_documents then '{documents}' else p_entry end, p_windows, p_advances, p_totals, p_lines,
-                          p_takeovers, null, null, null, p_observed, false, p_on_drift, p_revised);
+    from dedup_register_8(
+        p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers,
+        p_plain, p_documents, p_record_windows => null, p_reverts => false);
 end
 $$;

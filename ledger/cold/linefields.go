@@ -1,0 +1,197 @@
+package cold
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"dedupledger/ledger"
+)
+
+// usualLine is enough bytes for most lines, so that their buffer does not grow in steps.
+const usualLine = 512
+
+// addLines adds an array of dedup_line_2: the records, then their aliases.
+func (k *chunk) addLines(p *params) {
+	size := usualLine * (len(k.Registrations) + len(k.aliases))
+	c := newComposites(slices.Grow(k.scratch.lines[:0], size))
+
+	for i := range k.Registrations {
+		k.addLine(c, keyRef{of: i, head: k.heads[i]})
+	}
+	for _, alias := range k.aliases {
+		k.addLine(c, alias)
+	}
+
+	k.scratch.lines = c.buf
+	p.composites(c)
+}
+
+// addLine adds the fields of one dedup_line_2, in the order of the type. A new field goes last.
+func (k *chunk) addLine(c *composites, ref keyRef) {
+	i := ref.of
+	r := &k.Registrations[i]
+
+	c.begin()
+	k.addKeyAndOrigin(c, ref)
+
+	document := k.documentOf(ref)
+	c.optional(document.Kind)
+	c.optional(document.Envelope)
+	c.optional(document.Number)
+	c.optional(document.File)
+	c.optional(document.Observed)
+	c.optional(document.Name)
+
+	c.textIf(r.Sender != "" && len(r.Keys) == 0, r.Sender)
+	c.optionalTime(k.recordTime(i))
+
+	c.bool(k.hasRecordClock(i))
+	c.bool(k.observed(i))
+	c.bool(r.HashRevised && k.Gate != ledger.IngressImport)
+	c.text(k.onDrift(i))
+
+	c.padTo(k.lineFields)
+	c.end()
+}
+
+// addKeyAndOrigin adds a line's fields from nth to alias_of.
+func (k *chunk) addKeyAndOrigin(c *composites, ref keyRef) {
+	i := ref.of
+	r := &k.Registrations[i]
+	keyed := k.keyed(i)
+	kafka := k.Gate == ledger.IngressKafka
+
+	var key, primary ledger.Key
+	if len(r.Keys) > 0 {
+		key = r.Keys[ref.key]
+		primary = r.Keys[0]
+	}
+
+	c.int4(int32(c.n))   //nolint:gosec // nth: a few per record
+	c.int4(int32(i + 1)) //nolint:gosec // line: at most MaxKafkaChunk
+	c.int4If(keyed, ref.head)
+	c.int4If(keyed, k.scope[i])
+	c.int8If(keyed, key.Digest())
+
+	c.int8(r.Bytes)
+	c.int8If(k.Gate != ledger.IngressAPI || k.calls, k.offsetOf(i))
+	c.int4If(keyed, seconds(key.Window))
+	c.int4If(kafka, r.Origin.Epoch)
+	c.int4If(kafka, r.Origin.Partition)
+	c.rawIf(kafka, pgtype.UUIDOID, r.Origin.Topic[:])
+
+	c.text(r.Account)
+	c.textIf(keyed, key.Scope)
+	c.textIf(len(r.Keys) > 0, key.Key) // the event of a refused record names its key
+
+	c.raw(pgtype.ByteaOID, r.PayloadSHA256[:])
+	c.text(r.HashMode)
+	c.rawIf(r.HashMode != ledger.HashRaw, pgtype.ByteaOID, r.CanonicalSHA256[:])
+
+	c.optional(r.SourceService)
+	c.textIf(!kafka, r.Origin.Client)
+	c.textIf(!kafka, r.Origin.Attempt)
+	c.optional(k.reason(i))
+	c.textIf(ref.key > 0, primary.Key)
+}
+
+// documentOf returns what a line says about its document. A tombstone says nothing, an INVALID record
+// only what searches need, and an alias only the kind.
+func (k *chunk) documentOf(ref keyRef) ledger.Document {
+	r := &k.Registrations[ref.of]
+	switch {
+	case r.IsTombstone(), r.IsHeldTombstone():
+		return ledger.Document{}
+	case !k.keyed(ref.of):
+		return ledger.Document{Number: r.Document.Number, File: r.Document.File, Name: r.Document.Name}
+	case ref.key > 0:
+		return ledger.Document{Kind: r.Document.Kind}
+	default:
+		return r.Document
+	}
+}
+
+// offsetOf returns a record's offset. API requests use their index instead, to order
+// duplicates with equal timestamps.
+func (k *chunk) offsetOf(i int) int64 {
+	if k.calls {
+		return int64(i + 1)
+	}
+	return k.Registrations[i].Origin.Offset
+}
+
+// recordTime returns a record's timestamp, or zero. An API request has none.
+func (k *chunk) recordTime(i int) time.Time {
+	if k.calls {
+		return time.Time{}
+	}
+	return storable(k.Registrations[i].RecordTime)
+}
+
+// hasRecordClock reports whether a record's timestamp decides which window it is in.
+func (k *chunk) hasRecordClock(i int) bool {
+	return k.Registrations[i].RecordClock && k.keyed(i) && !k.calls
+}
+
+// observed reports whether observe mode sends a record to clean. It sends neither an imported
+// file nor a record that clean has refused.
+func (k *chunk) observed(i int) bool {
+	return k.Registrations[i].Observe && k.Gate != ledger.IngressImport && k.refused[i] != codeOutputRejected
+}
+
+// onDrift returns a record's on_drift as SQL spells it. A record without a row never passes.
+func (k *chunk) onDrift(i int) string {
+	if !k.keyed(i) {
+		return "review"
+	}
+
+	switch k.Registrations[i].OnDrift {
+	case ledger.DriftPass:
+		return "pass"
+	case ledger.DriftDeclared:
+		return "declared"
+	case ledger.DriftReport:
+		return "report"
+	case ledger.DriftDrop:
+		return "drop"
+	default:
+		return "review"
+	}
+}
+
+// sendLines calls send, which encodes the lines of k and runs one statement with them.
+//
+// It lets a later schema add fields to dedup_line_2 while this program runs. PostgreSQL refuses a
+// line with too few fields, and writes nothing. sendLines then asks how many there are, and
+// from then on the lines have null for those that this program does not know.
+func (l *Ledger) sendLines(ctx context.Context, k *chunk, send func() error) error {
+	for {
+		k.lineFields = l.lineFields.Load()
+		refusal := send()
+		if sqlstate(refusal) != codeDatatypeMismatch {
+			return refusal
+		}
+
+		if err := l.countLineFields(ctx); err != nil {
+			return err
+		}
+		if l.lineFields.Load() == k.lineFields {
+			return refusal
+		}
+	}
+}
+
+// countLineFields sets l.lineFields.
+func (l *Ledger) countLineFields(ctx context.Context) error {
+	const sql = `select count(*) from pg_attribute where attrelid = 'public.dedup_line_2'::regclass and not attisdropped`
+
+	var fields uint32
+	if err := l.ask(ctx, "counting the fields of a line", &fields, sql); err != nil {
+		return err
+	}
+	l.lineFields.Store(fields)
+	return nil
+}
