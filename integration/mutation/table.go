@@ -54,8 +54,8 @@ var controls = []control{
 	},
 	{
 		name:    "preset: a version passes twice within one chunk",
-		file:    "migrations/current/versions/dedup_on_drift_4.sql",
-		changes: []change{{`'SEEN' or copies.version_again and versions && chunk_delivered`, `'SEEN'`}},
+		file:    "migrations/current/versions/dedup_has_gone_1.sql",
+		changes: []change{{`or dedup_among_1(p_facts, p_pending.delivered)`, ``}},
 		in:      verdicts, test: presetCase + "A regenerated change does not set a quantity back", says: `\+send .* DRIFT correction`,
 	},
 	{

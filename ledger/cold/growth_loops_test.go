@@ -90,6 +90,7 @@ func BenchmarkLoops(b *testing.B) {
 			s := setup(b).session(1, 0)
 			l.prepare(s, 200, 100)() // plans the statements
 			var took [3]float64
+			cpuBefore := s.b.cpu()
 			for b.Loop() {
 				for i, copies := range []int{200, 2000, 20_000} {
 					send := l.prepare(s, copies, ledger.MaxKafkaChunk)
@@ -98,6 +99,7 @@ func BenchmarkLoops(b *testing.B) {
 					took[i] += time.Since(began).Seconds()
 				}
 			}
+			b.ReportMetric((s.b.cpu()-cpuBefore).Seconds()/float64(b.N), "server-cpu-s/op")
 			b.ReportMetric(took[1]/float64(b.N), "s/2000")
 			b.ReportMetric(took[1]/took[0], "2000:200")
 			b.ReportMetric(took[2]/took[1], "20000:2000")

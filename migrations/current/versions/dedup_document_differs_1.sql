@@ -1,41 +1,68 @@
--- Compares a new version of a document under its own key with the delivered ones.
+-- dedup_differs_1 for a new version of a document under its own key. It compares the version's kind with those of
+-- the delivered ones.
 --
---   p_place, p_head  the document's stored row, or else the chunk's line that makes it
---   p_chunk_kinds    the kinds that the chunk's earlier lines deliver, separated by spaces
+--   p_place          the document's stored row
+--   p_head_kind      without such a row, the kind of the line that makes it
+--   p_pending_kinds  the kinds that the chunk's earlier lines deliver, separated by spaces
 --   p_undecided      nothing has become of this payload yet
---   difference       the reason code, should it need a review
---   expected         it passes like a declared change; see dedup_follows_1
 create or replace function dedup_document_differs_1(
-    p_line dedup_line_2, p_verdict dedup_verdict_1, p_place tid, p_head dedup_line_2, p_chunk_kinds text, p_undecided boolean,
-    out difference text, out expected boolean
-)
+    p_line dedup_line_2, p_verdict dedup_verdict_1, p_place tid, p_head_kind text, p_pending_kinds text,
+    p_undecided boolean
+) returns dedup_difference_1
 language plpgsql volatile
 as $$
 declare
-    v_kind  constant text := p_line.kind;
-    v_first constant text := case when p_verdict.hit = 0 then p_head.kind else (
-        select d.document_kind from dedup_ledger d where d.ctid = p_place and d.first_seen_at = p_verdict.row_first) end;
+    v_key      constant text := dedup_row_key_1(p_line, p_verdict);
+    v_kind     constant text := p_line.kind;
+    v_first    text := p_head_kind; -- the kind of the first copy
+    v_stored   text[];              -- those of the stored deliveries after it
+    may_follow boolean;
+    difference dedup_difference_1;
 begin
-    difference := p_verdict.reason;
-    expected := false;
-    if v_kind <> v_first and substring(v_kind from '/.*') = substring(v_first from '/.*') then -- as docalias.OtherSyntax
-        difference := 'drift.other_syntax';
-    elsif p_undecided and (v_first = 'change' and v_kind in ('original', 'blanket') or v_first in ('change', 'blanket') and v_kind = 'release' or v_kind = 'shipment') then
-        if v_kind = 'shipment' and p_chunk_kinds is null and not exists ( -- spares a loop of changed copies the reading of each other
-            select from dedup_last_delivery_1(p_line.scope, coalesce(p_verdict.row_key, p_line.key), p_verdict.row_first, coalesce(p_verdict.matched, p_line.key))) then
-            return;
-        end if;
-        if v_kind <> 'shipment' and exists ( -- likewise: the expected one has passed
-            select from dedup_sighting s
-            where coalesce(s.row_key, s.key) || ' ' || s.scope = coalesce(p_verdict.row_key, p_line.key) || ' ' || p_line.scope and s.reason = 'correction'
-              and (s.seen_at > p_verdict.row_first or s.seen_at = p_verdict.row_first) and s.row_first_seen_at = p_verdict.row_first and s.document_kind = v_kind
-              and not exists (select from dedup_rejected_1(dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at), s.payload_sha256))) then
-            return;
-        end if;
-        expected := dedup_follows_1(v_kind, v_first || array(
-            select a.kind from dedup_arrivals_1(p_line.scope, coalesce(p_verdict.row_key, p_line.key), p_verdict.row_first) a
-            where a.delivered_at is not null and a."offset" >= 0 order by a.delivered_at, a."offset"
-        ) || string_to_array(p_chunk_kinds, ' '));
+    difference.reason := p_verdict.reason;
+    difference.expected := false;
+
+    if p_verdict.hit > 0 then
+        select d.document_kind into v_first from dedup_ledger d
+        where d.ctid = p_place and d.first_seen_at = p_verdict.row_first;
     end if;
+
+    -- As docalias.OtherSyntax.
+    if v_kind <> v_first and substring(v_kind from '/.*') = substring(v_first from '/.*') then
+        difference.reason := 'drift.other_syntax';
+        return difference;
+    end if;
+
+    -- dedup_follows_1 needs the document's whole history. Rule it out first, or each copy in a partner's loop
+    -- would read all the others.
+    may_follow := p_undecided and case
+        when v_kind in ('original', 'blanket') then v_first = 'change'
+        when v_kind = 'release' then v_first in ('change', 'blanket')
+        else v_kind = 'shipment' end;
+
+    if may_follow and v_kind = 'shipment' then -- only after another version
+        may_follow := p_pending_kinds is not null or exists (
+            select from dedup_last_delivery_1(
+                p_line.scope, v_key, p_verdict.row_first, coalesce(p_verdict.matched, p_line.key)));
+    elsif may_follow then -- only if none of its kind has passed
+        may_follow := not exists (
+            select from dedup_sighting s
+            where coalesce(s.row_key, s.key) || ' ' || s.scope = v_key || ' ' || p_line.scope
+              and s.reason = 'correction' and s.document_kind = v_kind
+              and (s.seen_at > p_verdict.row_first or s.seen_at = p_verdict.row_first)
+              and s.row_first_seen_at = p_verdict.row_first
+              and not exists (select from dedup_rejected_1(
+                  dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at), s.payload_sha256)));
+    end if;
+
+    if may_follow then
+        v_stored := array(
+            select a.kind from dedup_arrivals_1(p_line.scope, v_key, p_verdict.row_first) a
+            where a.delivered_at is not null and a."offset" >= 0
+            order by a.delivered_at, a."offset");
+        difference.expected := dedup_follows_1(v_kind, v_first || v_stored || string_to_array(p_pending_kinds, ' '));
+    end if;
+
+    return difference;
 end
 $$;

@@ -1,0 +1,28 @@
+-- Which verdicts may still change?
+--
+-- Returns their indexes into p_verdicts. Every DRIFT is among them. A SEEN is if the consumer has rejected a
+-- delivery of its row, or if it may be a change back to the first version.
+create or replace function dedup_undecided_1(
+    p_lines dedup_line_2[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[],
+    p_rejected_rows integer[], p_reverts boolean
+) returns integer[]
+language plpgsql volatile
+as $$
+begin
+    return array(
+        with changed_before as (
+            select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0
+        ), changed_in_chunk as (
+            select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'
+        )
+        select v.ordinality from unnest(p_verdicts) with ordinality v
+        where v.status = 'DRIFT' or v.status = 'SEEN' and case
+            when v.hit = any(p_rejected_rows) then true
+            when not p_reverts then false
+            when not (v.hit in (table changed_before) or v.head in (table changed_in_chunk)) then false
+            -- A change back has a new envelope. So it matches by an alias, or has other bytes than the row.
+            when p_lines[v.line].kind is null then v.matched is not null
+            else p_lines[v.line].payload <> coalesce(p_stored[v.hit].payload, p_lines[v.head].payload)
+        end);
+end
+$$;
