@@ -65,6 +65,7 @@ func (r *record) found() *ledger.Found {
 	f.Scope, f.Key, f.HashMode, f.Origin = r.text("scope"), r.text("key"), r.text("hash_mode"), r.origin()
 	f.FirstSeenAt, f.ExpiresAt, f.WindowEnd = r.time("first_seen_at"), r.time("expires_at"), r.time("window_end")
 	f.Envelope, f.SourceName = r.text("envelope"), r.text("source_name")
+	f.Accounts = r.text("accounts_hash")
 	f.RetryCount, f.DriftCount = r.value("retry_count").Int64(), r.value("drift_count").Int64()
 	copy(f.PayloadSHA256[:], r.bytes("payload_sha256"))
 	copy(f.CanonicalSHA256[:], r.bytes("canonical_sha256"))
@@ -78,6 +79,7 @@ func (r *record) sighting() *ledger.Sighting {
 		RowFirstSeenAt: r.time("row_first_seen_at"), Matched: r.text("matched"), RecordTime: r.time("record_time"),
 	}
 	s.Aliases, s.Envelope, s.SourceName, s.DeliveredAs = r.text("aliases"), r.text("envelope"), r.text("source_name"), r.text("delivered_as")
+	s.Accounts = r.text("accounts_hash")
 	copy(s.CanonicalSHA256[:], r.bytes("canonical_sha256"))
 	if s.DeliveredAs == ledger.DeliveredObserved {
 		s.State = "" // it never had a review item

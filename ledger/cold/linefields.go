@@ -53,6 +53,8 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.bool(r.HashRevised && k.Gate != ledger.IngressImport)
 	c.text(k.onDrift(i))
 
+	c.optional(document.Accounts)
+
 	c.padTo(k.lineFields)
 	c.end()
 }

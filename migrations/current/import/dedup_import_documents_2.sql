@@ -79,6 +79,7 @@ begin
     from dedup_import_outcomes_1(p_lines, cardinality(v_firsts), v_stored, v_verdicts);
 
     if not p_dry then
+        perform dedup_import_complete_1(p_lines, v_stored, v_verdicts);
         perform dedup_import_store_1(p_lines, v_firsts, states, v_verdicts, v_events);
     end if;
 end

@@ -41,14 +41,14 @@ begin
         scope, key, flow, record_time, payload_sha256,
         canonical_sha256, hash_mode,
         aliases,
-        document_kind, envelope, own_number, file_hash)
+        document_kind, envelope, own_number, file_hash, source_name, accounts_hash)
     select
         v_at, v.row_first, v.row_key, v.matched, v.status, v.reason, v_row.retry_count - precedes_row::integer,
         dedup_gate_import_1(), greatest(l."offset", v_earlier."offset" + 1), l.client, l.attempt,
         l.scope, l.key, split_part(l.account, ':', 2), l.record_time, l.payload,
         case when is_drift then l.canonical end, case when is_drift then l.mode end,
         case when is_drift then p_aliases end,
-        l.kind, l.envelope, l.number, decode(l.file, 'hex')
+        l.kind, l.envelope, l.number, decode(l.file, 'hex'), l.source_name, l.accounts_hash
     union all
     select
         v_at + interval '1 microsecond', v.row_first, null, null, 'DRIFT', 'correction', v_row.retry_count,
@@ -56,7 +56,7 @@ begin
         l.scope, v_key, v_row.flow, v_row.record_time, v_row.payload_sha256,
         v_row.canonical_sha256, v_row.hash_mode,
         v.matched,
-        v_row.document_kind, v_row.envelope, null, v_row.file_hash
+        v_row.document_kind, v_row.envelope, null, v_row.file_hash, v_row.source_name, v_row.accounts_hash
     where precedes_row;
 end
 $$;

@@ -17,7 +17,8 @@ const sightingColumns = `
 select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(` + shownState + `, ''), coalesce(d.action, 0), coalesce(d.reason, ''), d.payload_sha256,
        coalesce(d.source_service, ''), case when d.row_first_seen_at is not null then coalesce(d.row_key, d.key, '') else '' end,
        d.row_first_seen_at, coalesce(d.matched, ''), d.record_time, coalesce(d.aliases, ''), coalesce(d.delivered_as, ''),
-       coalesce(d.sender, ''), coalesce(d.envelope, ''), coalesce(d.source_name, ''), d.canonical_sha256, ` + originColumns + `, ` + tie
+       coalesce(d.sender, ''), coalesce(d.envelope, ''), coalesce(d.source_name, ''), coalesce(d.accounts_hash, ''),
+       d.canonical_sha256, ` + originColumns + `, ` + tie
 
 // seen is an event with its tie-breaker.
 type seen struct {
@@ -32,7 +33,8 @@ func readSeen(r pgx.CollectableRow) (s seen, err error) {
 	var first, stamped *time.Time
 	err = r.Scan(append(append([]any{
 		&s.SeenAt, &s.Scope, &s.Key, &s.Flow, &status, &s.State, &s.Action, &s.Reason, &payload,
-		&s.SourceService, &s.RowKey, &first, &s.Matched, &stamped, &s.Aliases, &s.DeliveredAs, &s.Sender, &s.Envelope, &s.SourceName, &canonical,
+		&s.SourceService, &s.RowKey, &first, &s.Matched, &stamped, &s.Aliases, &s.DeliveredAs, &s.Sender,
+		&s.Envelope, &s.SourceName, &s.Accounts, &canonical,
 	}, o.into()...), &s.tie)...)
 	if err != nil {
 		return s, fmt.Errorf("reading a sighting: %w", err)
