@@ -3,7 +3,6 @@ package cli
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,12 +30,11 @@ func TestTrySaysHowToReadOtherFormats(t *testing.T) {
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join("inbox", name), []byte(text), 0o600))
 	}
-	o := call{}.run(t, "try", "inbox")
-	require.Regexp(t, `a.xml.*MsgId.*\n.*b.eml.*attachments.*\n.*c.csv.*--key content.*\n.*d.eml.*attachments`, o.stdout, o.stderr)
+	require.NoError(t, os.WriteFile("known.yaml", []byte("preset: hub\nformats: known"), 0o600))
+	o := call{}.run(t, "try", "inbox", "-c", "known.yaml")
+	require.Regexp(t, `b.eml.*attachments.*\n.*c.csv.*--key content.*\n.*d.eml.*attachments`, o.stdout, o.stderr)
+	require.Regexp(t, `pain.001: .*a.xml`, o.stdout)
 	require.Contains(t, o.stderr, "Windows")
-	require.Regexp(t, `a.xml.*MsgId`, call{}.run(t, "try", "inbox", "--key", "/id").stdout)
-
-	require.NoError(t, os.WriteFile("rule.yaml", []byte(regexp.MustCompile(`flows: .*\]`).FindString(o.stdout)), 0o600))
-	require.Contains(t, call{}.run(t, "try", "inbox", "-c", "rule.yaml").stdout, "1 NEW")
+	require.Regexp(t, `a.xml.*without --key`, call{}.run(t, "try", "inbox", "--key", "/id").stdout)
 	require.Contains(t, call{}.run(t, "try", "inbox", "--kafka", "127.0.0.1:1", "--limit", "-1").stderr, "taken as a topic")
 }

@@ -198,17 +198,18 @@ func writeFilesJSON(w io.Writer, r try.FileReport) error {
 
 func writeFilesCSV(w *csv.Writer, r *try.FileReport) error {
 	header := strings.Fields("file line part verdict reason cause number key original.file original.line original.part bankAccount changeCount changes")
-	record := make([]string, len(header)+1)
-	row := func(outcome string, cells ...string) {
+	record := make([]string, len(header)+2)
+	row := func(outcome, typeName string, cells ...string) {
 		clear(record)
 		record[len(header)] = outcome // last, because scripts may count the columns
+		record[len(header)+1] = noFormula(typeName)
 		for i := range cells {
 			record[i] = noFormula(cells[i])
 		}
 		_ = w.Write(record) // w.Error has it
 	}
 	number := func(n int) string { return strings.TrimPrefix(strconv.Itoa(n), "0") }
-	row("outcome", header...)
+	row("outcome", "type", header...)
 	for _, d := range r.Documents {
 		cells := []string{d.File, number(d.Line), number(d.Part), d.Verdict, d.Reason, d.Cause, d.Number, d.Key}
 		if o := d.Original; o != nil {
@@ -221,10 +222,10 @@ func writeFilesCSV(w *csv.Writer, r *try.FileReport) error {
 			}
 			cells = append(cells, d.BankAccount, number(d.ChangeCount), cmp.Or(strings.Join(changes, " | "), d.Summary))
 		}
-		row(d.Outcome, cells...)
+		row(d.Outcome, d.Type, cells...)
 	}
 	for _, s := range r.Skipped {
-		row("", s.File, "", "", "SKIPPED", "", s.Cause)
+		row("", "", s.File, "", "", "SKIPPED", "", s.Cause)
 	}
 	w.Flush()
 	return w.Error()

@@ -21,6 +21,8 @@ const (
 	State    = "state"
 )
 
+const sbdhRoot = "StandardBusinessDocument"
+
 // Type is a checked declaration. It is read-only.
 type Type struct {
 	Declaration
@@ -134,7 +136,7 @@ func (c *compiler) readRecognition() {
 	for _, root := range c.roots {
 		if !xmlName.MatchString(root) {
 			c.report("root", root, "write the root element's name without prefix or slash, as Invoice")
-		} else if root == "StandardBusinessDocument" {
+		} else if root == sbdhRoot {
 			c.report("root", root, "is an envelope; name the document inside it")
 		}
 	}

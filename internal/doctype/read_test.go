@@ -166,6 +166,11 @@ func FuzzRead(f *testing.F) {
 			require.Equal(t, msgkey.Encode("x", msgkey.Field{text}), "x:"+docalias.Field(text))
 		}
 
+		if o := OutlineOf(file); o != nil && o.Root() != "" {
+			suggested := catalogOf(t, o.Suggest(o.Name()))
+			require.NotNil(t, suggested.Named(o.Name()))
+		}
+
 		for _, d := range []*Document{c.Read(file), ReadIDoc(file, "idoc:A/B/INVOIC/1")} {
 			if !docalias.Is(summary(d)) {
 				continue

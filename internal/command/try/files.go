@@ -45,6 +45,9 @@ type FileReport struct {
 	Skipped  []files.Skipped `json:"skipped"`
 	Warnings []string        `json:"warnings"`
 
+	Suggestions []*TypeSuggestion `json:"suggestedTypes,omitempty"`
+	hasTypes    bool              // a document is unknown, or of a declared or built-in type
+
 	Documents []*Document `json:"documents,omitempty"` // in the order in which they were judged
 }
 
@@ -55,6 +58,7 @@ type Document struct {
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"`
 	Cause   string `json:"cause,omitempty"` // the reason in words
+	Type    string `json:"type,omitempty"`  // its document type or format, or "unknown"
 	Key     string `json:"key,omitempty"`
 	Number  string `json:"number,omitempty"`
 	// Original is the document that a resend repeats, or the last delivered version of a changed one.
@@ -63,6 +67,8 @@ type Document struct {
 
 	size int
 	sum  uint64 // shows whether the second reading has the same bytes
+
+	differsWidely bool // from the original with its number
 }
 
 // Fields is how a changed document differs from its original.
@@ -82,6 +88,7 @@ type fileTrial struct {
 	latest  map[*row]*Document // the last delivered version, unless that is the first
 	changed map[content]*Document
 	pairs   []pair
+	types   typeSurvey
 	refused int64 // INVALID without being decoded
 	unread  int   // files that could not be opened
 }
@@ -99,12 +106,18 @@ func Files(ctx context.Context, o *FileOptions) (*FileReport, error) {
 	t := &fileTrial{
 		FileOptions: o, report: r, judge: newJudge(o.Rules),
 		first: map[*row]*Document{}, latest: map[*row]*Document{}, changed: map[content]*Document{},
+		types: typeSurvey{catalog: o.Flow.Types(), matched: map[string]bool{}, incomplete: map[string][]*Document{}},
 	}
 	err := o.eachBatch(ctx, func(batch []piece) error { return t.add(ctx, batch) })
 	r.Verdicts = t.judge.tally.report().Verdicts
 	r.Verdicts.Invalid += t.refused
 	err = cmp.Or(err, o.compare(ctx, t.pairs))
 	r.Complete = err == nil && files.Failures(r.Skipped) == 0
+
+	t.types.finish(r)
+	if err == nil {
+		t.warnOfUnusedTypes()
+	}
 	return r, err
 }
 
@@ -131,6 +144,7 @@ func (t *fileTrial) add(ctx context.Context, batch []piece) error {
 			t.refused++
 		} else {
 			t.decide(d, i, records[i])
+			t.nameType(d, p.Value)
 		}
 		if d.Cause = t.causeOf(d, p.Value); p.warning != "" && d.Reason != string(msgkey.KeyNotFound) {
 			t.report.Warnings = append(t.report.Warnings, p.warning)

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/internal/command/files"
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/diff"
 )
 
@@ -45,9 +46,9 @@ func (o *FileOptions) compare(ctx context.Context, pairs []pair) error {
 			}
 			o.Progress("comparing changed documents", int64(done), int64(len(pairs)))
 			if done++; p.size() > smallPair {
-				p.compare(values, listed)
+				p.compare(values, listed, o.Flow.Types())
 			} else {
-				g.Go(func() error { p.compare(values, listed); return nil })
+				g.Go(func() error { p.compare(values, listed, o.Flow.Types()); return nil })
 			}
 		}
 		if _ = g.Wait(); ctx.Err() != nil {
@@ -90,7 +91,7 @@ func (o *FileOptions) reread(ctx context.Context, round []pair) map[files.Source
 	return values
 }
 
-func (p pair) compare(values map[files.Source][]byte, listed int) {
+func (p pair) compare(values map[files.Source][]byte, listed int, types *doctype.Catalog) {
 	var opened [2]*diff.Document
 	for i, d := range [...]*Document{p.original, p.changed} {
 		value := values[d.Source]
@@ -99,7 +100,9 @@ func (p pair) compare(values map[files.Source][]byte, listed int) {
 			return
 		}
 		opened[i] = diff.Avro(nil).Open(value)
+		opened[i].Types = types
 	}
 	r := diff.Compare(opened[0], opened[1])
 	*p.changed.Fields = Fields{slices.Clone(r.Changes[:min(listed, len(r.Changes))]), r.ChangeCount, r.Summary(), r.Bank}
+	p.changed.differsWidely = p.changed.looksUnrelated(types, opened[1])
 }

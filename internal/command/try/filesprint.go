@@ -36,6 +36,7 @@ func (r *FileReport) Print(w io.Writer) error {
 		}
 	})
 	printFindings(w, r.Documents, r.Skipped)
+	r.printTypes(w)
 	fmt.Fprintf(w, "%s in %s, read %s", files.Counted(len(r.Documents), "document"), files.Counted(r.Files, "file"), r.Order)
 	if len(r.Skipped) > 0 {
 		fmt.Fprintf(w, "; %d skipped", len(r.Skipped))
@@ -94,6 +95,8 @@ func (d *Document) printChanges(w io.Writer) {
 		return
 	case ledger.ReasonCorrection:
 		format = "  %s is a new version of %s of %s, and passes without a review\n"
+	case ledger.ReasonSameBody:
+		format = "  %s is %s, with the same content as %s\n"
 	case ledger.ReasonReverted:
 		format = "  %s takes %s of %s back to an earlier version\n"
 	}
