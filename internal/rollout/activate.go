@@ -60,6 +60,8 @@ type Activation struct {
 	// are the scopes that keep other tenants, which now enforce a channel, from that.
 	Enforced      []string `json:"enforcedTenants,omitempty"`
 	StillObserved []string `json:"stillObserved,omitempty"`
+	// AddedTypes are the new document types of a ledger that is in use.
+	AddedTypes []string `json:"addedTypes,omitempty"`
 
 	dryRun, movesPreset, preset bool
 }
@@ -183,6 +185,9 @@ func (a *Activation) plan(c *change) (ledger.Rules, error) {
 	if was, _ := c.was.Version(); c.was != nil && was < is {
 		a.KeyVersion, a.WasKeyVersion = int(is), int(was)
 	}
+	if c.was != nil {
+		a.AddedTypes = c.ours.definition.TypesBeyond(c.was)
+	}
 	a.Warnings = slices.Concat(c.risks, c.resends, c.limits())
 	stored, err := encodeRules(definition)
 	return stored.rules(), err
@@ -281,6 +286,10 @@ func (a *Activation) printLookup(w io.Writer) {
 			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n"+
 			"If the hash mode changes too, only identical bytes are the same payload: a resend with a new envelope time is NEW.\n",
 			a.PreviousUntil.Format(time.RFC3339), a.Replaced)
+	}
+	if len(a.AddedTypes) > 0 {
+		_, _ = fmt.Fprintf(w, "New types: %s. Their earlier files are known by content, but not by number, so a changed copy can pass once.\n"+
+			"To prevent that, import those files with dedup import --documents.\n", someOf(a.AddedTypes))
 	}
 	for _, warning := range a.Warnings {
 		_, _ = fmt.Fprintf(w, "warning: %s\n", warning)

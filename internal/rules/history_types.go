@@ -61,16 +61,16 @@ func (m KeyRules) typesOf(tenant string) (own KeyRules) {
 // active. It is Changed without the types that next only adds: their files look for the keys that
 // they had without a type.
 func (m KeyRules) Outdated(next KeyRules) []string {
-	all := union(m.withoutTypes().Changed(next.withoutTypes()), m.ChangedTypes(next))
+	all := union(m.withoutTypes().Changed(next.withoutTypes()), m.changedTypes(next))
 	if slices.Contains(all, AllScopes) {
 		return []string{AllScopes}
 	}
 	return all
 }
 
-// ChangedTypes returns the patterns of the scopes in which a file that has a type under m can get
+// changedTypes returns the patterns of the scopes in which a file that has a type under m can get
 // another, or none, under next.
-func (m KeyRules) ChangedTypes(next KeyRules) (patterns []string) {
+func (m KeyRules) changedTypes(next KeyRules) (patterns []string) {
 	was, is := m.typeUses(), next.typeUses()
 	for id, old := range was {
 		if _, kept := is[id]; !kept {
@@ -117,4 +117,14 @@ func (m KeyRules) typeUses() map[string]typeUse {
 		}
 	}
 	return uses
+}
+
+// TypesBeyond names the declared types that only m has.
+func (m KeyRules) TypesBeyond(o KeyRules) (names []string) {
+	for _, d := range m.types() {
+		if !slices.ContainsFunc(o, func(r KeyRule) bool { return r.Path == d.Path }) {
+			names = append(names, d.Value("name"))
+		}
+	}
+	return names
 }
