@@ -54,7 +54,7 @@ func TestTryNamesBadFilesAndGoesOn(t *testing.T) {
 	require.NoError(t, os.Symlink(".", dir+"/loop"))
 	r := tryFiles(t, exitDone, dir)
 	require.Equal(t, try.Verdicts{New: 1, Seen: 1, Invalid: 4}, r.Verdicts)
-	for i, cause := range []string{"zip", "Binary", "empty", "max_record_bytes"} {
+	for i, cause := range []string{"damaged", "Binary", "empty", "max_record_bytes"} {
 		require.Contains(t, r.Documents[i].Cause, cause)
 	}
 	require.Len(t, r.Skipped, 2)
@@ -82,7 +82,7 @@ func TestFileNamesStayText(t *testing.T) {
 	require.Equal(t, "'=1+1;'@x", rows[1][0])
 	require.Contains(t, rows[2], rows[1][0], "as the original")
 	for i, want := range []string{"outcome", "delivered", "resend", "unreadable", ""} {
-		require.Equal(t, want, rows[i][len(rows[i])-1])
+		require.Equal(t, want, rows[i][14])
 	}
 
 	require.Contains(t, call{}.run(t, "try", "word").stdout, "word", "without Kafka, a bare word names the file")
