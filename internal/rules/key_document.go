@@ -80,6 +80,9 @@ func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found
 	if read.envelope = c.own.FullKey(); !read.noHash {
 		f.addHash(&keyed, m, "", c)
 	}
+	if docalias.PresetHash(keyed.HashMode) != "" {
+		keyed.HashRevised = false // release 0.3.0 had no such hash, however old an imported row is
+	}
 	if c.Declared && keyed.OnDrift != ledger.DriftPass && docalias.PresetHash(keyed.HashMode) != "" { // as in applyClass
 		keyed.OnDrift = ledger.DriftDeclared
 	}
