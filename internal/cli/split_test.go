@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/testwrap"
 )
 
 func TestSplitWritesAllPartsOrNone(t *testing.T) {
@@ -36,5 +38,15 @@ func TestSplitWritesAllPartsOrNone(t *testing.T) {
 	for content, code := range map[string]int{unb + one + two: 1, unb + one + "UNZ+1+7'\n\n": 0, "{}": 0} {
 		require.NoError(t, os.RemoveAll(dir))
 		require.Equal(t, map[string]string{"in.edi": content}, run(content, code))
+	}
+
+	xml := testwrap.Invoice(1, "A")
+	pdf := testwrap.FacturX(1, testwrap.Invoice(2, "A"))
+	archive := testwrap.NamedZIP(1, "../a", xml, "b/c", pdf)
+	require.NoError(t, os.RemoveAll(dir))
+	require.Equal(t, map[string]string{"in.1-of-2.xml": xml, "in.2-of-2.pdf": pdf}, run(archive, 0))
+	for _, refused := range []string{archive[:100], testwrap.ZIP(1, xml, pdf, "a note")} {
+		require.NoError(t, os.RemoveAll(dir))
+		require.Equal(t, map[string]string{"in.edi": refused}, run(refused, 1))
 	}
 }

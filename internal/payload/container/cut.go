@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"dedupledger/internal/payload/split"
+	"dedupledger/internal/payload/xmlspan"
 	"dedupledger/topics/msgkey"
 )
 
@@ -37,6 +38,10 @@ func CutEDI(value []byte, header split.Lookup, lenient bool) Cutting {
 
 // Cut also splits IDoc packets, and every package in which Inspect finds several documents.
 func Cut(value []byte, header split.Lookup, lenient bool, isDocument func([]byte) bool) Cutting {
+	if isBareXML(value) {
+		return Cutting{Batch: &split.Batch{}, Held: len(value)}
+	}
+
 	edi := CutEDI(value, header, lenient)
 	switch {
 	case IsZIP(edi.content):
@@ -66,6 +71,16 @@ func Cut(value []byte, header split.Lookup, lenient bool, isDocument func([]byte
 		cut.Code = split.CodeAttachments
 	}
 	return cut
+}
+
+// isBareXML tells by its start that a value is neither an envelope nor a packet of IDocs.
+func isBareXML(value []byte) bool {
+	const look = 2 << 10
+	root, isXML := xmlspan.Root(value)
+	if !isXML || root.Is("StandardBusinessDocument") || root.Is("Envelope") {
+		return false
+	}
+	return !bytes.Contains(value[root.Inner:min(len(value), root.Inner+look)], []byte("_DC40"))
 }
 
 // Batch reads the documents of a file without a flow's settings.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -187,32 +188,51 @@ func BenchmarkPackagePastALimit(b *testing.B) {
 	for _, c := range packagesPastALimit() {
 		b.Run(c.name, func(b *testing.B) {
 			b.ReportAllocs()
+			start := cpuNanos(b)
 			for b.Loop() {
 				inspect(c.value)
 			}
+			b.ReportMetric(float64(cpuNanos(b)-start)/1e6/float64(b.N), "CPU-ms/op")
 		})
 	}
 }
 
-func BenchmarkCutTenTimesAsMany(b *testing.B) {
-	for _, n := range []int{100, 1000, 10_000} {
-		var numbers []int
-		var invoices []string
-		for i := range n {
-			numbers = append(numbers, i+1)
-			invoices = append(invoices, testwrap.Invoice(i, "A"))
-		}
+func cpuNanos(b *testing.B) int64 {
+	b.Helper()
+	var usage syscall.Rusage
+	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return usage.Utime.Nano() + usage.Stime.Nano()
+}
 
-		for name, value := range map[string]string{
-			"ZIP": testwrap.ZIP(1, invoices...), "XML IDocs": testwrap.XMLIDocs(numbers...), "flat IDocs": testwrap.FlatIDocs("\n", numbers...),
-		} {
-			b.Run(fmt.Sprint(name, "/", n), func(b *testing.B) {
-				for b.Loop() {
-					parts, _ := cutUp(value)
-					require.Len(b, parts, n)
+// BenchmarkCutTenTimesAsMany compares the CPU time for 200 and for 2,000 documents.
+func BenchmarkCutTenTimesAsMany(b *testing.B) {
+	var numbers []int
+	var invoices []string
+	for i := range 2000 {
+		numbers = append(numbers, 1000+i)
+		invoices = append(invoices, testwrap.Invoice(i, "A"))
+	}
+
+	for name, write := range map[string]func(n int) string{
+		"ZIP":        func(n int) string { return testwrap.ZIP(1, invoices[:n]...) },
+		"XML IDocs":  func(n int) string { return testwrap.XMLIDocs(numbers[:n]...) },
+		"flat IDocs": func(n int) string { return testwrap.FlatIDocs("\n", numbers[:n]...) },
+	} {
+		b.Run(name, func(b *testing.B) {
+			files := map[int][]byte{200: []byte(write(200)), 2000: []byte(write(2000))}
+			spent := map[int]int64{}
+			for b.Loop() {
+				for _, n := range append(slices.Repeat([]int{200}, 10), 2000) {
+					start := cpuNanos(b)
+					cut := Cut(files[n], nil, false, IsDocument)
+					for i := range n {
+						cut.Part(i)
+					}
+					spent[n] += cpuNanos(b) - start
 				}
-			})
-		}
+			}
+			b.ReportMetric(10*float64(spent[2000])/float64(spent[200]), "times")
+		})
 	}
 }
 
