@@ -55,6 +55,9 @@ func (h *lifeHub) live(path string, backUp, restore int) {
 		}
 		require.NoError(h.t, h.config().Write(h.program.Config))
 		h.activate()
+		for _, n := range h.tenants {
+			n.wraps = h.current && h.round >= h.movesIn
+		}
 		if h.round == 0 && h.current {
 			h.importHistory()
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/program"
+	"dedupledger/internal/dev/testwrap"
 )
 
 const (
@@ -25,6 +26,7 @@ type tenant struct {
 	partner
 	name                     string
 	imports                  bool
+	wraps                    bool // its hub has key version 6, so copies may come in packages
 	as2Enforces, allEnforce  int
 	dropsYear, takesYearBack int
 	papers                   []*paper
@@ -119,8 +121,26 @@ func (p *paper) drawCopy() *arrival {
 func (p *paper) add(why purpose, value int, routine bool) *arrival {
 	a := &arrival{of: p, flow: lifeFlows[p.random.IntN(len(lifeFlows))], purpose: why, value: value, routine: routine}
 	a.Record = &kgo.Record{Key: []byte(p.name + ":" + a.flow), Value: p.write(p.id, why, value, envelope{control: p.nextControl(), minute: p.nextMinute()})}
+	if p.wraps {
+		a.Value = []byte(wrapped(len(p.papers)+len(p.copies), string(a.Value)))
+	}
 	p.copies = append(p.copies, a)
 	return a
+}
+
+// wrapped leaves half of the copies bare. Its AS4 IDs repeat, which must not matter.
+func wrapped(n int, document string) string {
+	switch n % 8 {
+	case 0:
+		return testwrap.ZIP(n, document)
+	case 1:
+		return testwrap.AS4(n, document)
+	case 3:
+		return testwrap.Mail(n, "", testwrap.ZIP(n, document))
+	case 6:
+		return testwrap.AS4(n, testwrap.ZIP(n, testwrap.Gzip(n, document)))
+	}
+	return document
 }
 
 // livesGoneWrong runs the lives of all seeds, and returns the broken laws by name. The program at

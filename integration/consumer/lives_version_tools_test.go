@@ -16,17 +16,28 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/dev/compat/released"
 	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/testwrap"
 )
 
-func TestAHubMovesToKeyVersion5InTheMiddleOfItsLife(t *testing.T) {
+func TestAHubMovesFromKeyVersion4InTheMiddleOfItsLife(t *testing.T) {
 	t.Parallel()
-	old, err := released.V060.Program(t.Context())
+	moveInTheMiddle(t, released.V060)
+}
+
+func TestAHubMovesFromKeyVersion5InTheMiddleOfItsLife(t *testing.T) {
+	t.Parallel()
+	moveInTheMiddle(t, released.V070)
+}
+
+func moveInTheMiddle(t *testing.T, from released.Release) {
+	t.Helper()
+	old, err := from.Program(t.Context())
 	require.NoError(t, err)
 	var hubs []*lifeHub
 	found := livesGoneWrong(t, old, 0, func(h *lifeHub) {
 		h.activator, h.movesIn, hubs = old, 1+h.tenants[0].random.IntN(rounds-3), append(hubs, h)
 		for _, n := range h.tenants {
-			n.imports = true // that release keeps replaced rules only for a tenant with enforced documents
+			n.imports = true // release 0.6.0 keeps replaced rules only for a tenant with enforced documents
 		}
 	})
 	require.Zero(t, len(found)) //nolint:testifylint // Empty would print all
@@ -120,4 +131,40 @@ func TestWhatRelease060StoredIsKnownUnderKeyVersion5(t *testing.T) {
 	h.items = map[int64]bool{}
 	h.readItems()
 	require.Equal(t, map[int64]bool{5: true}, h.items)
+}
+
+func TestWhatRelease070StoredIsKnownInAnyWrapper(t *testing.T) {
+	t.Parallel()
+	old, err := released.V070.Program(t.Context())
+	require.NoError(t, err)
+	h := &lifeHub{t: t}
+	h.install(old)
+	h.start()
+	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
+	expect := func(status string, files ...string) {
+		t.Helper()
+		for i, file := range files {
+			require.Contains(t, h.verdicts([]byte(file))[0], status, i)
+		}
+	}
+
+	order := testwrap.XMLIDocs(1)
+	invoice := strings.ReplaceAll(testwrap.XMLIDocs(2), "ORDERS", "INVOIC")
+	stored := []string{
+		order, invoice, invoiceNumber(1), testwrap.AS4(1, invoiceNumber(2)),
+		testwrap.AS4(2, invoiceNumber(3), invoiceNumber(4)), testwrap.Mail(1, "Attached.", invoiceNumber(5)),
+	}
+	expect("NEW", stored...)
+	require.NoError(t, h.filter.Terminate(t.Context()))
+
+	h.upgrade()
+	h.command("config", "activate", "--reason", "version 6")
+	h.start()
+	expect("SEEN", stored...)
+	expect("SEEN", testwrap.Mail(2, "Attached.", invoiceNumber(5)))
+	for n, bare := range stored[:3] {
+		expect("SEEN", testwrap.ZIP(n, bare), testwrap.AS4(10+n, bare))
+	}
+	expect("DRIFT", testwrap.AS4(1, testwrap.Invoice(2, "another")), testwrap.AS4(20, testwrap.Invoice(1, "another")))
+	expect("NEW", testwrap.AS4(21, invoiceNumber(6), invoiceNumber(7)))
 }

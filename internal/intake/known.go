@@ -121,12 +121,15 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 			keyed := earlier.Keyer.Key(u.file.scope, u.value, u.lookup(earlier.Input))
 			keyed.Previous = nil
 			keys := slices.DeleteFunc(wholeKeys(&keyed), func(k ledger.Key) bool { return slices.Contains(u.asked, k) })
-			if u.file.isPackage && u.interchange < 0 && keyed.Document.Kind != "" { // those rules saw only one of its documents
-				keys = append(keys, keyed.Key)
-			}
-			owners, regs = append(owners, u), append(regs, ledger.Registration{
+			whole := ledger.Registration{
 				Keys: keys, PayloadSHA256: sha256.Sum256(u.value), HashMode: keyed.HashMode, CanonicalSHA256: keyed.CanonicalSHA256,
-			})
+			}
+			if u.file.isPackage && u.interchange < 0 && keyed.Document.Kind != "" { // those rules saw at most one of its documents
+				whole.Keys = []ledger.Key{keyed.Key}
+				whole.Document = keyed.Document
+			}
+			owners = append(owners, u)
+			regs = append(regs, whole)
 		}
 	}
 	if len(regs) == 0 {

@@ -37,6 +37,7 @@ func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back i
 	set.linkDocuments(&keyed, s, value, header)
 	linkObserved(&keyed, s)
 	k.addOlder(&keyed, &read, s, value, header)
+	k.linkWrapped(&keyed, set, s, value, header)
 	if k.enforcing {
 		enforce(&keyed)
 	}
@@ -56,9 +57,10 @@ func (s *Set) key(of topics.Scope, value []byte, header split.Lookup) ledger.Key
 	return s.keyRecord(&reading{}, of, value, header)
 }
 
-// reading holds the option of one call of keyRecord, and what addOlder needs of that call.
+// reading holds the options of one call of keyRecord, and what addOlder needs of that call.
 type reading struct {
 	noHash bool
+	opens  bool // packages are opened even before key version 6
 
 	document msgkey.Found // the alias of that name
 	aliases  []string
@@ -85,7 +87,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	m.Reset(value, header)
 
 	var c content
-	found, code := flow.read(m, &c)
+	found, code := flow.read(m, &c, read.opens || flow.opensPackages())
 	keyed := flow.keyContent(read, m, &found, code, &c)
 	if c.opened.Several {
 		return flow.keyPackage(keyed, &found, &c)

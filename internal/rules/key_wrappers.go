@@ -30,8 +30,11 @@ func (f *Flow) hasConfiguredKey(value []byte) bool {
 
 // read runs the flow's extractors, and under the preset fills c. A document in a wrapper becomes
 // m.Enclosed, or replaces the value of m.
-func (f *Flow) read(m *msgkey.Message, c *content) (found msgkey.Found, code msgkey.Code) {
-	if !f.opensPackages() {
+func (f *Flow) read(m *msgkey.Message, c *content, opens bool) (found msgkey.Found, code msgkey.Code) {
+	if opens && !f.ownKeys { // see linkWrapped
+		*m = *container.OnlyDocument(m)
+	}
+	if !opens || !f.ownKeys {
 		if found, code = f.extract(m); f.ownKeys {
 			*c = f.identify(m, &found, code)
 		}

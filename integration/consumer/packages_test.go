@@ -1,0 +1,99 @@
+package consumer
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
+	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/testwrap"
+)
+
+func invoiceNumber(n int) string { return testwrap.Invoice(n, "DE57999999990000041001") }
+
+func (h *batchHub) receives(t *testing.T, files ...string) {
+	t.Helper()
+	for _, file := range files {
+		h.send(t, h.intake, []byte(file))
+	}
+}
+
+func savedFile(t *testing.T, name, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+//suite:full
+func TestEachDocumentOfAPackageGetsItsVerdict(t *testing.T) {
+	t.Parallel()
+	h := initBatchHub(t)
+	history := savedFile(t, "old.zip", testwrap.ZIP(1, invoiceNumber(8), invoiceNumber(9)))
+	h.run(t, "import", "--documents", filepath.Dir(history), "--scope=hub:edi", "--reason=history")
+	h.start(t)
+
+	t.Log("one document is delivered in its wrapper, and a changed copy can be released")
+	first := testwrap.AS4(1, invoiceNumber(1))
+	forged := testwrap.Mail(1, "Attached.", testwrap.ZIP(1, testwrap.Invoice(1, "DE67999999990000077002")))
+	h.receives(t, first, testwrap.ZIP(1, invoiceNumber(1)), forged, invoiceNumber(9))
+	out := h.expect(t, "NEW", "SEEN", "DRIFT", "SEEN")
+	require.Equal(t, first, string(out[0].Value))
+	require.Contains(t, h.run(t, "diff", placeOf(out[2]), h.server()), "Bank account changed")
+	require.Contains(t, h.run(t, "search", "--file", savedFile(t, "a.zip", testwrap.ZIP(7, invoiceNumber(1))), h.server()), "R1")
+	h.run(t, "release", placeOf(out[2]), "--reason=confirmed", h.server())
+	require.Equal(t, forged, string(h.expect(t, "RELEASED")[0].Value))
+
+	t.Log("several are split, unless an attachment would be lost")
+	pdf := testwrap.FacturX(1, invoiceNumber(2))
+	h.run(t, "send", savedFile(t, "two.eml", testwrap.Mail(2, "Attached.", invoiceNumber(8), pdf)), "--scope=hub:edi")
+	require.Equal(t, pdf, string(h.expect(t, "SEEN", "NEW")[1].Value))
+	h.receives(t, testwrap.XMLIDocs(1, 2), testwrap.XMLIDocs(2, 3), testwrap.XMLIDocs(3), testwrap.AS4(2, invoiceNumber(3), invoiceNumber(4), "a;b"))
+	h.expect(t, "NEW", "NEW", "SEEN", "NEW", "SEEN", "split.attachments")
+
+	t.Log("a package that has bypassed the stage is split by its redrive")
+	several := []byte(testwrap.AS4(3, invoiceNumber(2), invoiceNumber(3)))
+	h.send(t, h.documents, several)
+	h.run(t, "redrive", placeOf(h.expect(t, "container.multiple_documents")[0]), "--reason=split it", h.server())
+	require.Equal(t, "as4:AP/3", headerText(h.expect(t, "SEEN", "NEW")[1], "dedup-transfer-id"))
+
+	api, err := client.New(h.filter.URL, client.Options{Timeout: hung.Limit})
+	require.NoError(t, err)
+	verdict, err := api.CheckDocument(t.Context(), &client.DocumentRequest{Scope: "hub:edi", Document: []byte(testwrap.ZIP(1, invoiceNumber(3)))})
+	require.NoError(t, err)
+	require.False(t, *verdict.Process)
+	_, err = api.CheckDocument(t.Context(), &client.DocumentRequest{Scope: "hub:edi", Document: several})
+	require.ErrorContains(t, err, client.CodeDocumentBatch)
+}
+
+//suite:full
+func TestAPackageThatIsKnownWholeStaysWhole(t *testing.T) {
+	t.Parallel()
+	h := initBatchHub(t, "--set=formats=known")
+	h.start(t)
+	whole := []string{
+		testwrap.AS4(1, invoiceNumber(1), invoiceNumber(2)),
+		testwrap.AS4(2, invoiceNumber(3), invoiceNumber(4), "a;b"),
+		testwrap.Mail(1, "Attached.", invoiceNumber(5), testwrap.FacturX(1, invoiceNumber(6))),
+	}
+	h.receives(t, whole...)
+	h.expect(t, "NEW", "NEW", "NEW")
+	restartWith := func(before, after string) {
+		require.NoError(t, h.filter.Terminate(t.Context()))
+		text, err := os.ReadFile(h.Config)
+		require.NoError(t, err)
+		require.Contains(t, string(text), before)
+		require.NoError(t, os.WriteFile(h.Config, replaced(text, before, after), 0o600))
+		h.run(t, "config", "activate", "--reason=new settings")
+		h.start(t)
+	}
+
+	restartWith("formats: known", "formats: all")
+	h.receives(t, whole...)
+	h.expect(t, "SEEN", "SEEN", "SEEN")
+	h.receives(t, testwrap.AS4(1, invoiceNumber(1), invoiceNumber(7)), testwrap.AS4(3, invoiceNumber(8), invoiceNumber(9)))
+	h.expect(t, "DRIFT", "NEW", "NEW")
+}
