@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 782f5694bd0ea8e5
+-- functions: 5e86e6636a5fb2b3
 
 -- ledger.Document.Accounts. Only an imported document has it, because no topic has that document's payload.
 -- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE

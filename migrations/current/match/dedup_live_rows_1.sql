@@ -26,7 +26,7 @@ begin
         group by 1
     loop
         select array_agg(l.nth), array_agg(l.h) into v_nth, v_h
-        from unnest(p_lines) l
+        from dedup_heads_1(p_lines) l
         where l.head = l.nth and (p_windows[l.scope_nth] > c_short) = v_long;
 
         -- Most keys are new, so first ask only which digests are stored.

@@ -11,6 +11,6 @@ begin
     end loop;
 
     return array(select row(l.line, l.head, coalesce(v_hit[l.head], 0), null)::dedup_match_1
-                 from unnest(p_lines) l where l.head is distinct from l.line or v_hit[l.head] > 0);
+                 from dedup_heads_1(p_lines) l where l.head is distinct from l.line or v_hit[l.head] > 0);
 end
 $$;
