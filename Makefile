@@ -23,9 +23,9 @@ LESS_GC := -toolexec 'env GOGC=400'
 WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run $(LESS_GC) ./internal/devservices/cmd/with-services --
 # Tests create hundreds of topics and databases, which is faster in memory. Benchmarks use the disk.
 RAM_DISK := $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8000000 { print "/dev/shm" }')
-test test-race test-full test-tools test-slow controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
+test test-race test-full test-tools test-slow long-releases controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 # No test may ask a cloud's metadata service for credentials.
-test test-unit test-race test-full test-tools test-slow controls: export AWS_EC2_METADATA_DISABLED := true
+test test-unit test-race test-full test-tools test-slow long-releases controls: export AWS_EC2_METADATA_DISABLED := true
 SUITE = env GO='$(GO)' PACKAGES='$(PACKAGES)' .ci/suite
 NPM := node_modules/.package-lock.json
 PYTHON := .services/python
@@ -113,7 +113,7 @@ test-matrix: ## run kill -9 tests on each supported version of Kafka, PostgreSQL
 	@GO='$(GO)' TESTFLAGS='$(TESTFLAGS)' internal/devservices/matrix.sh $(ARGS)
 
 # Keep each part under 20 minutes on two cores. It can be run alone: make long-packages
-LONG_PARTS := long-integration long-packages long-race-integration long-race-packages long-controls-program long-controls-packages long-fuzz-keys long-fuzz-rest long-schemathesis long-docker
+LONG_PARTS := long-integration long-packages long-releases long-race-integration long-race-packages long-controls-program long-controls-packages long-fuzz-keys long-fuzz-rest long-schemathesis long-docker
 all_but = $(filter-out dedupledger/$(1),$(shell $(GO) list ./...))
 NATIVE := DEDUP_TEST_SERVICES=native $(MAKE) --no-print-directory
 
@@ -127,6 +127,9 @@ long-integration: ## test-slow in ./integration
 	@$(NATIVE) test-slow PACKAGES=./integration
 long-packages: ## test-slow in all other packages
 	@$(NATIVE) test-slow PACKAGES='$(call all_but,integration)'
+long-releases: services ## compat and the upgrade tests for every release; CI has the oldest and the two newest
+	@DEDUP_TEST_RELEASES=all $(NATIVE) compat
+	@DEDUP_TEST_SERVICES=native $(WITH_SERVICES) $(SUITE) releases $(TESTFLAGS)
 long-race-integration: ## the race detector on the unmarked tests of ./integration/...
 	@$(NATIVE) test TESTFLAGS='-race -count=1 $(TESTFLAGS)' PACKAGES=./integration/...
 long-race-packages: ## the race detector on the unmarked tests of all other packages

@@ -5,7 +5,6 @@ package integration
 import (
 	"context"
 	"os/exec"
-	"slices"
 	"strconv"
 	"testing"
 
@@ -16,7 +15,7 @@ import (
 	"dedupledger/migrations"
 )
 
-// forEachRelease runs test once for each release, in parallel.
+// forEachRelease runs test once for each of released.Tested, in parallel.
 func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 	t.Helper()
 	forEachReleaseFrom(t, released.V010, test)
@@ -25,8 +24,10 @@ func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 // forEachReleaseFrom leaves out the releases before first.
 func forEachReleaseFrom(t *testing.T, first released.Release, test func(*testing.T, released.Release)) {
 	t.Helper()
-	all := released.All()
-	for _, r := range all[slices.Index(all, first):] {
+	for _, r := range released.Tested() {
+		if r.Schema < first.Schema {
+			continue
+		}
 		t.Run(r.Version, func(t *testing.T) {
 			t.Parallel()
 			test(t, r)

@@ -93,12 +93,15 @@ func upgradeAndRollBack(t *testing.T, r released.Release) {
 	old.term(t)
 }
 
-// A function whose file has left migrations/current, or whose parameters have changed, fails here.
+// A function whose file has left migrations/current, or whose parameters have changed, fails here
+// until migrations/retired.txt lists it.
 func TestUpgradedSchemaEqualsANewOne(t *testing.T) {
 	t.Parallel()
+	fresh := newBundle(t, setup{Unprepared: true})
+	fresh.migrate(t)
+	want := fresh.dumpSchema(t)
+
 	forEachRelease(t, func(t *testing.T, r released.Release) {
-		fresh := newBundle(t, setup{Unprepared: true})
-		fresh.migrate(t)
 		b := newReleasedBundle(t, r, setup{Partitions: 1})
 		old := b.startReleased(t, r, 0)
 		b.produce(t, ordersAndResends(1)...)
@@ -106,7 +109,7 @@ func TestUpgradedSchemaEqualsANewOne(t *testing.T) {
 		require.Equal(t, "NEW", old.check(t, "", "acme:as4", "k", shaOne).verdict())
 		old.term(t)
 		b.upgrade(t)
-		require.Equal(t, fresh.dumpSchema(t), b.dumpSchema(t))
+		require.Equal(t, want, b.dumpSchema(t))
 	})
 }
 

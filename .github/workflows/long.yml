@@ -18,6 +18,7 @@ jobs:
         part:
           - long-integration
           - long-packages
+          - long-releases
           - long-race-integration
           - long-race-packages
           - long-controls-program

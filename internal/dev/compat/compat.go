@@ -28,7 +28,7 @@ type result struct {
 
 type comparison func(ctx context.Context, old, now version) (result, error)
 
-// Check compares the module in dir with every release and writes a report to w.
+// Check compares the module in dir with each of released.Tested and writes a report to w.
 // A breaking change is an error.
 func Check(ctx context.Context, dir string, w io.Writer) error {
 	temp, err := os.MkdirTemp("", "dedup-compat-")
@@ -37,7 +37,7 @@ func Check(ctx context.Context, dir string, w io.Writer) error {
 	}
 	defer func() { _ = os.RemoveAll(temp) }()
 
-	releases := released.All()
+	releases := released.Tested()
 	sources := make([]string, len(releases))
 	for i, r := range releases { // first, so that missing history is reported at once
 		if sources[i], err = os.MkdirTemp(temp, r.Version); err != nil {
@@ -53,7 +53,7 @@ func Check(ctx context.Context, dir string, w io.Writer) error {
 		return err
 	}
 	areas := []area{
-		{"Go packages", compareGoAPI},
+		{"Go packages", keepsGoAPI()},
 		{"commands and flags", keepsAll(commands)},
 		{"settings", keepsAll(settings)},
 		{"flow defaults", keepsAll(flowDefaults)},

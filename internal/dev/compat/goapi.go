@@ -22,13 +22,19 @@ var movedTo = map[string]string{"dedupledger/integration/laws": "dedupledger/int
 // packages are indexed by import path.
 type packages map[string]*types.Package
 
-func compareGoAPI(ctx context.Context, old, now version) (result, error) {
-	before, err := publicPackages(ctx, old.dir)
-	if err != nil {
-		return result{}, err
+// keepsGoAPI compares the exported Go API. It loads the working tree once for all releases.
+func keepsGoAPI() comparison {
+	var after packages
+	return func(ctx context.Context, old, now version) (result, error) {
+		before, err := publicPackages(ctx, old.dir)
+		if err != nil {
+			return result{}, err
+		}
+		if after == nil {
+			after, err = publicPackages(ctx, now.dir)
+		}
+		return diffPackages(before, after), err
 	}
-	after, err := publicPackages(ctx, now.dir)
-	return diffPackages(before, after), err
 }
 
 func diffPackages(before, after packages) result {

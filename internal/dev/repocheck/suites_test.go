@@ -52,3 +52,12 @@ func TestCIRunsNoTestTwice(t *testing.T) {
 		seen[test] = true
 	}
 }
+
+func TestLongReleasesRunsWhatCILeavesOut(t *testing.T) {
+	t.Parallel()
+	long := "\n" + strings.Join(suite(t, "releases", ""), "\n")
+	leftOut := regexp.MustCompile(`(?m)^Test\w+`).FindAllString(readRoot(t, ".ci/older-releases.txt"), -1)
+	for _, test := range append(leftOut, "TestUpgradeAndRollBack") {
+		require.Contains(t, long, "\n"+test+" ")
+	}
+}

@@ -2,7 +2,7 @@
 // compatibility check, the upgrade tests and the benchmarks. A test that calls
 // Program or Unpack needs git, and therefore the build tag tools or long.
 //
-//	for _, r := range released.All() {
+//	for _, r := range released.Tested() {
 //		program, err := r.Program(ctx)
 //	}
 package released
@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -38,6 +39,16 @@ var (
 
 // All returns the releases, oldest first.
 func All() []Release { return []Release{V010, V020, V030, V040, V050, V060, V070} }
+
+// Tested returns the releases that the compatibility check and the upgrade tests build: the oldest
+// and the two newest. With DEDUP_TEST_RELEASES=all, as in `make long-releases`, it returns All.
+func Tested() []Release {
+	all := All()
+	if os.Getenv("DEDUP_TEST_RELEASES") == "all" {
+		return all
+	}
+	return slices.Delete(all, 1, len(all)-2)
+}
 
 // Last returns the newest release.
 func Last() Release {

@@ -1,5 +1,5 @@
-// Command compat compares the module in the current directory with every
-// release and exits with 1 if it finds a breaking change.
+// Command compat compares the module in the current directory with the
+// releases and exits with 1 if it finds a breaking change.
 package main
 
 import (
