@@ -87,9 +87,6 @@ func remediesOfLimits(t *testing.T) []remedy {
 	tradacoms := func(control, number int) string {
 		return fmt.Sprintf("STX=ANA:1+501:A+502:B+261102:093000+%d++INVFIL'MHD=1+INVOIC:9'IRF=%d+261102'MTR=3'END=1'", control, number)
 	}
-	as2 := func(a arrival, id string) arrival {
-		return a.on("as2-csv").with("AS2-From", "ALPHA").with("Message-ID", id)
-	}
 	key := func(a arrival, id string) arrival { return a.with("dedup-key", "ALPHA/"+id) }
 	batch := func(numbers ...string) string {
 		var invoices [][]byte
@@ -125,17 +122,9 @@ func remediesOfLimits(t *testing.T) []remedy {
 		limit: []arrival{letThrough(tradacoms(1, 1)), letThrough(tradacoms(2, 1))},
 		cured: []arrival{key(letThrough(tradacoms(1, 1)), "1"), key(letThrough(tradacoms(3, 2)), "2"), key(heldBack(tradacoms(4, 2)), "2"), key(letThrough(tradacoms(5, 3)), "3")},
 	}, {
-		says:  "Use one flow",
-		limit: []arrival{letThrough(tradacoms(1, 1)), letThrough(tradacoms(1, 1)).on("sftp")},
-		cured: []arrival{letThrough(tradacoms(2, 2)), heldBack(tradacoms(2, 2))},
-	}, {
 		says:  "the order's ID",
 		limit: []arrival{letThrough(po(1, "+9")), letThrough(po(2, "+9"))},
 		cured: []arrival{key(letThrough(po(1, "+9")), "0"), key(letThrough(po(3, "+9")), "1"), key(heldBack(po(4, "+9")), "1"), key(letThrough(po(5, "+9")), "2")},
-	}, {
-		says: "`extractors: [content]`", after: `"T:as2-csv", extractors: [content]`,
-		limit: []arrival{as2(letThrough("a,1"), "<1@a>"), as2(letThrough("a,1"), "<2@a>")},
-		cured: []arrival{as2(heldBack("a,1"), "<2@a>"), as2(letThrough("b,1"), "<3@a>"), as2(heldBack("b,1"), "<4@a>")},
 	}, {
 		says:  "the intake topic",
 		limit: []arrival{{value: batch("A", "B"), flow: "edifact", delivered: 1, unsplit: true}, letThrough(batch("B"))},

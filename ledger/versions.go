@@ -53,7 +53,7 @@ func NamesEnvelope(key string) bool {
 // control number does not show that, because senders reset their counters.
 func NamesDocument(key string) bool {
 	switch scheme, _, _ := strings.Cut(key, ":"); scheme {
-	case "", "hl7", "tradacoms", "vda":
+	case "", "file", "hl7", "tradacoms", "vda":
 		return false
 	}
 	return !NamesEnvelope(key)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -41,6 +42,10 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	if h.err != nil {
 		return
 	}
+	if ledger.IsShared(to.Key.Scope) || docalias.IsFile(to.Key.Key) { // the filter's dedup-key must not count as the sender's
+		out = &kgo.Record{Topic: out.Topic, Key: out.Key, Value: out.Value, Headers: topics.InputHeaders(out)}
+	}
+
 	now := h.decoder.keyer
 	if dated, ok := now.(DatedKeyer); ok {
 		h.decoder.keyer = keyerAt{dated, to.FirstSeenAt}

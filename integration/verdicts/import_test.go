@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 )
 
@@ -42,12 +43,14 @@ func (c *verdictCase) checkImported(t *testing.T) {
 		if reg := &r.regs[last]; reg.Observe || reg.RecordClock || len(reg.Keys) == 0 {
 			return
 		}
+		// An archived file was processed, whatever its transport ID was.
+		file := docalias.IsFile(r.regs[last].Keys[0].Key)
 		switch verdict := c.verdicts()[last]; {
-		case strings.HasPrefix(verdict, "NEW"):
+		case strings.HasPrefix(verdict, "NEW"), file && verdict == "DRIFT drift.other_document":
 			want = append(want, ledger.Entered)
 		case verdict == "DRIFT correction":
 			want = append(want, ledger.EnteredVersion)
-		case strings.HasPrefix(verdict, "SEEN"), verdict == "DRIFT drift.repeated":
+		case strings.HasPrefix(verdict, "SEEN"), verdict == "DRIFT drift.repeated", verdict == "DRIFT drift.equal_file":
 			want = append(want, ledger.Known)
 		default:
 			want = append(want, ledger.KnownOtherHash)
@@ -70,7 +73,7 @@ func (c *verdictCase) checkImported(t *testing.T) {
 		require.Equal(t, want, bring(n, true), "dry run to %s", s.text)
 		require.Equal(t, want, bring(1+n%2*n, false), s.text)
 		require.Subset(t, []ledger.Imported{ledger.Known, ledger.KnownOtherHash}, bring(n, false), "repeated to %s", s.text)
-		if want[last] == ledger.KnownOtherHash { // later results depend on its review item
+		if want[last] == ledger.KnownOtherHash || file && strings.Contains(s.want, opensReview) { // later results depend on its review item
 			return
 		}
 		got := r.register(n, len(c.sends)).verdicts()

@@ -17,6 +17,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/audit/records"
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -71,6 +72,7 @@ func (s *Service) identify(h *held, r *state.Resend) {
 	if h.Kind == topics.KindDuplicates {
 		r.Original, r.FirstSeenAt, r.ExpiresAt = h.original(r.Scope), h.out.FirstSeenAt, h.out.ExpiresAt
 		r.Matched, r.Reverts = h.out.Matched, h.out.Reason == ledger.ReasonReverted
+		r.EqualFile = h.out.Reason == ledger.ReasonEqualFile
 		r.HeldKeys = append([]string{h.out.Matched}, h.out.Aliases...)
 		if h.out.Reason != ledger.ReasonOtherDocument && (ledger.IsDocumentKey(r.Key) || slices.ContainsFunc(r.HeldKeys, ledger.IsDocumentKey)) {
 			r.KeyedAt = r.FirstSeenAt
@@ -105,7 +107,10 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	}
 	r.To.Topic = route.Clean
 	if raw == nil {
-		raw = h.Record.Record
+		raw = new(*h.Record.Record)
+		if docalias.IsFile(r.Key) || ledger.IsShared(r.Scope) && !ledger.HasNumber(r.Key) {
+			raw.Headers = topics.InputHeaders(raw) // the filter's dedup-key must not count as the sender's
+		}
 	}
 	if err := s.addDocument(ctx, raw, r); err != nil {
 		return nil, err

@@ -136,6 +136,8 @@ func covers(other *state.ResendStatus, r *state.Resend) bool {
 	switch {
 	case r.Kind != state.KindRelease, other.Kind != state.KindRelease, r.Again, r.ID == uuid.Nil, other.ID == r.ID, other.SHA256 != r.SHA256:
 		return false
+	case r.EqualFile:
+		return false
 	case r.Reverts && other.Key != r.Key: // another version has replaced that payload
 		return false
 	case other.Original != "":
@@ -162,7 +164,7 @@ func standIn(stored []state.ResendStatus, r *state.Resend) *state.ResendStatus {
 // related extends q to r and to the releases that may cover it.
 func related(q *state.Query, r *state.Resend) {
 	q.Resends = append(q.Resends, r.ID)
-	if r.Kind == state.KindRelease {
+	if r.Kind == state.KindRelease && !r.EqualFile {
 		q.Hashes = append(q.Hashes, r.SHA256)
 	}
 }

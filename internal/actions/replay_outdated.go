@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -25,7 +26,7 @@ func (j *judge) wouldUndo(ctx context.Context, recs []*kgo.Record, regs []ledger
 	var indexes []int
 	var asked []state.Delivered
 	for i, rec := range recs {
-		if d, is := j.delivered(rec, &regs[i], &verdicts[i]); is {
+		if d, is := j.delivered(rec, &regs[i], &verdicts[i]); is && !slices.ContainsFunc(d.Keys, docalias.IsFile) { // a file has no versions
 			indexes, asked = append(indexes, i), append(asked, d)
 		}
 	}

@@ -58,7 +58,7 @@ func checkReasonCode(c *cobra.Command, code string) error {
 	known := slices.Concat(topics.ValueCodes(), topics.SplitCodes(), []string{
 		"", topics.CodeScopeMalformed, topics.CodeTenantMismatch, topics.CodeFedByAPI, topics.CodeFlowUnknown, topics.CodeRecordTooLarge,
 		topics.CodeOutputRejected, topics.CodeLedgerRejected, ledger.ReasonAlias, ledger.ReasonReverted, ledger.ReasonRejected, ledger.ReasonOtherDocument,
-		ledger.ReasonOtherSyntax, ledger.ReasonSameBody, ledger.ReasonLate, review.Changed,
+		ledger.ReasonOtherSyntax, ledger.ReasonSameBody, ledger.ReasonEqualFile, ledger.ReasonLate, review.Changed,
 	})
 	if slices.Contains(known, code) || slices.Contains(msgkey.Codes(), msgkey.Code(code)) || strings.HasPrefix(code, "hash.") {
 		return nil

@@ -44,6 +44,7 @@ func (s *summaries) change(ctx context.Context, x *client.ReviewItem) string {
 		return x.Summary
 	case x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonRejected, x.Reason == ledger.ReasonLate, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonOtherSyntax: // no comparison shows these
 		return x.Summary + ". " + cmp.Or(d.Summary, strings.Join(d.Notes, " "))
+	case x.Reason == ledger.ReasonEqualFile:
 	case x.Reason != ledger.ReasonOtherDocument:
 		return cmp.Or(d.Summary, strings.Join(d.Notes, " "))
 	case d.BankAccount == client.BankChanged:

@@ -13,6 +13,7 @@ const (
 	// Without an alias, the ledger cannot tell a correction from another document.
 	compareFirst = "Release a correction. Also release a file if its document number has changed. Dismiss a copy whose changes the receiver does not need."
 	askPartner   = "Ask the partner to correct and resend it, and dismiss these once the resend has arrived."
+	declareType  = "To have such files decided without you, an administrator can declare their type: with class: state if equal files are wanted, or class: once if they are resends (docs/types.md)."
 	changeRule   = "If the file is valid, have an administrator change the flow's rule, then redrive these."
 )
 
@@ -24,6 +25,7 @@ var advices = []struct {
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
+	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + declareType}},
 	{codes(Changed), Advice{"Same number, but the file differs", compareFirst}},
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareFirst}},

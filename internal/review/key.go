@@ -72,6 +72,10 @@ func DocumentOf(x *ledger.Sighting) string {
 			return Document(key)
 		}
 	}
+	if docalias.IsFile(x.Key) && x.SourceName != "" { // a hash means nothing to a person
+		name, _, _ := strings.Cut(strings.TrimLeft(x.SourceName, "/"), "/")
+		return name
+	}
 	return Document(x.Key)
 }
 

@@ -64,6 +64,7 @@ type Activation struct {
 	AddedTypes []string `json:"addedTypes,omitempty"`
 
 	dryRun, movesPreset, preset bool
+	formats                     string // what the activation says about that setting
 }
 
 // LostGroup counts the affected live keys of one scope, flow and scheme.
@@ -185,6 +186,7 @@ func (a *Activation) plan(c *change) (ledger.Rules, error) {
 	if was, _ := c.was.Version(); c.was != nil && was < is {
 		a.KeyVersion, a.WasKeyVersion = int(is), int(was)
 	}
+	a.noteFormats(c)
 	if c.was != nil {
 		a.AddedTypes = c.ours.definition.TypesBeyond(c.was)
 	}
@@ -274,7 +276,13 @@ func (a *Activation) printLookup(w io.Writer) {
 				"A changed 810, 850, 856 or EDIFACT message still meets its stored original; a changed 820, 835, 210 or 880 does not.\n"+
 				"To hold redated XML invoices too, set invoice_date: year.")
 		}
-		_, _ = fmt.Fprintln(w, version5)
+		if a.WasKeyVersion < int(msgkey.Version5) {
+			_, _ = fmt.Fprintln(w, version5)
+		}
+		_, _ = fmt.Fprintln(w, version6)
+	}
+	if a.formats != "" {
+		_, _ = fmt.Fprintln(w, a.formats)
 	}
 	if a.Replaced > 0 && a.movesPreset {
 		_, _ = fmt.Fprintf(w, "Until %s, old keys still count: resends are held, versions join their documents, and a reused control number goes to review.\n"+

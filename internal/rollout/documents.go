@@ -58,3 +58,24 @@ const version5 = `Under preset: hub, known documents keep their rules. For new o
   Equal claims under a new BHT03 go to review, as does an IDoc invoice, order or ship notice that is issued again.
   A single document among MIME attachments has its own key.
   A malformed XML document is INVALID even with a dedup-key.`
+
+const version6 = `Under preset: hub, version 6 changes this:
+  A document in an AS4 package, a ZIP or a mail has its own key.
+  Payment files, bank statements, CDAR, Facturae, Finvoice, ebInterface and IDoc invoices are read (docs/formats.md).
+  An unnumbered payment, an IDoc, TRADACOMS, VDA or HL7 with the same key and content is a resend on every channel.
+An invoice or payment that was known only by its package's ID or Message-ID can pass once more, under another ID.
+To prevent that, import those files with dedup import --documents (docs/import.md).`
+
+// noteFormats tells a hub what formats: all does, when it is turned on or could be.
+func (a *Activation) noteFormats(c *change) {
+	was, is := c.was.Preset(), c.ours.definition.Preset()
+
+	switch {
+	case c.was == nil || !is.Hub:
+	case is.AllFormats() && !was.AllFormats():
+		a.formats = "With formats: all, the consumers also get files of unknown formats, and a package of several documents in parts.\n" +
+			"A package that cannot be split is a dead letter, even with a transport ID. Dead letters of unknown formats can be redriven now."
+	case !is.AllFormats() && (a.KeyVersion != 0 || a.movesPreset):
+		a.formats = "Unknown formats and whole packages are treated as before. To filter them too, set formats: all and activate again."
+	}
+}

@@ -28,6 +28,7 @@ type Flow struct {
 	chain         msgkey.Chain     // of Extractors
 	aliases       []msgkey.Chain   // of one extractor each
 	formats, sbdh msgkey.Chain     // for the preset
+	transports    msgkey.Chain     // of the IDs that gateways put into headers
 	with          msgkey.Options   // of the chains
 	hash          msgkey.Mode      // compares payloads whose bytes differ
 	types         *doctype.Catalog // nil without the preset, and before key version 6
@@ -36,13 +37,14 @@ type Flow struct {
 	hashed        bitset // those of them that name hashed keys
 
 	// The deciding rules among those without key, and the resulting ledger scope.
-	chosen     chosen
-	space      string
-	ownKeys    bool    // the preset applies, which aliases: [] prevents
-	allFormats bool    // it does so with formats: all
-	documents  string  // the ledger scope of numbered documents under the preset
-	observed   string  // of a channel: as in ledger.Document
-	options    options // the rules that decide with
+	chosen            chosen
+	space             string
+	ownKeys           bool    // the preset applies, which aliases: [] prevents
+	allFormats        bool    // it does so with formats: all
+	documents         string  // the ledger scope of numbered documents under the preset
+	observed          string  // of a channel: as in ledger.Document
+	builtinExtractors bool    // no rule of the user names its extractors
+	options           options // the rules that decide with
 }
 
 // chosen holds the index of the deciding rule for each key-dependent setting.

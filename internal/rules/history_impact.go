@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -38,6 +39,12 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	now := flow.Decide(k.Scheme + ":")
 	if was != nil && was.preset.Hub != s.preset.Hub {
 		return Found, "" // see keepHolding
+	}
+	if flow.ownKeys && strings.HasPrefix(docalias.FilePrefix, k.Scheme+":") {
+		return Found, "" // no setting changes the hash of a file's contents
+	}
+	if ledger.IsShared(k.Scope) && ledger.IsShared(flow.documents) && !ledger.HasNumber(k.Scheme) {
+		now.LedgerScope = k.Scope // see shareUnnumbered
 	}
 	if flow.ownKeys && ledger.IsDocumentKey(k.Scheme+":") && k.Scope != now.LedgerScope {
 		now.LedgerScope = flow.LedgerScopeOf(k.Scheme + ":")

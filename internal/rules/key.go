@@ -98,10 +98,17 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 // keyContent chooses between a record's document and what the extractors have found.
 func (f *Flow) keyContent(read *reading, m *msgkey.Message, found *msgkey.Found, code msgkey.Code, c *content) ledger.Keyed {
 	if c.Key != "" {
-		return f.keyDocument(read, m, found, c)
+		keyed := f.keyDocument(read, m, found, c)
+		if c.Type != "" && c.own.Key == "" {
+			f.lookUpUntyped(&keyed, m, found, c)
+		}
+		return keyed
 	}
 	if m.Enclosed != nil && c.own.Key != "" && !isSendersID(found) {
 		return f.keyMessage(read, m, c.own, c)
+	}
+	if keyed, isFile := f.keyFile(m, found, code, c); isFile {
+		return keyed
 	}
 	if code = cmp.Or(c.damage, code); code != "" {
 		return f.withoutKey(m, code)
@@ -143,6 +150,7 @@ func (f *Flow) keyMessage(read *reading, m *msgkey.Message, found msgkey.Found, 
 		f.addIDocBody(&keyed, c.idoc)
 	}
 	read.aliases, read.idoc = keyed.Aliases, found.Extractor == msgkey.IDoc
+	f.shareUnnumbered(&keyed, m, &found, c)
 	return keyed
 }
 

@@ -30,7 +30,8 @@ func (f *Flow) identifyType(document *msgkey.Message, found *msgkey.Found, code 
 	case c.idoc == "": // an IDoc has its control number
 		c.unnumbered = unnumberedType{name: d.Type.Name, class: class}
 		if len(d.Type.Ignore) > 0 {
-			c.unnumbered.sum, _ = d.Sum(document.Supplements) // without a hash, all of the file counts
+			c.unnumbered.sum, _ = d.Sum(nil) // without a hash, all of the file counts
+			c.unnumbered.attachments = document.Supplements
 		}
 	}
 }

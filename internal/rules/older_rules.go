@@ -44,8 +44,9 @@ func (k Keyer) rules(s topics.Scope) *Set {
 	then := k.setAt(s, k.firstSeen)
 	presetChanged := then.preset.Hub != k.set.Preset().Hub
 	versionChanged := then.preset.Hub && then.version != k.set.Version()
+	formatsChanged := then.preset.AllFormats() != k.set.Preset().AllFormats()
 
-	if presetChanged || versionChanged {
+	if presetChanged || versionChanged || formatsChanged {
 		return then
 	}
 	return k.set.inUse()
@@ -70,20 +71,26 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 		today := s.active.keyRecord(&reading{noHash: true}, of, value, header)
 		was.Observe = today.Observe // s has the mode of its own time
 		was.Previous = nil
+		if docalias.IsFile(was.Key.Key) {
+			was.Document.Kind = fileKind(&today)
+		}
 		if s.active.preset.Hub {
 			todaysKey = today.Key.Key
 		}
 	}
 	replaced := func(key string) bool { return todaysKey != "" && todaysKey != key }
 
-	if replaced(was.Key.Key) && docalias.Is(was.Key.Key) && !sameClasses(then, now, read) {
+	if replaced(was.Key.Key) && docalias.Is(was.Key.Key) && !sameClasses(then, now, cmp.Or(read.envelope, was.Key.Key)) {
 		return // the type has another class, because its number did not tell its documents apart
 	}
 
 	presetChanged := s.preset.Hub != s.active.preset.Hub
 	sameKeyInNewVersion := s.version != s.active.version && todaysKey == was.Key.Key
 	onlyHashChanged := sameKeyInNewVersion && (read.idoc || NamesBatch(todaysKey))
-	if presetChanged || onlyHashChanged {
+	readsMore := s.version != s.active.version || s.preset.AllFormats() != s.active.preset.AllFormats()
+	lostItsID := readsMore && (read.idoc || isTransportID(was.Key.Key))
+	lostItsBody := hasDocumentKey(was) && slices.ContainsFunc(was.Aliases, isBody) // as when a type is changed
+	if presetChanged || onlyHashChanged || replaced(was.Key.Key) && (lostItsID || lostItsBody) {
 		lookFirst(was, asFallback(*was))
 	}
 
@@ -99,8 +106,17 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 }
 
 // sameClasses reports whether two flows sort the document types of a record's partner into the same classes.
-func sameClasses(a, b *Flow, read *reading) bool {
-	return slices.Equal(a.Decide(read.envelope).Classes, b.Decide(read.envelope).Classes)
+func sameClasses(a, b *Flow, key string) bool {
+	return slices.Equal(a.Decide(key).Classes, b.Decide(key).Classes)
+}
+
+// fileKind returns what an equal file means by a record's current keys. A type that has become a
+// state must not be held in silence by its old row.
+func fileKind(today *ledger.Keyed) string {
+	if today.Document.Kind == docalias.OnceFile || ledger.IsDocumentKey(today.Key.Key) {
+		return docalias.OnceFile
+	}
+	return docalias.UnknownFile
 }
 
 func hasDocumentKey(k *ledger.Keyed) bool {

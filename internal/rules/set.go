@@ -232,6 +232,8 @@ func (s *Set) resolve(scope string) *Flow {
 	f.with.Version = s.version
 	shared := s.chains.get(fmt.Append(nil, with, chain, aliases), func(string) *chains { return f.compileChains() })
 	f.chain, f.aliases, f.formats, f.sbdh = shared.key, shared.aliases, shared.formats, shared.sbdh
+	f.transports = shared.transports
+	f.builtinExtractors = s.rules[chain].At == builtinPlace()
 	f.hash = hash.of(s.rules).For(s.version)
 	f.HashIgnore = s.rules[hash.ignore].HashIgnore.Value
 	f.PassesUnkeyed = s.rules[missing].OnMissingKey.Value == OnMissingKeyPass
@@ -247,6 +249,7 @@ func (s *Set) resolve(scope string) *Flow {
 // chains are the compiled extractors of a flow's key and of each alias.
 type chains struct {
 	key, formats, sbdh msgkey.Chain
+	transports         msgkey.Chain
 	aliases            []msgkey.Chain
 }
 
@@ -259,6 +262,7 @@ func (f *Flow) compileChains() *chains {
 		formats = append(formats, msgkey.IDoc)
 	}
 	c.formats, _ = f.with.NewChain(formats...)
+	c.transports, _ = f.with.NewChain(msgkey.AS2, msgkey.OFTP2, msgkey.REST)
 	c.sbdh, _ = f.with.NewChain(msgkey.SBDH)
 	for _, name := range f.Aliases {
 		alone, _ := f.with.NewChain(name)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 )
 
@@ -27,6 +28,9 @@ func isPlain(calls []ledger.Request) bool {
 		return false
 	}
 	c := &calls[0]
+	if len(c.Keys) == 1 && docalias.IsFile(c.Keys[0].Key) { // its transport ID may be known
+		return false
+	}
 	return len(c.Keys) == 1 && c.Origin.Gate == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.LockWait == 0 &&
 		(c.ByDocument || c.Entry != "both" && !c.Shared)
 }

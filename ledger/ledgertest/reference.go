@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 )
 
@@ -26,8 +27,9 @@ type Reference struct {
 	counted   map[ledger.Origin]*refCounted     // makers of rows, and repeats that have a sighting
 	windows   map[[2]string][]*ledger.Entry     // like rows, on the records' clock: all, by the end of their windows
 	copies    map[*ledger.Entry]refCopies
-	owners    map[*ledger.Entry]string // the first key with an issuer that has met a row
-	documents []ledger.Key             // the inserted aliases of documents, in order
+	owners    map[*ledger.Entry]string    // the first key with an issuer that has met a row
+	documents []ledger.Key                // the inserted aliases of documents, in order
+	transfers map[[3]string]*ledger.Entry // see transferOf
 	accounts  Accounts
 }
 
@@ -59,6 +61,7 @@ func NewReference(clock func() time.Time) *Reference {
 		windows:   map[[2]string][]*ledger.Entry{},
 		copies:    map[*ledger.Entry]refCopies{},
 		owners:    map[*ledger.Entry]string{},
+		transfers: map[[3]string]*ledger.Entry{},
 		accounts:  Accounts{},
 	}
 }
@@ -165,6 +168,7 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 		row, by = r.insert(reg, now), k.Key
 		out.Inserted = true
 	}
+	r.noteTransfer(reg, row, now)
 	if by != k.Key || by != row.Key {
 		out.Matched = by
 	}
@@ -197,6 +201,9 @@ func (r *Reference) meet(reg *ledger.Registration, now time.Time) (first *ledger
 		if first == nil || first != row && isDocument(k) {
 			first, by = row, k.Key
 		}
+	}
+	if first == nil && docalias.IsFile(reg.Keys[0].Key) {
+		return r.meetTransfer(reg, now)
 	}
 	return first, by
 }

@@ -90,7 +90,7 @@ func (all refCopies) treatment(reg *ledger.Registration, by string) (on ledger.O
 	switch other := all.otherDocument(reg, by); {
 	case strings.HasPrefix(by, docalias.BodyPrefix):
 		return ledger.DriftReview, ledger.ReasonSameBody
-	case other && otherNumber, reg.OnDrift == ledger.DriftReport && reg.HashMode == all[0].HashMode:
+	case other && (otherNumber || docalias.IsFile(by)), reg.OnDrift == ledger.DriftReport && reg.HashMode == all[0].HashMode:
 		return ledger.DriftReview, ledger.ReasonOtherDocument
 	case other, reg.OnDrift == ledger.DriftReport:
 		return ledger.DriftReview, ""
@@ -105,6 +105,10 @@ func (all refCopies) treatment(reg *ledger.Registration, by string) (on ledger.O
 
 // drift is the rule of "Corrections" in ARCHITECTURE §4. It returns Result.Drift for a duplicate.
 func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) string {
+	if all.equalFile(reg) {
+		return ledger.ReasonEqualFile
+	}
+
 	on, difference := all.treatment(reg, by)
 	kafka := reg.Origin.Gate == ledger.IngressKafka
 	if since := all.reverted(reg, by); kafka && since != nil {

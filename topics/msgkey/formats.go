@@ -59,6 +59,9 @@ type extractor struct {
 	dated      bool           // with_date adds a field
 }
 
+// fileScheme is that of docalias.FilePrefix.
+const fileScheme = "file"
+
 // noSender is the value of extractor.sender for keys that name none.
 const noSender = -1
 
@@ -205,6 +208,11 @@ var formats = []extractor{
 		name: Content, since: Version2, read: fromContent, onError: tryNext, sender: noSender,
 		shape:  shape(`sha256:[0-9a-f]{64}`),
 		fields: []string{"payload hash"},
+	},
+	{ // preset: hub produces these keys
+		name: fileScheme, since: Version6, onError: tryNext, sender: noSender,
+		shape:  shape(`sha256:[0-9a-f]{64}`),
+		fields: []string{"hash of the contents"},
 	},
 	{
 		name: RecordKey, since: Version3, read: fromRecordKey, onError: tryNext, sender: noSender,

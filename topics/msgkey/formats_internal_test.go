@@ -11,9 +11,10 @@ func TestEveryEntryIsComplete(t *testing.T) {
 	require.Len(t, byScheme, len(formats), "a name is used twice")
 	for _, x := range formats {
 		require.NotEmpty(t, x.name)
-		require.LessOrEqual(t, x.since, Version3, x.name)
-		require.Equal(t, x.name != sharedScheme, x.read != nil, "%s: read", x.name)
-		require.Equal(t, x.name != sharedScheme, Known(x.name), x.name)
+		extracted := x.name != sharedScheme && x.name != fileScheme
+		require.True(t, x.since <= Version3 || !extracted, x.name)
+		require.Equal(t, extracted, x.read != nil, "%s: read", x.name)
+		require.Equal(t, extracted, Known(x.name), x.name)
 		require.Equal(t, x.since < Version2, knownScheme([]byte(x.name)), "%s: since", x.name)
 		require.NotZero(t, x.onError, "%s: onError", x.name)
 		require.NotNil(t, x.shape, "%s: shape", x.name)

@@ -67,6 +67,10 @@ type Resend struct {
 
 	Account string `json:"account,omitempty"` // tenant:flow; 0.5.0 did not write it
 
+	// EqualFile says that the copy was held as ledger.ReasonEqualFile. Its release is a message of its
+	// own, for which no equal delivery stands in.
+	EqualFile bool `json:"equalFile,omitempty"`
+
 	// Only the topic is known before the record is sent.
 	To        Address   `json:"to"`
 	ToTopicID uuid.UUID `json:"toTopicId"`

@@ -73,6 +73,8 @@ func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail strin
 		detail = "It repeats a version that the receiver has rejected."
 	case x.Reason == ledger.ReasonReverted:
 		detail = "It takes a change back, and returns to an earlier version."
+	case x.Reason == ledger.ReasonEqualFile:
+		detail = "The same content as " + of + ", in another transmission."
 	case x.Reason == ledger.ReasonSameBody:
 		detail = "Only the envelope differs from " + of + "."
 	case x.Verdict == ledger.Drift && (original == nil || original.event.Row.PayloadSHA256 != x.PayloadSHA256):

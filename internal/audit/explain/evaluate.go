@@ -108,7 +108,7 @@ func recordedDrift(x *ledger.Sighting, reg *ledger.Registration, row *ledger.Ent
 	case v == ledger.Seen && x.Matched == "" && reg.Document.Kind == "": // only a change back equals its row, and that needs a document's key
 		return ""
 	case x.Reason == ledger.ReasonRepeated, x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonOtherDocument,
-		x.Reason == ledger.ReasonOtherSyntax, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonLate,
+		x.Reason == ledger.ReasonOtherSyntax, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonEqualFile, x.Reason == ledger.ReasonLate,
 		x.Reason == ledger.ReasonCorrection && (docalias.IsOriginal(reg.Document.Kind) || reg.Document.Kind == docalias.Shipment),
 		x.Reason == ledger.ReasonDropped && reg.OnDrift == ledger.DriftDrop,
 		x.Reason == ledger.ReasonCorrection && reg.OnDrift.Passes() && reason != ledger.ReasonNotComparable:

@@ -7,6 +7,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/payload/diff"
 	"dedupledger/internal/review"
 	"dedupledger/ledger"
@@ -99,6 +100,10 @@ func (p *Report) Summary() string {
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded) + onlyObserved(p.Row)
 	case x == nil:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
+	case docalias.IsFile(x.Key) && x.Reason == ledger.ReasonOtherDocument:
+		return strings.TrimSpace("A file with the same transport ID, but other content, was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
+	case docalias.IsFile(x.Key) && (x.Verdict == ledger.Seen || x.Reason == ledger.ReasonEqualFile):
+		return strings.TrimSpace("A file with the same content was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
 	case x.Reason == ledger.ReasonOtherDocument:
 		return strings.TrimSpace("This is no resend: it has its own document number, but the control number or transport ID of a document that was accepted on " +
 			plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
@@ -130,6 +135,10 @@ type NextStep struct {
 
 // ByReason advises from the reason code alone.
 func ByReason(x *ledger.Sighting) NextStep {
+	if docalias.IsFile(x.Key) && x.Reason == ledger.ReasonOtherDocument {
+		return NextStep{Advice: "Compare the two files. If the earlier one is an upload that had stalled, have the receiver discard it, and then release this one. " +
+			"If this is another file, release it, or the receiver never gets it."}
+	}
 	return NextStep{Advice: strings.ReplaceAll(review.Advise(cmp.Or(x.Reason, review.Changed)).Action, " these", " this one")} // the advice is for a group
 }
 

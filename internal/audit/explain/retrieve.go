@@ -127,7 +127,7 @@ func Predecessor(a *Arrival, events []ledger.Event) (last *ledger.Event) {
 		case x == nil || a.Verdict != ledger.Drift || x.Verdict != ledger.Drift || !x.RowFirstSeenAt.Equal(a.OriginalAt):
 		case x.Origin == a.Origin:
 			return last
-		case x.Reason == ledger.ReasonOtherDocument, x.Reason == ledger.ReasonAlias && review.DocumentNumbers(x.Matched) == nil: // no version of it
+		case x.Reason == ledger.ReasonOtherDocument, x.Reason == ledger.ReasonEqualFile, x.Reason == ledger.ReasonAlias && review.DocumentNumbers(x.Matched) == nil: // no version of it
 		case x.PayloadSHA256 != a.SHA256 && !x.DeliveredAt().IsZero() && !x.DeliveredAt().After(a.DecidedAt) && !x.DeliveredAt().Before(delivered):
 			last, delivered = &events[i], x.DeliveredAt()
 		}

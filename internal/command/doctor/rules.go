@@ -82,6 +82,8 @@ func (r *Rules) Judge() (fs Findings) {
 			faults = "holds routine changes of orders and schedules for review, lets some changed payments pass and misses some repeats of Debezium"
 		} else if r.Version == int(msgkey.Version4) {
 			faults = "under the preset holds the repair of a malformed time, and passes claims and IDocs that are issued again"
+		} else if r.Version == int(msgkey.Version5) {
+			faults = "under the preset finds no document in an AS4 package or a ZIP, and reads no payment file or declared type"
 		}
 		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/rule-changes.md#key-versions)",
 			"the ledger uses key version %d, which %s; version %d does not", r.Version, faults, msgkey.CurrentVersion())

@@ -193,7 +193,7 @@ func (s *sender) produce(ctx context.Context, chunk []files.Record) error {
 	}
 	records, errs := make([]*kgo.Record, len(chunk)), map[*kgo.Record]error{}
 	for i := range chunk {
-		records[i] = &kgo.Record{Topic: s.topic, Key: s.key, Value: chunk[i].Value, Headers: s.headersOf(chunk[i].File)}
+		records[i] = &kgo.Record{Topic: s.topic, Key: s.key, Value: chunk[i].Value, Headers: s.headersOf(chunk[i].Source)}
 	}
 	producing, cancel := context.WithTimeout(ctx, produceTimeout)
 	defer cancel()
@@ -222,12 +222,16 @@ func (s *sender) produce(ctx context.Context, chunk []files.Record) error {
 }
 
 // headersOf puts the file's name first, so that --header can replace it.
-func (s *sender) headersOf(path string) []kgo.RecordHeader {
+func (s *sender) headersOf(source files.Source) []kgo.RecordHeader {
+	path := source.File
 	name, _ := filepath.Rel(cmp.Or(s.claimed, filepath.Dir(path)), path) // a watched file's subfolders tell the partner
 	headers := []kgo.RecordHeader{{Key: topics.HeaderFileName, Value: []byte(strings.ToValidUTF8(name, "\uFFFD"))}}
 	headers = append(headers, s.headers...)
 
 	if id := s.transfers[name]; id != "" {
+		if source.Line > 0 { // other content under one ID would need a review
+			id += fmt.Sprint("-", source.Line)
+		}
 		headers = append(headers, kgo.RecordHeader{Key: topics.HeaderTransferID, Value: []byte(id)})
 	}
 	return headers

@@ -24,7 +24,7 @@ func delivers(r *ledger.Registration) bool {
 // otherDocument is dedup_other_documents_1 for a record whose nth key found a row.
 func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool {
 	if r.Document.Kind != "" {
-		return nth > 0
+		return nth > 0 || isFile(r) && j.result.Matched != ""
 	}
 	if n := slices.IndexFunc(r.Keys, isDocument); n > 0 {
 		of, _ := j.memory.find(r, r.Keys[n:n+1])
@@ -111,6 +111,10 @@ func (m *memory) otherSyntax(of *row, kind string) bool {
 // The cases in integration/verdicts keep the two alike.
 func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code string) {
 	m := j.memory
+	if isFile(r) && j.result.Matched == "" && m.equalFile(found, r) {
+		return ledger.ReasonEqualFile
+	}
+
 	verdict, reason := ledger.Judge(r, &j.result.Entry)
 	reverts := m.reverts(found, r, nth)
 	if verdict != ledger.Drift && !reverts {
@@ -141,6 +145,7 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 	case strings.HasPrefix(r.Keys[nth].Key, docalias.BodyPrefix):
 		code = ledger.ReasonSameBody
 	case r.OnDrift == ledger.DriftReport && reason != ledger.ReasonNotComparable,
+		other && isFile(r),
 		other && slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k != r.Keys[nth] }):
 		code = ledger.ReasonOtherDocument
 	}

@@ -93,6 +93,9 @@ func (d *Document) printChanges(w io.Writer) {
 	case ledger.ReasonOtherDocument:
 		fmt.Fprintf(w, "  %s is another document, %s, under the control number of %s\n", d.Source, files.Quote(d.Number), original)
 		return
+	case ledger.ReasonEqualFile:
+		fmt.Fprintf(w, "  %s has the same content as %s, and no number says whether it is a resend\n", d.Source, original)
+		return
 	case ledger.ReasonCorrection:
 		format = "  %s is a new version of %s of %s, and passes without a review\n"
 	case ledger.ReasonSameBody:

@@ -1,6 +1,7 @@
 package try
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"slices"
@@ -105,7 +106,7 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 		v.key = r.Keys[nth].Key
 	}
 	if found != nil && !ledger.IsCorrection(v.Verdict, v.reason) {
-		j.tally.duplicate(first, &r.Keys[nth], rec, v.Verdict)
+		j.tally.duplicate(cmp.Or(first, found), &r.Keys[nth], rec, v.Verdict)
 	}
 	if first != nil {
 		v.pastWindow = j.tally.repeat(first, r, rec, v.Verdict)
@@ -118,7 +119,10 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 // precedence if only its message has the record's payload, and otherwise the alias document does.
 func (j *judge) match(r *ledger.Registration) (found *row, nth int) {
 	j.memory.meetIssuers(r)
-	if found, nth = j.memory.find(r, r.Keys); found == nil || nth == len(r.Keys)-1 || j.memory.hasPayload(found, r) {
+	if found, nth = j.memory.find(r, r.Keys); found == nil {
+		return j.memory.rowOfTransfer(r), 0
+	}
+	if nth == len(r.Keys)-1 || j.memory.hasPayload(found, r) {
 		return found, nth
 	}
 	for i := nth + 1; i < len(r.Keys); i++ {

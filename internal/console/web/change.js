@@ -89,6 +89,7 @@ function firstChanges({ changes = [], changeCount = 0, summary, notes }, reason)
 
 /** Nearly every field of another document differs, so only its account is of note. @param {Api["Diff"]} d @param {Api["ReviewItem"]} item */
 function changesOf(d, item) {
+  if (item.reason === "drift.equal_file") return item.summary;
   if (!isOtherDocument(item)) return firstChanges(d, item.summary);
   const changes = d.changes?.filter((c) => c.bankAccount) ?? [];
   return [item.summary, changes.length > 0 && firstChanges({ ...d, changes, changeCount: changes.length }, "")];

@@ -31,13 +31,15 @@ begin
         update dedup_sighting s set state = case when v_release then 'released' else 'redriven' end, action = r.action, delivered_as = null
         where s.ctid = e.place and s.seen_at = e.seen_at and (s.state in ('open', 'dismissed') or s.delivered_as = 'equal');
         v_key := coalesce(r.doc->>'rowKey', e.row_key, e.key, r.doc->>'key');
-        if v_release and not exists (select from dedup_rejected_1(r.id::text, decode(r.doc->>'sha256', 'hex'))) then
+        if v_release and not r.doc ? 'equalFile'
+           and not exists (select from dedup_rejected_1(r.id::text, decode(r.doc->>'sha256', 'hex'))) then
             -- A change back that came after the release is still to be decided.
             update dedup_sighting s set state = 'released', delivered_as = 'equal', action = r.action
             from dedup_equal_drifts_2(coalesce(e.scope, r.doc->>'scope'), v_key, coalesce(e.row_first_seen_at, (r.doc->>'firstSeenAt')::timestamptz),
                                       decode(r.doc->>'sha256', 'hex'), coalesce(r.doc#>>'{document,mode}', e.mode),
                                       coalesce(decode(r.doc#>>'{document,canonical}', 'hex'), e.canonical)) x
             where s.ctid = x.place and s.seen_at = x.seen_at and s.state in ('open', 'dismissed')
+              and s.reason is distinct from 'drift.equal_file'
               and (s.reason is distinct from 'drift.reverted' or s.seen_at < (r.doc->>'sentAt')::timestamptz);
         end if;
         update dedup_resend q set reviewed = true, doc = case when v_release then q.doc || jsonb_build_object('rowKey', v_key) else q.doc end

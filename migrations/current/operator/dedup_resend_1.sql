@@ -46,6 +46,10 @@ begin
         select coalesce(l.alias_of, l.key) from dedup_ledger l
         where l.ctid = any(dedup_places_1(v_scope, v_matched, v_first, null)) and l.first_seen_at = v_first limit 1), v_matched);
     v_held := v_held || jsonb_build_object('rowKey', v_row_key);
+    if p_doc ? 'equalFile' then -- a message of its own, whatever else was delivered
+        return v_held;
+    end if;
+
     -- The copy's own message, and those that its keys have had since. A window that ended earlier does not
     -- count, because this message has replaced what was delivered in it. Nor does what a change back replaces.
     select x.* into d

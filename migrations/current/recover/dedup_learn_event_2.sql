@@ -42,7 +42,7 @@ begin
 
     needs_event := ordinal <= p_keep
         or is_correction
-        or is_drift and (o.reason in ('drift.reverted', 'drift.rejected')) is true
+        or is_drift and dedup_own_item_1(o.reason)
         or is_drift and o.observed is true and o.reason is distinct from 'drift.repeated';
     if not needs_event and is_drift and dedup_reviewed_1(o.reason) then -- a payload's first copy
         needs_event := not exists (

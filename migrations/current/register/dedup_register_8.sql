@@ -56,6 +56,7 @@ declare
     v_changed     dedup_line_2[]; -- the lines, if a step has changed any
     v_met_rows    dedup_row_1[];
     v_aliases     boolean;        -- several keys may lead to one row
+    v_files       boolean;        -- a line is a file without a number
     v_matches     dedup_match_1[];
     v_moved       dedup_left_2[];
 begin
@@ -117,12 +118,22 @@ begin
         v_matches := dedup_match_keys_1(p_lines, stored);
     end if;
 
+    v_files := not p_plain and exists (
+        select from (select unnest(p_lines) as l offset 0) a where dedup_is_file_1((a.l).kind));
+    if v_files then
+        select * into stored, v_matches from dedup_match_transfers_1(at, p_lines, stored, v_matches);
+    end if;
+
     -- 3. Compare it with that row.
     verdicts := dedup_judge_2(p_gate, at, firsts, p_lines, v_redelivered, stored, v_matches);
 
-    -- 4. Decide what becomes of changed payloads.
+    -- 4. Decide what becomes of changed payloads, and of equal files.
     if cardinality(verdicts) > 0 then
         verdicts := dedup_on_drift_4(p_gate, p_lines, stored, verdicts, (from_kafka and p_reverts) or p_documents);
+    end if;
+
+    if v_files and cardinality(verdicts) > 0 then
+        verdicts := dedup_equal_files_1(p_gate, at, p_lines, stored, verdicts);
     end if;
 
     -- 5. Store. A redelivered record may have to correct what was stored for it before.

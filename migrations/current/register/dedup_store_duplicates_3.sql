@@ -42,7 +42,7 @@ begin
             from unnest(p_verdicts) v
             where v.adds
             group by v.head, v.hit, v.row_first
-            having bool_or(v.status = 'DRIFT' and dedup_reviewed_1(v.reason))
+            having bool_or(v.status = 'DRIFT' and dedup_reviewed_1(v.reason) and not dedup_own_item_1(v.reason))
                and count(*) + coalesce(p_stored[v.hit].retry_count, 0) > p_keep
         loop
             v_review := v_review || array(
@@ -88,7 +88,7 @@ begin
     where v.fresh
       and (v.ordinal <= p_keep
            or v.status = 'INVALID'
-           or v.reason in ('correction', 'drift.reverted', 'drift.rejected')
+           or v.reason = 'correction' or dedup_own_item_1(v.reason)
            or v.line = any(v_review)
            or v.observed and v.status = 'DRIFT' and v.reason is distinct from 'drift.repeated');
 end

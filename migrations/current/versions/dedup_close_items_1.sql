@@ -75,6 +75,9 @@ begin
           and not exists (
               select from dedup_rejected_1(dedup_delivery_1(l.topic, l.partition, l."offset", null), l.payload))
 
+          -- An equal file may be a message of its own.
+          and s.reason is distinct from 'drift.equal_file'
+
           -- A change back always has a payload that its own row has delivered.
           and (s.reason is distinct from 'drift.reverted'
                or coalesce(s.row_key, s.key) is distinct from coalesce(l.alias_of, l.key))

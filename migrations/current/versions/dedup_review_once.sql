@@ -12,8 +12,7 @@ set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 as $$
 begin
-    -- A change back or a rejected version has the payload of an earlier item, and needs one of its own.
-    if not dedup_reviewed_1(new.reason) or coalesce(new.reason, '') not in ('drift.reverted', 'drift.rejected') and exists (
+    if not dedup_reviewed_1(new.reason) or not dedup_own_item_1(new.reason) and exists (
         select from dedup_equal_drifts_2(new.scope, coalesce(new.row_key, new.key), new.row_first_seen_at, new.payload_sha256, null, null) e
         where e.state is not null and e.delivered_as is distinct from 'observed'
           and (e.gate = dedup_gate_kafka_1() or new.origin_gate <> dedup_gate_kafka_1())

@@ -20,6 +20,7 @@ begin
             when v.hit = any(p_rejected_rows) then true
             when not p_reverts then false
             when not (v.hit in (table changed_before) or v.head in (table changed_in_chunk)) then false
+            when dedup_is_file_1(p_lines[v.line].kind) then false -- it has no versions
             -- A change back has a new envelope. So it matches by an alias, or has other bytes than the row.
             when p_lines[v.line].kind is null then v.matched is not null
             else p_lines[v.line].payload <> coalesce(p_stored[v.hit].payload, p_lines[v.head].payload)

@@ -56,6 +56,7 @@ function titleOf(r) {
   if (r.sighting && repeatsRejected(r.sighting)) return "Resend of a rejected version";
   if (r.sighting?.result === "new version") return "New version";
   if (r.reason === "drift.repeated") return "Resend of a changed copy";
+  if (r.reason === "drift.equal_file") return "The same file again";
   if (isOtherDocument(r)) return "Another document";
   return r.status ? titles[r.status] : "Record";
 }

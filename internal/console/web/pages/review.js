@@ -58,7 +58,7 @@ function items({ me, query }) {
   const { reason, tenant } = filter;
   const redrive = !drift && reason && !query.flow && !query.partner && button("Redrive all with this code", () => redriveAll(reason, tenant));
   const status = h("div", "slot");
-  const release = isOtherDocument(filter) && button("Release all that match…", () => releaseMatching(query, status));
+  const release = (isOtherDocument(filter) || reason === "drift.equal_file") && button("Release all that match…", () => releaseMatching(query, status));
   const work = worklist(me, ["dismiss", drift ? "release" : "redrive"], button("Dismiss all that match…", () => dismissMatching(filter)), redrive, release);
   /** @type {Api["ReviewItem"][]} */
   let rows = [];

@@ -15,8 +15,11 @@ import (
 // PartnerSQL is review.PartnerOf for the event d.
 var PartnerSQL = fmt.Sprintf(`coalesce(nullif(case
     when split_part(d.key, ':', 1) in ('%s') and strpos(d.key, '/') > 0 then substr(split_part(d.key, '/', 1), strpos(d.key, ':') + 1)
-    when split_part(d.key, ':', 1) in ('%s') and d.key like '%%/%%/%%' then split_part(d.key, '/', 2) end, ''), d.sender, '%s' || d.flow)`,
-	strings.Join(review.SchemesWithSender(1), "', '"), strings.Join(review.SchemesWithSender(2), "', '"), review.FlowPartner)
+    when split_part(d.key, ':', 1) in ('%s') and d.key like '%%/%%/%%' then split_part(d.key, '/', 2) end, ''), %s, '%s' || d.flow)`,
+	strings.Join(review.SchemesWithSender(1), "', '"), strings.Join(review.SchemesWithSender(2), "', '"), senderSQL, review.FlowPartner)
+
+// senderSQL is the sender of an event d whose key names none: a dead letter, or a file with a transport ID.
+const senderSQL = `coalesce(d.sender, case when starts_with(d.key, 'file:') then substring(d.envelope from '^[^:]*:([^/]+)/') end)`
 
 // Release 0.3.0 computed the hash body/1 differently, so against its rows a difference shows no change.
 const (

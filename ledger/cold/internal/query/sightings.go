@@ -17,7 +17,7 @@ const sightingColumns = `
 select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(` + shownState + `, ''), coalesce(d.action, 0), coalesce(d.reason, ''), d.payload_sha256,
        coalesce(d.source_service, ''), case when d.row_first_seen_at is not null then coalesce(d.row_key, d.key, '') else '' end,
        d.row_first_seen_at, coalesce(d.matched, ''), d.record_time, coalesce(d.aliases, ''), coalesce(d.delivered_as, ''),
-       coalesce(d.sender, ''), coalesce(d.envelope, ''), coalesce(d.source_name, ''), coalesce(d.accounts_hash, ''),
+       coalesce(` + senderSQL + `, ''), coalesce(d.envelope, ''), coalesce(d.source_name, ''), coalesce(d.accounts_hash, ''),
        d.canonical_sha256, ` + originColumns + `, ` + tie
 
 // seen is an event with its tie-breaker.

@@ -1,0 +1,107 @@
+package verdicts
+
+import (
+	"crypto/rand"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/rules"
+	"dedupledger/ledger"
+	"dedupledger/processor"
+)
+
+// uploads is a tenant that gets CSV files of 2 KB from the watcher.
+type uploads struct {
+	decoder *processor.Evaluator
+	advance ledger.Advance
+	offset  int64
+	spent   time.Duration // on keys and in PostgreSQL
+}
+
+func newUploads(b *testing.B, extractors ...string) *uploads {
+	b.Helper()
+	topic := ledger.TopicID(uuid.New())
+	cfg, _, err := config.Load("", []string{"DEDUP_PRESET=hub"}, "topics.raw")
+	require.NoError(b, err)
+	cfg.Topics.Scopes = map[string]string{rawTopic: topic.String() + ":sftp"}
+	if len(extractors) > 0 {
+		cfg.Flows = []rules.Rule{{
+			Match:      rules.Setting[string]{Value: "*:*", Set: true},
+			Extractors: rules.Setting[[]string]{Value: extractors, Set: true},
+		}}
+	}
+	set, err := cfg.Rules()
+	require.NoError(b, err)
+	router, err := cfg.Router()
+	require.NoError(b, err)
+
+	u := &uploads{
+		decoder: &processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes},
+		advance: ledger.Advance{Partition: ledger.Partition{Topic: topic}, Claim: ledger.NewFencingToken()},
+	}
+	position := ledger.PositionKey{Partition: u.advance.Partition, Topic: topic.String(), Group: "dedup"}
+	_, err = postgres.OpenPosition(b.Context(), position, u.advance.Claim, ledger.Position{}, nil)
+	require.NoError(b, err)
+	return u
+}
+
+// register decodes and registers one chunk of 1,000 files.
+func (u *uploads) register(b *testing.B, equal bool) {
+	b.Helper()
+	records := make([]*kgo.Record, 1000)
+	for i := range records {
+		value := []byte(strings.Repeat("4000862141404;12;PCE\n", 100))
+		if !equal {
+			value = fmt.Append(value, u.offset+int64(i))
+		}
+		records[i] = &kgo.Record{Topic: rawTopic, Value: value, Headers: []kgo.RecordHeader{{Key: "dedup-transfer-id", Value: []byte(rand.Text())}}}
+	}
+
+	began := time.Now()
+	chunk, decoder := &ledger.Chunk{Gate: ledger.IngressKafka}, u.decoder.Topic(rawTopic)
+	for _, rec := range records {
+		origin := ledger.Origin{Gate: ledger.IngressKafka, Topic: u.advance.Partition.Topic, Offset: u.offset}
+		reg, err := decoder.Registration(b.Context(), rec, origin)
+		require.NoError(b, err)
+		chunk.Registrations = append(chunk.Registrations, reg)
+		u.advance.NewD = origin.Next()
+		u.offset++
+	}
+	chunk.Advances = []ledger.Advance{u.advance}
+	_, err := postgres.Register(b.Context(), chunk)
+	require.NoError(b, err)
+	u.spent += time.Since(began)
+}
+
+// BenchmarkUnknownFiles leaves out Kafka and Redis, which cost the same either way.
+func BenchmarkUnknownFiles(b *testing.B) {
+	b.Run("against the extractor content", func(b *testing.B) {
+		unknown, content := newUploads(b), newUploads(b, "content")
+		for b.Loop() {
+			unknown.register(b, false)
+			content.register(b, false)
+		}
+		b.ReportMetric(unknown.spent.Seconds()/content.spent.Seconds(), "ratio")
+	})
+
+	b.Run("ten times the equal copies", func(b *testing.B) {
+		var few, many time.Duration
+		for b.Loop() {
+			loop := newUploads(b)
+			for n := range 20 {
+				if loop.register(b, true); n == 1 {
+					few += loop.spent
+				}
+			}
+			many += loop.spent
+		}
+		b.ReportMetric(many.Seconds()/few.Seconds(), "ratio")
+	})
+}

@@ -1,0 +1,50 @@
+package try
+
+import (
+	"dedupledger/internal/docalias"
+	"dedupledger/ledger"
+)
+
+func isFile(r *ledger.Registration) bool { return len(r.Keys) > 0 && docalias.IsFile(r.Keys[0].Key) }
+
+// transferOf names a file's transport ID within its flow.
+func transferOf(r *ledger.Registration) string { return r.Account + " " + r.Document.Envelope }
+
+// rowOfTransfer is dedup_match_transfers_1: the row that an earlier file with r's transport ID has, or nil.
+func (m *memory) rowOfTransfer(r *ledger.Registration) *row {
+	if !isFile(r) {
+		return nil
+	}
+	return m.transfers[m.digest(&ledger.Key{Key: transferOf(r)})]
+}
+
+// noteTransfer remembers a file that has made or met the row of its contents.
+func (m *memory) noteTransfer(of *row, r *ledger.Registration) {
+	if !isFile(r) || r.Document.Envelope == "" {
+		return
+	}
+
+	if m.rowOfTransfer(r) == nil {
+		m.transfers[m.digest(&ledger.Key{Key: transferOf(r)})] = of
+	}
+	m.note(version{of: of, envelope: transferOf(r)})
+	if sender := docalias.TransportSender(r.Document.Envelope); sender != "" {
+		m.note(version{of: of, envelope: sender})
+	}
+}
+
+// equalFile is dedup_equal_files_1: it reports whether a file with a known key needs a review.
+func (m *memory) equalFile(of *row, r *ledger.Registration) bool {
+	known := func(text string) bool {
+		_, is := m.keys[m.digestOf(version{of: of, envelope: text})]
+		return is
+	}
+
+	resend := known(transferOf(r))
+	if r.Document.Kind == docalias.OnceFile {
+		sender := docalias.TransportSender(r.Document.Envelope)
+		resend = sender == "" || !of.namesSender || known(sender)
+	}
+	m.noteTransfer(of, r)
+	return !resend
+}

@@ -1,0 +1,47 @@
+-- Sends each file to review that has the contents of an earlier one, and is not known to be its resend.
+-- It may be tomorrow's equal order, so no delivery and no other item stands in for it.
+create or replace function dedup_equal_files_1(
+    p_gate smallint, p_at timestamptz, p_lines dedup_line_2[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[]
+) returns dedup_verdict_1[]
+language plpgsql volatile
+as $$
+declare
+    v_visit  integer[]; -- indexes into p_verdicts
+    v_again  boolean[]; -- per visit; see dedup_file_resent_1
+    v_review boolean;
+    verdict  dedup_verdict_1;
+    this     dedup_line_2;
+begin
+    select array_agg(x.n), array_agg(x.again) into v_visit, v_again
+    from (select v.ordinality as n,
+                 v.line > min(v.line) over (partition by v.head, case
+                     when l.kind = 'file.once' then dedup_transport_sender_1(l.envelope)
+                     else l.account || ' ' || l.envelope end) as again
+          from unnest(p_verdicts) with ordinality v, lateral (select (p_lines[v.line]).*) l
+          where dedup_is_file_1(l.kind) and v.status in ('SEEN', 'DRIFT') and v.row_key is null) x;
+
+    for i in 1 .. coalesce(cardinality(v_visit), 0) loop
+        verdict := p_verdicts[v_visit[i]];
+        this := p_lines[verdict.line];
+        continue when verdict.reason in ('correction', 'drift.rejected'); -- the consumer has rejected the file
+
+        v_review := null;
+        if not verdict.fresh then -- a redelivery keeps its verdict
+            select e.reason is not distinct from 'drift.equal_file' into v_review
+            from dedup_event_of_1(
+                this.scope, this.key, this.payload, this.topic, this.partition, this.epoch, this."offset") e
+            where e.row_first_seen_at = verdict.row_first and e.row_key is null;
+        end if;
+        if v_review is null then
+            v_review := not dedup_file_resent_1(
+                p_gate, p_at, this, p_stored[verdict.hit], p_lines[verdict.head], v_again[i]);
+        end if;
+
+        if v_review then
+            p_verdicts[v_visit[i]].status := 'DRIFT';
+            p_verdicts[v_visit[i]].reason := 'drift.equal_file';
+        end if;
+    end loop;
+    return p_verdicts;
+end
+$$;

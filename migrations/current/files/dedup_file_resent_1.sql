@@ -1,0 +1,45 @@
+-- Says whether a file that equals the first copy of its row is known to be a resend.
+--
+--   An unknown file is one if its transport ID is that of the first copy, or of a copy that went to review or clean.
+--   A file of the class once is one unless it names another sender than those do.
+--
+--   p_row, p_head  the stored row, or else the chunk's line that makes it
+--   p_again        an earlier line of the chunk has met the row with the same ID, or for once the same sender
+create or replace function dedup_file_resent_1(
+    p_gate smallint, p_at timestamptz, p_line dedup_line_2, p_row dedup_row_1, p_head dedup_line_2, p_again boolean
+) returns boolean
+language plpgsql volatile
+as $$
+declare
+    v_flow       constant text := split_part(p_line.account, ':', 2);
+    v_sender     constant text := dedup_transport_sender_1(p_line.envelope);
+    v_first_id   text := p_head.envelope;
+    v_first_flow text := split_part(p_head.account, ':', 2);
+begin
+    if p_line.envelope is null then
+        return p_line.kind = 'file.once';
+    elsif p_again then
+        return true;
+    end if;
+
+    if p_row.key is not null then
+        select d.envelope, d.flow into v_first_id, v_first_flow
+        from dedup_ledger d where d.ctid = p_row.place and d.first_seen_at = p_row.first_seen_at;
+    end if;
+
+    if p_line.kind = 'file.once' then
+        return (v_sender <> dedup_transport_sender_1(v_first_id)) is not true or exists (
+            select from dedup_row_events_1(p_line.scope, p_line.key, p_row.first_seen_at) e
+            where e.reason = 'drift.equal_file' and dedup_transport_sender_1((e.event).envelope) = v_sender);
+    end if;
+
+    return (v_first_id = p_line.envelope and v_first_flow = v_flow) is true or exists (
+        select from dedup_transfers_1(
+            array[p_line.envelope], p_row.first_seen_at - interval '1 hour', p_at + interval '1 hour') t
+        where (t.scope, t.flow, t.key) = (p_line.scope, v_flow, p_line.key)
+          and (t.row_key, t.row_first) = (p_line.key, p_row.first_seen_at)
+          and t.reason in ('drift.equal_file', 'drift.rejected', 'correction')
+          -- The item of an API request cannot be released, so it does not stand in for a Kafka record.
+          and (t.gate = dedup_gate_kafka_1() or t.gate = p_gate or t.reason = 'correction'));
+end
+$$;

@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 9b0b8cdc51f743f4
