@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"dedupledger/internal/wait"
 )
 
 //go:embed retired.txt
@@ -100,10 +98,17 @@ func awaitOpenTransactions(ctx context.Context, db *sql.DB, limit time.Duration)
 		return fmt.Errorf("listing open transactions: %w", err)
 	}
 
-	limited, cancel := context.WithTimeoutCause(ctx, limit, errStillOpen)
-	defer cancel()
-	return wait.Until(limited, 50*time.Millisecond, func() (ended bool, err error) {
-		err = db.QueryRowContext(ctx, transactionsEndedSQL, open).Scan(&ended)
-		return ended, err
-	})
+	timeout := time.After(limit)
+	for {
+		var ended bool
+		if err := db.QueryRowContext(ctx, transactionsEndedSQL, open).Scan(&ended); err != nil || ended {
+			return err
+		}
+
+		select {
+		case <-timeout:
+			return errStillOpen
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
 }
