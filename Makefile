@@ -215,10 +215,6 @@ bench-peers: services-if-needed ## compare the filter with Bento and Kafka Strea
 bench-service: services-if-needed ## measure dedup serve against bare round trips behind the same HTTP stack
 	$(GO) run ./bench/service $(ARGS)
 
-.PHONY: bench-ends
-bench-ends: services-if-needed ## measure outbox and inbox against bare transactions and River
-	@$(WITH_SERVICES) $(GO) -C bench/ends run -mod=mod . $(ARGS)
-
 # No service is needed, but a machine that does nothing else.
 BENCHSTAT := golang.org/x/perf/cmd/benchstat@v0.0.0-20260908200009-22c9c6c9d4da
 COUNT ?= 6

@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: gomod
-    directories: [/, /bench/ends, /bench/peers]
+    directories: [/, /bench/peers]
     schedule: {interval: weekly}
     groups:
       compatible: {update-types: [minor, patch]}

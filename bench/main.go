@@ -66,9 +66,6 @@ func bench(ctx context.Context, o *options) (err error) {
 	if o.batches {
 		return s.runBatches(ctx)
 	}
-	if o.windows {
-		return s.runWindows(ctx)
-	}
 	if o.rows > 0 {
 		return s.runLarge(ctx)
 	}

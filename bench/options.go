@@ -30,7 +30,6 @@ type options struct {
 	replay   bool          // measure dedup replay instead
 	batches  bool          // measure the split stage instead
 	imports  int64         // measure the import of files with this many documents instead
-	windows  bool          // measure window_clock and purge_after instead
 	rows     int64         // measure the filter on a ledger of this size instead
 	months   int64         // that hold those rows
 	buffers  string        // shared_buffers; "" follows -rows
@@ -59,7 +58,6 @@ func parse(args []string, w io.Writer) (*options, error) {
 	f.BoolVar(&o.replay, "replay", false, "measure only dedup replay, over a tenth of the messages and over all")
 	f.BoolVar(&o.batches, "batches", false, "measure only the split stage against the same documents sent singly")
 	f.Int64Var(&o.imports, "import", 0, "measure only dedup import against the filter, once, on files with this many `documents`")
-	f.BoolVar(&o.windows, "windows", false, "measure only window_clock: record against ledger, and the filter beside a purge")
 	f.Int64Var(&o.rows, "rows", 0, "measure only the filter on a ledger with this many `rows`, against an empty one")
 	f.Int64Var(&o.months, "months", 1, "with -rows: the number of `months`, up to the current one, that hold them")
 	f.DurationVar(&o.commit, "slow-commits", 0, "measure only one filter against -filters on one scope, while each commit takes this `long`")

@@ -90,10 +90,6 @@ func (w workload) configure(config string) (env []string, stop func(), err error
 	rule := "extractors: [json], json_pointers: [/id]"
 	env = []string{"DEDUP_TOPICS_SCOPE_FROM=topic"}
 	switch {
-	case w.preset:
-		return []string{"DEDUP_PRESET=hub"}, func() {}, nil
-	case w.alias:
-		rule, env = "aliases: [document]", nil
 	case w.format == formatDebezium:
 		rule = "extractors: [debezium]"
 	case w.format == "":

@@ -47,7 +47,6 @@ type workload struct {
 	alias   bool   // the flows have aliases: [document]
 	syntax  string // of a hub's documents, if it is not EDIFACT
 
-	preset    bool  // the filter has preset: hub
 	oneTenant bool  // the scopes are its channels
 	named     bool  // each record has a file name
 	months    int64 // of the ledger that are filled beforehand
@@ -67,9 +66,6 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON},
 		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatAvro},
 		{name: "debezium", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatDebezium},
-		{name: "documents", records: other, size: 2048, resends: 1, scopes: scopes, extract: true, alone: true, alias: true},
-		{name: "preset", records: other, size: 2048, resends: 1, scopes: scopes, extract: true, alone: true, preset: true},
-		{name: "channels", records: other, size: 2048, resends: 1, scopes: int64(len(channels)), extract: true, alone: true, preset: true, oneTenant: true},
 	}
 }
 
