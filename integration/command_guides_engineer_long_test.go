@@ -68,7 +68,7 @@ func ownFiles(term *terminal) {
 	term.run("createdb -U me dedup && dedup init raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
 	term.start("dedup run")
 	term.followAll("dedup try ./inbox -c", "dedup send")
-	term.delivered("clean.edi", 5)
+	term.delivered("clean.edi", 6)
 	term.says("Bank account changed", "dedup review --changes --limit 0")
 }
 

@@ -21,8 +21,9 @@ import (
 const (
 	inbox = checkout + "/examples/inbox"
 	// An invoice; a batch that repeats it between two others; an XML invoice, and again with another
-	// bank account; an order, and again under a new control number; a file that is cut off.
-	inboxVerdicts = "NEW NEW SEEN NEW NEW DRIFT NEW SEEN INVALID"
+	// bank account; an order, and again under a new control number; a file that is cut off; a payment
+	// file, and again in a ZIP.
+	inboxVerdicts = "NEW NEW SEEN NEW NEW DRIFT NEW SEEN INVALID NEW SEEN"
 )
 
 func (s *site) runInit(t *testing.T, file string, flags ...string) {

@@ -53,8 +53,8 @@ func TestTryNamesBadFilesAndGoesOn(t *testing.T) {
 	require.NoError(t, os.Truncate(dir+"/huge", 1<<32))
 	require.NoError(t, os.Symlink(".", dir+"/loop"))
 	r := tryFiles(t, exitDone, dir)
-	require.Equal(t, try.Verdicts{New: 1, Seen: 1, Invalid: 4}, r.Verdicts)
-	for i, cause := range []string{"damaged", "Binary", "empty", "max_record_bytes"} {
+	require.Equal(t, try.Verdicts{New: 2, Seen: 1, Invalid: 3}, r.Verdicts)
+	for i, cause := range map[int]string{0: "damaged", 2: "empty", 3: "max_record_bytes"} {
 		require.Contains(t, r.Documents[i].Cause, cause)
 	}
 	require.Len(t, r.Skipped, 2)

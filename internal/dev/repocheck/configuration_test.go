@@ -99,7 +99,7 @@ func requireMade(t *testing.T, name, want string) {
 
 // settingsSections are the headings of the reference, each with the first parts of its keys.
 var settingsSections = [][2]string{
-	{"General", "preset channels separate_flows log http"},
+	{"General", "preset channels formats separate_flows log http"},
 	{"Kafka", "kafka"},
 	{"Topics", "topics schema_registry"},
 	{"Processor", "processor"},
@@ -175,7 +175,7 @@ func TestConfigurationExamples(t *testing.T) {
 				continue // the block goes on
 			}
 			examples++
-			if block[0] == "flows:" { // an excerpt
+			if block[0] == "flows:" || block[0] == "preset: hub" { // an excerpt
 				block = append(block, `kafka: {brokers: ["kafka:9092"]}`, `postgres: {url: "postgres://db/dedup"}`)
 			}
 			file := filepath.Join(t.TempDir(), "dedup.yaml")
