@@ -96,4 +96,12 @@ func TestAPackageThatIsKnownWholeStaysWhole(t *testing.T) {
 	h.expect(t, "SEEN", "SEEN", "SEEN")
 	h.receives(t, testwrap.AS4(1, invoiceNumber(1), invoiceNumber(7)), testwrap.AS4(3, invoiceNumber(8), invoiceNumber(9)))
 	h.expect(t, "DRIFT", "NEW", "NEW")
+
+	t.Log("a type makes documents of the files in a package that has passed as an unknown file")
+	const billA, billB = "<Bill><By>S</By><No>A1</No></Bill>", "<Bill><By>S</By><No>B1</No></Bill>"
+	h.receives(t, testwrap.ZIP(1, billA, billB))
+	h.expect(t, "NEW")
+	restartWith("formats: all", "formats: all\ndocument_types: [{name: bill, root: Bill, class: money, issuer: /Bill/By, number: /Bill/No}]")
+	h.receives(t, testwrap.ZIP(2, billB, billA))
+	require.Equal(t, h.id.Duplicates(), h.next(t, 1)[0].Topic)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/payload/anyfile"
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
@@ -157,7 +158,7 @@ func unwrap(m *msgkey.Message) {
 
 // keyPackage is the result for several documents that have reached the filter in one package. whole
 // has the keys of the package itself. Under formats: all they only find a copy that has passed before.
-func (f *Flow) keyPackage(whole ledger.Keyed, found *msgkey.Found, c *content) ledger.Keyed {
+func (f *Flow) keyPackage(whole ledger.Keyed, m *msgkey.Message, found *msgkey.Found, c *content) ledger.Keyed {
 	passes := whole.Code == "" || whole.Unkeyed
 	wantedWhole := !f.Splits() && (f.set.preset.Splits || isSendersID(found) || !ledger.NamesEnvelope(found.Key))
 	if passes && (!f.allFormats || wantedWhole) {
@@ -167,6 +168,11 @@ func (f *Flow) keyPackage(whole ledger.Keyed, found *msgkey.Found, c *content) l
 	keyed := f.refused(string(c.opened.Code))
 	if whole.Code == "" {
 		lookLast(&keyed, asFallback(whole))
+	}
+	if f.takesUnknownFiles() && !slices.ContainsFunc(c.opened.Files, container.IsDocument) {
+		if sum, damage := anyfile.Sum(c.opened.Files); damage == "" { // it may have passed before its type was declared
+			lookLast(&keyed, byLastKey(f.keyContents(m, found, c, sum)))
+		}
 	}
 	return keyed
 }
