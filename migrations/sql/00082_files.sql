@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 9b0b8cdc51f743f4
+-- functions: c9a8b002f88c4387
