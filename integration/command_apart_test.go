@@ -36,8 +36,8 @@ func TestDocumentsThatAreKeptApartAreReportedWithRemediesThatWork(t *testing.T) 
 	}
 	doctor := func() string { return b.try(t, env, "doctor").stdout }
 	f := b.start(t, 0, env...)
-	require.Empty(t, send("solo:edi", "A", "NEW"))
-	require.Empty(t, send("acme:as2", "A", "NEW"))
+	require.Regexp(t, `^solo is a new tenant.*\n$`, send("solo:edi", "A", "NEW"))
+	require.Regexp(t, `^acme is a new tenant.*\n$`, send("acme:as2", "A", "NEW"))
 	b.verdictsOf(t, keyed("acme:events", "1", []byte("{}")), keyed("solo:rest", "1", []byte("{}")))
 	require.NotRegexp(t, `warn +channels`, doctor())
 

@@ -196,7 +196,7 @@ func TestFileCommandsRefuseBadArguments(t *testing.T) {
 	for args, want := range map[string]string{
 		"try ./none": "no such file", "try . --since 1h": "--since", "try . --key record-key": "no record key", "try . --order size": "name or time",
 		"try . --scope acme": "tenant:flow", "try orders --order time": "for files", "try orders -o csv": "for files",
-		"diff none diff.go": "no such file", "diff . diff.go": "directory", "diff diff.go": "two files", "diff diff.go a/0/1": "two files",
+		"diff none diff.go": "no such file", "diff . diff.go": "directory", "diff diff.go": "two files", "diff a/0/1 none": "no such file",
 		"demo none": "no such file",
 	} {
 		o := call{}.run(t, strings.Fields(args)...)
