@@ -29,6 +29,12 @@ func TestMoreVectors(t *testing.T) {
 	for _, c := range slices.Concat(version2Cases(), version3Cases(), documentKeyCases(), stateReportCases()) {
 		told[msgkey.Code(c.want)] = true
 	}
+	// No extractor gives these. internal/payload/container and internal/rules test them.
+	for _, c := range []msgkey.Code{
+		msgkey.MIMEBroken, msgkey.ZipBroken, msgkey.ZipEncrypted, msgkey.PayloadArchive, msgkey.PayloadEncrypted, msgkey.DocumentMultipleDocuments,
+	} {
+		told[c] = true
+	}
 	elsewhere := append(headBorne(), msgkey.RecordKey, msgkey.Headers, msgkey.Debezium, "container", "gzip", "pdf", "p7m") // internal/payload/container tests the last four
 	for _, c := range msgkey.Codes() {
 		if scheme, _, _ := strings.Cut(string(c), "."); !slices.Contains(elsewhere, scheme) {
