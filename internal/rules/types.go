@@ -68,34 +68,32 @@ func (p Preset) checkTypes(own []Rule) (problems setting.Problems) {
 	return problems
 }
 
-// catalogOf returns the types of a flow, or nil if none apply.
+// catalogOf returns the types of a flow, or nil if none apply. Most flows share one catalog.
 func (s *Set) catalogOf(f *Flow) *doctype.Catalog {
 	if !f.ownKeys || s.version < msgkey.Version6 {
 		return nil
 	}
-	return s.catalogWhere(func(pattern string) bool { return wildcard(pattern, f.scope) })
-}
 
-// Types returns the types of all flows of a scope's tenant, because a ledger scope may name no flow. s may be nil.
-func (s *Set) Types(scope string) *doctype.Catalog {
-	if s == nil {
-		return nil
-	}
-	tenant, _, _ := strings.Cut(scope, ":")
-	return s.catalogWhere(func(pattern string) bool { return patternsOf(tenant, pattern) != nil })
-}
-
-// catalogWhere returns the types that have a fitting pattern. Most scopes share one catalog.
-func (s *Set) catalogWhere(fits func(pattern string) bool) *doctype.Catalog {
 	var types []*doctype.Type
 	var names []byte
 	for _, t := range s.types {
-		if slices.ContainsFunc(t.patterns, fits) {
+		if slices.ContainsFunc(t.patterns, func(p string) bool { return wildcard(p, f.scope) }) {
 			types = append(types, t.Type)
 			names = append(names, t.Name+" "...)
 		}
 	}
 	return s.catalogs.get(names, func(string) *doctype.Catalog { return doctype.NewCatalog(types) })
+}
+
+// Types returns the types of a tenant:flow. It returns nil if none apply, or if s is nil.
+func (s *Set) Types(scope string) *doctype.Catalog {
+	if s == nil {
+		return nil
+	}
+	if f, known := s.Flow(scope); known {
+		return f.types
+	}
+	return nil
 }
 
 // Types returns those of the flow, or nil.
@@ -116,9 +114,4 @@ func (f *Flow) Recognize(value []byte) (d *doctype.Document, content []byte) {
 		content = opened.Files[0]
 	}
 	return f.readType(content, ""), content
-}
-
-// AllTypes returns the types of all tenants.
-func (s *Set) AllTypes() *doctype.Catalog {
-	return s.catalogWhere(func(string) bool { return true })
 }
