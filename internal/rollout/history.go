@@ -92,9 +92,10 @@ func (c *change) stored() (rules.KeyRules, error) {
 	if c.was == nil {
 		return c.ours.definition, nil
 	}
+	ours := c.ours.definition.WithAdded(c.added).WithUntypedUntil(c.was, c.lastExpiry())
 	history, err := c.bound(c.history())
 	for narrowed := false; err == nil; narrowed = true {
-		all := c.ours.definition.WithAdded(c.added).WithHistory(history)
+		all := ours.WithHistory(history)
 		var text []byte
 		if text, err = json.Marshal(all); err != nil || len(history) == 0 || len(text) <= maxStoredBytes && (narrowed || len(history) <= maxReplaced) {
 			return all, err
@@ -138,6 +139,11 @@ func (c *change) forget(r *rules.Replaced, limit string, patterns []string) erro
 	return c.risk(fmt.Sprintf("the ledger keeps %s, so resends of the oldest keys of %s can be NEW", limit, someOf(patterns)), "wait until "+r.Until.Format(time.RFC3339))
 }
 
+// lastExpiry is when all keys from before this change have expired.
+func (c *change) lastExpiry() time.Time {
+	return c.usage.Expiry.Add(clockMargin).Truncate(time.Second)
+}
+
 // history returns the replaced rules after this change, newest first.
 func (c *change) history() []rules.Replaced {
 	history, changed := c.was.History(c.usage.At), c.was.Outdated(c.ours.definition)
@@ -147,7 +153,7 @@ func (c *change) history() []rules.Replaced {
 	if len(changed) > 0 {
 		history = slices.Insert(history, 0, rules.Replaced{
 			Rules: c.was.WithAdded(rules.Additions{}).WithHistory(nil), Scopes: changed, ObservedShared: c.observedShared,
-			At: c.usage.At, Until: c.usage.Expiry.Add(clockMargin).Truncate(time.Second),
+			At: c.usage.At, Until: c.lastExpiry(),
 		})
 	}
 	for i := range history {

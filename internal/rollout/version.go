@@ -3,6 +3,7 @@ package rollout
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,7 @@ import (
 // following is the last active rules that matched a process's own.
 type following struct {
 	ledger.Rules
-	until time.Time // when the first of its replaced rules ends; zero if it has none
+	until time.Time // when the first of its look-ups of older keys ends; zero if it has none
 }
 
 // InUse returns the fingerprint of the rules that this process follows.
@@ -56,10 +57,13 @@ func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
 	if err := m.set.Follow(stored, now); err != nil {
 		return err
 	}
+
+	ends := slices.Collect(maps.Values(stored.RecentTypes(now)))
 	for _, r := range stored.History(now) {
-		if next.until.IsZero() || r.Until.Before(next.until) {
-			next.until = r.Until
-		}
+		ends = append(ends, r.Until)
+	}
+	if len(ends) > 0 {
+		next.until = slices.MinFunc(ends, time.Time.Compare)
 	}
 	m.followed.Store(next)
 	return nil

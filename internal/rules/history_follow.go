@@ -63,6 +63,7 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 			})
 		}
 	}
+	inUse.recentTypes.Store(new(active.RecentTypes(now)))
 	s.followed.Store(f)
 	return nil
 }

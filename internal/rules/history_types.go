@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"dedupledger/internal/doctype"
 	"dedupledger/internal/setting"
@@ -45,14 +46,18 @@ func (m KeyRules) withoutTypes() KeyRules { return slices.DeleteFunc(slices.Clon
 
 // typesOf returns the entries of a tenant's types, which name no other tenant.
 func (m KeyRules) typesOf(tenant string) (own KeyRules) {
-	for _, d := range m.types() {
-		if globs := d.Settings["match"]; globs != nil {
-			d.Settings["match"] = patternsOf(tenant, globs...)
-			if d.Settings["match"] == nil {
+	const match = typePrefix + "match"
+	for _, r := range m {
+		if globs := r.Set[match]; globs != nil {
+			r.Set = maps.Clone(r.Set)
+			r.Set[match] = patternsOf(tenant, globs...)
+			if r.Set[match] == nil {
 				continue
 			}
 		}
-		own = append(own, typeRule(d))
+		if isType(r) {
+			own = append(own, r)
+		}
 	}
 	return own
 }
@@ -127,4 +132,37 @@ func (m KeyRules) TypesBeyond(o KeyRules) (names []string) {
 		}
 	}
 	return names
+}
+
+// WithUntypedUntil returns a copy in which the types that was lacks have that time, and the others keep theirs.
+func (m KeyRules) WithUntypedUntil(was KeyRules, until time.Time) KeyRules {
+	m = slices.Clone(m)
+	for i := range m {
+		if !isType(m[i]) {
+			continue
+		}
+
+		m[i].UntypedUntil = until
+		if at := slices.IndexFunc(was, func(r KeyRule) bool { return r.same(&m[i]) }); at >= 0 {
+			m[i].UntypedUntil = was[at].UntypedUntil
+		}
+	}
+	return m
+}
+
+// RecentTypes returns the types whose files may have live rows from before them, and until when.
+func (m KeyRules) RecentTypes(now time.Time) map[string]time.Time {
+	recent := map[string]time.Time{}
+	for _, r := range m {
+		if isType(r) && now.Before(r.UntypedUntil) {
+			recent[strings.Join(r.Set[typePrefix+"name"], "")] = r.UntypedUntil
+		}
+	}
+	return recent
+}
+
+// isRecentType reports whether a type's files must look for those rows, which costs a second hash.
+func (f *Flow) isRecentType(name string) bool {
+	recent := f.set.recentTypes.Load()
+	return recent != nil && !(*recent)[name].IsZero()
 }

@@ -45,6 +45,8 @@ type KeyRule struct {
 	PreviousUntil time.Time  `json:"previousUntil,omitzero"`
 	// Added is also set only there.
 	Added Additions `json:"added,omitzero"`
+	// UntypedUntil is set only in the entry of a type: when the last key from before it has expired.
+	UntypedUntil time.Time `json:"untypedUntil,omitzero"`
 }
 
 // KeyRules returns outside followed by the key-determining settings of each rule.

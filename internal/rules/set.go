@@ -23,9 +23,10 @@ type Set struct {
 	flows  cache[*Flow]
 	chains cache[*chains] // by deciding rules, which most scopes share
 
-	types      []scopedType
-	catalogs   cache[*doctype.Catalog] // by the names of the types that apply
-	movesTypes bool                    // a rule has one in document_classes
+	types       []scopedType
+	catalogs    cache[*doctype.Catalog]              // by the names of the types that apply
+	recentTypes atomic.Pointer[map[string]time.Time] // set by Follow
+	movesTypes  bool                                 // a rule has one in document_classes
 
 	version msgkey.Version
 
