@@ -25,7 +25,8 @@ func TestMoreVectors(t *testing.T) {
 	for _, v := range readVectors(t) {
 		told[v.Code] = true
 	}
-	told[msgkey.XMLUnknownRoot] = true // never a chain's result; TestVersion2 checks it
+	told[msgkey.XMLUnknownRoot] = true            // never a chain's result; TestVersion2 checks it
+	told[msgkey.DocumentMultipleDocuments] = true // of declared types; internal/rules tests it
 	for _, c := range slices.Concat(version2Cases(), version3Cases(), documentKeyCases(), stateReportCases()) {
 		told[msgkey.Code(c.want)] = true
 	}

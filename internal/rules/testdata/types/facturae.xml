@@ -1,0 +1,30 @@
+<?xml version="1.0" ?>
+<Facturae>
+  <Parties>
+    <SellerParty>
+      <TaxIdentification>
+        <TaxIdentificationNumber>B99900011</TaxIdentificationNumber>
+      </TaxIdentification>
+    </SellerParty>
+  </Parties>
+  <Invoices>
+    <Invoice>
+      <InvoiceHeader>
+        <InvoiceNumber>7</InvoiceNumber>
+        <InvoiceSeriesCode>A</InvoiceSeriesCode>
+        <InvoiceDocumentType>FC</InvoiceDocumentType>
+      </InvoiceHeader>
+      <InvoiceIssueData>
+        <IssueDate>2026-11-02</IssueDate>
+      </InvoiceIssueData>
+      <InvoiceTotals>
+        <InvoiceTotal>119.00</InvoiceTotal>
+      </InvoiceTotals>
+    </Invoice>
+  </Invoices>
+  <Signature>
+    <Object>
+      <SigningTime>2026-11-02T09:30:00</SigningTime>
+    </Object>
+  </Signature>
+</Facturae>

@@ -1,0 +1,20 @@
+<?xml version="1.0" ?>
+<INVOIC02>
+  <IDOC>
+    <EDI_DC40>
+      <MANDT>100</MANDT>
+      <DOCNUM>1</DOCNUM>
+      <MESTYP>INVOIC</MESTYP>
+      <SNDPOR>SAPP01</SNDPOR>
+      <SNDPRN>TARN</SNDPRN>
+      <RCVPRN>ORLUNE</RCVPRN>
+      <CRETIM>09:30:00</CRETIM>
+    </EDI_DC40>
+    <E1EDK01>
+      <BELNR>9001</BELNR>
+    </E1EDK01>
+    <E1EDS01>
+      <SUMME>119.00</SUMME>
+    </E1EDS01>
+  </IDOC>
+</INVOIC02>
