@@ -105,6 +105,10 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 		return
 	}
 
+	if needsOwnRow(it.reg, keyed) {
+		return
+	}
+
 	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
 	next := candidate{item: it, reg: *r, observe: keyed.Observe, noPayload: keyed.NoPayload}
 
@@ -125,6 +129,18 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 		identical.HashMode = ledger.HashRaw
 		c.addLookup(next, identical, byPayload)
 	}
+}
+
+// needsOwnRow reports whether an imported document must be stored although the ledger may know its
+// file. A row that was made before the document could be read holds back none of its other copies.
+func needsOwnRow(own *ledger.Registration, earlier *ledger.Keyed) bool {
+	if own.Origin.Gate != ledger.IngressImport || !isDocument(own) || hasKey(own.Keys, earlier.Key.Key) {
+		return false
+	}
+
+	scheme, _, _ := strings.Cut(earlier.Key.Key, ":")
+	byTransmission := slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.SBDH, msgkey.IDoc}, scheme)
+	return docalias.IsFile(earlier.Key.Key) || byTransmission && !slices.ContainsFunc(earlier.Aliases, ledger.IsDocumentKey)
 }
 
 // soundKeys returns those of a record's earlier keys whose row is evidence of a resend.
