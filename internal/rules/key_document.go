@@ -94,6 +94,7 @@ func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found
 		}
 	}
 	f.addBody(&keyed, m, found, c)
+	f.addBareHash(&keyed, m, c)
 	return keyed
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/payload/anyfile"
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
@@ -197,4 +198,17 @@ func (f *Flow) passedWhole(value []byte, header split.Lookup) bool {
 	c := f.identify(m, &found, code)
 	code = cmp.Or(c.damage, code)
 	return code == "" || c.own.Key != "" || f.PassesUnkeyed && lacksID(code)
+}
+
+// addBareHash lets the ledger see that a declared change differs from a delivered one only in its
+// attachments or mail text. Otherwise each such copy would pass as a further version.
+func (f *Flow) addBareHash(keyed *ledger.Keyed, m *msgkey.Message, c *content) {
+	accompanied := m.Enclosed != nil && len(m.Enclosed.Supplements) > 0
+	if !accompanied || !f.opensPackages() || keyed.OnDrift != ledger.DriftDeclared || len(keyed.Aliases) == ledger.MaxAliases {
+		return
+	}
+
+	if _, sum, ok := f.canonical(&msgkey.Message{Value: m.Enclosed.Value}, c); ok {
+		keyed.Aliases = append(keyed.Aliases, docalias.Bare(sum))
+	}
 }

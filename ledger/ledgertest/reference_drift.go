@@ -84,6 +84,17 @@ func (all refCopies) expects(kind string) bool {
 	return docalias.IsOriginal(kind) && !slices.ContainsFunc(has, func(c *refCopy) bool { return c.Document.Kind != docalias.Change })
 }
 
+// rewrapped reports whether reg differs from a delivered version only in its attachments or mail text.
+func (all refCopies) rewrapped(reg *ledger.Registration) bool {
+	bare := func(r *ledger.Registration) string {
+		if last := r.Keys[len(r.Keys)-1].Key; strings.HasPrefix(last, docalias.BarePrefix) {
+			return last
+		}
+		return docalias.Bare(r.CanonicalSHA256)
+	}
+	return slices.ContainsFunc(all, func(c *refCopy) bool { return c.delivered && bare(&c.Registration) == bare(reg) })
+}
+
 // treatment returns the on_drift that applies to a duplicate, and the reason that its review item would have.
 func (all refCopies) treatment(reg *ledger.Registration, by string) (on ledger.OnDrift, difference string) {
 	otherNumber := slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k.Key != by })
@@ -97,6 +108,8 @@ func (all refCopies) treatment(reg *ledger.Registration, by string) (on ledger.O
 	case all.delivered(reg):
 	case docalias.OtherSyntax(reg.Document.Kind, all[0].Document.Kind) && reg.OnDrift != ledger.DriftDrop:
 		return ledger.DriftReview, ledger.ReasonOtherSyntax
+	case reg.OnDrift == ledger.DriftDeclared && all.rewrapped(reg):
+		return ledger.DriftReview, ""
 	case all.expects(reg.Document.Kind) && !all.inReview(reg):
 		return ledger.DriftDeclared, ""
 	}

@@ -15,12 +15,15 @@ func (c *refCopy) sameTransfer(reg *ledger.Registration) bool {
 
 // transmissions returns the first copy of a file, and the equal ones that were no resends.
 func (all refCopies) transmissions() refCopies {
-	return slices.DeleteFunc(slices.Clone(all), func(c *refCopy) bool { return c != all[0] && c.drift != ledger.ReasonEqualFile })
+	return slices.DeleteFunc(slices.Clone(all), func(c *refCopy) bool { return c != all[0] && (!c.has(all[0].Keys[0].Key) || !c.item && !c.delivered) })
 }
 
 // equalFile reports whether a file equals the first of these copies, and may be no resend.
 func (all refCopies) equalFile(reg *ledger.Registration) bool {
 	if !docalias.IsFile(reg.Keys[0].Key) || !all[0].has(reg.Keys[0].Key) {
+		return false
+	}
+	if !slices.ContainsFunc(all, func(c *refCopy) bool { return c.equals(reg) }) { // its mail has a new text
 		return false
 	}
 	if reg.Document.Kind != docalias.OnceFile {

@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: c9a8b002f88c4387
+-- functions: 34204e4c9ab69f68

@@ -95,6 +95,25 @@ func (m *memory) reverts(of *row, r *ledger.Registration, nth int) bool {
 	return m.note(version{of: of, hash: r.PayloadSHA256, envelope: "any"}) && of.payload != short(&r.PayloadSHA256) && replaced
 }
 
+// rewrapped is dedup_rewrapped_1. It notes r.
+func (m *memory) rewrapped(of *row, r *ledger.Registration) bool {
+	if r.OnDrift != ledger.DriftDeclared || r.Document.Kind == "" {
+		return false
+	}
+
+	bare := docalias.Bare(r.CanonicalSHA256)
+	if last := r.Keys[len(r.Keys)-1].Key; strings.HasPrefix(last, docalias.BarePrefix) {
+		bare = last
+	}
+	newDocument := m.note(version{of: of, envelope: bare})
+	first := versionOf(of, r, bare)
+	if newDocument {
+		m.note(first)
+	}
+	_, sameWrapping := m.keys[m.digestOf(first)]
+	return !sameWrapping
+}
+
 // expects is dedup_follows_1.
 func (m *memory) expects(of *row, kind string) bool {
 	return docalias.IsOriginal(kind) && of.onlyChanges || kind == docalias.Release && of.unreleased ||
@@ -122,7 +141,7 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 	}
 	on, other, v := r.OnDrift, j.otherDocument(found, r, nth), versionOf(found, r, "")
 	translated := !other && !reverts && on != ledger.DriftDrop && m.otherSyntax(found, r.Document.Kind)
-	if other || translated || on == ledger.DriftReport {
+	if m.rewrapped(found, r) || other || translated || on == ledger.DriftReport {
 		on = ledger.DriftReview
 	}
 	item := v

@@ -142,6 +142,7 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 	made.unreleased = docalias.PrecedesRelease(r.Document.Kind)
 	made.namesSender = docalias.TransportSender(r.Document.Envelope) != ""
 	m.noteTransfer(made, r)
+	m.rewrapped(made, r)
 	made.start = rules.WindowOf(r, m.now).Start.UnixMilli()
 	made.seconds = uint32(r.Keys[0].Window / time.Second) //nolint:gosec // at most 400 days
 	for i := range slices.Backward(r.Keys) {

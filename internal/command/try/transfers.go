@@ -46,5 +46,7 @@ func (m *memory) equalFile(of *row, r *ledger.Registration) bool {
 		resend = sender == "" || !of.namesSender || known(sender)
 	}
 	m.noteTransfer(of, r)
-	return !resend
+
+	newText := !m.hasPayload(of, r) && m.note(versionOf(of, r, "changed")) // as of a mail with the same attachment
+	return !resend && !newText
 }

@@ -8,12 +8,14 @@ as $$
 declare
     v_visit  integer[]; -- indexes into p_verdicts
     v_again  boolean[]; -- per visit; see dedup_file_resent_1
+    v_first  boolean[]; -- per visit: no earlier line has met the row with the same hash
     v_review boolean;
     verdict  dedup_verdict_1;
     this     dedup_line_2;
 begin
-    select array_agg(x.n), array_agg(x.again) into v_visit, v_again
+    select array_agg(x.n), array_agg(x.again), array_agg(x.first) into v_visit, v_again, v_first
     from (select v.ordinality as n,
+                 v.line = min(v.line) over (partition by v.head, l.canonical) as first,
                  v.line > min(v.line) over (partition by v.head, case
                      when l.kind = 'file.once' then dedup_transport_sender_1(l.envelope)
                      else l.account || ' ' || l.envelope end) as again
@@ -32,6 +34,14 @@ begin
                 this.scope, this.key, this.payload, this.topic, this.partition, this.epoch, this."offset") e
             where e.row_first_seen_at = verdict.row_first and e.row_key is null;
         end if;
+
+        -- The same attachment with a new mail text is a changed copy, which has its item already.
+        if v_review is null and verdict.status = 'DRIFT' and v_first[i] then
+            continue when not exists (
+                select from dedup_equal_drifts_2(
+                    this.scope, this.key, verdict.row_first, this.payload, this.mode, this.canonical));
+        end if;
+
         if v_review is null then
             v_review := not dedup_file_resent_1(
                 p_gate, p_at, this, p_stored[verdict.hit], p_lines[verdict.head], v_again[i]);

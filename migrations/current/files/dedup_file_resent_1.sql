@@ -38,7 +38,7 @@ begin
             array[p_line.envelope], p_row.first_seen_at - interval '1 hour', p_at + interval '1 hour') t
         where (t.scope, t.flow, t.key) = (p_line.scope, v_flow, p_line.key)
           and (t.row_key, t.row_first) = (p_line.key, p_row.first_seen_at)
-          and t.reason in ('drift.equal_file', 'drift.rejected', 'correction')
+          and (t.reason in ('drift.equal_file', 'drift.rejected', 'correction') or t.reason like 'hash.%')
           -- The item of an API request cannot be released, so it does not stand in for a Kafka record.
           and (t.gate = dedup_gate_kafka_1() or t.gate = p_gate or t.reason = 'correction'));
 end

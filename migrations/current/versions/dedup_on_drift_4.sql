@@ -10,6 +10,7 @@ as $$
 declare
     rejected_rows constant integer[] := dedup_rejected_rows_1(p_lines, p_stored);
     undecided     constant integer[] := dedup_undecided_1(p_lines, p_stored, p_verdicts, rejected_rows, p_reverts);
+    rewrapped     integer[];
 
     -- The current row.
     pending       dedup_pending_1;
@@ -31,6 +32,8 @@ begin
     if cardinality(undecided) = 0 then
         return p_verdicts;
     end if;
+
+    rewrapped := dedup_rewrapped_1(p_lines, p_stored, p_verdicts);
 
     for facts in select * from dedup_drift_facts_1(p_gate, p_lines, p_verdicts, undecided) f order by f.head, f.nth loop
         verdict := p_verdicts[facts.nth];
@@ -62,6 +65,9 @@ begin
         difference := dedup_differs_1(p_lines, p_stored, this, verdict, facts, pending, gone);
 
         -- What does the flow want?
+        if this.line = any(rewrapped) then
+            this.on_drift := 'review';
+        end if;
         on_drift := dedup_flow_wants_1(this, verdict, facts, gone, difference, resend);
 
         -- So what becomes of it?

@@ -1,0 +1,8 @@
+-- Names a version without its attachments and mail text, as docalias.Bare does. The planner inlines it.
+--
+--   p_aliases  of its record, separated by spaces
+create or replace function dedup_bare_1(p_canonical bytea, p_aliases text) returns text
+language sql immutable
+as $$
+    select coalesce(substring(p_aliases from 'body:bare/[0-9a-f]+'), 'body:bare/' || encode(p_canonical, 'hex'))
+$$;
