@@ -31,6 +31,9 @@ func (s *Sighting) Describe() string {
 	case OutcomeDuplicate:
 		return "held as a duplicate"
 	case OutcomeReview:
+		if s.Reason == "drift.equal_file" {
+			return "the same file again, awaits review"
+		}
 		return "changed, awaits review"
 	case OutcomeQueued:
 		return "queued for release or redrive"

@@ -5,7 +5,10 @@ import (
 	"compress/gzip"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -167,7 +170,33 @@ func TestTypesChangeBetweenAFileAndItsResend(t *testing.T) {
 	require.Equal(t, []string{isNew, isNew, isNew}, h.outcomes(files("sftp", 40, "2")...))
 	require.Equal(t, []string{seen, seen, seen}, h.outcomes(files("sftp", 40, "2")...))
 
+	t.Log("an import gives the earlier invoice its number")
+	archived := filepath.Join(t.TempDir(), "1.json")
+	require.NoError(t, os.WriteFile(archived, []byte(`{"invoice":"R-1"}`), 0o600))
+	h.command("import", "--documents", archived, "--scope", "acme:as2")
+	require.Contains(t, h.outcomes(transmission{"as2", 45, `{"invoice":"R-1","total":2}`})[0], "DRIFT hash.")
+
 	declare("[]")
 	require.Equal(t, []string{seen, seen, seen}, h.outcomes(files("sftp", 40, "2")...))
 	require.Equal(t, []string{equal, seen}, h.outcomes(files("as2", 50, "2")[1:]...))
+}
+
+func TestKeysWithoutANumberAreReopenedOnTheirChannel(t *testing.T) {
+	t.Parallel()
+	h := newFileHub(t)
+	h.start()
+	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
+	require.NoError(t, h.filter.Ready(t.Context()))
+
+	for _, contents := range []string{"item;3", "STX=ANA:1+501:A+502:B+261102:093000+1++INVFIL'MHD=1+INVOIC:9'MTR=2'END=1'"} {
+		file := transmission{"sftp", 1, contents}
+		h.produceRecords(file.record())
+		key := headersOf(h.next(1)[0])["dedup-key"]
+
+		for n, typed := range []string{key, strings.TrimSuffix(key, "/flow:sftp")} {
+			require.Contains(t, h.command("explain", "acme:sftp", typed, "--server", h.filter.URL), key)
+			h.command("reopen", "acme:sftp", typed, "--reason", fmt.Sprint("incident ", n), "--server", h.filter.URL)
+			require.Equal(t, []string{"NEW ", "SEEN "}, h.outcomes(file, file), typed)
+		}
+	}
 }

@@ -42,6 +42,11 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reo
 				done, err = s.cfg.Reopen(ctx, r)
 			}
 		}
+		if row, shared := s.sharedUnnumbered(scope, r.Key.Key); shared && errors.Is(err, ledger.ErrNotFound) {
+			other := *r
+			other.Key, other.Claimed = row, false
+			done, err = s.cfg.Reopen(ctx, &other)
+		}
 		return done, err
 	})
 	if p := s.acted(ctx, state.KindReopen, who, r.Key, "", s.reopenProblem(ctx, err)); p != nil {

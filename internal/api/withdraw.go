@@ -90,7 +90,7 @@ func (s *server) documentScopes(scope topics.Scope, key string) (all []string) {
 	if !preset.Hub || !slices.Contains(preset.Channels, scope.Flow) {
 		return nil
 	}
-	if ledger.IsDocumentKey(key) {
+	if row, shared := s.sharedUnnumbered(scope, key); ledger.IsDocumentKey(key) || shared && row.Key == key {
 		all = []string{ledger.SharedScope(scope.String()), ledger.ObservedScope(scope.String())}
 	}
 	if len(rules.NewKeyer(s.cfg.Flows.Set).EarlierRules()) > 0 {
@@ -99,4 +99,12 @@ func (s *server) documentScopes(scope topics.Scope, key string) (all []string) {
 		}
 	}
 	return all
+}
+
+// sharedUnnumbered is rules.Flow.SharedUnnumbered for a scope.
+func (s *server) sharedUnnumbered(scope topics.Scope, key string) (ledger.Key, bool) {
+	if flow, known := s.cfg.Flows.Set.Flow(scope.String()); known {
+		return flow.SharedUnnumbered(key)
+	}
+	return ledger.Key{}, false
 }

@@ -198,7 +198,7 @@ func printReplay(w io.Writer, v *client.Replay, repeated bool) error {
 		lines = slices.Insert(lines, 2, fmt.Sprintf("corrections and releases %d (%s)", n.Released, sent))
 	}
 	if !v.NewID && n.New+n.Released > 0 {
-		lines = append(lines, "consumers that deduplicate by dedup-id skip the records they already have, unless you use --new-id; they do process records from before they started",
+		lines = append(lines, "consumers that deduplicate by dedup-id skip the records they already have, unless you use --new-id",
 			"they do process records from before they started, such as observed ones")
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))

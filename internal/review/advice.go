@@ -22,7 +22,7 @@ var advices = []struct {
 	codes *regexp.Regexp
 	Advice
 }{
-	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
+	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number or transport ID", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
 	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + declareType}},

@@ -13,6 +13,9 @@ import (
 func (f *Flow) Imported(full string) ledger.Key {
 	d := f.Decide(full)
 	key := ledger.Key{Scope: d.LedgerScope, Key: f.with.Version.Shorten(full), Window: d.Window}
+	if docalias.IsFile(full) || namesFlow(full) {
+		key.Scope = f.LedgerScopeOf(key.Key)
+	}
 	if !f.ownKeys || !ledger.IsDocumentKey(full) {
 		return key
 	}

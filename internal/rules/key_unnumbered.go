@@ -42,10 +42,9 @@ func (f *Flow) shareUnnumbered(keyed *ledger.Keyed, m *msgkey.Message, found *ms
 		keys = append(keys, contentAlias(keys[control], cmp.Or(keyed.CanonicalSHA256, sha256.Sum256(m.Value))))
 	}
 
-	_, flow, _ := strings.Cut(f.scope, ":")
 	for i, key := range keys {
 		if !isBody(key) {
-			keys[i] = f.with.Version.Shorten(strings.ReplaceAll(key, "~", "/") + flowField + flow)
+			keys[i] = f.withFlow(key)
 		}
 	}
 
@@ -55,6 +54,21 @@ func (f *Flow) shareUnnumbered(keyed *ledger.Keyed, m *msgkey.Message, found *ms
 	keyed.Key.Key = keys[0]
 	keyed.Aliases = keys[1:]
 	lookFirst(keyed, plain)
+}
+
+func (f *Flow) withFlow(key string) string {
+	_, flow, _ := strings.Cut(f.scope, ":")
+	return f.with.Version.Shorten(strings.ReplaceAll(key, "~", "/") + flowField + flow)
+}
+
+// SharedUnnumbered returns the row that a channel's file or message without a number may have among
+// the tenant's documents. People name it by its flow, with or without the key's last field.
+func (f *Flow) SharedUnnumbered(key string) (ledger.Key, bool) {
+	if !docalias.IsFile(key) && !namesFlow(key) {
+		key = f.withFlow(key)
+	}
+	shared := f.with.Version >= msgkey.Version6 && ledger.IsShared(f.documents)
+	return ledger.Key{Scope: f.documents, Key: key}, shared && (docalias.IsFile(key) || namesFlow(key))
 }
 
 func hasOnlyControlNumber(key string) bool {

@@ -92,7 +92,7 @@ func (p Preset) apply(builtins []Rule) []Rule {
 // LedgerScopeOf returns where the filter keeps a primary key. Recovery knows no more than the flow and that key.
 func (f *Flow) LedgerScopeOf(key string) string {
 	d := f.Decide(key)
-	if !f.ownKeys || d.Namespace != "" || !sharedByChannels(key) {
+	if !f.ownKeys || d.Namespace != "" || !SharedByChannels(key) {
 		return d.LedgerScope
 	}
 	if f.set.keyedNamespaces {
@@ -103,8 +103,8 @@ func (f *Flow) LedgerScopeOf(key string) string {
 	return f.documents
 }
 
-// sharedByChannels reports whether a primary key is kept with its tenant's documents.
-func sharedByChannels(key string) bool {
+// SharedByChannels reports whether a primary key is kept with its tenant's documents.
+func SharedByChannels(key string) bool {
 	return ledger.IsDocumentKey(key) || NamesBatch(key) || docalias.IsFile(key) || namesFlow(key)
 }
 

@@ -16,7 +16,7 @@ func (v Version) canonical(value []byte) bool {
 	}
 	// Version 1 stored a sender's own "idoc:4711" under hdr. It must stay there, so later
 	// schemes count only with the shape that their extractor produces.
-	if x := byScheme[string(scheme)]; !knownScheme(scheme) && (x == nil || v < x.since || !Extractable(string(value))) {
+	if x := byScheme[string(scheme)]; !knownScheme(scheme) && (x == nil || v < x.since || !Extractable(v.withoutFlow(value))) {
 		return false
 	}
 	head, sum, hashed := bytes.Cut(text, []byte("~"))
@@ -30,6 +30,14 @@ func (v Version) canonical(value []byte) bool {
 		head = withoutCutEscape(head)
 	}
 	return grammatical(head)
+}
+
+// withoutFlow cuts the field by which version 6 keeps the control numbers of a tenant's channels apart.
+func (v Version) withoutFlow(key []byte) string {
+	if v >= Version6 {
+		key, _, _ = bytes.Cut(key, []byte("/flow:"))
+	}
+	return string(key)
 }
 
 // knownScheme reports whether version 1 has the scheme.

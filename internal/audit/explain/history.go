@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dedupledger/client"
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/review"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
@@ -97,6 +98,10 @@ func Next(events []ledger.Event, now time.Time) string {
 	}
 	if last.Forwarded == ledger.ForwardedNever {
 		return "The next copy is NEW: the record registered at " + formatTime(last.FirstSeenAt) + " will never reach the clean topic."
+	}
+	if docalias.IsFile(last.Key) {
+		return "Until " + formatTime(endOf(last)) + ", an equal file under a known transport ID is a resend. " +
+			"Any other equal file goes to review, unless its type decides." + awaited(deliveries(events, last.FirstSeenAt))
 	}
 	return "The next copy is compared with " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(endOf(last)) +
 		": SEEN with the same payload, DRIFT with another." + awaited(deliveries(events, last.FirstSeenAt)) + changeBack(events, last)

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/audit/records"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -107,7 +108,7 @@ func (in *Inspector) auditKey(scope topics.Scope, key string) ledger.Key {
 	if scope.Tenant == "" {
 		return ledger.Key{Scope: ledger.UnreadableScope, Key: key}
 	}
-	if flow, known := in.Flows.Set.Flow(scope.String()); known && ledger.IsDocumentKey(key) {
+	if flow, known := in.Flows.Set.Flow(scope.String()); known && rules.SharedByChannels(key) {
 		return ledger.Key{Scope: flow.LedgerScopeOf(key), Key: key}
 	}
 	if target, code := in.Rules.Ask(scope, key); key != "" && code == "" {

@@ -61,7 +61,7 @@ func AskItemBacklog(ctx context.Context, q Querier, set *rules.Set) (o ItemBackl
 
 // Judge warns of repeats that each need a person, and of the rows that they keep.
 func (o *ItemBacklog) Judge() (fs Findings) {
-	const repair = "if repeats carry their own timestamp, name it in hash_ignore; then decide the items that dedup review lists. " +
+	const repair = "if repeats carry their own timestamp, name it in hash_ignore, and if they are equal files of an unknown format, declare their type; then decide the items that dedup review lists. " +
 		"on_drift: drop also ends the reviews, but loses every real correction"
 	if len(o.Usual) > 0 {
 		fs.add(Warn, areaRules, repair, "most recent duplicates of %s differ from their original, and each opens a review item", firstFew(o.Usual))
