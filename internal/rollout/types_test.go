@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/rules"
+	"dedupledger/topics"
 )
 
 func withTypes(types ...string) string {
@@ -72,4 +74,28 @@ func TestWhichChangesOfTypesKeepReplacedRules(t *testing.T) {
 		}
 		require.Equal(t, c.lookedUp, strings.Join(lookedUp, " "), c.types)
 	}
+}
+
+func TestOnlyARecentTypeLooksForUnknownFiles(t *testing.T) {
+	t.Parallel()
+	var types []string
+	for _, name := range []string{"a", "b", "c"} {
+		types = append(types, fmt.Sprintf("{name: %s, members: %[1]s, class: money, number: /%[1]s}", name))
+	}
+	l := ledgerOf(t, withTypes(types[0]))
+	l.mustActivate(t, withTypes(types[:2]...), withTypes(types...))
+
+	_, set, ours := configured(t, withTypes(types...))
+	lookingUp := func(at time.Time) (names []string) {
+		require.NoError(t, ours.Follow(&l.active, at))
+		for _, name := range []string{"a", "b", "c"} {
+			keyed := rules.NewKeyer(set).Key(topics.Scope{Tenant: "acme", Flow: "sftp"}, fmt.Appendf(nil, "{%q: 1}", name), nil)
+			if keyed.Previous != nil {
+				names = append(names, name)
+			}
+		}
+		return names
+	}
+	require.Equal(t, []string{"b", "c"}, lookingUp(time.Now()))
+	require.Empty(t, lookingUp(time.Now().AddDate(2, 0, 0)))
 }

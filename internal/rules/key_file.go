@@ -128,8 +128,8 @@ func (f *Flow) keyByTransfer(keyed *ledger.Keyed) {
 // lookUpUntyped lets a file find the row that it got before its type was declared. So adding a type
 // needs no replaced rules, which every other record would have to look up.
 func (f *Flow) lookUpUntyped(keyed *ledger.Keyed, m *msgkey.Message, found *msgkey.Found, c *content) {
-	if f.types.Named(cmp.Or(c.Type, c.unnumbered.name)).Builtin || isSendersID(found) {
-		return // the first is as old as the key version, and addSendersID covers the second
+	if !f.isRecentType(cmp.Or(c.Type, c.unnumbered.name)) || isSendersID(found) {
+		return // addSendersID covers the second
 	}
 
 	if found.Key != "" {
