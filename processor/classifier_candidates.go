@@ -223,7 +223,7 @@ func (c *candidates) asBatch() *batch {
 	return &batch{items: items}
 }
 
-func namesDocument(k ledger.Key) bool { return ledger.IsDocumentKey(k.Key) }
+func namesDocument(k ledger.Key) bool { return ledger.IsDocumentKey(k.Key) || docalias.IsFile(k.Key) }
 
 // isDocument reports whether a registration is of a document that is its own key, as under the preset.
 func isDocument(r *ledger.Registration) bool { return r.Document.Kind != "" }

@@ -52,7 +52,11 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	}
 	var keyed ledger.Keyed
 	keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
-	if h.decoder.keyer = now; ledger.IsShared(to.Key.Scope) && ledger.IsDocumentKey(to.Key.Key) && keyed.Document.Kind == "" { // an imported row can be dated before the preset
+	h.decoder.keyer = now
+
+	// An imported row can be dated before the preset, and older rules see only the ID of a package.
+	mayBeNewer := ledger.IsShared(to.Key.Scope) || ledger.NamesEnvelope(keyed.Key.Key) && !slices.Contains(keyed.Aliases, to.Key.Key)
+	if mayBeNewer && ledger.IsDocumentKey(to.Key.Key) && keyed.Document.Kind == "" {
 		keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
 	}
 	if h.err == nil && to.Verdict == ledger.Drift && keyed.Document.Kind != "" {

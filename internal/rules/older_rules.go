@@ -94,7 +94,7 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 		lookFirst(was, asFallback(*was))
 	}
 
-	if !hasDocumentKey(was) {
+	if !hasDocumentKey(was) && !docalias.IsFile(was.Key.Key) {
 		return
 	}
 	for _, lookup := range slices.Backward(s.documentLookups(was, of, now.Observes(), value, header)) {
