@@ -187,7 +187,7 @@ func (j *Journal) decode(records []*kgo.Record) (all []state.Decision) {
 		d := r.Decision
 		d.Foreign = d.Foreign || r.Ledger != j.cfg.Signature.Ledger
 		switch {
-		case !valid(d) || strings.Contains(string(rec.Value), `\u0000`):
+		case !valid(d) || hasNUL(rec.Value):
 			j.cfg.Log.Warn("skipping a malformed receipt", "topic", rec.Topic, "offset", rec.Offset)
 		case d.Foreign && d.Kind == state.KindActivate: // a new ledger has rules of its own
 		default:
@@ -195,6 +195,12 @@ func (j *Journal) decode(records []*kgo.Record) (all []state.Decision) {
 		}
 	}
 	return all
+}
+
+// hasNUL reports whether JSON has the character that PostgreSQL cannot store. Text that only
+// quotes its escape sequence has an escaped backslash there.
+func hasNUL(document []byte) bool {
+	return strings.Contains(strings.ReplaceAll(string(document), `\\`, ""), `\u0000`)
 }
 
 // valid rejects what PostgreSQL would, since such a receipt would stop every filter.
