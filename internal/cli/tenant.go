@@ -128,7 +128,7 @@ func remainsOf(e *archive.Erasure, topics *config.Create) []string {
 	all := []string{
 		fmt.Sprintf("Kafka records until their retention ends (as configured: raw %s, clean %s, duplicates %s, dead-letter %s)",
 			d(topics.RawRetention), d(topics.CleanRetention), d(topics.DuplicatesRetention), d(topics.DeadLetterRetention)),
-		fmt.Sprintf("%d audit events, the records of releases and replays, scope names and backups", e.Actions),
+		fmt.Sprintf("%d audit events with their keys and reasons, also those of rejections, the records of releases and replays, scope names and backups", e.Actions),
 	}
 	switch {
 	case e.KeptArchive:
