@@ -10,10 +10,19 @@ type Explanation struct {
 	Scope    string     `json:"scope" doc:"ledger scope in which the key is unique"`
 	Key      string     `json:"key" doc:"canonical key; empty if the record has none"`
 
-	Place *RecordExplanation `json:"place,omitempty" doc:"present if the request named a place"`
+	Standing *Standing          `json:"standing,omitempty" doc:"where the message stands; for a place, only if its delivery was rejected"`
+	Place    *RecordExplanation `json:"place,omitempty" doc:"present if the request named a place"`
 
 	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
 	PurgedUntil   *Time          `json:"purgedUntil,omitempty" doc:"present if purge_after has deleted entries that the response might have had, up to this time"`
+}
+
+// Standing says what the consumer has of a message, or what it waits for.
+type Standing struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Words string        `json:"words" example:"Rejected by erp: unknown supplier. Waiting for a resend."`
+	Copy  *HistoryEvent `json:"copy,omitempty" doc:"the copy that a reviewer may want to act on"`
 }
 
 // Sentence describes one event of a key.

@@ -20,6 +20,8 @@ const (
 // sends no outcome, and a code that it does not know unchanged.
 func (s *Sighting) Describe() string {
 	switch {
+	case s.Rejection != nil && s.Rejection.SentAgain:
+		return "sent again after a rejection: " + s.Rejected
 	case s.Rejected != "":
 		return "delivered, then rejected: " + s.Rejected
 	case s.AfterRejection != "" && s.Outcome == OutcomeCorrection:
@@ -48,9 +50,9 @@ func (s *Sighting) Describe() string {
 	case OutcomeDropped:
 		return "changed, held without review"
 	case OutcomeDeadLetter:
-		return "rejected as invalid"
+		return "unreadable, awaits review"
 	case OutcomeRedriven:
-		return "rejected, then filtered again"
+		return "unreadable, then checked again"
 	case OutcomeObserved:
 		return "passed on in observe mode"
 	case OutcomeDelivered:

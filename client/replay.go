@@ -44,6 +44,7 @@ type ReplayCounts struct {
 	Unjudged int64 `json:"unjudged" doc:"not sent, because the ledger has no verdict for them"`
 	Released int64 `json:"released" required:"false" doc:"released duplicates and corrections, which are sent too; also counted in seen or drift"`
 	Outdated int64 `json:"outdated,omitempty" required:"false" doc:"not sent, because with a new dedup-id they would undo a later version"`
+	Rejected int64 `json:"rejected,omitempty" required:"false" doc:"not sent, because the consumer has rejected them"`
 }
 
 // Replay is the state of a replay.
@@ -59,7 +60,7 @@ type Replay struct {
 	Done      int64        `json:"done" doc:"offsets read"`
 	Total     int64        `json:"total" doc:"offsets to read"`
 	Counts    ReplayCounts `json:"counts"`
-	Notes     []string     `json:"notes,omitempty" nullable:"false" doc:"what retention has deleted, and the first unjudged and outdated records"`
+	Notes     []string     `json:"notes,omitempty" nullable:"false" doc:"what retention has deleted, and the first unjudged, outdated and rejected records"`
 	Error     string       `json:"error,omitempty" doc:"why it failed"`
 }
 

@@ -34,29 +34,30 @@ type Origin struct {
 type Registration struct {
 	_ struct{} `additionalProperties:"true"`
 
-	ID              uuid.UUID `json:"id" format:"uuid" doc:"dedup-id of the accepted message"`
-	Scope           string    `json:"scope" doc:"scope in which the key is unique: tenant:flow or tenant:namespace"`
-	Key             string    `json:"key"`
-	Envelope        string    `json:"envelope,omitempty" doc:"the key of the transmission, if the document is its own key"`
-	AliasOf         string    `json:"aliasOf,omitempty" doc:"the message's primary key, if this key is an alias"`
-	Flow            string    `json:"flow"`
-	PayloadSHA256   string    `json:"payloadSha256"`
-	CanonicalSHA256 string    `json:"canonicalSha256,omitempty"`
-	HashMode        string    `json:"hashMode"`
-	FirstSeenAt     Time      `json:"firstSeenAt"`
-	RecordTime      *Time     `json:"recordTime,omitempty" doc:"timestamp of the Kafka record; absent if unknown. The other times are those of processing"`
-	LastSeenAt      Time      `json:"lastSeenAt"`
-	ExpiresAt       Time      `json:"expiresAt" doc:"end of the window"`
-	ClosedAt        *Time     `json:"closedAt,omitempty" doc:"when the window was closed early"`
-	ClosedBy        string    `json:"closedBy,omitempty" doc:"reason code: orphan, withdrawn, output.rejected, …"`
-	RetryCount      int64     `json:"retryCount" doc:"number of duplicates, both SEEN and DRIFT"`
-	DriftCount      int64     `json:"driftCount"`
-	SourceService   string    `json:"sourceService,omitempty"`
-	SourceName      string    `json:"sourceName,omitempty" doc:"the file name and Message-ID that this copy came with"`
-	Origin          Origin    `json:"origin"`
-	Place           string    `json:"place,omitempty" doc:"address of the origin, for explain"`
-	Forwarded       string    `json:"forwarded,omitempty" enum:"committed,pending,never,unknown" doc:"for Kafka records, whether the clean record is committed. pending: may already be committed. never: the record is in a gap, or an output topic rejected it"`
-	Rejected        string    `json:"rejected,omitempty" doc:"why the consumer rejected or withdrew this delivery"`
+	ID              uuid.UUID  `json:"id" format:"uuid" doc:"dedup-id of the accepted message"`
+	Scope           string     `json:"scope" doc:"scope in which the key is unique: tenant:flow or tenant:namespace"`
+	Key             string     `json:"key"`
+	Envelope        string     `json:"envelope,omitempty" doc:"the key of the transmission, if the document is its own key"`
+	AliasOf         string     `json:"aliasOf,omitempty" doc:"the message's primary key, if this key is an alias"`
+	Flow            string     `json:"flow"`
+	PayloadSHA256   string     `json:"payloadSha256"`
+	CanonicalSHA256 string     `json:"canonicalSha256,omitempty"`
+	HashMode        string     `json:"hashMode"`
+	FirstSeenAt     Time       `json:"firstSeenAt"`
+	RecordTime      *Time      `json:"recordTime,omitempty" doc:"timestamp of the Kafka record; absent if unknown. The other times are those of processing"`
+	LastSeenAt      Time       `json:"lastSeenAt"`
+	ExpiresAt       Time       `json:"expiresAt" doc:"end of the window"`
+	ClosedAt        *Time      `json:"closedAt,omitempty" doc:"when the window was closed early"`
+	ClosedBy        string     `json:"closedBy,omitempty" doc:"reason code: orphan, withdrawn, output.rejected, …"`
+	RetryCount      int64      `json:"retryCount" doc:"number of duplicates, both SEEN and DRIFT"`
+	DriftCount      int64      `json:"driftCount"`
+	SourceService   string     `json:"sourceService,omitempty"`
+	SourceName      string     `json:"sourceName,omitempty" doc:"the file name and Message-ID that this copy came with"`
+	Origin          Origin     `json:"origin"`
+	Place           string     `json:"place,omitempty" doc:"address of the origin, for explain"`
+	Forwarded       string     `json:"forwarded,omitempty" enum:"committed,pending,never,unknown" doc:"for Kafka records, whether the clean record is committed. pending: may already be committed. never: the record is in a gap, or an output topic rejected it"`
+	Rejected        string     `json:"rejected,omitempty" doc:"why the consumer rejected or withdrew this delivery"`
+	Rejection       *Rejection `json:"rejection,omitempty" doc:"present with rejected"`
 }
 
 // RegistrationPage is a response of GET /v1/registrations.
@@ -99,8 +100,10 @@ type Sighting struct {
 	Aliases     string `json:"aliases,omitempty" doc:"the other keys of a DRIFT, separated by spaces"`
 	DeliveredAt *Time  `json:"deliveredAt,omitempty" doc:"when this very copy went to clean, as a correction, by a release or in observe mode"`
 
-	Rejected       string `json:"rejected,omitempty" doc:"why the consumer rejected or withdrew this delivery"`
-	AfterRejection string `json:"afterRejection,omitempty" doc:"why the consumer rejected another delivery: of the same version for a correction, of the same message for a review item"`
+	Rejected       string     `json:"rejected,omitempty" doc:"why the consumer rejected or withdrew this delivery"`
+	AfterRejection string     `json:"afterRejection,omitempty" doc:"why the consumer rejected another delivery: of the same version for a correction, of the same message for a review item"`
+	Rejection      *Rejection `json:"rejection,omitempty" doc:"present with rejected"`
+	Repeats        *Rejection `json:"repeats,omitempty" doc:"present with afterRejection, if this copy has the rejected version"`
 }
 
 // RetryLoop is a key with many duplicates.

@@ -66,7 +66,7 @@ func TestSearchSaysWhatBecameOfEachCopy(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "dead.txt")
 	require.NoError(t, os.WriteFile(file, dead.Value, 0o600))
 	found := o.try(t, o.f.server(), "search", "--file", file)
-	require.Regexp(t, `INVALID +acme:edifact +rejected as invalid +key.not_found`, found.stdout)
+	require.Regexp(t, `INVALID +acme:edifact +unreadable, awaits review +key.not_found`, found.stdout)
 	require.NotContains(t, found.stderr, "Nothing found")
 	require.Contains(t, o.try(t, o.f.server(), "search", "--file", file, "--tenant", "beta").stderr, "Nothing found")
 	require.Contains(t, o.try(t, o.f.server(), "search", "--file", file, "-o", "csv").stderr, "--copies")

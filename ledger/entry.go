@@ -100,6 +100,8 @@ type Entry struct {
 	// FactID is the row's dedup-id if it came from the cache, whose origins have no client, or if
 	// a release made the row. Otherwise it is zero.
 	FactID uuid.UUID
+	// RepeatedID is set for a correction without a number: the dedup-id of the rejected delivery that it repeats, if any.
+	RepeatedID uuid.UUID
 }
 
 // Advance moves a raw partition's position together with a chunk.

@@ -98,9 +98,10 @@ type Found struct {
 	Flow          string // of the record; the ledger scope may be that of a namespace
 	Topic         string // last known name of the origin's topic, or ""
 	Forwarded     Forwarded
-	NameReused    bool      // Topic does not identify the record: address it by topic ID
-	RecordTime    time.Time // timestamp of the Kafka record; zero if unknown
-	Rejected      string    // why the consumer gave this delivery back, or ""
+	NameReused    bool       // Topic does not identify the record: address it by topic ID
+	RecordTime    time.Time  // timestamp of the Kafka record; zero if unknown
+	Rejected      string     // why the consumer gave this delivery back, or ""
+	Rejection     *Rejection // set with Rejected
 }
 
 // Live reports whether the row's window is open at a time.

@@ -47,23 +47,25 @@ type Sighting struct {
 	PayloadSHA256  [32]byte
 	SourceService  string
 	Origin         Origin
-	Topic          string    // as Found.Topic
-	RowKey         string    // primary key of the row it was compared with; "" for an INVALID
-	RowFirstSeenAt time.Time // of that row; zero for an INVALID
-	Matched        string    // as Result.Matched
-	NameReused     bool      // as Found.NameReused
-	RecordTime     time.Time // as Found.RecordTime
-	Forwarded      Forwarded // of a correction or an observed copy
-	Released       bool      // an operator released it, although it had no review item
-	Queued         bool      // the item is open, but its release or redrive is under way
-	Aliases        string    // of a DRIFT, separated by spaces; releases up to 0.3.0 stored none
-	Envelope       string    // as in Document
-	SourceName     string    // Document.Name
-	Accounts       string    // as in Document
-	DeliveredAs    string    // DeliveredObserved, DeliveredEqual or ""
-	ReleasedAt     time.Time // of this copy's first release, or zero
-	Rejected       string    // as Found.Rejected
-	AfterRejection string    // the same of the delivery that a correction repeats, or of one of a review item's message
+	Topic          string     // as Found.Topic
+	RowKey         string     // primary key of the row it was compared with; "" for an INVALID
+	RowFirstSeenAt time.Time  // of that row; zero for an INVALID
+	Matched        string     // as Result.Matched
+	NameReused     bool       // as Found.NameReused
+	RecordTime     time.Time  // as Found.RecordTime
+	Forwarded      Forwarded  // of a correction or an observed copy
+	Released       bool       // an operator released it, although it had no review item
+	Queued         bool       // the item is open, but its release or redrive is under way
+	Aliases        string     // of a DRIFT, separated by spaces; releases up to 0.3.0 stored none
+	Envelope       string     // as in Document
+	SourceName     string     // Document.Name
+	Accounts       string     // as in Document
+	DeliveredAs    string     // DeliveredObserved, DeliveredEqual or ""
+	ReleasedAt     time.Time  // of this copy's first release, or zero
+	Rejected       string     // as Found.Rejected
+	AfterRejection string     // the same of the delivery that a correction repeats, or of one of a review item's message
+	Rejection      *Rejection // set with Rejected
+	Repeats        *Rejection // set with AfterRejection, if this copy has the rejected version
 
 	CanonicalSHA256 [32]byte // of a DRIFT, unless its hash mode is raw
 }

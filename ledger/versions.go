@@ -84,6 +84,8 @@ func WithoutIssuer(key string) string { return docalias.WithoutIssuer(key) }
 // or came through the API, it returns an ID that only the later versions share.
 func (e *Entry) FirstID() uuid.UUID {
 	switch {
+	case e.RepeatedID != uuid.Nil:
+		return e.RepeatedID
 	case e.Origin.Gate == IngressKafka:
 		return e.Origin.ID()
 	case e.FactID != uuid.Nil:

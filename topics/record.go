@@ -33,8 +33,13 @@ type Decision struct {
 // isLaterVersion reports whether the record is a correction with a key that names its document.
 // The ledger passes no correction whose row lacks such a key.
 func (f *Decision) isLaterVersion() bool {
-	return ledger.IsCorrection(f.Verdict, f.Reason) &&
-		(ledger.NamesDocument(f.Key) || slices.ContainsFunc(f.Aliases, func(k ledger.Key) bool { return ledger.NamesDocument(k.Key) }))
+	if !ledger.IsCorrection(f.Verdict, f.Reason) {
+		return false
+	}
+	if repeated := f.Entry.RepeatedID; repeated != [16]byte{} {
+		return repeated != f.Origin.ID()
+	}
+	return ledger.NamesDocument(f.Key) || slices.ContainsFunc(f.Aliases, func(k ledger.Key) bool { return ledger.NamesDocument(k.Key) })
 }
 
 // Builder builds the output records of one raw topic. Outputs share the input's

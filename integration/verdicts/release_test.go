@@ -83,7 +83,7 @@ func (r *run) releaseOf(i int) *state.Resend {
 		ID: uuid.New(), Kind: state.KindRelease, Actor: "clerk", Reason: "checked", SHA256: hex.EncodeToString(reg.PayloadSHA256[:]),
 		Raw: state.Address{Topic: r.topic.String(), Partition: reg.Origin.Partition, Offset: reg.Origin.Offset}, RawTopicID: uuid.UUID(r.topic),
 		Scope: key.Scope, Key: key.Key, Matched: res.Matched, HeldKeys: append([]string{res.Matched}, d.Keys[1:]...), FirstSeenAt: res.Entry.FirstSeenAt, Document: d,
-		EqualFile: res.Drift == ledger.ReasonEqualFile,
+		EqualFile: res.Drift == ledger.ReasonEqualFile, SameBody: res.Drift == ledger.ReasonSameBody,
 	}
 }
 

@@ -192,6 +192,9 @@ func (r *run) learn(lost *run, from, to int) {
 				r.ids[e.FactID] = lost.ids[e.FactID]
 			}
 		}
+		if id := r.results[i].Entry.RepeatedID; id != uuid.Nil {
+			r.ids[id] = lost.ids[id]
+		}
 		r.results[i].Entry.Origin.Topic = r.topic
 		outputs[r.regs[i].Origin.Partition] = append(outputs[r.regs[i].Origin.Partition], r.output(i))
 	}

@@ -43,6 +43,7 @@ type Store interface {
 	FailResend(ctx context.Context, id uuid.UUID, code, why string) error
 	CloseReviews(ctx context.Context) error
 	RawTopics(ctx context.Context, at state.Address) ([]state.RawTopic, error)
+	RejectedRecords(ctx context.Context, topic uuid.UUID, from, to int64) ([]state.RejectedRecord, error)
 	HeldByAPI(ctx context.Context, k ledger.Key) (bool, error)
 	Held(ctx context.Context, r *state.Resend, step string) (state.Held, error)
 	ReleaseWindow(ctx context.Context, topic uuid.UUID, r *state.Resend) (first, expires time.Time, err error)

@@ -73,6 +73,7 @@ func (s *Service) identify(h *held, r *state.Resend) {
 		r.Original, r.FirstSeenAt, r.ExpiresAt = h.original(r.Scope), h.out.FirstSeenAt, h.out.ExpiresAt
 		r.Matched, r.Reverts = h.out.Matched, h.out.Reason == ledger.ReasonReverted
 		r.EqualFile = h.out.Reason == ledger.ReasonEqualFile
+		r.SameBody = h.out.Reason == ledger.ReasonSameBody
 		r.HeldKeys = append([]string{h.out.Matched}, h.out.Aliases...)
 		if h.out.Reason != ledger.ReasonOtherDocument && (ledger.IsDocumentKey(r.Key) || slices.ContainsFunc(r.HeldKeys, ledger.IsDocumentKey)) {
 			r.KeyedAt = r.FirstSeenAt
@@ -82,8 +83,12 @@ func (s *Service) identify(h *held, r *state.Resend) {
 
 // prepare fills in r, whose kind is set, and builds the record to send.
 func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.Record, error) {
-	if s.identify(h, r); h.Kind != heldIn(r.Kind) {
-		return nil, refuse(client.CodeActionConflict, "the record is in %s: release takes duplicates, redrive takes dead letters, and replay takes what was NEW", h.Kind)
+	if r.Repeats != uuid.Nil {
+		if err := identifyRejected(h, r); err != nil {
+			return nil, err
+		}
+	} else if s.identify(h, r); h.Kind != heldIn(r.Kind) {
+		return nil, refuse(client.CodeActionConflict, "the record is in %s: release takes duplicates and rejected deliveries, redrive takes dead letters, and replay takes what was NEW", h.Kind)
 	}
 	if erased, err := s.cfg.Store.Erasures(ctx); err != nil {
 		return nil, err

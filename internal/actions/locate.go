@@ -47,6 +47,9 @@ func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
 	byTopic := map[string][]*wanted{}
 	for i := range items {
 		it := &items[i]
+		if it.Err == nil && q.Kind == state.KindRelease {
+			it.Err = s.locateRejected(ctx, q, it)
+		}
 		if kind := s.cfg.Router.Kind(it.at.Topic); it.Err != nil || kind != topics.KindRaw && kind != topics.KindNone {
 			continue
 		}
@@ -92,10 +95,10 @@ func (s *Service) describe(ctx context.Context, q *Request, w *wanted) error {
 	w.at, w.sha256 = rec.Timestamp, hex.EncodeToString(reg.PayloadSHA256[:])
 	verdicts, err := s.cfg.Store.Verdicts(ctx, []ledger.Registration{reg}, time.Unix(0, 0))
 	if err == nil && verdicts[0].Verdict == ledger.New {
-		return refuse(client.CodeActionConflict, "%s was NEW and went to clean; dedup replay sends it again", w.raw)
+		return refuse(client.CodeActionConflict, "%s was NEW and went to clean; if the consumer did not process it, use dedup reject first. If clean has lost it, dedup replay sends it again", w.raw)
 	}
 	if err == nil && verdicts[0].Correction {
-		return refuse(client.CodeActionConflict, "%s went to clean as a correction; dedup replay sends it again", w.raw)
+		return refuse(client.CodeActionConflict, "%s went to clean as a correction; if the consumer did not process it, use dedup reject first. If clean has lost it, dedup replay sends it again", w.raw)
 	}
 	return err
 }

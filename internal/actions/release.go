@@ -34,6 +34,9 @@ func (h *held) original(scope string) string {
 // resendID is the ID of r, which sends h. With Again, each reason is another release, so
 // that repeating the request still sends nothing twice.
 func (h *held) resendID(r *state.Resend) uuid.UUID {
+	if r.Repeats != uuid.Nil {
+		return repeatID(r)
+	}
 	if r.Again {
 		return uuid.NewSHA1(h.id(), []byte("again:"+r.Reason))
 	}
@@ -77,6 +80,13 @@ func (s *Service) addDocument(ctx context.Context, payload *kgo.Record, r *state
 	return nil
 }
 
+// cautions puts the results of dedup_caution_1 into words.
+var cautions = map[string]string{
+	"changed":  "it differs from the version that was rejected",
+	"released": "it was released, or had needed a release, before it was rejected",
+	"replaced": "the receiver has a later version",
+}
+
 // consult refuses r if its item has changed, or if it would deliver a payload a second time or an outdated one.
 func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (deliveredAt time.Time, err error) {
 	held, err := s.lookUp(ctx, r, step)
@@ -84,6 +94,7 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 		return time.Time{}, err
 	}
 	r.RowKey, r.RegisteredAt, r.VersionOf = held.RowKey, held.RegisteredAt.UTC(), held.VersionOf
+	r.Caution = cautions[held.Caution]
 	if r.ExpectState != "" && r.ExpectState != cmp.Or(held.State, client.StateNone) {
 		return held.DeliveredAt, Stale(held.State, held.By)
 	}
@@ -100,6 +111,10 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 		"later":      "the partner sent a newer version of this document, or the delivered one again, at %s, which the consumer has and this copy would replace" + anyway,
 		"document":   "another copy of this document was delivered at %s, through clean or the API, and may have the same content" + anyway,
 		"reopened":   "the key was reopened at %s, so the partner's resend will pass too" + anyway,
+		"repeated":   "this rejected payload went to clean again at %s" + once,
+		"replaced":   "a replacement, correction or cancellation of this rejected version went to clean at %s" + anyway,
+		"followed":   "a later version went to clean at %s, which this rejected one may undo" + anyway,
+		"ended":      "the key's window ended at %s, so the partner's resend passes too, or has passed" + anyway,
 	}[held.How]
 	return held.DeliveredAt, &RefusedError{client.CodeActionConflict, fmt.Sprintf(text, held.DeliveredAt.UTC().Format(time.RFC3339))}
 }
@@ -136,7 +151,7 @@ func covers(other *state.ResendStatus, r *state.Resend) bool {
 	switch {
 	case r.Kind != state.KindRelease, other.Kind != state.KindRelease, r.Again, r.ID == uuid.Nil, other.ID == r.ID, other.SHA256 != r.SHA256:
 		return false
-	case r.EqualFile:
+	case r.EqualFile, r.Repeats != uuid.Nil, other.Repeats != uuid.Nil: // only the ledger can tell
 		return false
 	case r.Reverts && other.Key != r.Key: // another version has replaced that payload
 		return false
@@ -164,7 +179,7 @@ func standIn(stored []state.ResendStatus, r *state.Resend) *state.ResendStatus {
 // related extends q to r and to the releases that may cover it.
 func related(q *state.Query, r *state.Resend) {
 	q.Resends = append(q.Resends, r.ID)
-	if r.Kind == state.KindRelease && !r.EqualFile {
+	if r.Kind == state.KindRelease && !r.EqualFile && r.Repeats == uuid.Nil {
 		q.Hashes = append(q.Hashes, r.SHA256)
 	}
 }

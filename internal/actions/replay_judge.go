@@ -29,6 +29,7 @@ type judge struct {
 	sel      *selection
 	decoder  Decoder
 	released releases
+	rejected map[topics.RecordAddress]rejections // of the current poll
 	erased   state.Erasures
 	to       route // without a target in a dry run
 	emit     func(step) error
@@ -36,6 +37,7 @@ type judge struct {
 
 	outs     []*kgo.Record
 	accounts map[string]int64 // of outs
+	repeats  []repeat         // among outs
 	emitted  time.Time
 }
 
@@ -85,6 +87,9 @@ func (j *judge) take(ctx context.Context, recs []*kgo.Record, regs []ledger.Regi
 	if err != nil {
 		return err
 	}
+	if err := j.loadRejections(ctx, recs); err != nil {
+		return err
+	}
 	undone, err := j.wouldUndo(ctx, recs, regs, verdicts)
 	if err != nil {
 		return err
@@ -113,7 +118,8 @@ func (j *judge) take(ctx context.Context, recs []*kgo.Record, regs []ledger.Regi
 
 func (j *judge) flush() error {
 	j.replay.Seq++
-	st := step{recs: j.outs, accounts: j.accounts, after: *j.replay}
+	st := step{recs: j.outs, accounts: j.accounts, repeats: j.repeats, after: *j.replay}
+	j.repeats = nil
 	st.after.Ranges = slices.Clone(st.after.Ranges)
 	j.outs, j.accounts, j.emitted = nil, map[string]int64{}, time.Now()
 	return j.emit(st)
@@ -168,11 +174,11 @@ func (j *judge) verdicts(ctx context.Context, recs []*kgo.Record, regs []ledger.
 
 // add counts a selected record, and builds its outputs if it went to clean.
 func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registration, v *state.Verdict, undone *state.Version) error {
-	var released []*state.Resend
+	released := j.released.of(addressOf(rec), reg)
 	passed := v.Verdict == ledger.New || v.Correction
 	if passed {
 		reg.Account = v.Account
-	} else if released = j.released.of(addressOf(rec), reg); len(released) > 0 {
+	} else if len(released) > 0 {
 		if v.Key = released[0].Key; reg.Account == ledger.UnreadableScope {
 			reg.Account = released[0].Scope
 		}
@@ -187,29 +193,45 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 		}
 		return nil
 	}
-	counts := &j.replay.Counts
+
+	rejected := j.rejected[addressOf(rec)]
+	passed = passed && !rejected.include(nil)
+	released = slices.DeleteFunc(released, rejected.include)
 	switch {
+	case len(rejected) > 0 && !passed && len(released) == 0:
+		return j.addRejected(ctx, rec, reg, v, rejected[len(rejected)-1])
 	case undone != nil:
 		j.outdated(rec, undone)
 		return nil
-	case v.Verdict == ledger.New:
-		if counts.New++; j.to.target != nil {
-			j.send(reg.Account, rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
-		}
-	case v.Correction:
+	case v.Verdict == 0 && len(released) == 0:
+		j.unjudged("the ledger has no verdict for %s", rec)
+	case passed && j.to.target != nil:
+		j.send(reg.Account, rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
+	}
+	j.count(v, passed)
+	return j.addReleases(ctx, rec, reg, released)
+}
+
+// count counts a record by its verdict. passed says that the filter's own delivery of it is sent.
+func (j *judge) count(v *state.Verdict, passed bool) {
+	counts := &j.replay.Counts
+	switch {
+	case v.Verdict == ledger.New && passed:
+		counts.New++
+	case v.Correction && passed:
 		counts.Drift++
-		if counts.Released++; j.to.target != nil {
-			j.send(reg.Account, rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
-		}
+		counts.Released++
 	case v.Verdict == ledger.Seen:
 		counts.Seen++
 	case v.Verdict == ledger.Drift:
 		counts.Drift++
 	case v.Verdict == ledger.Invalid:
 		counts.Invalid++
-	case len(released) == 0:
-		j.unjudged("the ledger has no verdict for %s", rec)
 	}
+}
+
+func (j *judge) addReleases(ctx context.Context, rec *kgo.Record, reg *ledger.Registration, released []*state.Resend) error {
+	counts := &j.replay.Counts
 	for _, r := range released {
 		switch d, err := j.releaseDecision(ctx, reg, r); {
 		case err != nil:
@@ -241,7 +263,7 @@ func (j *judge) unjudged(note string, rec *kgo.Record) {
 func decision(reg *ledger.Registration, v *state.Verdict) *topics.Decision {
 	d := &topics.Decision{
 		Origin: reg.Origin, Scope: v.Account, Key: v.Key, Verdict: ledger.New, PayloadSHA256: reg.PayloadSHA256,
-		Entry: ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt, FactID: v.VersionOf},
+		Entry: ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt, FactID: v.VersionOf, RepeatedID: v.RepeatedID},
 	}
 	if reg.IsTombstone() && v.Key == "" {
 		d.Reason = reg.Reason

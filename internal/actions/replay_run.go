@@ -61,6 +61,7 @@ func (s *Service) RunReplay(ctx context.Context, r *state.ReplayStatus, progress
 type step struct {
 	recs     []*kgo.Record
 	accounts map[string]int64 // of recs
+	repeats  []repeat         // among recs
 	after    state.Replay
 }
 
@@ -122,7 +123,15 @@ func (p *sender) commitStep(ctx context.Context, st *step, perSecond int, progre
 		batch.Replayed = []state.Replayed{{ID: fmt.Sprintf("%s/%d", st.after.ID, st.after.Seq), At: time.Now(), Accounts: st.accounts}}
 		receipts = append(receipts, receipt{Replayed: &batch.Replayed[0]})
 	}
-	if err := p.commit(ctx, st.recs, func() []receipt { return receipts }); err != nil {
+	err := p.commit(ctx, st.recs, func() []receipt {
+		for _, r := range st.repeats {
+			sent := r.sent()
+			receipts = append(receipts, receipt{Resend: sent})
+			batch.Resends = append(batch.Resends, *sent)
+		}
+		return receipts
+	})
+	if err != nil {
 		return err
 	}
 	// Store the progress even after Ctrl-C, so that the final counts are exact.
@@ -130,6 +139,11 @@ func (p *sender) commitStep(ctx context.Context, st *step, perSecond int, progre
 	defer cancel()
 	if _, err := p.cfg.Store.Apply(ctx, batch); err != nil {
 		return err
+	}
+	if len(st.repeats) > 0 {
+		if err := p.cfg.Store.CloseReviews(ctx); err != nil {
+			return err
+		}
 	}
 	stored, err := p.storedReplay(ctx, st.after.ID)
 	if err != nil {

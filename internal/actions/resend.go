@@ -100,6 +100,8 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 		var err error
 		if strings.HasPrefix(place, "api:") {
 			it.Err = refuse(client.CodeQueryMalformed, "an API request has no record to send; `dedup explain` says what to do instead")
+		} else if strings.HasPrefix(place, ledger.RejectedImport) {
+			it.Err = refuse(client.CodeActionConflict, "an imported document has no record to send; ask the partner to resend it")
 		} else if it.at, err = topics.ParseRecordAddress(place); err != nil {
 			it.Err = refuse(client.CodeQueryMalformed, "%v", err)
 		}
@@ -138,7 +140,7 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 		return ErrHidden
 	}
 	rec, err := s.prepare(ctx, h, &it.Resend)
-	if h.Kind != heldIn(q.Kind) {
+	if h.Kind != heldIn(q.Kind) && it.Repeats == uuid.Nil {
 		it.ID = uuid.Nil // no stored resend answers for it
 	}
 	if q.SHA256 != "" && !strings.EqualFold(q.SHA256, it.SHA256) {

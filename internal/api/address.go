@@ -21,9 +21,12 @@ type Records = explain.Records
 // tenant's must look the same.
 const hiddenDetail = "This client can see no record at this address. It may be missing, uncommitted, expired or owned by another tenant."
 
-// parsePlace parses topic/partition/offset or api:client/attempt. The latter leaves Topic
+// parsePlace parses topic/partition/offset, api:client/attempt or import:ID. The last two leave Topic
 // empty.
 func parsePlace(text, at string) (ledger.RecordAddress, *Problem) {
+	if id, is := strings.CutPrefix(text, ledger.RejectedImport); is && id != "" {
+		return ledger.RecordAddress{Client: ledger.RejectedImport, Attempt: id, Text: text}, nil
+	}
 	if call, is := strings.CutPrefix(text, apiPlacePrefix); is {
 		name, attempt, ok := strings.Cut(call, "/")
 		if !ok || name == "" || attempt == "" {

@@ -164,6 +164,9 @@ func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddres
 	if err != nil {
 		return unchecked, err
 	}
+	if original.SHA256 == resent.SHA256 {
+		return comparison{Result: diff.Result{Bank: client.BankUnchanged}}, nil
+	}
 	first := s.open(ctx, original)
 	if err := records.TakeTurn(ctx); err != nil {
 		return unchecked, err

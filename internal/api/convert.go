@@ -37,6 +37,8 @@ func placeOf(o *ledger.Origin, topic string, nameReused bool) string {
 		return topics.RecordAddress{Topic: topic, Partition: o.Partition, Offset: o.Offset}.String()
 	case o.Gate == ledger.IngressAPI:
 		return apiPlacePrefix + o.Client + "/" + o.Attempt
+	case o.Client == ledger.RejectedImport:
+		return o.Client + o.Attempt
 	}
 	return ""
 }
@@ -56,6 +58,7 @@ func (s *server) registrationOf(f *ledger.Found) client.Registration {
 		ClosedAt: optional(f.ClosedAt), ClosedBy: f.ClosedBy, RetryCount: f.RetryCount, DriftCount: f.DriftCount,
 		SourceService: f.SourceService, Origin: originOf(&f.Origin, f.Topic), Place: placeOf(&f.Origin, f.Topic, f.NameReused),
 		Forwarded: string(f.Forwarded), RecordTime: optional(f.RecordTime), Rejected: f.Rejected, SourceName: review.SourceName(f.SourceName),
+		Rejection: rejectionOf(f.Rejection),
 	}
 	if f.HashMode != ledger.HashRaw {
 		r.CanonicalSHA256 = hex.EncodeToString(f.CanonicalSHA256[:])
@@ -71,6 +74,7 @@ func sightingOf(x *ledger.Sighting) client.Sighting {
 		Origin: originOf(&x.Origin, x.Topic), Place: placeOf(&x.Origin, x.Topic, x.NameReused),
 		RecordTime: optional(x.RecordTime), Outcome: x.Outcome(), Aliases: x.Aliases, Envelope: x.Envelope, DeliveredAt: optional(x.DeliveredAt()),
 		Result: ledger.OutcomeOf(x.Verdict, x.Reason).String(), Rejected: x.Rejected, AfterRejection: x.AfterRejection, SourceName: review.SourceName(x.SourceName),
+		Rejection: rejectionOf(x.Rejection), Repeats: rejectionOf(x.Repeats),
 	}
 }
 

@@ -75,6 +75,9 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*output[client.
 	out := &output[client.Explanation]{client.Explanation{Scope: key.Scope, Key: key.Key, Items: []client.Sentence{}, SkippedMonths: ask.skipped()}}
 	out.Body.PurgedUntil = ask.purged()
 	s.describeEvents(&out.Body, a)
+	if err := s.addStanding(ctx, ask, a, &out.Body); err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
 	return out, nil
 }
 
@@ -125,7 +128,11 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*output[cl
 			return nil, s.queryProblem(ctx, err)
 		}
 	}
-	if x := report.Sighting; x != nil && x.State == ledger.ActOpen && !x.Queued {
+	if r := explain.RejectionOf(&ledger.Event{Row: report.Row, Sighting: report.Sighting}); r != nil {
+		if err := s.adviseOnRejection(ctx, &report.Origin, r, &out.Body); err != nil {
+			return nil, s.queryProblem(ctx, err)
+		}
+	} else if x := report.Sighting; x != nil && x.State == ledger.ActOpen && !x.Queued {
 		if err := s.advise(ctx, x, out.Body.Place); err != nil {
 			return nil, s.queryProblem(ctx, err)
 		}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"regexp"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -21,7 +23,7 @@ import (
 func (s *server) rejectRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "reject", Method: http.MethodPost, Path: "/v1/reject", Summary: "Take back a delivery that the consumer did not process",
-		Description: "The next copy of that version is delivered once, or goes to review. The document keeps its history. Repeating the request changes nothing.",
+		Description: "The delivery gets a review item, from which a release sends it again. The next copy of that version is delivered once, or goes to review. The document keeps its history. Repeating the request changes nothing.",
 	}, auth.RoleReject, s.reject, bodyFailures(http.StatusNotFound, http.StatusConflict, http.StatusGone)...)
 	documentBody[client.RejectRequest](s, "/v1/reject")
 }
@@ -43,7 +45,7 @@ func (s *server) reject(ctx context.Context, in *actionBody) (*output[client.Rej
 	}
 	out := &output[client.RejectResponse]{client.RejectResponse{
 		State: client.StateRejected, Repeated: done.Repeated, Action: idText(done.Action), ID: done.ID.String(), Place: done.Place,
-		Scope: done.Row.Scope, Key: done.Row.Key, Item: done.Item,
+		Scope: done.Row.Scope, Key: done.Row.Key, Item: done.Item, ItemState: done.ItemState,
 	}}
 	if done.Action == 0 {
 		out.Body.State = client.StateOpen
@@ -67,22 +69,49 @@ func onceCommitted[T any](ctx context.Context, act func(context.Context) (T, err
 
 func (s *server) readRejection(ctx context.Context, o *object) (*state.Rejection, *Problem) {
 	c := clientOf(ctx)
-	who := o.operator(c, "scope", "key", "id", "replayId", "place")
+	who := o.operator(c, "scope", "key", "id", "replayId", "place", "sha256", "fileName", "tenant")
 	r := &state.Rejection{Actor: who.Actor, Reason: who.Reason, DryRun: who.DryRun, Key: o.optional("key", msgkey.MaxKey), ReplayID: o.optional("replayId", 200)}
 	scope, id, place := o.optional("scope", 81), o.optional("id", 36), o.optional("place", 300)
+	hash, name, tenant := o.optional("sha256", 64), o.optional("fileName", 300), o.optional("tenant", 40)
 	switch r.ID, _ = uuid.Parse(id); {
 	case o.problem() != nil:
 		return nil, o.problem()
+	case hash+name+tenant != "" && place+scope+r.Key+id+r.ReplayID != "":
+		return nil, invalidField(client.CodeQueryMalformed, "body", "cannot combine sha256, fileName or tenant with place, scope, key, id or replayId")
+	case hash != "":
+		return r, identifyFile(c, hash, name, tenant, r)
 	case place != "" && scope+r.Key+id+r.ReplayID != "":
 		return nil, invalidField(client.CodeQueryMalformed, "body.place", "cannot be combined with scope, key, id or replayId")
 	case place != "":
 		return r, s.identify(ctx, place, r)
 	case scope == "" || r.Key == "" || r.ID == uuid.Nil || uuid.Validate(id) != nil:
-		return nil, invalidField(client.CodeQueryMalformed, "body", "needs place, or the clean record's dedup-scope, dedup-key and dedup-id (a UUID) as scope, key and id")
+		return nil, invalidField(client.CodeQueryMalformed, "body", "needs place, sha256, or the clean record's dedup-scope, dedup-key and dedup-id (a UUID) as scope, key and id")
 	}
 	named, problem := s.scopeOf(c, scope, "body.scope")
 	r.Tenant = named.Tenant
 	return r, problem
+}
+
+var idInName = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
+
+func identifyFile(c *auth.Client, hash, name, tenant string, r *state.Rejection) *Problem {
+	sum, problem := readSHA256(strings.ToLower(hash), "body.sha256")
+	if problem != nil {
+		return problem
+	}
+	r.File = new([32]byte(sum[:]))
+	r.ID, _ = uuid.Parse(idInName.FindString(name)) // the name need not have one
+	r.Tenants, problem = (&TenantInput{Tenant: tenant}).tenants(c)
+	return problem
+}
+
+func severalDeliveries(places []string) *Problem {
+	const mostNamed = 5
+	detail := "Several deliveries have this content. Name the file after its dedup-id, choose a tenant, or reject it by its address."
+	if len(places) > 0 {
+		detail += " The newest are " + strings.Join(places[:min(len(places), mostNamed)], ", ") + "."
+	}
+	return newProblem(client.CodeActionConflict, detail)
 }
 
 func (s *server) identify(ctx context.Context, place string, r *state.Rejection) *Problem {
@@ -101,9 +130,14 @@ func (s *server) identify(ctx context.Context, place string, r *state.Rejection)
 }
 
 func (s *server) rejectProblem(ctx context.Context, err error) *Problem {
+	if several, is := errors.AsType[*state.SeveralDeliveriesError](err); is {
+		return severalDeliveries(several.Places)
+	}
 	switch {
 	case err == nil:
 		return nil
+	case errors.Is(err, state.ErrNoSuchFile):
+		return newProblem(client.CodeNotFound, "No delivery of your tenants has this content. Use the file exactly as the consumer got it; a batch is delivered as single documents.")
 	case errors.Is(err, ledger.ErrNotFound):
 		return newProblem(client.CodeNotFound, "The ledger knows no record of this key that went to clean.")
 	case errors.Is(err, state.ErrNotDelivered):

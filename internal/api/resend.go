@@ -39,7 +39,7 @@ func bodyFailures(more ...int) []int {
 func (s *server) resendRoutes() {
 	const description = "Each record is sent once, however often it is requested. A running filter sends it."
 	handle(s, &huma.Operation{
-		OperationID: "release", Method: http.MethodPost, Path: "/v1/release", Middlewares: s.readsRecords(s.work.requests), Summary: "Send held duplicates to clean", Description: description,
+		OperationID: "release", Method: http.MethodPost, Path: "/v1/release", Middlewares: s.readsRecords(s.work.requests), Summary: "Send held duplicates to clean, or rejected deliveries again", Description: description,
 	}, auth.RoleOperate, s.release, bodyFailures()...)
 	documentBody[client.ReleaseRequest](s, "/v1/release")
 	handle(s, &huma.Operation{
@@ -194,6 +194,7 @@ func resendResult(it *actions.Item) client.ResendResult {
 	r := client.ResendResult{State: client.StateRedriven, Action: idText(it.Action), Scope: it.Scope, Key: it.Key, To: it.To.Topic, Verdict: it.Verdict, Repeated: it.Repeated}
 	if it.Kind == state.KindRelease {
 		r.State, r.DedupID = client.StateReleased, it.ID.String()
+		r.Caution = it.Caution
 	}
 	if it.State == state.Sent {
 		r.To = topics.RecordAddress(it.To).String()

@@ -93,13 +93,21 @@ func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*output[
 	page := client.ReviewPage{Items: make([]client.ReviewItem, len(a.Items)), Next: next(a.Next)}
 	for i := range a.Items {
 		x := &a.Items[i]
-		summary := "Resend with the same content"
-		if x.Verdict != ledger.Seen {
-			summary = review.Advise(cmp.Or(x.Reason, review.Changed)).Summary
-		}
-		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: summary, Deadline: deadlines[i]}
+		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: summaryOf(x), Deadline: deadlines[i]}
 	}
 	return &output[client.ReviewPage]{page}, nil
+}
+
+func summaryOf(x *ledger.Sighting) string {
+	switch {
+	case x.Rejection != nil:
+		return "Rejected by " + x.Rejection.By.Actor + ": " + x.Rejected
+	case x.Verdict == ledger.Seen:
+		return "Resend with the same content"
+	case x.Reason == ledger.ReasonRejected && x.Repeats == nil:
+		return "A changed copy, and the receiver has rejected every other version"
+	}
+	return review.Advise(cmp.Or(x.Reason, review.Changed)).Summary
 }
 
 func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*output[client.ReviewCounts], error) {

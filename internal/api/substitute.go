@@ -17,7 +17,7 @@ func (s *server) releaseSubstitutes(ctx context.Context, q *actions.Request, ite
 	var into []*actions.Item
 	for i := range items {
 		at, problem := parsePlace(q.Places[i], "place")
-		if problem != nil || !mayHaveExpired(items[i].Err) {
+		if problem != nil || items[i].Repeats != [16]byte{} || !mayHaveExpired(items[i].Err) {
 			continue
 		}
 		found, err := s.cfg.Console.Reviews.Substitute(ctx, q.Tenants, &at)

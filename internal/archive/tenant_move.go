@@ -47,8 +47,11 @@ select (select rules from dedup_meta), json_build_object(
                       where r.doc->>'kind' = 'release' and r.state <> 'failed' and r.queued_at > now() - make_interval(secs => (select max(max_window) from scopes)))),
     to_json(array(
         select json_build_object('status', status, 'scope', split_part(scope, ':', 1) || ':' || flow, 'key', key, 'place',
-               coalesce(p.topic || '/' || origin_partition || '/' || origin_offset, concat('api:', origin_client, '/', origin_attempt)))
-        from dedup_sighting left join positions p on (p.topic_id, p.partition) = (origin_topic, origin_partition)
+               coalesce(p.topic || '/' || origin_partition || '/' || origin_offset,
+                        case origin_gate when 3 then origin_client || origin_attempt else concat('api:', origin_client, '/', origin_attempt) end))
+        from (select * from dedup_sighting
+              union all select i.* from dedup_decision r, dedup_rejection_item_1(r) i where r.item_state = 'open') item
+        left join positions p on (p.topic_id, p.partition) = (origin_topic, origin_partition)
         where %[1]s and state = 'open' order by seen_at, origin_offset))`
 
 func (a *Archive) describeMove(ctx context.Context, o *TenantOptions, online *manifest) ([]byte, error) {

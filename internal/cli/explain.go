@@ -124,8 +124,9 @@ func newExplain(p *program) *cobra.Command {
 		Args:        arguments(cobra.RangeArgs(1, 2)),
 		RunE: func(c *cobra.Command, args []string) error {
 			q := url.Values{}
+			hasNoRecord := strings.HasPrefix(args[0], "api:") || strings.HasPrefix(args[0], ledger.RejectedImport)
 			if len(args) == 1 {
-				if _, err := topics.ParseScope(args[0]); err == nil {
+				if _, err := topics.ParseScope(args[0]); err == nil && !hasNoRecord {
 					return usage(c, fmt.Errorf("%q: expected a NUMBER, a PLACE, such as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY", args[0]))
 				}
 				q.Set("place", args[0])
@@ -145,7 +146,7 @@ func newExplain(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if len(args) == 1 && !strings.HasPrefix(args[0], "api:") {
+			if len(args) == 1 && !hasNoRecord {
 				return p.explainText(c.Context(), server, q)
 			}
 			return p.printExplanation(c.Context(), server, q)

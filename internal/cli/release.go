@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,14 +29,17 @@ func newRelease(p *program) *cobra.Command {
 	r.byPlace = func(places []string) resendCall { return r.request(places, r.dry) }
 	c := &cobra.Command{
 		Use:   "release (PLACE... | --reason-code CODE [FILTER...]) --reason WHY",
-		Short: "send a held duplicate to clean, once",
+		Short: "send a held duplicate or a rejected delivery to clean, once",
 		Long: "Sends a held record to clean with status RELEASED and its own dedup-id. PLACE is its\n" +
 			"topic/partition/offset in duplicates or in the raw topic; --reason-code selects open drifts instead.\n" +
 			"A payload that has gone to clean, such as that of a SEEN record, needs --again. It first warns of a\n" +
 			"changed bank account or payee, and asks on a terminal. Without one, --reason-code leaves such a copy\n" +
 			"open, while a PLACE is sent. The key's window is unchanged.\n" +
+			"A rejected delivery is sent again from clean. --reason-code drift.rejected sends them all, oldest first,\n" +
+			"but leaves rejected releases open.\n" +
 			"Safe to repeat. Needs the API and the filter; `dedup run` has both.",
 		Example: "  dedup release duplicates/3/1294 --reason 'INC-88: corrected invoice'\n" +
+			"  dedup release --reason-code drift.rejected --tenant acme --reason 'the ERP is back'\n" +
 			"  dedup release --reason-code drift.other_document --partner 4098765000014:14 --dry-run",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.ArbitraryArgs),
@@ -79,30 +84,52 @@ func (r *releaseCommand) run(c *cobra.Command, places []string) error {
 }
 
 // matching lists the open drifts of a filter, oldest first.
-func (r *releaseCommand) matching(c *cobra.Command, q url.Values) (places []string, err error) {
+func (r *releaseCommand) matching(c *cobra.Command, q url.Values) ([]string, error) {
 	server, err := r.client(c, r.p)
 	if err != nil {
 		return nil, err
 	}
 	q.Set("status", "DRIFT")
 	q.Set("limit", strconv.Itoa(ledger.MaxPage))
+	var items []client.ReviewItem
 	for {
 		page, err := server.Review(c.Context(), q)
 		if err != nil {
 			return nil, err
 		}
-		for i := range page.Items {
-			places = append(places, page.Items[i].Place)
-		}
+		items = append(items, page.Items...)
 		switch {
 		case page.Next != nil:
 			q.Set("cursor", *page.Next)
-		case len(places) == 0:
+		case len(items) == 0:
 			return nil, checkReasonCode(c, r.filter.code)
 		default:
-			return places, nil
+			return oldestFirst(items), nil
 		}
 	}
+}
+
+// oldestFirst returns the places of items. A consumer may reject in any order, so rejected versions
+// take the order in which they were delivered.
+func oldestFirst(items []client.ReviewItem) (places []string) {
+	position := func(x *client.ReviewItem) (time.Time, int64) {
+		rejection := cmp.Or(x.Rejection, x.Repeats)
+		if rejection == nil {
+			return time.Time(x.SeenAt), 0
+		}
+		offset, _ := strconv.ParseInt(rejection.Offset, 10, 64)
+		return time.Time(rejection.DeliveredAt), offset
+	}
+	slices.SortStableFunc(items, func(a, b client.ReviewItem) int {
+		aTime, aOffset := position(&a)
+		bTime, bOffset := position(&b)
+		return cmp.Or(aTime.Compare(bTime), cmp.Compare(aOffset, bOffset))
+	})
+
+	for i := range items {
+		places = append(places, items[i].Place)
+	}
+	return places
 }
 
 func (r *releaseCommand) request(places []string, dry bool) resendCall {
@@ -146,6 +173,11 @@ func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
 		// A refusal is requested all the same, for the audit log. After an outage the record would pass unchecked.
 		return x.Problem.Status < http.StatusInternalServerError || x.Problem.Code == client.CodeActionUnavailable
 	}
+	if x.Caution != "" && r.filter.code != "" {
+		leaveOpen(x, "The item needs a decision of its own", "left open, because "+x.Caution+"; to send it, release it by its address")
+		return false
+	}
+
 	warning, warns := map[string]string{
 		client.BankChanged:   "the bank account or payee has changed, which may be invoice fraud; dedup diff shows it. Confirm it with the partner at a phone number that you already have",
 		client.BankUnchecked: "the bank account could not be checked; dedup diff says why",
@@ -156,12 +188,13 @@ func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
 	if c.PrintErrf("warning: %s: %s\n", x.Place, warning); r.accepts(c) {
 		return true
 	}
-	x.State, x.To, x.DedupID = "", "", ""
-	x.Problem = &client.Problem{
-		Status: http.StatusConflict, Code: client.CodeActionConflict, Title: "The bank account is not confirmed",
-		Detail: "not sent because of its bank account; once that is confirmed, release it with --account-confirmed",
-	}
+	leaveOpen(x, "The bank account is not confirmed", "not sent because of its bank account; once that is confirmed, release it with --account-confirmed")
 	return false
+}
+
+func leaveOpen(x *client.ResendResult, title, detail string) {
+	x.State, x.To, x.DedupID = "", "", ""
+	x.Problem = &client.Problem{Status: http.StatusConflict, Code: client.CodeActionConflict, Title: title, Detail: detail}
 }
 
 // accepts asks a person. A script that names its records has always sent them, and still does.

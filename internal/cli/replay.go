@@ -138,6 +138,8 @@ func (r *replayCommand) run(c *cobra.Command) error {
 		return fmt.Errorf("%d records could not be judged and were not sent", v.Counts.Unjudged)
 	case v.Counts.Outdated > 0:
 		return fmt.Errorf("%d records were not sent, because each would undo a later version: replay that version or a range with both, or add --again", v.Counts.Outdated)
+	case v.Counts.Rejected > 0:
+		return fmt.Errorf("%d rejected records were not sent; dedup review --reason-code drift.rejected lists those that still wait", v.Counts.Rejected)
 	case actions.PartlyExpired(v):
 		return errors.New("retention has deleted part of the range, so those records were not sent")
 	case v.Counts == client.ReplayCounts{} && v.Key == "":

@@ -24,7 +24,7 @@ type summaries struct {
 }
 
 func (s *summaries) of(ctx context.Context, x *client.ReviewItem) string {
-	if x.AfterRejection == "" {
+	if x.AfterRejection == "" || x.Rejected != "" {
 		return s.change(ctx, x)
 	}
 	return strings.TrimSuffix(s.change(ctx, x), ".") + ". Rejected before: " + x.AfterRejection

@@ -21,7 +21,9 @@ func recordTime(t *client.Time, from *client.Origin) string {
 
 func registrationRow(r *client.Registration) []string {
 	outcome := cmp.Or(map[string]string{"committed": "delivered", "never": "never delivered"}[r.Forwarded], "accepted")
-	if r.Rejected != "" {
+	if r.Rejection != nil && r.Rejection.SentAgain {
+		outcome = "sent again after a rejection: " + r.Rejected
+	} else if r.Rejected != "" {
 		outcome = "delivered, then rejected: " + r.Rejected
 	}
 	return []string{

@@ -98,7 +98,9 @@ select distinct s.scope from dedup_sighting s
 where s.origin_topic = any($1::text[]::uuid[]) and s.origin_partition = $2 and s.origin_offset = $3 and s.state is not null
 union
 select s.scope from dedup_sighting s
-where s.origin_client = $4 and s.origin_attempt = $5 and s.origin_client is not null and s.state is not null`
+where s.origin_client = $4 and s.origin_attempt = $5 and s.origin_client is not null and s.state is not null
+union
+select d.doc->>'scope' from dedup_rejections_at_1($1::text[]::uuid[], $2, $3, $4, $5) d`
 
 // scopesAt returns the caller's scopes at an address, or nil for unrestricted access.
 func (l *Ledger) scopesAt(ctx context.Context, d *ledger.Dismissal, topics []uuid.UUID) ([]string, error) {

@@ -66,16 +66,26 @@ func (l *Ledger) firstIDs(ctx context.Context, n *rowNames) ([]uuid.UUID, error)
 	return ids, nil
 }
 
-// nameReleased sets Entry.FactID for the corrections of documents that a release delivered first.
-func (l *Ledger) nameReleased(ctx context.Context, results []ledger.Result) error {
+// nameCorrections sets Entry.RepeatedID, and Entry.FactID for the documents that a release delivered first.
+func (l *Ledger) nameCorrections(ctx context.Context, regs []ledger.Registration, results []ledger.Result) error {
 	var names rowNames
 	var entries []*ledger.Entry
+	var repeats repeatLookup
 	for i := range results {
-		if e := &results[i].Entry; results[i].Drift == ledger.ReasonCorrection && e.Origin.Client == ledger.ReleaseClient {
+		if results[i].Drift != ledger.ReasonCorrection {
+			continue
+		}
+		e := &results[i].Entry
+		repeats.addCorrection(&regs[i], e, &e.RepeatedID)
+		if e.Origin.Client == ledger.ReleaseClient {
 			names.add(e.Scope, e.Key, &e.FirstSeenAt)
 			entries = append(entries, e)
 		}
 	}
+	if err := l.nameRepeated(ctx, &repeats); err != nil {
+		return err
+	}
+
 	ids, err := l.firstIDs(ctx, &names)
 	for i, id := range ids {
 		entries[i].FactID = id

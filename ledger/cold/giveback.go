@@ -17,14 +17,25 @@ const mayRejectSQL = `
 select exists (select from pg_stat_activity where datname = current_database() and application_name ~ '^dedup slot [0-9]+ rules'),
        cardinality(dedup_behind_1('{any}', '{both}')) > 0 is true`
 
-// A release that made a row of its own is also one of the row that held it, so newer rows come first.
-const deliveriesSQL = `
+// deliveryColumns are those of scanDelivery.
+const deliveryColumns = `
 select d.scope, d.key, d.first_seen_at, d.expires_at, d.payload_sha256, d.hash_mode, d.origin_gate, d.origin_topic,
        coalesce(d.origin_partition, 0), coalesce(d.origin_epoch, 0), coalesce(d.origin_offset, 0), coalesce(d.origin_attempt, ''),
        v.delivery, v.topic, coalesce(v.partition, 0), coalesce(v.epoch, 0), coalesce(v."offset", 0), coalesce(p.topic, v.topic::text, ''),
        v.rejected or d.closed_at is null and d.expires_at > now(),
-       case when v.released then exists (select from dedup_resend r where r.id = v.delivery::uuid and r.state = 'sent')
-            else ((p.w_epoch, p.w_offset) <= (v.epoch, v."offset")) is not true end
+       case when v.how = 'release' then not v.queued
+            else ((p.w_epoch, p.w_offset) <= (v.epoch, v."offset")) is not true end`
+
+const deliveriesOfRows = `
+cross join lateral (select d.* from dedup_ledger d
+                    where d.h = dedup_digest_1(m.scope, m.key) and d.first_seen_at = m.first
+                      and d.scope = m.scope and d.key = m.key and d.alias_of is null offset 0) d
+cross join lateral dedup_versions_1(m.scope, m.key, m.first) v
+left join dedup_position p on p.topic_id = v.topic and p.partition = v.partition`
+
+// A release that made a row of its own is also one of the row that held it, so newer rows come first.
+// A record's release follows its first delivery, even if a recovery has given that a later time.
+const deliveriesSQL = deliveryColumns + `
 from (select s.scope::text, k.* from dedup_scope s, lateral (
           select coalesce(d.alias_of, d.key)::text as key, d.first_seen_at as first from dedup_ledger d
           where d.h = dedup_digest_1(s.scope, $2) and d.scope = s.scope and d.key = $2
@@ -33,17 +44,17 @@ from (select s.scope::text, k.* from dedup_scope s, lateral (
       union
       select r.doc#>>'{document,scope}', jsonb_array_elements_text(r.doc#>'{document,keys}'), (r.doc->>'registeredAt')::timestamptz
       from dedup_resend r where r.id = $3 and split_part(r.doc->>'scope', ':', 1) = $1 and r.doc ? 'registeredAt'
-      order by 3 desc limit 20) m
-cross join lateral (select d.* from dedup_ledger d
-                    where d.h = dedup_digest_1(m.scope, m.key) and d.first_seen_at = m.first and d.scope = m.scope and d.key = m.key and d.alias_of is null offset 0) d
-cross join lateral dedup_deliveries_1(m.scope, m.key, m.first) v
-left join dedup_position p on p.topic_id = v.topic and p.partition = v.partition
-where v.released or v.topic is not null
-order by m.first desc, v.at desc`
+      union
+      select r.doc->>'scope', r.doc->>'rowKey', (r.doc->>'firstSeenAt')::timestamptz
+      from dedup_resend r where r.id = $3 and split_part(r.doc->>'scope', ':', 1) = $1 and r.doc ? 'repeats'
+      order by 3 desc limit 20) m` + deliveriesOfRows + `
+where v.gate = 1
+order by m.first desc, v.how = 'release' desc, v.at desc`
 
 const giveBackSQL = `
 select coalesce(g.action, 0), g.repeated, case when g.facts ? 'item' then coalesce((
-    select min(p.topic) || substr(g.facts->>'item', 37) from dedup_position p where p.topic_id::text = left(g.facts->>'item', 36)), 'api') else '' end
+    select min(p.topic) || substr(g.facts->>'item', 37) from dedup_position p where p.topic_id::text = left(g.facts->>'item', 36)), 'api') else '' end,
+    dedup_rejection_id_1($7, decode(g.facts->>'sha256', 'hex'))
 from dedup_give_back_1($1, $2, $3, $4, $5, $6, $7, $8, false) g`
 
 // delivery is a record that went to clean.
@@ -70,7 +81,19 @@ func (d *delivery) id() uuid.UUID {
 	if id, err := uuid.Parse(d.name); err == nil {
 		return id
 	}
+	if d.imported() {
+		return d.row.FirstID()
+	}
 	return d.raw.ID()
+}
+
+func (d *delivery) imported() bool { return d.topic == "" && uuid.Validate(d.name) != nil }
+
+func (d *delivery) place() string {
+	if d.imported() {
+		return "import"
+	}
+	return fmt.Sprintf("%s/%d/%d", d.topic, d.raw.Partition, d.raw.Offset)
 }
 
 func (d *delivery) matches(r *state.Rejection) bool {
@@ -82,16 +105,32 @@ func (d *delivery) matches(r *state.Rejection) bool {
 
 // GiveBack takes back one delivery, so that its version is wanted again.
 func (s ActionStore) GiveBack(ctx context.Context, r *state.Rejection) (*state.RejectionResult, error) {
-	d, err := s.findDelivery(ctx, r)
-	if err != nil {
-		return nil, err
+	find := s.findDelivery
+	if r.File != nil {
+		find = s.findFile
 	}
-	done := &state.RejectionResult{ID: d.id(), Place: fmt.Sprintf("%s/%d/%d", d.topic, d.raw.Partition, d.raw.Offset), Row: d.row}
+	d, err := find(ctx, r)
+	switch {
+	case err != nil:
+		return nil, err
+	case !d.live:
+		return nil, state.ErrWindowEnded
+	case !d.committed && r.ID == uuid.Nil: // whoever has the ID has read the record
+		return nil, ledger.ErrUncommitted
+	}
+
+	done := &state.RejectionResult{ID: d.id(), Place: d.place(), Row: d.row}
 	answer := s.pool.QueryRow(ctx, giveBackSQL, r.DryRun, r.Actor, r.Reason, d.row.Scope, d.row.Key, d.row.FirstSeenAt, d.name, done.Place)
-	if err := answer.Scan(&done.Action, &done.Repeated, &done.Item); err != nil {
+	var id uuid.UUID
+	if err := answer.Scan(&done.Action, &done.Repeated, &done.Item, &id); err != nil {
 		return nil, s.failed(ctx, "rejecting a delivery", err)
 	}
-	return done, nil
+	if d.imported() {
+		done.Place = ledger.RejectedImport + id.String()
+	}
+
+	const itemSQL = `select coalesce(item_state, '') from dedup_decision where id = $1`
+	return done, s.read(ctx, "looking up a rejection's item", itemSQL, []any{id}, &done.ItemState)
 }
 
 // MayGiveBack fails while an older filter runs, or PostgreSQL may lack deliveries.
@@ -118,10 +157,6 @@ func (s ActionStore) findDelivery(ctx context.Context, r *state.Rejection) (*del
 		return nil, ledger.ErrNotFound
 	case at < 0:
 		return nil, state.ErrNotDelivered
-	case !all[at].live:
-		return nil, state.ErrWindowEnded
-	case !all[at].committed && r.ID == uuid.Nil: // whoever has the ID has read the record
-		return nil, ledger.ErrUncommitted
 	default:
 		return &all[at], nil
 	}

@@ -51,7 +51,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 			if err := l.number(ctx, again); err != nil {
 				return nil, err
 			}
-			if err := l.nameReleased(ctx, out.Results); err != nil {
+			if err := l.nameCorrections(ctx, k.Registrations, out.Results); err != nil {
 				return nil, err
 			}
 			return out, nil

@@ -40,24 +40,19 @@ left join lateral (
     select coalesce(s.row_key, s.key) from dedup_sighting s where s.scope = x.scope and s.key = x.keys[1] and s.row_first_seen_at = x.first
     limit 1) m on true
 left join lateral (
-    (select s.seen_at as at, s.origin_offset as "offset", jsonb_build_object(
-         'raw', jsonb_build_object('topic', (select min(p.topic) from dedup_position p where p.topic_id = s.origin_topic),
-                                   'partition', s.origin_partition, 'offset', s.origin_offset),
-         'sha256', encode(s.payload_sha256, 'hex'), 'account', split_part(s.scope, ':', 1) || ':' || s.flow,
-         'keys', s.key || string_to_array(s.aliases, ' '), 'recordTime', s.record_time) as version
-     from dedup_sighting s
-     where coalesce(s.row_key, s.key) || ' ' || s.scope = m.key || ' ' || x.scope and s.seen_at >= x.first - interval '1 hour'
-       and s.reason = 'correction' and s.row_first_seen_at = x.first
-       and not exists (select from dedup_in_gap_1(s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset))
-     order by s.seen_at desc, s.origin_offset desc limit 1)
-    union all
-    select r.at, (d.doc#>>'{raw,offset}')::bigint, jsonb_build_object(
-        'raw', d.doc->'raw', 'sha256', d.doc->'sha256', 'account', coalesce(split_part(x.scope, ':', 1) || ':' || (d.doc#>>'{document,flow}'), x.scope),
-        'keys', r.keys, 'recordTime', (
-            select s.record_time from dedup_event_sent_1(d.doc) e, dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at limit 1))
-    from dedup_releases_1(x.scope, m.key, x.first) r join dedup_resend d using (id)
-    where d.doc ? 'versionOf' or not d.doc ? 'registeredAt' -- otherwise it is another document
-    order by 1 desc, 2 desc limit 1) v on true`
+    select jsonb_build_object(
+        'raw', coalesce(v.release->'raw', jsonb_build_object(
+            'topic', (select min(p.topic) from dedup_position p where p.topic_id = v.topic),
+            'partition', v.partition, 'offset', v."offset")),
+        'sha256', encode(v.payload, 'hex'), 'account', split_part(x.scope, ':', 1) || ':' || v.flow, 'keys', v.keys,
+        'recordTime', coalesce(v.record_time, (
+            select s.record_time from dedup_event_sent_1(v.release) e, dedup_sighting s
+            where s.ctid = e.place and s.seen_at = e.seen_at limit 1))) as version
+    from (select v.*, min(v.at) over (partition by v.topic, v.partition, v."offset") as first_at
+          from dedup_versions_1(x.scope, m.key, x.first) v) v
+    where v.how in ('correction', 'release') and not v.rejected and not v.other_message
+    order by case when v.release ? 'repeats' then v.first_at else v.at end desc, v."offset" desc
+    limit 1) v on true`
 
 // LastVersions returns the last delivered version of each record's document, or nil where the
 // first one is still current.

@@ -60,7 +60,7 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 	for i := range out.Called {
 		if c := &out.Called[i]; c.Reason == ledger.ReasonCorrection {
 			version := []ledger.Result{{Entry: c.Entry, Drift: c.Reason}}
-			if err := l.nameReleased(ctx, version); err != nil {
+			if err := l.nameCorrections(ctx, []ledger.Registration{calls[i].Registration}, version); err != nil {
 				return nil, err
 			}
 			c.Entry = version[0].Entry

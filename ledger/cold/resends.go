@@ -54,8 +54,17 @@ func (s ActionStore) Held(ctx context.Context, r *state.Resend, step string) (he
 		args["compared"], args["revised"] = d.Compared, d.Revised
 	}
 	err = s.run(ctx, "looking up deliveries", sql, args, &held)
-	if err == nil && step == state.StepSend && held.How == "" && held.Compare == nil {
-		held.VersionOf, err = s.versionOf(ctx, r)
+	if err != nil || step != state.StepSend || held.How != "" || held.Compare != nil {
+		return held, err
+	}
+
+	if r.Repeats != uuid.Nil { // the rejected record has named it
+		held.VersionOf = r.VersionOf
+		return held, nil
+	}
+	held.VersionOf, err = s.versionOf(ctx, r)
+	if err == nil && held.VersionOf == uuid.Nil {
+		held.VersionOf, err = s.repeatedBy(ctx, r, held.RowKey)
 	}
 	return held, err
 }

@@ -77,6 +77,14 @@ from (select count(*) = $8 as more from x) t, lateral (
     select count(*) filter (where not ` + sparedSQL + ` and ` + query.Queued + `) as queued, count(*) filter (where ` + sparedSQL + `) as spared
     from dedup_sighting d where not t.more and d.state = 'open' and ` + query.MatchesFilter + `) rest`
 
+// The same for the items of rejected deliveries.
+var dismissRejectionsSQL = `
+select count(*) filter (where done.state = 'dismissed'), count(*) filter (where done.state = 'queued')
+from (select r.id, r.doc->>'place' as place from dedup_decision r, dedup_rejection_item_1(r) d
+      where r.item_state = 'open' and ` + query.MatchesFilter + `
+      order by ` + query.Queued + `, r.id limit $8) x,
+     dedup_dismiss_rejection_1(x.id, false, $9, $10, x.place) done`
+
 // Dismiss closes up to review.MaxDismissed of the open items that match, except those that
 // are about to be sent, and other documents unless the filter names their reason.
 func (s ReviewStore) Dismiss(ctx context.Context, d *review.Dismissal) (*review.Dismissed, error) {
@@ -90,7 +98,19 @@ func (s ReviewStore) Dismiss(ctx context.Context, d *review.Dismissal) (*review.
 	}
 	done := &review.Dismissed{}
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		return conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why)...).Scan(&done.Count, &done.More, &done.Queued, &done.OtherDocuments)
+		err := conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why)...).Scan(&done.Count, &done.More, &done.Queued, &done.OtherDocuments)
+		if err != nil || done.More {
+			return err
+		}
+
+		var dismissed, queued int64
+		err = conn.QueryRow(sent, dismissRejectionsSQL, append(args, review.MaxDismissed-done.Count, d.Actor, d.Why)...).Scan(&dismissed, &queued)
+		done.Count += dismissed
+		done.Queued += queued
+		if done.Count == review.MaxDismissed {
+			*done = review.Dismissed{Count: done.Count, More: true}
+		}
+		return err
 	})
 	if err != nil {
 		return nil, l.failed(ctx, "dismissing by filter", err)

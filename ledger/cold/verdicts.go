@@ -119,6 +119,9 @@ func (s ActionStore) Verdicts(ctx context.Context, regs []ledger.Registration, s
 	if err != nil {
 		return nil, s.failed(ctx, "looking up verdicts", err)
 	}
+	if err := s.nameRepeated(ctx, &v.repeats); err != nil {
+		return nil, err
+	}
 	ids, err := s.firstIDs(ctx, &v.corrected)
 	for i, id := range ids {
 		v.found[v.corrections[i]].VersionOf = id
@@ -134,6 +137,7 @@ type verdictLookup struct {
 
 	corrections []int    // indexes of found
 	corrected   rowNames // their rows
+	repeats     repeatLookup
 }
 
 // passTombstones decides the committed tombstones that left no row or event: they went to
@@ -201,6 +205,8 @@ func (v *verdictLookup) lookUp(ctx context.Context, tx pgx.Tx, sql string) error
 		if f.Correction {
 			v.corrections = append(v.corrections, open[line-1])
 			v.corrected.add(scope, rowKey, new(f.FirstSeenAt))
+			row := &ledger.Entry{Scope: scope, Key: rowKey, FirstSeenAt: f.FirstSeenAt}
+			v.repeats.addCorrection(&v.regs[open[line-1]], row, &v.found[open[line-1]].RepeatedID)
 		}
 		return nil
 	})

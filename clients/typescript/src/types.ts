@@ -69,8 +69,8 @@ export type BatchResult =
   | { verdict: Verdict; problem?: undefined }
   | { verdict?: undefined; problem: Problem; attempt: string };
 
-/** Names a clean record by its headers `dedup-scope`, `dedup-key`, `dedup-id` and `dedup-replay-id`, or as topic/partition/offset. */
-export type RejectRequest = ({ scope: string; key: string; id: string; replayId?: string } | { place: string }) & { reason: string; dryRun?: boolean };
+/** Names a clean record by its headers `dedup-scope`, `dedup-key`, `dedup-id` and `dedup-replay-id`, as topic/partition/offset, or by its file's hash. */
+export type RejectRequest = ({ scope: string; key: string; id: string; replayId?: string } | { place: string } | { sha256: string; fileName?: string; tenant?: string }) & { reason: string; dryRun?: boolean };
 
 export interface Rejection {
   /** `open` after a dry run. */
@@ -84,6 +84,8 @@ export interface Rejection {
   key: string;
   /** A held copy that now awaits review. */
   item?: string;
+  /** The state of the delivery's own review item. */
+  itemState?: "open" | "held" | "repeated" | "replaced" | "dismissed";
   warning?: string;
 }
 

@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/hex"
 	"errors"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -16,6 +17,9 @@ type Rejection struct {
 	ReplayID    string    // its dedup-replay-id, if it has one
 	// Raw selects the last delivery of a raw record in place of ID. Its epoch is ignored.
 	Raw ledger.Origin
+	// File selects a delivery of Tenants by its payload's SHA-256. ID then only decides among several.
+	File    *[32]byte
+	Tenants ledger.Tenants
 
 	Actor, Reason string
 	DryRun        bool
@@ -23,12 +27,13 @@ type Rejection struct {
 
 // RejectionResult is what a Rejection has done. Repeating it returns the same result.
 type RejectionResult struct {
-	Action   int64 // in dedup_action; 0 after a first dry run
-	Repeated bool
-	ID       uuid.UUID    // the dedup-id of the delivery
-	Place    string       // its raw record
-	Item     string       // the raw record that got a review item, "api" for an API request, or ""
-	Row      ledger.Entry // with what its tombstone needs
+	Action    int64 // in dedup_action; 0 after a first dry run
+	Repeated  bool
+	ID        uuid.UUID    // the dedup-id of the delivery
+	Place     string       // its raw record
+	Item      string       // the raw record that got a review item, "api" for an API request, or ""
+	ItemState string       // of its own review item, as in ledger.Rejection
+	Row       ledger.Entry // with what its tombstone needs
 }
 
 // Errors of a Rejection, besides ledger.ErrNotFound, ledger.ErrUncommitted and ledger.ErrBehind.
@@ -36,7 +41,15 @@ var (
 	ErrNotDelivered = errors.New("the ledger knows the key, but no such delivery of it")
 	ErrWindowEnded  = errors.New("the key's window has ended, so its next copy is NEW anyway")
 	ErrOlderFilter  = errors.New("a filter of an older release is running, and would forget the rejection after a restore")
+	ErrNoSuchFile   = errors.New("no delivery has the file's content")
 )
+
+// SeveralDeliveriesError means that a file's content and name do not say which delivery it is.
+type SeveralDeliveriesError struct {
+	Places []string // newest first; nil if there are too many to list
+}
+
+func (*SeveralDeliveriesError) Error() string { return "several deliveries have the file's content" }
 
 // Rejected holds the facts of dedup_give_back_1.
 type Rejected struct {
@@ -52,11 +65,37 @@ type Rejected struct {
 	EqualBefore int64     `json:"equalBefore"`
 	Item        string    `json:"item,omitempty"`
 	Mode        string    `json:"mode,omitempty"`
+
+	// Release 0.7.0 wrote neither of these.
+	DeliveredAt time.Time `json:"deliveredAt,omitzero"`
+	Review      *Review   `json:"review,omitempty"` // nil if the rejection has no item of its own
+}
+
+// Review is what a rejection's review item shows of the delivered copy.
+type Review struct {
+	Epoch      int32     `json:"epoch"`
+	RecordTime time.Time `json:"recordTime,omitzero"`
+	ExpiresAt  time.Time `json:"expiresAt,omitzero"` // the end of its window
+	Name       string    `json:"name,omitempty"`
+	Envelope   string    `json:"envelope,omitempty"`
+}
+
+// RejectedRecord is the rejection of a Kafka record.
+type RejectedRecord struct {
+	Decision
+	Release *Resend `json:"release"` // if a release had delivered it
+}
+
+// Repeat makes r the release that sends the rejected delivery again.
+func (d *RejectedRecord) Repeat(r *Resend) {
+	r.Repeats = d.ID
+	r.Scope, r.RowKey, r.FirstSeenAt = d.Scope, d.Key, d.FirstSeenAt
+	r.RawTopicID, r.SHA256 = d.Rejected.Topic, d.Rejected.SHA256
 }
 
 // Valid reports whether PostgreSQL accepts the facts.
 func (r *Rejected) Valid() bool {
-	if r == nil {
+	if r == nil || len(r.Flow) > 40 {
 		return false
 	}
 	_, err := hex.DecodeString(r.SHA256 + r.Version)

@@ -71,6 +71,13 @@ type Resend struct {
 	// own, for which no equal delivery stands in.
 	EqualFile bool `json:"equalFile,omitempty"`
 
+	SameBody bool `json:"-"` // the copy was held as ledger.ReasonSameBody
+
+	// Repeats is the ID of the rejection whose delivery this release sends again. Held is then in clean.
+	Repeats uuid.UUID `json:"repeats,omitzero"`
+	Replay  string    `json:"replay,omitempty"` // the ID of the replay that has sent it, if one has
+	Caution string    `json:"-"`                // as client.ResendResult.Caution
+
 	// Only the topic is known before the record is sent.
 	To        Address   `json:"to"`
 	ToTopicID uuid.UUID `json:"toTopicId"`
@@ -129,6 +136,7 @@ type Held struct {
 	RegisteredAt time.Time     `json:"registeredAt"`
 	Compare      *Delivery     `json:"compare"` // if set, there is no answer until it is in Document.Compared
 	VersionOf    uuid.UUID     `json:"-"`       // only at StepSend
+	Caution      string        `json:"caution"` // see dedup_caution_1
 }
 
 // RawTopic is a raw topic in which the filter has decided an address.
@@ -230,4 +238,5 @@ type Verdict struct {
 	Account, Key           string
 	FirstSeenAt, ExpiresAt time.Time
 	VersionOf              uuid.UUID // the dedup-id that a correction named
+	RepeatedID             uuid.UUID // as in ledger.Entry
 }

@@ -112,7 +112,7 @@ func (p *page) describe(s *Source) {
 			addNew([]fact{{sender, review.Decoded(x.Sender)}})
 		}
 		why = cmp.Or(missing, why)
-		p.Facts = append(p.Facts, fact{"Account", strings.Trim(ledger.Tenant(s.Scope), "?")}, fact{"Channel", strings.Join(slices.Compact(slices.Sorted(slices.Values(p.flows))), ", ")})
+		p.Facts = append(p.Facts, fact{"Tenant", strings.Trim(ledger.Tenant(s.Scope), "?")}, fact{"Channel", strings.Join(slices.Compact(slices.Sorted(slices.Values(p.flows))), ", ")})
 	}
 	var unknown []string
 	if value(sender)+value(issuer)+value(seller)+value("Supplier") == "" {

@@ -26,8 +26,8 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 	default:
 		detail = explain.Delivery(r.Forwarded)
 	}
-	if r.Rejected != "" {
-		detail += " " + explain.GivenBack(r.Rejected)
+	if r.Rejection != nil {
+		detail += " " + explain.GivenBack(r.Rejection)
 	}
 	switch {
 	case r.ClosedBy == ledger.ClosedDoubled:

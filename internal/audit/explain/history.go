@@ -111,7 +111,7 @@ func Next(events []ledger.Event, now time.Time) string {
 func changeBack(events []ledger.Event, row *ledger.Found) string {
 	for i := range events {
 		x := events[i].Sighting
-		if x != nil && x.Rejected == "" && !RepeatsRejected(x) && x.RowFirstSeenAt.Equal(row.FirstSeenAt) && (ledger.IsCorrection(x.Verdict, x.Reason) || x.Verdict == ledger.Drift && !x.ReleasedAt.IsZero()) {
+		if x != nil && stands(x.Rejection) && !RepeatsRejected(x) && x.RowFirstSeenAt.Equal(row.FirstSeenAt) && (ledger.IsCorrection(x.Verdict, x.Reason) || x.Verdict == ledger.Drift && !x.ReleasedAt.IsZero()) {
 			return " A later version was delivered. If the first version comes again in a new envelope, it may be a change back, which is DRIFT."
 		}
 	}
@@ -150,8 +150,8 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 	if row.RetryCount > 0 {
 		text += fmt.Sprintf("; later copies so far: %d, of which DRIFT: %d", row.RetryCount, row.DriftCount)
 	}
-	if text += "."; row.Rejected != "" {
-		text += " " + GivenBack(row.Rejected)
+	if text += "."; row.Rejection != nil {
+		text += " " + GivenBack(row.Rejection)
 	}
 	return text + onlyObserved(row) + Came(row.Scope, row.Flow, row.SourceName) + stamp(&row.Origin, row.RecordTime)
 }

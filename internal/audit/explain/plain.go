@@ -18,8 +18,8 @@ import (
 // Fate says what became of a copy, or "" for a duplicate about which there is nothing to add.
 func Fate(x *ledger.Sighting) string {
 	switch outcome := x.Outcome(); {
-	case x.Rejected != "":
-		return GivenBack(x.Rejected)
+	case x.Rejection != nil:
+		return GivenBack(x.Rejection)
 	case outcome == client.OutcomeCorrection:
 		return "It needs no review. " + Delivery(x.Forwarded)
 	case outcome == client.OutcomeDuplicate && x.Reason == ledger.ReasonRepeated:
@@ -94,12 +94,14 @@ func (p *Report) Summary() string {
 	switch {
 	case x == nil && p.Row == nil:
 		return ""
-	case x == nil && p.Row.Rejected != "":
-		return "It was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + GivenBack(p.Row.Rejected)
+	case x == nil && p.Row.Rejection != nil:
+		return "It was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + GivenBack(p.Row.Rejection)
 	case x == nil && p.Row.Origin.Gate == ledger.IngressKafka:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded) + onlyObserved(p.Row)
 	case x == nil:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
+	case x.Origin.Client == ledger.RejectedImport:
+		return "Another system received this document, and it was imported. " + Fate(x)
 	case docalias.IsFile(x.Key) && x.Reason == ledger.ReasonOtherDocument:
 		return strings.TrimSpace("A file with the same transport ID, but other content, was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
 	case docalias.IsFile(x.Key) && (x.Verdict == ledger.Seen || x.Reason == ledger.ReasonEqualFile):
@@ -159,6 +161,9 @@ func ByChanges(advice string, x *ledger.Sighting, d *diff.Result) string {
 // ByDelivery advises from what a release would find.
 func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 	on := plainTime(held.DeliveredAt)
+	if held.How == "later" && x.Reason == ledger.ReasonLate {
+		return ByReason(x)
+	}
 	switch held.How {
 	case "":
 		if x.Reason == ledger.ReasonNotComparable {

@@ -11,13 +11,19 @@ import (
 )
 
 // GivenBack says that the consumer has rejected or withdrawn a delivery.
-func GivenBack(reason string) string { return "It was delivered, then rejected: " + sentence(reason) }
+func GivenBack(r *ledger.Rejection) string {
+	words := "It was delivered, then rejected: " + sentence(r.By.Reason)
+	if r.SentAgain {
+		words += " It was sent again afterwards."
+	}
+	return words
+}
 
 func sentence(reason string) string { return strings.TrimSuffix(reason, ".") + "." }
 
 // RepeatsRejected reports whether a DRIFT is no change, but a rejected version once more.
 func RepeatsRejected(x *ledger.Sighting) bool {
-	return x.Reason == ledger.ReasonRejected || x.Reason == ledger.ReasonCorrection && x.AfterRejection != ""
+	return x.Repeats != nil
 }
 
 type delivery struct {
@@ -30,9 +36,9 @@ type delivery struct {
 func deliveries(events []ledger.Event, first time.Time) (all []delivery) {
 	for _, e := range events {
 		if r, x := e.Row, e.Sighting; r != nil && r.FirstSeenAt.Equal(first) {
-			all = append(all, delivery{first, cmp.Or(r.CanonicalSHA256, r.PayloadSHA256), r.Rejected != ""})
+			all = append(all, delivery{first, cmp.Or(r.CanonicalSHA256, r.PayloadSHA256), !stands(r.Rejection)})
 		} else if x != nil && x.RowFirstSeenAt.Equal(first) && !x.DeliveredAt().IsZero() && x.Reason != ledger.ReasonOtherDocument {
-			d := delivery{x.DeliveredAt(), contentOf(x), x.Rejected != ""}
+			d := delivery{x.DeliveredAt(), contentOf(x), !stands(x.Rejection)}
 			if x.Verdict == ledger.Seen && len(all) > 0 { // its event has no canonical hash
 				d.content = all[0].content
 			}
@@ -60,9 +66,9 @@ func (in *Inspector) ByRejection(ctx context.Context, tenants ledger.Tenants, x 
 	}
 	facts = "The receiver rejected an earlier delivery: " + sentence(x.AfterRejection) + " "
 	events, _ := in.eventsSince(ctx, tenants, ledger.Key{Scope: x.Scope, Key: x.RowKey}, x.RowFirstSeenAt)
-	all, same := deliveries(events, x.RowFirstSeenAt), x.Reason == ledger.ReasonRejected
+	all, same := deliveries(events, x.RowFirstSeenAt), RepeatsRejected(x)
 	from := slices.IndexFunc(all, func(d delivery) bool { return d.rejected && (!same || d.content == contentOf(x)) })
-	if from < 0 || len(events) == ledger.MaxPage { // the history is incomplete
+	if from < 0 || len(events) >= mostEvents { // the history is incomplete
 		return facts, ""
 	}
 	for _, d := range slices.Backward(all[from:]) {

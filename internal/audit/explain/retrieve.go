@@ -22,7 +22,8 @@ type Arrival struct {
 	// OriginalAt is when the original of a duplicate was registered, or zero.
 	OriginalAt time.Time
 
-	document string // its own key, if another document has held it back
+	document      string // its own key, if another document has held it back
+	rejectedFirst bool   // it is a first copy that the consumer has rejected
 }
 
 // ArrivalOf returns nil for an audit event.
@@ -33,6 +34,7 @@ func ArrivalOf(e *ledger.Event) *Arrival {
 	case r != nil:
 		a.Arrival = records.Arrival{Topic: r.Topic, Origin: r.Origin, Verdict: ledger.New, DecidedAt: r.FirstSeenAt, RecordTime: r.RecordTime}
 		a.Key, a.SHA256, flow = ledger.Key{Scope: r.Scope, Key: cmp.Or(r.AliasOf, r.Key)}, r.PayloadSHA256, r.Flow
+		a.rejectedFirst = r.Rejection != nil
 	case x != nil:
 		a.Arrival = records.Arrival{Topic: x.Topic, Origin: x.Origin, Verdict: x.Verdict, Reason: x.Reason, DecidedAt: x.SeenAt, RecordTime: x.RecordTime}
 		a.Key, a.SHA256, flow = ledger.Key{Scope: x.Scope, Key: cmp.Or(x.RowKey, x.Key)}, x.PayloadSHA256, x.Flow
@@ -116,23 +118,48 @@ func identical(a *Arrival, events []ledger.Event) (copies []records.Arrival) {
 	return copies
 }
 
-// Predecessor returns the version that the receiver had when a duplicate was checked: the last
-// changed copy that was delivered before it, or else the row's own. It is nil without that row.
-func Predecessor(a *Arrival, events []ledger.Event) (last *ledger.Event) {
-	var delivered time.Time
+// Predecessor returns the version that a copy is compared with: the last one before it that was delivered
+// on its merits or released, and that the receiver has not rejected. If it has rejected them all, that
+// is a later release, or else the first version. It is nil without the copy's row.
+func Predecessor(a *Arrival, events []ledger.Event) *ledger.Event {
+	var first, before, after *ledger.Event
+	var beforeAt time.Time
+	passed := false // the copy's own event
 	for i := range events {
-		switch r, x := events[i].Row, events[i].Sighting; {
-		case r != nil && r.FirstSeenAt.Equal(a.OriginalAt) && last == nil:
-			last = &events[i]
-		case x == nil || a.Verdict != ledger.Drift || x.Verdict != ledger.Drift || !x.RowFirstSeenAt.Equal(a.OriginalAt):
+		e := &events[i]
+		switch x := e.Sighting; {
+		case e.Row != nil && e.Row.FirstSeenAt.Equal(a.OriginalAt) && first == nil:
+			first = e
+		case x == nil || a.Verdict != ledger.Drift || !x.RowFirstSeenAt.Equal(a.OriginalAt):
 		case x.Origin == a.Origin:
-			return last
-		case x.Reason == ledger.ReasonOtherDocument, x.Reason == ledger.ReasonEqualFile, x.Reason == ledger.ReasonAlias && review.DocumentNumbers(x.Matched) == nil: // no version of it
-		case x.PayloadSHA256 != a.SHA256 && !x.DeliveredAt().IsZero() && !x.DeliveredAt().After(a.DecidedAt) && !x.DeliveredAt().Before(delivered):
-			last, delivered = &events[i], x.DeliveredAt()
+			passed = true
+		case !isAcceptedVersion(x) || x.PayloadSHA256 == a.SHA256:
+		case passed || x.DeliveredAt().After(a.DecidedAt):
+			if !x.ReleasedAt.IsZero() {
+				after = e
+			}
+		case !x.DeliveredAt().Before(beforeAt):
+			before, beforeAt = e, x.DeliveredAt()
 		}
 	}
-	return last
+
+	if first != nil && !stands(first.Row.Rejection) {
+		return cmp.Or(before, after, first)
+	}
+	return cmp.Or(before, first)
+}
+
+// isAcceptedVersion leaves out what only observe mode has let through, because nobody has checked its account.
+func isAcceptedVersion(x *ledger.Sighting) bool {
+	switch {
+	case x.Verdict != ledger.Drift, x.DeliveredAt().IsZero(), !stands(x.Rejection):
+		return false
+	case x.Reason == ledger.ReasonOtherDocument, x.Reason == ledger.ReasonEqualFile:
+		return false
+	case x.Reason == ledger.ReasonAlias && review.DocumentNumbers(x.Matched) == nil:
+		return false
+	}
+	return x.Reason == ledger.ReasonCorrection || !x.ReleasedAt.IsZero()
 }
 
 // Original returns the payload of a duplicate's Predecessor, or of a released version of its own document.
@@ -147,6 +174,8 @@ func (in *Inspector) Original(ctx context.Context, tenants ledger.Tenants, dupli
 	switch {
 	case a == nil || a.SHA256 != duplicate.SHA256:
 		return nil, NotFoundError("The ledger has no entry for this record: it is not decided yet, or was only counted (sightings.keep_per_key).")
+	case a.rejectedFirst: // it is its own first version
+		return in.Retrieve(ctx, a, nil)
 	case a.OriginalAt.IsZero():
 		return nil, NotFoundError("This record is " + a.Verdict.String() + ", not a duplicate.")
 	}
@@ -155,7 +184,7 @@ func (in *Inspector) Original(ctx context.Context, tenants ledger.Tenants, dupli
 		return nil, err
 	}
 	for i := range events { // two versions were held as another document, and one has been released
-		if r := events[i].Row; r != nil && r.Origin.Client == ledger.ReleaseClient && r.PayloadSHA256 != a.SHA256 {
+		if r := events[i].Row; r != nil && r.Origin.Client == ledger.ReleaseClient && r.PayloadSHA256 != a.SHA256 && stands(r.Rejection) {
 			return in.Retrieve(ctx, ArrivalOf(&events[i]), events)
 		}
 	}
@@ -218,11 +247,24 @@ func (in *Inspector) eventsSince(ctx context.Context, tenants ledger.Tenants, ke
 	if key.Key == "" {
 		return nil, nil
 	}
-	history, err := in.Ledger.History(ctx, &ledger.HistoryQuery{
-		Tenants: tenants, Scope: key.Scope, Key: key.Key, Span: ledger.Span{Since: since}, Page: ledger.Page{Limit: ledger.MaxPage},
-	})
-	if err != nil {
-		return nil, err
+	events, _, err := WholeHistory(ctx, in.Ledger, ledger.HistoryQuery{Tenants: tenants, Scope: key.Scope, Key: key.Key, Span: ledger.Span{Since: since}})
+	return events, err
+}
+
+// mostEvents bounds the work for a key in a partner's loop.
+const mostEvents = 5 * ledger.MaxPage
+
+// WholeHistory reads the pages of a history, up to mostEvents.
+func WholeHistory(ctx context.Context, from Ledger, q ledger.HistoryQuery) (events []ledger.Event, complete bool, err error) {
+	q.Limit = ledger.MaxPage
+	for !complete && len(events) < mostEvents {
+		page, err := from.History(ctx, &q)
+		if err != nil {
+			return nil, false, err
+		}
+		events = append(events, page.Events...)
+		q.Cursor = page.Next
+		complete = page.Next == ""
 	}
-	return history.Events, nil
+	return events, complete, nil
 }

@@ -33,6 +33,7 @@ type Arrival struct {
 	Reason     string
 	DecidedAt  time.Time
 	RecordTime time.Time // zero if unknown
+	OwnOutput  bool      // the headers matter too, so no other record with its payload will do
 }
 
 // search is the state of one FindPayload.

@@ -146,6 +146,10 @@ func (p *partitionSearch) readBatches(ctx context.Context, from int64) (read fet
 			continue
 		}
 		same := out.PayloadSHA256 == p.sum && out.Scope.Tenant == p.want.Scope.Tenant
+		if p.want.OwnOutput {
+			order, known := p.compare(&out)
+			same = same && known && order == 0
+		}
 		if same && !out.Reference && sha256.Sum256(rec.Value) == p.sum {
 			p.found = p.info.copyOf(rec)
 			return read, nil

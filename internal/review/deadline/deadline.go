@@ -42,9 +42,22 @@ type group struct {
 	Count             int
 	Stamps            []time.Time // from which retention counts; the earliest 10,000
 	Indexes           []int       // of the caller's events
+	Rejected          bool        // they are rejected deliveries, which lie in clean
+	WindowEnds        []time.Time // of those, in the order of Stamps
 
 	kept    time.Duration
 	assumed bool
+}
+
+// deadline returns that of the ith item, or zero if it has none.
+func (g *group) deadline(i int) (at time.Time) {
+	if g.kept != forever {
+		at = g.Stamps[i].Add(g.kept)
+	}
+	if g.Rejected {
+		at = earlier(at, g.WindowEnds[i])
+	}
+	return at
 }
 
 // groupsSQL groups the events d of a subquery. $1: duplicates.payload_copies. An event's number
@@ -54,23 +67,41 @@ type group struct {
 func groupsSQL(events string) string {
 	return `
 select x.tenant, x.flow, coalesce((select p.topic::text from dedup_position p where p.topic_id = x.topic limit 1), ''),
-       x.invalid, x.only_in_raw, x.oldest, x.count, x.stamps[:10000], x.indexes
+       x.invalid, x.only_in_raw, x.oldest, x.count, x.stamps[:10000], x.indexes, x.rejected, x.window_ends[:10000]
 from (select split_part(d.scope, ':', 1) as tenant, d.flow::text, d.origin_topic as topic, d.status = 'INVALID' as invalid,
              coalesce(case when d.status = 'INVALID' then d.reason in ('` + topics.CodeRecordTooLarge + `', '` + topics.CodeOutputRejected + `')
                            when d.retry_number > $1::bigint and (d.reason = 'drift.rejected' or d.seen_at < (select min(tstamp) from dedup_migration where version_id = 76)) then (
                                select l.drift_count > $1 from dedup_ledger l
                                where l.h = dedup_digest_1(d.scope, coalesce(d.row_key, d.key)) and l.first_seen_at = d.row_first_seen_at limit 1) end, false) as only_in_raw,
-             min(d.seen_at) as oldest, count(*), array_agg(least(d.seen_at, d.record_time) order by d.n, least(d.seen_at, d.record_time)) as stamps,
+             d.window_end is not null as rejected,
+             array_agg(d.window_end order by d.n, d.stamp, d.window_end) filter (where d.window_end is not null) as window_ends,
+             min(d.seen_at) as oldest, count(*), array_agg(d.stamp order by d.n, d.stamp) as stamps,
              array_agg(d.n order by d.n) filter (where d.n is not null) as indexes
-      from (` + events + `) d group by 1, 2, 3, 4, 5) x`
+      from (` + events + `) d group by 1, 2, 3, 4, 5, 6) x`
 }
 
 const (
-	openEvents  = `select d.*, null::bigint as n from dedup_sighting d where d.state = 'open'`
+	heldColumns = `d.*, least(d.seen_at, d.record_time) as stamp, null::timestamptz as window_end`
+	// The same of the item d of the rejection r.
+	rejectedColumns = `d.*, least((r.doc#>>'{rejected,deliveredAt}')::timestamptz, d.record_time),
+        (r.doc#>>'{rejected,review,expiresAt}')::timestamptz`
+
+	openEvents = `
+    select ` + heldColumns + `, null::bigint as n from dedup_sighting d where d.state = 'open'
+    union all
+    select ` + rejectedColumns + `, null from dedup_decision r, dedup_rejection_item_1(r) d
+    where r.item_state = 'open'`
+
 	givenEvents = `
-    select d.*, e.n - 1 as n from unnest($2::uuid[], $3::integer[], $4::bigint[], $5::timestamptz[]) with ordinality e (topic, partition, "offset", at, n),
-    lateral (select d.* from dedup_sighting d
-             where d.origin_topic = e.topic and d.origin_partition = e.partition and d.origin_offset = e."offset" and d.state is not null offset 0) d
+    select d.*, e.n - 1 as n
+    from unnest($2::uuid[], $3::integer[], $4::bigint[], $5::timestamptz[], $6::text[], $7::text[])
+             with ordinality e (topic, partition, "offset", at, client, attempt, n),
+    lateral (select ` + heldColumns + ` from dedup_sighting d
+             where d.origin_topic = e.topic and d.origin_partition = e.partition and d.origin_offset = e."offset" and d.state is not null
+             union all
+             select ` + rejectedColumns + `
+             from dedup_rejections_at_1(array[e.topic], e.partition, e."offset", e.client, e.attempt) r, dedup_rejection_item_1(r) d
+             offset 0) d
     where d.seen_at = e.at and d.state = 'open'`
 )
 
@@ -128,6 +159,9 @@ func (c *Calculator) topicsOf(g *group, route *topics.Route) map[string]time.Dur
 	}
 	scope, _ := topics.ParseScope(g.Tenant + ":" + g.Flow) // zero if it was unreadable
 	create := &c.Config.Topics.Create
+	if g.Rejected {
+		return map[string]time.Duration{route.Clean: create.CleanRetention}
+	}
 	needs := map[string]time.Duration{route.Duplicates(scope): create.DuplicatesRetention}
 	if g.Invalid {
 		needs = map[string]time.Duration{route.DeadLetter(scope): create.DeadLetterRetention}
@@ -142,15 +176,17 @@ func (c *Calculator) topicsOf(g *group, route *topics.Route) map[string]time.Dur
 func (c *Calculator) Of(ctx context.Context, events []ledger.Sighting) (map[int]*client.Deadline, error) {
 	n := len(events)
 	ids, partitions, offsets, times := make([][16]byte, n), make([]int32, n), make([]int64, n), make([]time.Time, n)
+	clients, attempts := make([]string, n), make([]string, n)
 	for i := range events {
 		x := &events[i]
+		clients[i], attempts[i] = x.Origin.Client, x.Origin.Attempt
 		ids[i], partitions[i], offsets[i], times[i] = x.Origin.Topic, x.Origin.Partition, x.Origin.Offset, x.SeenAt
 	}
-	groups, err := c.groups(ctx, givenEvents, ids, partitions, offsets, times)
+	groups, err := c.groups(ctx, givenEvents, ids, partitions, offsets, times, clients, attempts)
 	all := map[int]*client.Deadline{}
 	for _, g := range groups {
-		for i := 0; i < len(g.Stamps) && g.kept != forever; i++ {
-			all[g.Indexes[i]] = &client.Deadline{At: client.Time(g.Stamps[i].Add(g.kept).UTC()), Assumed: g.assumed}
+		for i := 0; i < len(g.Stamps) && !g.deadline(i).IsZero(); i++ {
+			all[g.Indexes[i]] = &client.Deadline{At: client.Time(g.deadline(i).UTC()), Assumed: g.assumed}
 		}
 	}
 	return all, err
@@ -175,17 +211,18 @@ func (c *Calculator) Summarize(ctx context.Context, now time.Time) (*Summary, er
 	s := &Summary{Earliest: map[Queue]time.Time{}}
 	for _, g := range groups {
 		s.Open, s.Oldest, s.Assumed = s.Open+g.Count, earlier(s.Oldest, g.Oldest), s.Assumed || g.assumed
-		if g.kept == forever {
+		if g.deadline(0).IsZero() {
 			continue
 		}
 		q := Queue{g.Tenant, "drift"}
 		if g.Invalid {
 			q.Kind = "invalid"
 		}
-		s.Earliest[q] = earlier(s.Earliest[q], g.Stamps[0].Add(g.kept))
-		s.MoreOverdue = s.MoreOverdue || g.Count > len(g.Stamps) && !g.Stamps[len(g.Stamps)-1].Add(g.kept).After(now)
-		for _, stamp := range g.Stamps {
-			if at := stamp.Add(g.kept); at.After(now) {
+		s.MoreOverdue = s.MoreOverdue || g.Count > len(g.Stamps) && !g.deadline(len(g.Stamps)-1).After(now)
+		for i := range g.Stamps {
+			at := g.deadline(i)
+			s.Earliest[q] = earlier(s.Earliest[q], at)
+			if at.After(now) {
 				s.Next = earlier(s.Next, at)
 			} else {
 				s.Overdue++

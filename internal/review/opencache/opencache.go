@@ -9,9 +9,11 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// This reads only an index. The hour covers the rare item that changes and stays open.
+// This reads only an index of the events. The hour covers the rare item that changes and stays open.
 const versionSQL = `
-select concat_ws(' ', count(*), sum(timestamp_hash(seen_at at time zone 'UTC')), date_trunc('hour', now())) from dedup_sighting where state = 'open'`
+select concat_ws(' ', count(*), sum(timestamp_hash(seen_at at time zone 'UTC')), date_trunc('hour', now()),
+    (select sum(uuid_hash(id)) from dedup_decision where item_state = 'open'))
+from dedup_sighting where state = 'open'`
 
 // Querier is a pool or a transaction.
 type Querier interface {

@@ -24,10 +24,13 @@ as $$
     select s.seen_at, s.origin_offset, array[s.key, s.matched] || string_to_array((s.event).aliases, ' '),
            (s.event).document_kind, (s.event).envelope, (s.event).payload_sha256,
            case when s.status = 'SEEN' then o.version else coalesce((s.event).canonical_sha256, (s.event).payload_sha256) end,
-           case when (s.reason = 'correction' or s.state = 'released') and not exists (
-               select from public.dedup_rejections_1(p_scope, p_key, p_first) x
-               where case when s.reason = 'correction' then x.facts->>'delivery' = public.dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at)
-                          else x.version = coalesce((s.event).canonical_sha256, (s.event).payload_sha256) end) then s.seen_at end, null
+           case when s.reason = 'correction' then case when not exists (
+                    select from public.dedup_rejected_1(
+                        public.dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at),
+                        (s.event).payload_sha256)) then s.seen_at end
+                when s.state = 'released' and coalesce((s.event).canonical_sha256, (s.event).payload_sha256) not in (
+                    select x.version from public.dedup_rejections_1(p_scope, p_key, p_first) x) then s.seen_at
+           end, null
     from original o, public.dedup_row_events_1(p_scope, p_key, p_first) s
     union all
     select (select e.seen_at from public.dedup_event_sent_1(q.doc) e), (q.doc#>>'{raw,offset}')::bigint, r.keys,

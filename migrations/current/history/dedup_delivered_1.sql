@@ -1,5 +1,6 @@
--- Returns when a payload, or an equal one, has gone to clean for a message. This is the one answer to that
--- question. A record that is decided or queued counts, because a redelivery or the next sender sends it.
+-- Returns when a payload, or an equal one, has gone to clean for a message. It is dedup_versions_1 for one
+-- payload, and reads only that payload's events.
+-- A record that is decided or queued counts, because a redelivery or the next sender sends it.
 -- So does an import. The planner inlines it.
 --
 --   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at

@@ -15,14 +15,23 @@ declare
     v_earlier    record;
     v_row        dedup_ledger;
 begin
-    select bool_or((e.event).payload_sha256 = l.payload) as same_bytes,
-           max(e.origin_offset) filter (where e.seen_at = v_at) as "offset",
-           bool_or(e.reason = 'correction') as versions
-    into v_earlier
-    from dedup_row_events_1(l.scope, v_key, v.row_first) e;
-    if not p_is_version and v_earlier.same_bytes then
+    if not p_is_version and exists (
+        select from (select s.* from dedup_sighting s
+                     where substr(s.payload_sha256, 1, 7) = substr(l.payload, 1, 7) offset 0) s
+        where s.payload_sha256 = l.payload
+          and (s.scope, coalesce(s.row_key, s.key), s.row_first_seen_at) = (l.scope, v_key, v.row_first))
+    then
         return;
     end if;
+
+    -- Only the order among versions matters. A document can have thousands of resends, which are not read.
+    select max(s.origin_offset) filter (where s.seen_at = v_at) as "offset", count(*) > 0 as versions
+    into v_earlier
+    from (select s.* from dedup_sighting s -- by the index dedup_sighting_version
+          where coalesce(s.row_key, s.key) || ' ' || s.scope = v_key || ' ' || l.scope and s.reason = 'correction'
+            and (s.seen_at > v_at or s.seen_at = v_at)
+          offset 0) s
+    where s.row_first_seen_at = v.row_first;
 
     -- One folder had an order's change, and this one has the earlier order. The row's own payload
     -- becomes the version after it, because that is the one that the consumer has.

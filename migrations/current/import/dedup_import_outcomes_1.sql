@@ -47,14 +47,16 @@ begin
         continue when v.status = 'DRIFT' and exists (
             select from dedup_rejections_1(this.scope, stored.key, v.row_first) x where x.version = v_hash);
 
-        if v.hit = 0 or latest[v.head] is not null then
+        if v.hit = 0 or latest[v.head] is not null or v.status = 'SEEN' and cardinality(listed) = 0 then
             select p_lines[coalesce(latest[v.head], v.head)].payload, null::bytea as version, null::text as kind
             into previous;
         else
             select a.payload, a.version, a.kind into previous
-            from dedup_arrivals_1(this.scope, stored.key, v.row_first) a
-            where (a.delivered_at, a."offset") <= (greatest(this.record_time, v.row_first), this."offset")
-            order by a.delivered_at desc, a."offset" desc
+            from dedup_versions_1(this.scope, stored.key, v.row_first) a
+            where not a.rejected
+              and (a.how = 'original' or stored.client = 'release' and a.payload = stored.payload
+                   or (a.at, a."offset") <= (greatest(this.record_time, v.row_first), this."offset"))
+            order by a.how = 'original', a.at desc, a."offset" desc
             limit 1;
         end if;
 
@@ -68,8 +70,8 @@ begin
             v.reason := 'hash.' || this.mode;
         elsif v.reason = 'hash.' || this.mode and this.record_time < v.row_first and latest[v.head] is null
               and this.kind in ('original', 'shipment', 'blanket', 'release')
-              and not exists (select from dedup_arrivals_1(this.scope, stored.key, v.row_first) a
-                              where a.delivered_at is not null
+              and not exists (select from dedup_versions_1(this.scope, stored.key, v.row_first) a
+                              where not a.rejected
                                 and coalesce(a.kind, 'original') in ('original', 'shipment', this.kind))
         then -- it came before the replacement or cancellation that made the row
             v.reason := 'correction';

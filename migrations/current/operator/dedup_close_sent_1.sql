@@ -44,6 +44,10 @@ begin
         end if;
         update dedup_resend q set reviewed = true, doc = case when v_release then q.doc || jsonb_build_object('rowKey', v_key) else q.doc end
         where q.id = r.id;
+
+        if v_release then
+            perform dedup_follow_up_1(r.doc->>'scope', v_key, (r.doc->>'firstSeenAt')::timestamptz);
+        end if;
     end loop;
     return v_count;
 end

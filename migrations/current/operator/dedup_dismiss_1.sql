@@ -1,4 +1,4 @@
--- Dismisses an open DRIFT, dead letter or gap and writes the audit event. Nothing is
+-- Dismisses an open DRIFT, rejected delivery, dead letter or gap and writes the audit event. Nothing is
 -- produced to Kafka. A repeated call waits for the first and gives the same result.
 --
 --   p_dry                       only look
@@ -36,11 +36,31 @@ declare
     v_from   bigint;
     v_to     bigint;
     v_gaps   bigint[];
+    v_item   uuid;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
         raise exception 'dedup_dismiss_1 works under read committed only, not %', current_setting('transaction_isolation')
             using errcode = 'DL001';
     end if;
+
+    select d.id into v_item
+    from dedup_rejections_at_1(p_topics, p_partition, p_offset, p_client, p_attempt) d
+    where d.item_state in ('open', 'dismissed') and (p_scopes is null or d.doc->>'scope' = any(p_scopes))
+    order by d.item_state = 'open' desc
+    limit 1;
+    if found then
+        perform from dedup_position p
+        where p.topic_id = any(p_topics) and p.partition = p_partition and p.d_offset > p_offset
+        having count(*) > 1;
+        if found then
+            state := 'ambiguous';
+        else
+            select * into state, action, what, scope, key
+            from dedup_dismiss_rejection_1(v_item, p_dry, p_actor, p_reason, p_place);
+        end if;
+        return;
+    end if;
+
     -- A concurrent call waits for these row locks and then sees the result.
     if p_attempt is null then
         select count(*), count(*) filter (where x.state = 'open'), count(distinct x.origin_topic),

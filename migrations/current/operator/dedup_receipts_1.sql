@@ -44,6 +44,8 @@ begin
                                    'to', concat_ws('/', v_doc#>>'{to,topic}', v_doc#>>'{to,partition}', v_doc#>>'{to,offset}')))
         returning id into v_action;
         update dedup_resend r set action = v_action where r.id = (v_doc->>'id')::uuid;
+        continue when v_doc ? 'replay'; -- it is counted below
+
         -- A receipt of an older release has no account.
         insert into dedup_handled (scope, hour, kind, count)
         values (coalesce(v_doc->>'account', split_part(v_doc->>'scope', ':', 1) || ':' || (v_doc#>>'{document,flow}'), nullif(v_doc->>'scope', ''), '?:?'),

@@ -32,6 +32,10 @@ begin
         perform dedup_lock_scopes_1(dedup_gate_any_1(), array_agg(x.scope order by x.scope), null, array_agg(0))
         from (select distinct s collate "C" as scope from unnest(array[v_scope, p_doc#>>'{document,scope}']) s where s is not null) x;
     end if;
+    if p_doc ? 'repeats' then
+        return dedup_send_again_1(p_doc, p_step, v_queued);
+    end if;
+
     if p_step = 'send' then
         perform from dedup_sighting s, dedup_event_sent_1(p_doc) x where s.ctid = x.place and s.seen_at = x.seen_at for share of s;
     end if;
@@ -46,6 +50,9 @@ begin
         select coalesce(l.alias_of, l.key) from dedup_ledger l
         where l.ctid = any(dedup_places_1(v_scope, v_matched, v_first, null)) and l.first_seen_at = v_first limit 1), v_matched);
     v_held := v_held || jsonb_build_object('rowKey', v_row_key);
+    if e.reason = 'drift.rejected' then
+        v_held := v_held || jsonb_build_object('caution', dedup_caution_1(p_doc, v_row_key));
+    end if;
     if p_doc ? 'equalFile' then -- a message of its own, whatever else was delivered
         return v_held;
     end if;
@@ -75,7 +82,7 @@ begin
            and substring(x.raw from '/(\d{1,18})$')::bigint > (p_doc#>>'{raw,offset}')::bigint and x.how = 'correction'
            and split_part(x.raw, '/', 2) = p_doc#>>'{raw,partition}')
       and case when e.state = 'open' and p_doc#>'{document,observed}' is not null then not exists ( -- as in dedup_only_observed_1
-              select from dedup_deliveries_1(m.scope, m.key, m.first) v where v.delivery = x.raw and p_doc#>'{document,observed}' ? v.flow) else true end
+              select from dedup_versions_1(m.scope, m.key, m.first) v where v.delivery = x.raw and p_doc#>'{document,observed}' ? v.flow) else true end
       and (x.unread or x.equal is not false) and not p_doc ? 'again'
     order by case when x.unread then 2 when x.equal then 1 else 3 end, x.queued, x.at desc limit 1;
     if d.unread then

@@ -36,17 +36,27 @@ begin
         select h.* from history h
         where coalesce((h.seen_at, h."offset") > (p_seen_at, v_offset), ((h.release).doc->'raw') - 'offset' = (p_doc->'raw') - 'offset' and h."offset" > v_offset)
           and exists (select from unnest(h.keys) own, unnest(v_names) k where dedup_same_document_1(own, k))
+    ), last_return as materialized (
+        select l.* from later l where l.version = v_version and l.new_envelope
+        order by l.seen_at desc nulls last, l."offset" desc limit 1
     )
     select 'later', coalesce(x.delivered_at, x.seen_at) from later x
     where (x.delivered_at is not null or x.version_delivered and x.new_envelope)
       and not exists ( -- the partner has returned to this copy since, and no newer item stands for that
-          select from later again
-          where again.version = v_version and again.new_envelope and (again.seen_at, again."offset") >= (x.seen_at, x."offset")
+          select from last_return again
+          where (again.seen_at, again."offset") >= (x.seen_at, x."offset")
             and (x.delivered_at is null or not again.version_delivered))
+    union all
+    select 'later', v.at -- the newer version has overtaken the copy
+    from dedup_event_sent_1(p_doc) e,
+         lateral (select s.record_time from dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at) s,
+         dedup_versions_1(v_scope, p_key, e.row_first_seen_at) v
+    where e.reason = 'drift.late' and not v.rejected and not v.other_message and v.version <> v_version
+      and coalesce(v.record_time, v.at) > s.record_time
     union all
     select 'later', a.at -- in a row that other rules gave the document
     from jsonb_array_elements(p_doc#>'{document,elsewhere}') o, dedup_rows_since_1(o->>'scope', o->>'key', p_doc) d,
-         lateral (select * from dedup_deliveries_1(d.scope, d.key, d.first_seen_at) offset 0) a
+         lateral (select * from dedup_versions_1(d.scope, d.key, d.first_seen_at) offset 0) a
     where d.closed_at is null and not a.rejected
       and case when (a.topic::text, a.partition::text) = (p_doc->>'rawTopicId', p_doc#>>'{raw,partition}') then a."offset" > v_offset
                else a.at > least(p_seen_at, ( -- a recovered event has the time of its recovery
@@ -57,7 +67,7 @@ begin
     from unnest(v_documents) k, dedup_rows_since_1(case when v_own_key then p_doc#>>'{document,scope}' else v_scope end, k, p_doc) d
     where d.closed_at is null and d.expires_at > now() and (coalesce(d.alias_of, d.key) <> p_key and k is distinct from p_doc->>'matched'
           or exists (select from dedup_rejections_1(v_scope, p_key, v_first)) and d.first_seen_at > v_first -- it has followed a withdrawal
-             and exists (select from dedup_deliveries_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) v where not v.rejected))
+             and exists (select from dedup_versions_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) v where not v.rejected))
       and d.payload_sha256 <> decode(p_doc->>'sha256', 'hex')
       and not exists (select from dedup_rows_since_1(v_scope, k, p_doc) o where o.first_seen_at = v_first and o.alias_of = p_key)
     union all

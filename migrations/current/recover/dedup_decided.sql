@@ -13,6 +13,9 @@ begin
         insert into dedup_handled (scope, hour, kind, count)
         values (split_part(new.scope, ':', 1) || ':' || (new.detail#>>'{rejected,flow}'), date_trunc('hour', new.at, 'UTC'), 'rejected', 1);
     end if;
+    if new.kind = 'reject' and new.detail ? 'rejected' then
+        perform dedup_open_item_1(new);
+    end if;
     if new.kind in ('tenant.erase', 'tenant.reinstate') then
         -- Their receipts can arrive in either order.
         update dedup_decision d set doc = null, written_to = '', erase_table = null, erase_page = 0
@@ -22,7 +25,7 @@ begin
     end if;
     if new.kind = 'tenant.erase' and new.detail->>'state' = 'done' and not dedup_reinstated_1(new.place, new.at) then
         -- These receipts name the tenant's keys, and its erasure makes them needless.
-        update dedup_decision d set doc = null, written_to = ''
+        update dedup_decision d set doc = null, written_to = '', item_state = null
         where d.kind in ('reopen', 'reject') and split_part(d.doc->>'scope', ':', 1) = new.place and (d.doc->>'at')::timestamptz <= new.at;
     end if;
     return null;

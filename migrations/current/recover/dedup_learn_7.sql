@@ -157,6 +157,12 @@ begin
           where s.seen_at = v_now and (s.origin_topic, s.origin_partition) is not distinct from (p_topic, p_partition)
             and (s.status = 'DRIFT' or dedup_numbered_1(s.key))) x;
 
+    perform dedup_follow_up_1(x.scope, x.key, x.first)
+    from (select distinct d.doc->>'scope' as scope, d.doc->>'key' as key, (d.doc->>'firstSeenAt')::timestamptz as first
+          from dedup_decision d
+          where d.item_state = 'open'
+            and ((d.doc->>'firstSeenAt')::timestamptz in (select unnest(l_first))) is true) x;
+
     perform dedup_close_items_1(v_in_clean, p_verdicts => null);
 
     insert into dedup_gap (found_at, topic_id, partition, from_epoch, from_offset, to_epoch, to_offset, kind)

@@ -14,6 +14,10 @@ declare
     v_from    timestamptz;
     v_item    record;
 begin
+    if exists (select from dedup_decision d where d.item_state = 'open') then
+        perform dedup_follow_up_chunk_1(p_lines, p_verdicts);
+    end if;
+
     if not exists (select from dedup_waiting) then
         return;
     end if;

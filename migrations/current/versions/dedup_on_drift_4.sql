@@ -79,6 +79,12 @@ begin
             decision := 'drift.late';
         end if;
 
+        -- Would holding it leave the consumer without any version?
+        if verdict.hit = any(rejected_rows) and not gone.delivered and decision is distinct from 'correction'
+           and dedup_ask_again_1(p_gate, this, verdict, facts, pending, decision) then
+            decision := 'drift.rejected';
+        end if;
+
         p_verdicts[facts.nth].status := 'DRIFT';
         p_verdicts[facts.nth].reason := decision;
         if decision is distinct from 'drift.repeated' then

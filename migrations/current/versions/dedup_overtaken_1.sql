@@ -1,6 +1,6 @@
 -- Says whether a change's record is over five minutes older than that of the last delivered version, on another
--- partition. Missing and future times, imports and API calls say nothing. An original may have passed behind
--- its changes, so it hides no earlier delivery.
+-- partition or through the API, where the time of the request counts. Missing and future times and imports say nothing.
+-- An original may have passed behind its changes, so it hides no earlier delivery.
 --
 --   p_place  of the document's stored row, if it has one
 --   p_last   see dedup_reverts_1
@@ -26,12 +26,12 @@ begin
 
         if n is not null then
             select p_lines[n].record_time, clock_timestamp() as seen_at, p_lines[n].topic, p_lines[n].partition,
-                   p_lines[n].kind
+                   p_lines[n].kind, dedup_gate_kafka_1() as gate
             into delivered;
         elsif source = 'chunk' or v.hit = 0 then
             continue;
         elsif source = 'event' then
-            select s.record_time, e.seen_at, e.topic, e.partition, s.document_kind as kind
+            select s.record_time, e.seen_at, e.topic, e.partition, s.document_kind as kind, e.gate
             into delivered
             from dedup_last_delivery_1(l.scope, v_key, v.row_first, coalesce(v.matched, l.key)) x,
                  dedup_equal_drifts_2(l.scope, v_key, v.row_first, x.payload, null, null) e,
@@ -42,10 +42,14 @@ begin
             continue when not found;
         else
             select r.record_time, r.first_seen_at as seen_at, r.origin_topic as topic, r.origin_partition as partition,
-                   r.document_kind as kind
+                   r.document_kind as kind, r.origin_gate as gate
             into delivered
             from dedup_ledger r
             where r.ctid = p_place and r.first_seen_at = v.row_first;
+        end if;
+
+        if delivered.gate = dedup_gate_api_1() and delivered.seen_at > l.record_time + c_skew then
+            return true;
         end if;
 
         if delivered.record_time > l.record_time + c_skew

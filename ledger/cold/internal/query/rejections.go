@@ -7,62 +7,106 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/ledger"
 )
 
+// RejectionItems selects the open items of rejected deliveries, with the columns of dedup_sighting.
+const RejectionItems = `select i.* from dedup_decision r, dedup_rejection_item_1(r) i where r.item_state = 'open'`
+
+// Queue takes the place of dedup_sighting in the statements that list or count open items.
+const Queue = `(select * from dedup_sighting union all ` + RejectionItems + `)`
+
 // $1, $2: scopes and keys. dedup_give_back_1 describes the facts.
 const rejectionsSQL = `
-select a.scope, a.reason, (a.detail->>'firstSeenAt')::timestamptz, a.key, a.at, decode(f.sha256, 'hex'), decode(f.version, 'hex'), f.released,
-       coalesce(f.topic, ''), coalesce(f.partition, 0), coalesce(f."offset", 0),
-       case when f.topic is null and not f.released then (split_part(f.delivery, '/', 1)::numeric * 1e6)::bigint else 0 end
+select dedup_rejection_id_1(f.delivery, decode(f.sha256, 'hex')), a.actor, a.reason, a.at,
+       coalesce(f."deliveredAt", a.at), coalesce(f."offset", 0),
+       coalesce((select d.item_state from dedup_decision d
+                 where d.id = dedup_rejection_id_1(f.delivery, decode(f.sha256, 'hex'))), ''),
+       a.scope, a.key, (a.detail->>'firstSeenAt')::timestamptz, decode(f.sha256, 'hex'), decode(f.version, 'hex'),
+       f.topic, coalesce(f.partition, 0), f.delivery ~ '^[0-9a-f-]{36}$',
+       case when f.topic is null and not f.released
+            then (split_part(f.delivery, '/', 1)::numeric * 1e6)::bigint else 0 end
 from (select distinct * from unnest($1::text[], $2::text[]) k (scope, key)) k,
-     lateral (select a.* from dedup_action a where a.scope = k.scope and a.key = k.key and a.kind = 'reject' and a.detail ? 'rejected' offset 0) a,
-     jsonb_to_record(a.detail->'rejected') f (delivery text, sha256 text, version text, released boolean, topic text, partition integer, "offset" bigint)
+     lateral (select a.* from dedup_action a
+              where a.scope = k.scope and a.key = k.key and a.kind = 'reject' and a.detail ? 'rejected' offset 0) a,
+     jsonb_to_record(a.detail->'rejected') f (
+         delivery text, sha256 text, version text, released boolean, topic uuid, partition integer, "offset" bigint,
+         "deliveredAt" timestamptz)
 order by a.at`
+
+// The raw records of some rows that the consumer has.
+const standingSQL = `
+select v.topic, v.partition, v."offset"
+from (select distinct * from unnest($1::text[], $2::text[], $3::timestamptz[]) m (scope, key, first)) m,
+     dedup_versions_1(m.scope, m.key, m.first) v
+where not v.rejected and not v.queued and v.topic is not null`
+
+type rawRecord struct {
+	Topic     uuid.UUID
+	Partition int32
+	Offset    int64
+}
 
 // rejection is a delivery that its consumer has given back.
 type rejection struct {
-	Scope, Reason    string
-	First            time.Time // of its row
-	Key              string
-	At               time.Time
-	Payload, Version []byte
-	Released         bool
-	Topic            string
-	Partition        int32
-	Offset           int64
-	Requested        int64 // of an API request, in Unix microseconds
+	ledger.Rejection
+	scope, key       string
+	first            time.Time // of its row
+	payload, version []byte
+	raw              rawRecord
+	release          bool
+	registered       int64 // when an API request or import was, in Unix microseconds
+}
+
+func readRejection(row pgx.CollectableRow) (*rejection, error) {
+	var r rejection
+	var topic uuid.NullUUID
+	err := row.Scan(&r.ID, &r.By.Actor, &r.By.Reason, &r.By.At, &r.DeliveredAt, &r.Offset, &r.Item,
+		&r.scope, &r.key, &r.first, &r.payload, &r.version, &topic, &r.raw.Partition, &r.release, &r.registered)
+	r.raw.Topic, r.raw.Offset = topic.UUID, r.Offset
+	return &r, err
 }
 
 // names reports whether the rejected delivery is a given copy.
 func (r *rejection) names(o *ledger.Origin, at time.Time, payload [32]byte) bool {
 	switch {
-	case !slices.Equal(r.Payload, payload[:]):
+	case !slices.Equal(r.payload, payload[:]):
 		return false
 	case o.Gate == ledger.IngressKafka:
-		return r.Topic == o.Topic.String() && r.Partition == o.Partition && r.Offset == o.Offset
-	case o.Gate == ledger.IngressAPI:
-		return r.Requested == at.UnixMicro()
+		return r.raw == rawRecord{uuid.UUID(o.Topic), o.Partition, o.Offset}
+	case o.Gate == ledger.IngressImport && o.Client == ledger.ReleaseClient:
+		return r.release && r.first.Equal(at)
 	}
-	return r.Released && o.Client == ledger.ReleaseClient && r.First.Equal(at)
+	return r.registered == at.UnixMicro()
 }
 
-// concerns reports whether a rejection explains a DRIFT, or matters for its review.
-func (r *rejection) concerns(x *ledger.Sighting) bool {
+// mark notes on an event that it was rejected, or that the rejection explains it or matters for its review.
+func (r *rejection) mark(x *ledger.Sighting) {
 	content := cmp.Or(x.CanonicalSHA256, x.PayloadSHA256)
-	equal, ofRow := slices.Equal(r.Version, content[:]) || slices.Equal(r.Payload, x.PayloadSHA256[:]), r.Key == x.RowKey && r.First.Equal(x.RowFirstSeenAt)
-	switch x.Reason {
-	case ledger.ReasonRejected:
-		return equal
-	case ledger.ReasonCorrection:
-		return equal && ofRow && r.At.Before(x.SeenAt)
+	equal := slices.Equal(r.version, content[:]) || slices.Equal(r.payload, x.PayloadSHA256[:])
+	ofRow := r.key == x.RowKey && r.first.Equal(x.RowFirstSeenAt)
+	isItem := equal && x.Reason == ledger.ReasonRejected && x.SeenAt.Equal(r.By.At)
+
+	if isItem || !x.DeliveredAt().IsZero() && r.names(&x.Origin, x.SeenAt, x.PayloadSHA256) {
+		x.Rejected = r.By.Reason
+		x.Rejection = &r.Rejection
+		return
 	}
-	return ofRow && x.State != "" && x.Reason != ledger.ReasonOtherDocument
+
+	repeats := equal && (x.Reason == ledger.ReasonRejected || x.Reason == ledger.ReasonCorrection && ofRow && r.By.At.Before(x.SeenAt))
+	switch {
+	case repeats:
+		x.AfterRejection = r.By.Reason
+		x.Repeats = &r.Rejection
+	case x.Repeats == nil && ofRow && x.State != "" && x.Reason != ledger.ReasonOtherDocument:
+		x.AfterRejection = r.By.Reason
+	}
 }
 
-// markRejected adds the reasons of rejections to rows and events.
+// markRejected adds the rejections to rows and events.
 func markRejected(ctx context.Context, q snapshot, rows []*ledger.Found, events []*ledger.Sighting) error {
 	var scopes, keys []string
 	for _, f := range rows {
@@ -76,22 +120,37 @@ func markRejected(ctx context.Context, q snapshot, rows []*ledger.Found, events 
 	if len(keys) == 0 {
 		return nil
 	}
-	all, err := collect(ctx, q, pgx.RowToAddrOfStructByPos[rejection], rejectionsSQL, scopes, keys)
+
+	all, err := collect(ctx, q, readRejection, rejectionsSQL, scopes, keys)
+	if err != nil || len(all) == 0 {
+		return err
+	}
 	for _, r := range all {
 		for _, f := range rows {
-			if r.Scope == f.Scope && r.names(&f.Origin, f.FirstSeenAt, f.PayloadSHA256) {
-				f.Rejected = r.Reason
+			if r.scope == f.Scope && r.names(&f.Origin, f.FirstSeenAt, f.PayloadSHA256) {
+				f.Rejected = r.By.Reason
+				f.Rejection = &r.Rejection
 			}
 		}
 		for _, x := range events {
-			switch {
-			case r.Scope != x.Scope:
-			case !x.DeliveredAt().IsZero() && r.names(&x.Origin, x.SeenAt, x.PayloadSHA256):
-				x.Rejected = r.Reason
-			case r.concerns(x):
-				x.AfterRejection = r.Reason
+			if r.scope == x.Scope {
+				r.mark(x)
 			}
 		}
+	}
+	return markSentAgain(ctx, q, all)
+}
+
+func markSentAgain(ctx context.Context, q snapshot, all []*rejection) error {
+	var scopes, keys []string
+	var firsts []time.Time
+	for _, r := range all {
+		scopes, keys, firsts = append(scopes, r.scope), append(keys, r.key), append(firsts, r.first)
+	}
+
+	standing, err := collect(ctx, q, pgx.RowToStructByPos[rawRecord], standingSQL, scopes, keys, firsts)
+	for _, r := range all {
+		r.SentAgain = slices.Contains(standing, r.raw)
 	}
 	return err
 }

@@ -68,7 +68,10 @@ func filterArgs(ctx context.Context, s snapshot, f *review.Filter, since, until 
 	return []any{since, until, names, OrNull(f.Flow), status, OrNull(f.Reason), OrNull(f.Partner)}, err
 }
 
-const oldestItemSQL = `select greatest($1, coalesce(min(o.seen_at), $2)) from unnest($3::text[]) t(name),
+const oldestItemSQL = `
+select greatest($1, least(min(o.seen_at), $2, (
+    select min((r.doc->>'at')::timestamptz) from dedup_decision r where r.item_state = 'open')))
+from unnest($3::text[]) t(name),
 lateral (select w.seen_at from dedup_waiting w where w.tenant = t.name and w.tenant like '%' order by w.seen_at limit 1) o`
 
 // skipSettledMonths starts the range of filterArgs at its tenants' oldest open item.
@@ -90,15 +93,15 @@ func (r *Reader) FilterArgs(ctx context.Context, f *review.Filter) (args []any, 
 
 // Cursor: $8 time, $9 scope, $10 tie.
 func itemsSQL(q *review.ItemsQuery) string {
-	state, beyond, order := "d.state = 'open'", ">", "asc"
+	from, beyond, order := Queue+" d where d.state = 'open'", ">", "asc"
 	if q.Closed {
-		state = "true"
+		from = "dedup_sighting d where true"
 	}
 	if q.Newest {
 		beyond, order = "<", "desc"
 	}
 	return sightingColumns + `
-from dedup_sighting d where ` + state + ` and ` + MatchesFilter + `
+from ` + from + ` and ` + MatchesFilter + `
   and ($8::timestamptz is null or d.seen_at ` + beyond + `= $8 and (d.seen_at, d.scope, ` + tie + `) ` + beyond + ` ($8, $9, $10))
 order by d.seen_at ` + order + `, d.scope ` + order + `, ` + tie + ` ` + order + ` limit $11`
 }

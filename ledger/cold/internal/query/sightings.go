@@ -71,7 +71,7 @@ from dedup_sighting d where $12::text[] is null and ` + sightingsWhere + sightin
 
 // Open events have a partial index.
 const openSightingsSQL = sightingColumns + `
-from dedup_sighting d where d.state = 'open' and ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ` + sightingsWhere + sightingsOrder
+from ` + Queue + ` d where d.state = 'open' and ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ` + sightingsWhere + sightingsOrder
 
 // Of tenants, by the index on scope and key.
 const tenantSightingsSQL = sightingColumns + `

@@ -24,9 +24,9 @@ begin
           and (e.gate = dedup_gate_kafka_1() or p_gate <> dedup_gate_kafka_1())
           and (e.state = 'open' or e.state = 'dismissed' and e.seen_at > p_rejected_at)
           -- After a later delivery, the item could no longer be released.
-          and not exists (select from dedup_deliveries_1(p_line.scope, p_key, p_first) d
+          and not exists (select from dedup_versions_1(p_line.scope, p_key, p_first) d
                           where (d.at, d."offset") > (e.seen_at, e."offset")
-                            and (not d.rejected or d.payload = e.payload and d.released)));
+                            and (not d.rejected or d.payload = e.payload and d.how = 'release')));
 
     return case when has_item then 'drift.repeated' else 'drift.rejected' end;
 end

@@ -1,7 +1,10 @@
 -- Takes back one delivery, for a consumer's rejection or an API client's withdrawal. It writes the audit
 -- event, whose detail has these facts under 'rejected':
 --
---   delivery, sha256, version, released, flow  as in dedup_deliveries_1
+--   delivery, sha256, version, flow  as in dedup_versions_1
+--   released     it has needed a release, or would have outside observe mode. Sending it again does not count.
+--   deliveredAt  when it went to clean
+--   review       see dedup_review_facts_1. A withdrawal has none, and opens no item of its own.
 --   topic, partition, offset  its raw record, if it has one
 --   earlier      the first 8 bytes of the last 100 versions that were delivered before this one
 --   equalBefore  how many deliveries of this version stand before it, as with a change back
@@ -31,7 +34,7 @@ begin
     if repeated then
         return;
     end if;
-    with history as (select x.*, row_number() over (order by x.at, x."offset") as n from dedup_deliveries_1(p_scope, p_key, p_first) x)
+    with history as (select x.*, row_number() over (order by x.at, x."offset") as n from dedup_versions_1(p_scope, p_key, p_first) x)
     select x.*, (select count(*) from history h where h.version = x.version and h.n < x.n and not h.rejected) as equal_before,
            exists (select from history h where h.version = x.version and h.n > x.n and not h.rejected) as delivered_since,
            array(select encode(substr(h.version, 1, 8), 'hex') from history h
@@ -44,23 +47,28 @@ begin
     where l.h = dedup_digest_1(p_scope, p_key) and l.scope = p_scope and l.key = p_key and (l.first_seen_at = p_first or p_withdrawn and l.closed_by = 'withdrawn')
       and case when e.status = 'SEEN' then coalesce(l.canonical_sha256, l.payload_sha256) else coalesce((e.event).canonical_sha256, (e.event).payload_sha256) end = d.version
       and (e.state is null and e.reason is distinct from 'correction' and (e.event).delivered_as is null or p_withdrawn and (e.event).delivered_as = 'equal')
-      and (p_withdrawn or (e.event).payload_sha256 <> d.payload and (d.released or (e.seen_at, e.origin_offset) > (d.at, d."offset") or e.seen_at = d.at))
+      and (p_withdrawn or (e.event).payload_sha256 <> d.payload and (d.how = 'release' or (e.seen_at, e.origin_offset) > (d.at, d."offset") or e.seen_at = d.at))
       and (e.event).origin_gate <> dedup_gate_import_1() and not d.delivered_since
-      and not exists (select from dedup_rejections_1(p_scope, p_key, p_first) r where r.payload = (e.event).payload_sha256 and not p_withdrawn)
+      and (p_withdrawn
+           or (e.event).payload_sha256 not in (select r.payload from dedup_rejections_1(p_scope, p_key, p_first) r))
       and not exists (select from dedup_in_gap_1(e.origin_topic, e.origin_partition, e.origin_epoch, e.origin_offset))
     order by (e.event).origin_gate, e.seen_at desc, e.origin_offset desc limit 1; -- only a Kafka record can be released
 
     facts := jsonb_strip_nulls(jsonb_build_object(
         'delivery', p_delivery, 'sha256', encode(d.payload, 'hex'), 'version', encode(d.version, 'hex'), 'flow', d.flow,
-        'released', d.released or exists ( -- or would have needed a release
+        'deliveredAt', d.at,
+        'review', case when not p_withdrawn then dedup_review_facts_1(p_scope, p_key, p_first, p_delivery) end,
+        'released', d.how = 'release' and not d.release ? 'repeats' or exists (
             select from dedup_equal_drifts_2(p_scope, p_key, p_first, d.payload, null, null) e where e.delivered_as = 'observed' and dedup_reviewed_1(e.reason)),
         'topic', d.topic, 'partition', d.partition, 'offset', d."offset", 'earlier', d.earlier, 'equalBefore', d.equal_before,
         'item', nullif(dedup_delivery_1(held.origin_topic, held.origin_partition, held.origin_offset, held.seen_at), ''), 'mode', held.mode));
     if not p_dry then
+        perform dedup_offer_copy_1(p_scope, p_key, held.first_seen_at, facts);
+
+        -- Its trigger calls dedup_open_item_1.
         insert into dedup_action (actor, kind, scope, key, place, reason, detail)
         values (p_actor, 'reject', p_scope, p_key, left(p_place, 300), p_reason, jsonb_build_object('outcome', 'done', 'firstSeenAt', p_first, 'rejected', facts))
         returning id into action;
-        perform dedup_offer_copy_1(p_scope, p_key, held.first_seen_at, facts);
     end if;
 end
 $$;

@@ -22,7 +22,7 @@ begin
                     when r.released or bool_or(not d.equal and (d.times > 1 or not r.facts->'earlier' ? encode(substr(d.version, 1, 8), 'hex'))) then 'review'
                     else 'pass' end into wanted
         from (select d.version, d.payload in (p_payload, r.payload) or d.version in (p_version, r.version) as equal, count(*) over (partition by d.version) as times
-              from (select x.version, x.payload from dedup_deliveries_1(p_scope, p_key, p_first) x where not x.rejected
+              from (select x.version, x.payload from dedup_versions_1(p_scope, p_key, p_first) x where not x.rejected
                     union all select v, v from unnest(p_pending) v) d) d;
     end if;
 end

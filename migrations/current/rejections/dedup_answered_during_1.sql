@@ -1,0 +1,21 @@
+-- Returns the time in which an equal copy counts as the resend of a rejected delivery. For a document, that is always.
+-- Equal files without a number are separate messages, so one of them answers only the last rejection before it.
+--
+--   p_rejection  state.Decision
+create or replace function dedup_answered_during_1(p_rejection jsonb) returns tstzrange
+language plpgsql stable
+as $$
+declare
+    v_at constant timestamptz := p_rejection->>'at';
+begin
+    if p_rejection->>'key' not like 'file:%' then
+        return '(,)';
+    end if;
+
+    return tstzrange(v_at, (
+        select min(r.at)
+        from dedup_rejections_1(
+            p_rejection->>'scope', p_rejection->>'key', (p_rejection->>'firstSeenAt')::timestamptz) r
+        where r.at > v_at));
+end
+$$;

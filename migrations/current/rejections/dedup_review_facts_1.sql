@@ -1,0 +1,30 @@
+-- Returns state.Review: what a rejection's item shows of the copy that was delivered.
+--
+--   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
+create or replace function dedup_review_facts_1(p_scope text, p_key text, p_first timestamptz, p_delivery text)
+returns jsonb
+language plpgsql stable
+as $$
+declare
+    sent record;
+    own  record;
+begin
+    select v.* into sent from dedup_versions_1(p_scope, p_key, p_first) v where v.delivery = p_delivery;
+
+    -- A release does not store these facts, but its record's event does, or the rejection that it repeats.
+    select s.origin_epoch, s.record_time, s.source_name into own
+    from dedup_event_sent_1(sent.release) e, dedup_sighting s
+    where s.ctid = e.place and s.seen_at = e.seen_at;
+
+    return coalesce(
+        (select d.doc#>'{rejected,review}' from dedup_decision d where d.id = (sent.release->>'repeats')::uuid),
+        jsonb_build_object(
+            'epoch', coalesce(sent.epoch, own.origin_epoch),
+            'recordTime', coalesce(sent.record_time, own.record_time),
+            'name', coalesce(sent.source_name, own.source_name),
+            'envelope', sent.envelope,
+            'expiresAt', (
+                select min(d.expires_at) from dedup_ledger d
+                where d.ctid = any(dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first)));
+end
+$$;

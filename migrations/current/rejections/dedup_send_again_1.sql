@@ -1,0 +1,55 @@
+-- dedup_resend_1 for a release that repeats a rejected delivery. It returns state.Held.
+--
+--   p_queued_at  of this release; null if it is not queued yet
+create or replace function dedup_send_again_1(p_doc jsonb, p_step text, p_queued_at timestamptz) returns jsonb
+language plpgsql volatile
+as $$
+declare
+    v_id    constant uuid := p_doc->>'repeats';
+    v_first constant timestamptz := p_doc->>'firstSeenAt';
+    item    dedup_decision;
+    v_held  jsonb;
+    v_how   text;
+    v_at    timestamptz;
+begin
+    if p_step = 'send' then
+        perform from dedup_decision d where d.id = v_id for share;
+    end if;
+    select d.* into item from dedup_decision d where d.id = v_id;
+
+    v_held := jsonb_build_object('rowKey', p_doc->'rowKey', 'caution', dedup_caution_1(p_doc, p_doc->>'rowKey'));
+    if item.item_state in ('open', 'dismissed') then
+        v_held := v_held || jsonb_build_object('state', item.item_state, 'by', (
+            select jsonb_build_object('actor', a.actor, 'reason', a.reason, 'at', a.at)
+            from dedup_action a where a.id = item.item_action));
+    end if;
+    if p_doc ? 'again' then
+        return v_held;
+    end if;
+
+    select * into v_how, v_at from dedup_successor_1(item.doc, coalesce(p_queued_at, 'infinity'));
+
+    -- Other rules may have given the document another row.
+    if v_how is null then
+        select 'document', v.at into v_how, v_at
+        from jsonb_array_elements(p_doc#>'{document,elsewhere}') o,
+             dedup_rows_since_1(o->>'scope', o->>'key', p_doc) d,
+             dedup_versions_1(d.scope, d.key, d.first_seen_at) v
+        where d.closed_at is null and d.first_seen_at <> v_first and not v.rejected and v.at > v_first
+          and (v.kind is distinct from 'change' or v.version = decode(item.doc#>>'{rejected,version}', 'hex'))
+        limit 1;
+    end if;
+
+    -- Without a live row, the partner's resend passes too, or has passed.
+    if v_how is null then
+        select 'ended', coalesce(max(least(d.closed_at, d.expires_at)), (p_doc->>'expiresAt')::timestamptz)
+        into v_how, v_at
+        from dedup_ledger d
+        where d.ctid = any(dedup_places_1(p_doc->>'scope', p_doc->>'rowKey', v_first, null))
+          and d.first_seen_at = v_first
+        having bool_or(d.closed_at is null and d.expires_at > clock_timestamp()) is not true;
+    end if;
+
+    return v_held || jsonb_build_object('how', v_how, 'deliveredAt', v_at);
+end
+$$;
