@@ -143,8 +143,8 @@ func changedDocuments() (all []message) {
 	}
 	edit := func(text string, edits ...string) string { return strings.NewReplacer(edits...).Replace(text) }
 	pair("acme:peppol", payableInvoice, businessHeader+edit(payableInvoice, "DE89370400440532013000", "GB82WEST12345698765432", "1687", "1787")+"</StandardBusinessDocument>")
-	pair("acme:edi", invoic, edit(invoic, "77001", "77002", "0930", "1330", "47:20", "47:24", "190.00", "228.00"))
-	pair("acme:edi", x12Invoice, edit(x12Invoice, "1402", "1630", "4.25", "4.75", "5100", "5700"))
+	pair("acme:as2", invoic, edit(invoic, "77001", "77002", "0930", "1330", "47:20", "47:24", "190.00", "228.00"))
+	pair("acme:as2", x12Invoice, edit(x12Invoice, "1402", "1630", "4.25", "4.75", "5100", "5700"))
 	pair("acme:lab", labResult, edit(labResult, "0930", "1015", "4.1", "5.8", "|P\r", "|F\r"))
 	pair("acme:shop", webOrder, edit(webOrder, "Bonn", "Cologne"))
 	for i := len(all) - 2; i < len(all); i++ {
@@ -155,16 +155,16 @@ func changedDocuments() (all []message) {
 		lines += fmt.Sprintf("LIN+%d++40008621%05d:SRS'QTY+47:20'", i+1, i)
 	}
 	large := edit(invoic, "77001", "77010", "7731", "7740", "UNS+", lines+"UNS+", "UNT+9", "UNT+6009")
-	pair("acme:edi", large, edit(large, "47:20", "47:21"))
-	pair("acme:edi", edit(invoic, "77001", "77020", "7731", "7752"), edit(invoic, "77001", "77020", "7731", "7752", "9.50", "9.05"))
-	return append(all, cutOrder("acme:edi", "77030"))
+	pair("acme:as2", large, edit(large, "47:20", "47:21"))
+	pair("acme:as2", edit(invoic, "77001", "77020", "7731", "7752"), edit(invoic, "77001", "77020", "7731", "7752", "9.50", "9.05"))
+	return append(all, cutOrder("acme:as2", "77030"))
 }
 
 // TestTwoReviewers runs browser/together.test.js. DEDUP_TEST_SCREENSHOTS names a folder for
 // pictures of the queue and of an item in each format.
 func TestTwoReviewers(t *testing.T) {
 	t.Parallel()
-	b := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:edi", aliases: [document], hash: body}
+	b := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:as2", aliases: [document], hash: body}
 - {match: "acme:lab", extractors: [hl7]}
 - {match: "acme:shop", extractors: [ce]}`}), true).bundle
 	f := b.start(t, 0, "DEDUP_HTTP_TOKENS_FILE="+writeTokens(t, "", tokenEntry("maria", "m", `["*"]`, allRoles), tokenEntry("jonas", "j", `["*"]`, allRoles)))

@@ -27,10 +27,17 @@ func TestNoRejectionWhileAnOlderFilterRuns(t *testing.T) {
 func TestAClerkRejectsADelivery(t *testing.T) {
 	t.Parallel()
 	h, invoice := newRejectingHub(t), invoicePayableTo("DE89370400440532013000")
-	h.send(invoice)
-	browse(t, "reject.test.js", map[string]string{"server": h.f.url, "forged": h.send(invoicePayableTo("GB82WEST12345698765432"))})
+	order := documentIn(2, "ORDERS", "220+PO1+9", 1)
+	h.send(order)
+	browse(t, "reject.test.js", map[string]string{
+		"server": h.f.url,
+		"first":  h.send(invoice),
+		"forged": h.send(invoicePayableTo(otherAccount)),
+		"cutOff": h.send(message{Key: order.Key, Value: order.Value[:90]}),
+		"order":  h.save("order.edi", order.Value),
+	})
 	h.feed(t, invoice, invoice)
-	require.Len(t, h.committed(t, h.clean[0]), 2)
+	require.Equal(t, []int{0, 1, 1, 0, 1}, firstVersions(h.delivered()))
 }
 
 func TestTypeScriptRejects(t *testing.T) {

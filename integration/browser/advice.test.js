@@ -90,5 +90,5 @@ test("the rest is decided one by one", async () => {
       await page.waitForURL((url) => url.searchParams.get("place") !== item);
     }
   }
-  await page.getByText("No open drifts").waitFor();
+  await page.getByText("No documents to decide").waitFor();
 });

@@ -241,7 +241,7 @@ test("a bulk dismissal is audited, and its reason stays text in the page and the
   await click("Dismiss");
   assert.match(await submit("Dismiss", `=1+1 ${fixture.markup}`), /Done: 3 items/);
   await click("Close");
-  await page.getByText("No open drifts").waitFor();
+  await page.getByText("No documents to decide").waitFor();
   assert.ok((await click("Actions", "link")).includes(fixture.markup));
   assert.match(String(await download("CSV")), /"maria","dismiss".*"'=1\+1 <img/);
 });

@@ -29,7 +29,9 @@ test("a clerk finds an invoice and rejects its delivery", async () => {
   assert.match(await text("dialog"), /Done/);
   await button("Close").click();
   await page.getByRole("cell", { name: `delivered, then rejected: ${why}` }).waitFor();
-  assert.match(await text("timeline"), /delivered once more/);
+  const shown = await text("timeline");
+  assert.ok(shown.includes(`Rejected by maria: ${why}. Waiting for a resend.`), shown);
+  assert.doesNotMatch(shown, /committed|NEW|DRIFT|[0-9a-f]{64}|document:|\/0\/0/);
   assert.equal(await button("Reject").count(), 0);
   assert.deepEqual(await violations(page), []);
   await button("Reopen").click();
@@ -42,4 +44,48 @@ test("the search and the changed invoice's item show the reason", async () => {
     assert.match(await text(name), new RegExp(why));
   }
   assert.match(await page.locator(".advice").innerText(), /bank account or payee differs/);
+});
+
+/** Confirms the open dialog, and returns its text. @param {string} verb @param {string} name of its screenshot */
+async function confirm(verb, name) {
+  await settled(page);
+  await page.locator("dialog [name=reason]").fill("checked");
+  await button(verb).last().click();
+  await page.getByText(/^Done/).waitFor();
+  const result = await text(name);
+  await button("Close").click();
+  return result;
+}
+
+test("the invoice's page sends it again", async () => {
+  await page.goto(`/review?place=${fixture.first}`);
+  assert.match(await text("own-item"), /^Rejected delivery.*Waiting for a resend.*Release by/s);
+  assert.deepEqual(await violations(page), []);
+  await page.getByRole("link", { name: "Show the timeline" }).click();
+  await page.locator(".standing button", { hasText: "Send again" }).click();
+  await confirm("Send again", "send-again");
+  await page.getByText("Delivered again, after maria had rejected it.").waitFor();
+  await button("Reject").click();
+  await confirm("Reject", "once-more");
+});
+
+test("a clerk rejects a file, and sends all again but the rejected release", async () => {
+  await page.goto("/search");
+  await page.locator("main input[type=file]").setInputFiles(fixture.order);
+  await button("Reject this file").click();
+  await confirm("Reject", "file");
+
+  await page.goto("/review?reason=drift.rejected");
+  await page.getByRole("combobox", { name: "Tenant" }).selectOption("acme");
+  await button("Filter").click();
+  await page.waitForURL(/tenant=acme/);
+  await text("rejections");
+  await button("Send all again…").click();
+  assert.match(await confirm("Send again", "all"), /Left open.*1 item.*Done: 1 item/s);
+});
+
+test("a cut-off file's main button is not Redrive", async () => {
+  await page.goto(`/review?place=${fixture.cutOff}`);
+  await text("cut-off");
+  assert.match(await page.locator(".actionbar .primary").innerText(), /^Dismiss/);
 });

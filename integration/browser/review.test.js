@@ -59,7 +59,7 @@ test("a row names partner, document and change, and the navigation counts", asyn
   await page.getByRole("link", { name: "Review 512" }).click();
   await page.locator("tr.current .field-change").waitFor();
   assert.match(await page.locator("tr.current").innerText(), /80001\s+4098765000100:14.*Quantity 5 → 6/s);
-  assert.match(await page.getByLabel("Queue").innerText(), /Drifts\s+500\s+Dead letters\s+12/);
+  assert.match(await page.getByLabel("Queue").innerText(), /Documents\s+500\s+Dead letters\s+12/);
   assert.match(await page.getByLabel("By reason").innerText(), /Release a correction.*500/s);
 });
 

@@ -87,10 +87,10 @@ function firstChanges({ changes = [], changeCount = 0, summary, notes }, reason)
   return [lines, changeCount > IN_A_ROW && h("small", {}, `and ${counted(changeCount - IN_A_ROW, "more change")}`)];
 }
 
-/** Nearly every field of another document differs, so only its account is of note. @param {Api["Diff"]} d @param {Api["ReviewItem"]} item */
+/** Nearly every field of another document differs, and a rejected one waits whatever has changed. So only their account is of note. @param {Api["Diff"]} d @param {Api["ReviewItem"]} item */
 function changesOf(d, item) {
   if (item.reason === "drift.equal_file") return item.summary;
-  if (!isOtherDocument(item)) return firstChanges(d, item.summary);
+  if (!isOtherDocument(item) && !item.rejection) return firstChanges(d, item.summary);
   const changes = d.changes?.filter((c) => c.bankAccount) ?? [];
   return [item.summary, changes.length > 0 && firstChanges({ ...d, changes, changeCount: changes.length }, "")];
 }

@@ -99,5 +99,8 @@ export function csv(rows) {
   return rows.map((row) => row.map((cell) => quote(String(cell ?? ""))).join(",") + "\r\n").join("");
 }
 
-/** Whether a DRIFT is no change, but a rejected version once more. @param {{reason?: string, afterRejection?: string}} copy */
-export const repeatsRejected = ({ reason, afterRejection }) => reason === "drift.rejected" || (reason === "correction" && Boolean(afterRejection));
+/** Whether a DRIFT is no change, but a rejected version once more. @param {{repeats?: Api["Rejection"]}} copy */
+export const repeatsRejected = ({ repeats }) => Boolean(repeats);
+
+/** Whether a dead letter's file is incomplete or damaged, so that only a resend helps. @param {{reason?: string}} copy */
+export const isCutOff = ({ reason = "" }) => /\.(.*truncated|no_end|no_trailer|no_unz|no_iea|unb_unterminated|broken)$|^empty_payload$/.test(reason);

@@ -51,7 +51,7 @@ function catchUp() {
 /** @param {KeyboardEvent} event */
 export function pressKey(event) {
   const { key, target } = event;
-  if (event.ctrlKey || event.metaKey || event.altKey) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || target instanceof HTMLSelectElement) return;
   const typing = target instanceof HTMLInputElement && target.type !== "checkbox" && !target.matches(":disabled");
   if (key === "Escape") forgetKeys();
   const keeps = typed.length > 0 || (!typing && key !== "/" && moving());

@@ -1,13 +1,13 @@
 import { describe, get, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
-import { counted, isOtherDocument, messageName, number, partnerName, tenantName } from "./format.js";
+import { counted, isCutOff, isOtherDocument, messageName, number, partnerName, tenantName } from "./format.js";
 import { changedAccounts, NO_RESENDS, otherDocuments } from "./safeguards.js";
 import { badge, button, code, field, later, loading, notice, shortcut, time } from "./ui.js";
 
 /** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, deliveredAt?: string, problem?: Api["Problem"]}} Outcome */
 /** @typedef {import("./dialog.js").Attempt} Attempt */
-/** @typedef {{place?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string}} Item as the page shows it */
+/** @typedef {{place?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
 /** @typedef {keyof typeof operations} Operation */
 
 const BATCH = 100; // the API's limit
@@ -18,14 +18,25 @@ export const operations = {
   dismiss: { verb: "Dismiss", effect: "Closes the review. Nothing is sent." },
 };
 
+const sendAgain = { verb: "Send again", effect: "Delivers each rejected document once more. Make sure that the cause of the rejection is fixed. This cannot be undone." };
+
+/** A receiver may reject in any order, so rejected versions take the order in which they were delivered. @param {Item[]} items */
+function oldestFirst(items) {
+  const timeOf = (/** @type {Item} */ item) => (item.rejection ?? item.repeats)?.deliveredAt ?? item.seenAt ?? "";
+  const offsetOf = (/** @type {Item} */ item) => Number((item.rejection ?? item.repeats)?.offset ?? 0);
+  return [...items].sort((a, b) => timeOf(a).localeCompare(timeOf(b)) || offsetOf(a) - offsetOf(b));
+}
+
 /** Whether a copy's content has reached clean, as far as the page knows. @param {Item} item */
 const delivered = (item) => item.state === "released" || item.outcome === "released" || item.status === "SEEN";
 
 /**
  * Acts on items that are all in one state. The server refuses an item that has left it since the page was drawn.
- * @param {Operation} name @param {Item[]} items @param {() => unknown} [then]
+ * @param {Operation} name @param {Item[]} chosen @param {() => unknown} [then]
  */
-export function operate(name, items, then) {
+export function operate(name, chosen, then) {
+  const items = oldestFirst(chosen);
+  const words = name === "release" && items.every((item) => item.rejection) ? sendAgain : operations[name];
   const [first] = items;
   const guard = name === "release" ? changedAccounts(items) : otherDocuments(items);
   /** @param {Record<string, string>} values */
@@ -35,9 +46,9 @@ export function operate(name, items, then) {
   const again = field("Send it even if this content has been delivered before, or replaces a newer version", { type: "checkbox", name: "again" });
   again.hidden = !items.some(delivered);
   confirm({
-    ...operations[name],
+    ...words,
     then,
-    title: `${operations[name].verb} ${counted(items.length, "item")}`,
+    title: words === sendAgain ? `Send ${counted(items.length, "item")} again` : `${words.verb} ${counted(items.length, "item")}`,
     irreversible: name === "release",
     subject: [items.length === 1 && first.partner && h("strong", "about", messageName(first)), guard.warning],
     fields: [guard.box, name === "release" && again],
@@ -152,36 +163,8 @@ function summary(all, { common }, items = []) {
   ];
 }
 
-/**
- * The button that takes back a copy's delivery, if it has one.
- * @param {Api["Identity"]} me @param {{registration?: Api["Registration"], sighting?: Api["SightingItem"]}} copy @param {string} [kind]
- */
-export function rejectButton(me, { registration: row, sighting }, kind) {
-  const { place, rejected, origin } = sighting ?? row ?? {};
-  const sent = sighting ? sighting.deliveredAt && !(sighting.outcome === "observed" && sighting.result === "resend") : row && isOpen(row) && row.forwarded !== "never";
-  if (!sent || rejected || origin?.gate !== "kafka" || !me.roles.some((role) => role === "operate" || role === "reject")) return null;
-  return button("Reject", () => reject(place), kind);
-}
-
 /** @param {Api["Registration"]} row */
 export const isOpen = (row) => !row.closedAt && Date.parse(row.expiresAt) > Date.now();
-
-/** @param {string} [place] */
-function reject(place) {
-  confirm({
-    title: "Reject this delivery",
-    verb: "Reject",
-    effect: "Records that the receiver did not process it, and wants it if it comes again. Do not use this for a duplicate or a fraud. This cannot be undone.",
-    irreversible: true,
-    subject: code(place),
-    async send({ common }) {
-      const { repeated, item, warning } = await post("/v1/reject", { place, ...common });
-      if (repeated) return notice("info", "Already rejected. Nothing was changed.");
-      if (common.dryRun) return notice("info", "Dry run: this delivery would be taken back.");
-      return [notice("ok", "Done: the next copy of this version is delivered, or goes to review.", item && " A copy that was held now awaits review."), warning && notice("warn", warning)];
-    },
-  });
-}
 
 /** @param {string} scope @param {string} key */
 export function reopen(scope, key) {
@@ -205,10 +188,15 @@ export function reopen(scope, key) {
 export function operationButtons(me, item, small, then) {
   if (!me.roles.includes("operate") || ["correction", "lost", "queued", "observed", "dismissed", "redriven"].includes(item.outcome ?? "")) return null;
   const name = item.status === "INVALID" ? "redrive" : "release";
-  /** @param {string} text @param {() => unknown} onclick @param {string} kind */
-  const make = (text, onclick, kind) => (small ? button(text, onclick, "small") : shortcut(text, text[0].toLowerCase(), onclick, kind));
+  /** @param {string} text @param {Operation} operation @param {boolean} main */
+  function make(text, operation, main) {
+    const onclick = () => operate(operation, [item], then);
+    return small ? button(text, onclick, "small") : shortcut(text, operation[0], onclick, main ? "primary" : "");
+  }
+  const verb = item.rejection ? sendAgain.verb : operations[name].verb + (delivered(item) ? " again" : "");
+  const sendingHelps = !item.settled && !isCutOff(item);
   return [
-    item.state === "open" && make("Dismiss", () => operate("dismiss", [item], then), item.settled ? "primary" : ""),
-    item.origin?.gate === "kafka" && make(operations[name].verb + (delivered(item) ? " again" : ""), () => operate(name, [item], then), delivered(item) || item.settled ? "" : "primary"),
+    item.state === "open" && make("Dismiss", "dismiss", !sendingHelps),
+    item.origin?.gate === "kafka" && make(verb, name, sendingHelps && !delivered(item)),
   ];
 }

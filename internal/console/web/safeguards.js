@@ -17,6 +17,7 @@ import { field, loading, notice } from "./ui.js";
  */
 
 const CHECKED_AT_ONCE = 25;
+const MAX_NAMED = 5;
 
 /** The server compares the accounts, so that it does not matter what the page has loaded or the reviewer may read. @param {Item[]} items @returns {Safeguard} */
 export function changedAccounts(items) {
@@ -36,13 +37,25 @@ export function changedAccounts(items) {
       if (outage) throw new Error(describe(outage));
     }
     for (const r of all) if (r.bankAccount === "changed" || (r.bankAccount === "unchecked" && items.length > 1)) risky.add(r.place);
-    fill(warning, bankWarning(all.map((r, i) => ({ ...r, name: items[i].partner ? messageName(items[i]) : r.place }))));
-    const label = items.length === 1 ? "The partner has confirmed the new account" : "Release those too: I have verified their accounts";
+    const named = all.map((r, i) => ({ ...r, name: items[i].partner ? messageName(items[i]) : r.place }));
+    const doubtful = named.filter((r) => r.caution);
+    for (const r of doubtful) if (items.length > 1) risky.add(r.place);
+    if (doubtful.length > 0) guard.why = "because each needs a decision of its own";
+    fill(warning, bankWarning(named), doubtful.length > 0 && cautionWarning(doubtful));
+    const verified = doubtful.length > 0 ? "each of them, and its account" : "their accounts";
+    const label = items.length === 1 ? "The partner has confirmed the new account" : `Release those too: I have verified ${verified}`;
     fill(box, risky.size > 0 && field(label, { type: "checkbox", name: "confirmed", required: risky.size === items.length }));
     return warning.hasChildNodes();
   }
 
-  return { warning, box, risky, check, why: "because the bank account has changed or could not be checked" };
+  const guard = { warning, box, risky, check, why: "because the bank account has changed or could not be checked" };
+  return guard;
+}
+
+/** @param {{name: string, caution?: string}[]} results */
+function cautionWarning(results) {
+  const lines = results.slice(0, MAX_NAMED).map((r) => h("li", {}, h("bdi", {}, r.name), `: ${r.caution}`));
+  return notice("warn", h("strong", {}, `Check ${counted(results.length, "item")} first.`), h("ul", {}, lines, results.length > MAX_NAMED && h("li", {}, "and more")));
 }
 
 export const NO_RESENDS = "because another document under a used number is no resend";

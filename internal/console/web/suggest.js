@@ -3,9 +3,20 @@ import { fill, h } from "./dom.js";
 
 const REUSE_MS = 60_000;
 
-/** The suggestions of tenant, flow, scope and topic fields. They load when such a field gets the focus. */
+/** The list of the caller's tenants. @param {string} [chosen] is offered even if it is a pattern, or has no messages */
+export function tenantPicker(chosen = "") {
+  const option = (/** @type {string} */ value) => h("option", { value, selected: value === chosen }, value || "All tenants");
+  const picker = h("select", { name: "tenant", ariaLabel: "Tenant" });
+  const offer = (/** @type {string[]} */ tenants) => fill(picker, [...new Set(["", chosen, ...tenants])].sort().map(option));
+
+  offer([]);
+  get("/v1/names").then(({ scopes }) => offer(scopes.map((s) => s.split(":")[0])), () => {}); // the page reports an outage
+  return picker;
+}
+
+/** The suggestions of flow, scope and topic fields. They load when such a field gets the focus. */
 export function suggestions() {
-  const [tenant, flow, scope, topic] = ["tenant", "flow", "scope", "topic"].map((name) => h("datalist", { id: `known-${name}` }));
+  const [flow, scope, topic] = ["flow", "scope", "topic"].map((name) => h("datalist", { id: `known-${name}` }));
   /** @param {HTMLElement} list @param {string[]} names */
   const offer = (list, names) => fill(list, [...new Set(names)].sort().map((value) => h("option", { value })));
   let loadedAt = 0;
@@ -13,10 +24,9 @@ export function suggestions() {
     if (!(target instanceof HTMLInputElement && target.list) || Date.now() - loadedAt < REUSE_MS) return;
     loadedAt = Date.now();
     const { scopes, topics } = await get("/v1/names").catch(() => ({ scopes: [], topics: [] })); // the fields work without
-    offer(tenant, scopes.map((s) => s.split(":")[0]));
     offer(flow, scopes.map((s) => s.split(":")[1]));
     offer(scope, scopes);
     offer(topic, topics);
   });
-  return [tenant, flow, scope, topic];
+  return [flow, scope, topic];
 }

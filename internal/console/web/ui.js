@@ -1,6 +1,7 @@
 import { fill, formValues, h, icon } from "./dom.js";
 import { counted, decoded, HOUR, senderOf, timestamp } from "./format.js";
 import { go, here, openFile, url } from "./navigation.js";
+import { tenantPicker } from "./suggest.js";
 
 /** @param {Child} title @param {Child} subtitle @param {...Child} tools */
 export const heading = (title, subtitle, ...tools) =>
@@ -35,6 +36,13 @@ export const badge = (state) => state && h("span", `badge ${state}`, state.repla
 
 /** What the filter did with a copy, and its verdict. @param {{result?: string, status?: string}} copy */
 export const verdict = ({ result, status }) => [badge(result), h("small", {}, status)];
+
+/** The sentence that a page leads with. @param {string} words @param {boolean} waits for a person @param {...Child} buttons */
+export function lead(words, waits, ...buttons) {
+  const box = notice(waits ? "warn" : "info", h("strong", {}, words), h("div", "tools", buttons));
+  box.classList.add("standing");
+  return box;
+}
 
 /** @param {string | undefined} text */
 export const code = (text) => text && h("code", {}, text);
@@ -104,8 +112,9 @@ const outcomes = {
   lost: "Accepted as a new version, but lost through a fault",
 };
 
-/** What became of a copy. @param {{outcome?: string, rejected?: string, afterRejection?: string}} copy */
-export function outcome({ outcome: name = "", rejected, afterRejection }) {
+/** What became of a copy. @param {{outcome?: string, rejected?: string, afterRejection?: string, rejection?: Api["Rejection"]}} copy */
+export function outcome({ outcome: name = "", rejected, afterRejection, rejection }) {
+  if (rejection?.sentAgain) return `Sent again after a rejection: ${rejected}`;
   if (rejected) return `Delivered, then rejected: ${rejected}`;
   if (afterRejection && name === "correction") return "Delivered again after a rejection";
   return afterRejection && name === "review" ? "Awaits review after a rejection" : (outcomes[name] ?? name);
@@ -137,8 +146,9 @@ export const tabs = (name, all) =>
 
 /** An input, with the suggestions of suggest.js if there are some for its name. @param {Partial<HTMLInputElement>} props */
 function input(props) {
+  if (props.name === "tenant") return tenantPicker(props.value);
   const element = h("input", { autocomplete: "off", spellcheck: false, ...props });
-  if (["tenant", "flow", "scope", "topic"].includes(element.name)) element.setAttribute("list", `known-${element.name}`);
+  if (["flow", "scope", "topic"].includes(element.name)) element.setAttribute("list", `known-${element.name}`);
   return element;
 }
 

@@ -4,9 +4,10 @@ import { h } from "../dom.js";
 import { decoded, isOtherDocument, number, repeatsRejected, scopeName, senderOf } from "../format.js";
 import { live } from "../live.js";
 import { url } from "../navigation.js";
-import { isOpen, operationButtons, rejectButton, reopen } from "../operations.js";
+import { isOpen, reopen } from "../operations.js";
+import { itemButtons, itemOf, rejectButton } from "../rejections.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, sourceName, technical, time, timeFacts, verdict } from "../ui.js";
+import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, lead, link, messageLink, notice, outcome, partyColumns, received, sourceName, technical, time, timeFacts } from "../ui.js";
 
 /** @typedef {Api["HistoryEvent"]} HistoryEvent */
 
@@ -27,17 +28,25 @@ export async function message({ me, query: { scope, key, archive, reads } }) {
     const sender = decoded(senderOf(first.key));
     const none = empty("search", "No events", "The ledger has nothing under this scope and key.");
     const timeline = await listing("timeline", source, columns(me, first, archive), none, { first });
+    const sentences = [explanation?.next ?? [], explanation?.items.map((item) => item.words) ?? []].flat();
     return [
       heading([decoded(first.document), sender && ` from ${sender}`], `Message in ${scopeName(first.scope)}`, first.items.length > 0 && evidenceLink({ scope, key, archive })),
       archiveNotices(first.skippedMonths),
       purgeNotice(first.purgedUntil),
-      explanation?.next && notice("info", explanation.next),
-      row && card("Accepted copy", details(row)),
+      explanation?.standing && standing(me, explanation.standing, archive),
       card("Timeline", h("div", "timeline", timeline), link(url("/m", { scope, key, archive, reads: !reads && "show" }), reads ? "Hide payload reads" : "Show payload reads")),
-      explanation?.items[0] && h("section", "card", technical(explanation.items.map((item) => item.words), false)),
+      first.items.length > 0 && h("section", "card", technical(sentences, false, row && details(row))),
       mayReopen && h("div", "tools", button("Reopen", () => reopen(scope, key), "quiet")),
     ];
   });
+}
+
+/** @param {Api["Identity"]} me @param {Api["Standing"]} standing @param {string} [archive] */
+function standing(me, { words, copy }, archive) {
+  const item = copy && itemOf(copy);
+  if (!copy || !item) return lead(words, false);
+  const action = item.rejection ? itemButtons(me, copy) : link(url("/review", { place: item.place, archive }), "Decide", "button small");
+  return lead(words, item.state === "open", action);
 }
 
 /** @param {Api["Registration"]} row */
@@ -65,15 +74,15 @@ function columns(me, { scope, key }, archive) {
   const buttons = (/** @type {HistoryEvent} */ e) => [
     !e.action && place(e) && link(url("/review", { place: place(e), archive }), kind(e) === "DRIFT" ? "Compare" : "Inspect", "button small"),
     rejectButton(me, e, "small"),
-    e.sighting && operationButtons(me, e.sighting, true),
+    e.sighting && !e.sighting.rejection && itemButtons(me, e),
   ];
   return [
     { name: "Key", kind: "csv", value: () => key },
     ...partyColumns(() => ({ scope, key })),
     { name: "Processed", value: (e) => e.at, cell: (e) => h("span", `swatch ${e.sighting?.result ?? kind(e)}`, time(e.at)) },
     { name: "Received", kind: "time", value: recordTime, cell: (e) => !e.action && received(recordTime(e)) },
-    { name: "Event", value: kind, cell: (e) => (e.sighting ? verdict(e.sighting) : badge(kind(e))) },
-    { name: "What happened", kind: "wide", value: describe, cell: (e) => [describe(e), h("small", {}, sourceName(e.registration ?? e.sighting)), h("small", {}, code(place(e)))] },
+    { name: "Event", value: kind, cell: (e) => badge(e.registration ? "accepted" : (e.sighting?.result ?? kind(e))) },
+    { name: "What happened", kind: "wide", value: describe, cell: (e) => [describe(e), h("small", {}, sourceName(e.registration ?? e.sighting))] },
     { name: "Record", kind: "csv", value: place },
     { name: "SHA-256", kind: "csv", value: (e) => (e.registration ?? e.sighting)?.payloadSha256 },
     { name: "Channel", value: (e) => (e.registration ?? e.sighting)?.flow },
@@ -87,11 +96,10 @@ function describe({ registration, sighting, action }) {
   if (action?.kind === "payload") return `${action.actor} read the payload`;
   if (action) return `${action.actor}: ${action.reason}${Object(action.detail).outcome === "failed" ? " (failed)" : ""}`;
   const source = (registration ?? sighting)?.sourceService;
-  const what = { SEEN: "Resent", DRIFT: `${sighting?.result === "new version" ? "Changed" : "Resent with a different payload"} (${sighting?.payloadSha256.slice(0, 8)})`, INVALID: "Rejected" };
+  const what = { SEEN: "Resent", DRIFT: sighting?.result === "new version" ? "Changed" : "Resent with a different payload", INVALID: "Unreadable" };
   const parts = [
-    sighting ? (isOtherDocument(sighting) ? `Another document under this number (${sighting.aliases ?? sighting.key})` : what[repeatsRejected(sighting) ? "SEEN" : sighting.status]) : "Accepted as the first copy",
+    sighting ? (isOtherDocument(sighting) ? "Another document under this number" : what[repeatsRejected(sighting) ? "SEEN" : sighting.status]) : "Accepted as the first copy",
     source && `from ${source}`,
-    sighting?.matched && `matched by ${sighting.matched}`,
     sighting?.status === "INVALID" && sighting.reason,
     outcome(sighting ?? registration ?? {}).replace(/^./, (first) => first.toLowerCase()),
   ];

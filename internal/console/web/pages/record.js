@@ -3,12 +3,13 @@ import { archiveNotices, purgeNotice } from "../archive.js";
 import { readsPayloads } from "../change.js";
 import { diff } from "../diff.js";
 import { fill, h } from "../dom.js";
-import { atLeast, isOtherDocument, messageName, number, repeatsRejected, scopeName } from "../format.js";
+import { atLeast, isCutOff, isOtherDocument, messageName, number, repeatsRejected, scopeName } from "../format.js";
 import { poll } from "../live.js";
 import { currentQuery, refresh, remember, replace, url } from "../navigation.js";
-import { operationButtons, rejectButton } from "../operations.js";
+import { operationButtons } from "../operations.js";
 import { contextOf, filterOf, itemUrl, loadQueue, positionOf } from "../queue.js";
-import { badge, button, card, code, deadline, empty, evidenceLink, facts, failure, heading, later, messageLink, notice, shortcut, sourceName, technical, timeFacts } from "../ui.js";
+import { itemOf, rejectButton } from "../rejections.js";
+import { badge, button, card, code, deadline, empty, evidenceLink, facts, failure, heading, later, lead, link, notice, shortcut, sourceName, technical, timeFacts } from "../ui.js";
 
 const SECONDS = 10;
 const titles = { NEW: "First copy", SEEN: "Identical resend", DRIFT: "Changed resend", INVALID: "Dead letter" };
@@ -26,7 +27,8 @@ export async function record({ me, query }, place) {
     return later(new Promise(() => {}));
   }
   const stored = r.sighting ?? r.registration;
-  const item = r.sighting && { ...r.sighting, partner: r.partner, document: r.document, settled: r.settled };
+  const own = itemOf(r);
+  const item = own && { ...own, partner: r.partner, document: r.document, settled: r.settled };
   const bar = h(
     "div",
     { className: "actionbar", role: "group", ariaLabel: "Review actions" },
@@ -34,16 +36,17 @@ export async function record({ me, query }, place) {
     h("div", "tools moves", shortcut("Review queue", "u", back, "quiet"), queue && [shortcut("Previous", "k", queue.previous, "quiet"), shortcut("Next", "j", queue.next, "quiet")]),
     h("div", "tools", rejectButton(me, r), item && operationButtons(me, item, false, queue && (queue.next ?? back))),
   );
-  if (item?.state === "open") watch(bar, item);
+  if (item?.state === "open") watch(bar, r);
   const parts = [payload(me, r), why(explanation, r, archive)];
   return [
     heading(
-      [titleOf(r), badge(r.status), badge(["queued", "observed", "delivered"].find((name) => name === item?.outcome) ?? item?.state)],
+      [titleOf(r), badge(["queued", "observed", "delivered"].find((name) => name === item?.outcome) ?? item?.state)],
       r.partner ? h("span", "about", messageName({ ...r, document: r.document || encodeURIComponent(stored?.sourceName ?? "") })) : code(place),
       stored && evidenceLink({ place, archive }),
     ),
     archiveNotices(explanation.skippedMonths),
     purgeNotice(explanation.purgedUntil),
+    explanation.standing && lead(explanation.standing.words, item?.state === "open"),
     r.decision && notice("info", r.decision),
     advice(r),
     h("div", "worklist", h("div", "cards", r.status === "INVALID" ? parts.reverse() : parts), bar),
@@ -52,6 +55,7 @@ export async function record({ me, query }, place) {
 
 /** @param {Api["PlaceExplained"]} r */
 function titleOf(r) {
+  if ((r.sighting ?? r.registration)?.rejection) return "Rejected delivery";
   if (r.status === "DRIFT" && r.settled) return "Resend, already delivered";
   if (r.sighting && repeatsRejected(r.sighting)) return "Resend of a rejected version";
   if (r.sighting?.result === "new version") return "New version";
@@ -62,9 +66,9 @@ function titleOf(r) {
 }
 
 /** @param {Api["PlaceExplained"]} r */
-function advice({ advice: text, settled, status, deadline: until }) {
+function advice({ advice: text, settled, status, reason, deadline: until }) {
   if (!text) return null;
-  const due = !settled && until && h("div", {}, status === "INVALID" ? "Redrive by " : "Release by ", deadline(until));
+  const due = !settled && !isCutOff({ reason }) && until && h("div", {}, status === "INVALID" ? "Redrive by " : "Release by ", deadline(until));
   const box = notice(settled ? "ok" : "info", h("p", {}, h("strong", {}, "Advice: "), text, settled && ` ${settled}`), due);
   box.classList.add("advice");
   return box;
@@ -80,18 +84,19 @@ function why(explanation, r, archive) {
       Flow: scopeName(explanation.scope || r.sighting?.scope, stored?.flow),
       "Came as": sourceName(stored),
       "Came through": stored?.sourceService,
-      "All copies": messageLink(explanation, archive),
+      "All copies": explanation.key && link(url("/m", { scope: explanation.scope, key: explanation.key, archive }), "Show the timeline"),
     }),
-    technical(r.words, !r.summary, facts({ Reason: code(r.reason), Record: code(r.place), "SHA-256": code(stored?.payloadSha256) })),
+    technical(r.words, !r.summary, facts({ Verdict: badge(r.status), Key: code(explanation.key), Reason: code(r.reason), Record: code(r.place), "SHA-256": code(stored?.payloadSha256) })),
   ]);
 }
 
-/** Draws the page again once someone else has decided the item. @param {Element} bar @param {Api["SightingItem"]} item */
-function watch(bar, { place, outcome }) {
+/** Draws the page again once someone else has decided the item. @param {Element} bar @param {Api["PlaceExplained"]} shown */
+function watch(bar, shown) {
+  const stateOf = (/** @type {Api["PlaceExplained"] | undefined} */ r) => (r?.sighting ?? r?.registration)?.rejection?.item ?? r?.sighting?.outcome;
   async function check() {
     if (!bar.isConnected) return;
-    const { place: now } = await get("/v1/explain", { place });
-    if (bar.isConnected && now?.sighting?.outcome !== outcome && !document.querySelector("dialog[open]")) refresh();
+    const { place: now } = await get("/v1/explain", { place: shown.place });
+    if (bar.isConnected && stateOf(now) !== stateOf(shown) && !document.querySelector("dialog[open]")) refresh();
   }
   poll(bar, SECONDS, check, () => {}); // an action checks the state itself
 }
@@ -110,6 +115,7 @@ async function neighbours(query, place) {
 /** @param {Api["Identity"]} me @param {Api["PlaceExplained"]} r */
 function payload(me, r) {
   if (r.origin?.gate === "api") return card("Payload", empty("info", "No payload", "An API registration carries only a hash."));
+  if (r.origin?.gate === "import") return card("Payload", empty("info", "No payload", "An import stores only a hash."));
   if (!me.roles.includes("payload")) return card("Payload", empty("lock", "The payload is hidden", "Reading it requires the role payload."));
   const show = () => later(diff(r.place, (r.sighting ?? r.registration)?.payloadSha256, r.sighting?.status === "DRIFT", isOtherDocument(r)).catch((error) => card("Payload", failure(error))));
   if (readsPayloads(me)) return show();

@@ -36,6 +36,7 @@ const selection = (r) =>
 /** @param {Api["Replay"]} r */
 const warnings = (r) =>
   [r.error, r.counts.unjudged > 0 && `${counted(r.counts.unjudged, "record")} could not be judged.`,
+    r.counts.rejected ? `Left out ${counted(r.counts.rejected, "rejected record")}.` : "",
     r.counts.outdated ? `Left out ${counted(r.counts.outdated, "outdated version")}.` : "", ...(r.notes ?? [])].filter(Boolean);
 
 /** @param {Api["Replay"]} r */

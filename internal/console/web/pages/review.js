@@ -36,7 +36,7 @@ export async function review(view) {
 function queueTabs({ me, query: { queue = "drift", tenant, flow, partner } }, counts) {
   /** @param {string} name @param {string} label @param {string} count @returns {[Child, string, boolean]} */
   const tab = (name, label, count) => [[label, " ", h("span", "count", count)], url("/review", { queue: name, tenant, flow, partner }), name === queue];
-  const all = [tab("drift", "Drifts", atLeast(counts.drifts, counts.capped)), tab("invalid", "Dead letters", atLeast(counts.deadLetters, counts.capped))];
+  const all = [tab("drift", "Documents", atLeast(counts.drifts, counts.capped)), tab("invalid", "Dead letters", atLeast(counts.deadLetters, counts.capped))];
   return tabs("Queue", me.allTenants ? [...all, tab("gaps", "Gaps", number(counts.gaps))] : all);
 }
 
@@ -59,7 +59,8 @@ function items({ me, query }) {
   const redrive = !drift && reason && !query.flow && !query.partner && button("Redrive all with this code", () => redriveAll(reason, tenant));
   const status = h("div", "slot");
   const release = (isOtherDocument(filter) || reason === "drift.equal_file") && button("Release all that match…", () => releaseMatching(query, status));
-  const work = worklist(me, ["dismiss", drift ? "release" : "redrive"], button("Dismiss all that match…", () => dismissMatching(filter)), redrive, release);
+  const resend = reason === "drift.rejected" && button("Send all again…", () => releaseMatching(query, status));
+  const work = worklist(me, ["dismiss", drift ? "release" : "redrive"], button("Dismiss all that match…", () => dismissMatching(filter)), redrive, release, resend);
   /** @type {Api["ReviewItem"][]} */
   let rows = [];
   /** @type {Column<Api["ReviewItem"]>[]} */
@@ -67,7 +68,7 @@ function items({ me, query }) {
     ...work.columns,
     { name: "Document", value: (s) => decoded(s.document), cell: (s) => copyLink(itemUrl(query, s.place, rows.indexOf(s)), s) },
     { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, scopeName(s.scope, s.flow))] },
-    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), s.afterRejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && h("small", {}, code(s.reason))] },
+    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), s.afterRejection && !s.rejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && h("small", {}, code(s.reason))] },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
     { name: drift ? "Release by" : "Redrive by", kind: "time", cell: (s) => deadline(s.deadline) },
     { name: "Tenant", kind: "csv", value: (s) => s.scope.split(":")[0] },
@@ -79,14 +80,14 @@ function items({ me, query }) {
     { name: "Deadline", kind: "csv", value: (s) => s.deadline?.at },
     { name: "Name", kind: "csv", value: (s) => s.sourceName },
   ];
-  const about = drift ? "A message appears here if its number is known but its content differs, such as a corrected invoice." : "Records without a usable key or tenant appear here.";
-  const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? "No open drifts" : "No open dead letters", about);
+  const about = drift ? "A message appears here if its number is known but its content differs, such as a corrected invoice, or if the receiver has rejected it." : "Records without a usable key or tenant appear here.";
+  const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? "No documents to decide" : "No open dead letters", about);
   /** @param {import("../table.js").Page<Api["ReviewItem"]>} first */
   const draw = (first) => listing("review", sourceOf(query), columns, none, { first, before: (all) => (rows = all), after: work.attach });
   const order = tabs("Order", ["oldest", "newest"].map((name) => [`${name === "oldest" ? "Oldest" : "Newest"} first`, here({ order: name, ...fromStart }), name === (query.order ?? "oldest")]));
   const reveal = drift && me.roles.includes("payload") && !readsPayloads(me) && button("Show changes", () => go(here({})), "small");
   const list = live(SECONDS, () => loadQueue({ ...query, row: currentQuery().row }), draw);
-  return h("div", "worklist", card(drift ? "Open drifts" : "Open dead letters", [status, list], reveal, order), work.bar);
+  return h("div", "worklist", card(drift ? "Documents to decide" : "Open dead letters", [status, list], reveal, order), work.bar);
 }
 
 /** @param {View["query"]} query @param {Element} status */

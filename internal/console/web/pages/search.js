@@ -3,6 +3,7 @@ import { archiveNotices, purgeNotice } from "../archive.js";
 import { fill, h } from "../dom.js";
 import { HOUR, isOtherDocument, scopeName } from "../format.js";
 import { go, here, url } from "../navigation.js";
+import { rejectFileButton } from "../rejections.js";
 import { listing } from "../table.js";
 import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, sourceName, time, timeColumns, verdict } from "../ui.js";
 
@@ -52,7 +53,7 @@ function instant(day, hours) {
 }
 
 /** @param {View} view */
-async function results({ query: { q = "", tenant, from, to, archive, thorough }, file }) {
+async function results({ me, query: { q = "", tenant, from, to, archive, thorough }, file }) {
   const common = { tenant, since: instant(from, 0), until: instant(to, 24), archive, thorough };
   if (from && to && from > to) return notice("FAIL", "The first day is after the last day.");
   const found = file && (await upload("/v1/file-keys", {}, file));
@@ -79,7 +80,8 @@ async function results({ query: { q = "", tenant, from, to, archive, thorough },
   const copies = merged(all, firstCopies, (one) => get("/v1/sightings", { ...one, thorough: "" }), (s) => `${s.place} ${s.scope} ${s.key} ${s.seenAt}`);
   const [rows, held] = await Promise.all([listing("search", accepted, columns(archive, found?.sha256), null), listing("copies", copies, copyColumns(archive, found?.sha256), null)]);
   const none = empty("search", "Nothing found", "Try an earlier first day, or include the archive. Find EDIFACT and X12 by control number. Batches that were not split are searched only in part: by their first few document numbers.");
-  return [card("Results", [coverage, unsearched, rows ?? (held ? notice("info", "No first copy matches, but these copies arrived.") : none)]), held && card("Resends and dead letters", held, rows && h("span", "muted", "Open a key for its identical resends too"))];
+  const reject = file && found && (rows ?? held) && rejectFileButton(me, { sha256: found.sha256, fileName: file.name, tenant });
+  return [card("Results", [coverage, unsearched, rows ?? (held ? notice("info", "No first copy matches, but these copies arrived.") : none)], reject), held && card("Resends and dead letters", held, rows && h("span", "muted", "Open a key for its identical resends too"))];
 }
 
 /**
