@@ -23,7 +23,8 @@ func newRejectingHub(t *testing.T) rejectingHub {
 	t.Helper()
 	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:brief", window: 1s}`}), true)
 	tokens := writeTokens(t, "", tokenEntry("maria", "maria", `["*"]`, allRoles), tokenEntry("erp", "erp", "[acme]", "[reject]"), tokenEntry("beta", "beta", "[beta]", "[reject]"))
-	o.f = o.start(t, 0, "DEDUP_PRESET=hub", "DEDUP_CHANNELS=edi,rest", "DEDUP_HTTP_TOKENS_FILE="+tokens, patientRedis)
+	o.f = o.start(t, 0, "DEDUP_PRESET=hub", "DEDUP_CHANNELS=edi,rest", "DEDUP_HTTP_TOKENS_FILE="+tokens, patientRedis,
+		"DEDUP_POSTGRES_SEARCH_URL="+o.db.ReadURL)
 	return rejectingHub{o, t}
 }
 

@@ -25,7 +25,8 @@ begin
                 dedup_migration dedup_ledger dedup_ledger_v dedup_sighting dedup_hour dedup_scope
                 dedup_position dedup_gap dedup_action dedup_watch dedup_flush dedup_meta')
         ), functions as (
-            select p.oid::regprocedure as name, p.proacl from pg_proc p
+            select p.oid::regprocedure as name, p.proacl, p.provolatile <> 'v' and not p.prosecdef as only_reads
+            from pg_proc p
             where p.pronamespace = 'public'::regnamespace and p.proname ~ '^dedup_[a-z_]+_[0-9]+$'
               and pg_has_role(current_user, p.proowner, 'usage')
         ), wanted (role, privilege, target, acl) as (
@@ -35,6 +36,9 @@ begin
             left join pg_attribute a on a.attrelid = c.oid and a.attname = split_part(o, '.', 2)
             union all
             select 'dedup_app', 'execute', 'on function ' || f.name, f.proacl from functions f
+            union all
+            -- Searches may connect as dedup_read, and call these.
+            select 'dedup_read', 'execute', 'on function ' || f.name, f.proacl from functions f where f.only_reads
             union all
             -- Without the grant option, PostgreSQL would only warn, on every run.
             select r, 'usage', 'on schema public', n.nspacl from unnest(array['dedup_app', 'dedup_read']) r, pg_namespace n
