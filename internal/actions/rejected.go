@@ -15,6 +15,13 @@ import (
 	"dedupledger/topics"
 )
 
+// howBehind is the answer of dedup_send_again_1 while the ledger may lack deliveries.
+const howBehind = "behind"
+
+func errBehind() error {
+	return refuse(client.CodeBehindKafka, "PostgreSQL was restarted or restored, and may lack a resend of a rejected record; repeat this when the filter has recovered")
+}
+
 // locateRejected finds out whether the consumer has rejected the record of a release. If so, the
 // release repeats that delivery, and the item gets the address of its record in clean.
 func (s *Service) locateRejected(ctx context.Context, q *Request, it *Item) error {

@@ -101,6 +101,9 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 	if held.How == "" {
 		return time.Time{}, nil
 	}
+	if held.How == howBehind {
+		return time.Time{}, errBehind()
+	}
 	const once, anyway = "; release --again sends it once more", "; if this copy must go to clean anyway, use release --again"
 	text := map[string]string{
 		"original":   "this payload went to clean as a NEW record at %s" + once,

@@ -81,6 +81,8 @@ func (j *judge) addRejected(ctx context.Context, rec *kgo.Record, reg *ledger.Re
 	switch {
 	case err != nil:
 		return err
+	case held.How == howBehind:
+		return errBehind()
 	case held.How != "":
 		j.leaveOut(rec, "it was repeated or replaced since, or its window has ended")
 		return nil

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 93bac1fd7932fe70
+-- functions: 8b380af1d486b1a9
 
 -- A rejected delivery has a review item. The rejection's receipt describes it, and these columns hold its state.
 -- plan: locks dedup_decision ACCESS EXCLUSIVE

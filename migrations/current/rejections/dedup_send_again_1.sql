@@ -27,6 +27,11 @@ begin
         return v_held;
     end if;
 
+    -- After a restore, the partner's resend may be in clean and not yet recovered.
+    if cardinality(dedup_behind_1(array[p_doc->>'scope'], '{both}')) > 0 then
+        return v_held || jsonb_build_object('how', 'behind');
+    end if;
+
     select * into v_how, v_at from dedup_successor_1(item.doc, coalesce(p_queued_at, 'infinity'));
 
     -- Other rules may have given the document another row.
