@@ -195,6 +195,12 @@ func TestRejectedMessagesWithoutANumber(t *testing.T) {
 	h.clerk(0, "release", h.send(documentIn(2, "PAYMUL", "452", 1)))
 	h.waiting()
 	require.Equal(t, []int{0, 1, 1, 0, 4, 4, 4}, firstVersions(h.delivered()))
+
+	second := documentIn(3, "PAYMUL", "452", 2)
+	h.reject(h.send(second))
+	answer := documentCaller{h.api(), t}.send("a", second, true)
+	require.Equal(t, header(h.delivered()[7], "dedup-id"), answer.VersionOf.String())
+	h.waiting()
 }
 
 //suite:full

@@ -41,6 +41,7 @@ func (s *server) verdictOf(q *request, result *ledger.RequestResult) *client.Ver
 		v.LedgerScope = space
 	}
 	if q.call.ByDocument {
+		v.VersionOf = result.Entry.RepeatedID
 		completeVerdict(v, &q.call, result)
 	}
 	return v
