@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 8b380af1d486b1a9
+-- functions: 483237a86800964a
 
 -- A rejected delivery has a review item. The rejection's receipt describes it, and these columns hold its state.
 -- plan: locks dedup_decision ACCESS EXCLUSIVE
