@@ -28,23 +28,36 @@
   ignore: /Document/*/GrpHdr/CreDtTm
   new_ids: [/Document/*/GrpHdr/MsgId, /Document/*/PmtInf/PmtInfId]
 
+# OrgnlBizQry has the ID and time of the request, which are new when a statement is fetched again.
 - name: camt.052
   root: Document
   namespace: urn:iso:std:iso:20022:tech:xsd:camt.052
   class: once
-  ignore: [/Document/*/GrpHdr/MsgId, /Document/*/GrpHdr/CreDtTm, /Document/*/Rpt/CreDtTm]
+  ignore:
+    - /Document/*/GrpHdr/MsgId
+    - /Document/*/GrpHdr/CreDtTm
+    - /Document/*/GrpHdr/OrgnlBizQry
+    - /Document/*/Rpt/CreDtTm
 
 - name: camt.053
   root: Document
   namespace: urn:iso:std:iso:20022:tech:xsd:camt.053
   class: once
-  ignore: [/Document/*/GrpHdr/MsgId, /Document/*/GrpHdr/CreDtTm, /Document/*/Stmt/CreDtTm]
+  ignore:
+    - /Document/*/GrpHdr/MsgId
+    - /Document/*/GrpHdr/CreDtTm
+    - /Document/*/GrpHdr/OrgnlBizQry
+    - /Document/*/Stmt/CreDtTm
 
 - name: camt.054
   root: Document
   namespace: urn:iso:std:iso:20022:tech:xsd:camt.054
   class: once
-  ignore: [/Document/*/GrpHdr/MsgId, /Document/*/GrpHdr/CreDtTm, /Document/*/Ntfctn/CreDtTm]
+  ignore:
+    - /Document/*/GrpHdr/MsgId
+    - /Document/*/GrpHdr/CreDtTm
+    - /Document/*/GrpHdr/OrgnlBizQry
+    - /Document/*/Ntfctn/CreDtTm
 
 # A platform that issues a status may give only its role. That is safe, because the key also has a hash of the content.
 - name: cdar

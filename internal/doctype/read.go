@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"dedupledger/topics/msgkey"
 )
 
@@ -163,5 +165,5 @@ func (r *reader) note(n *pathTree, written []byte) {
 	}
 }
 
-// collapsed trims white space, and makes one space of each run within.
-func collapsed(text string) string { return strings.Join(strings.Fields(text), " ") }
+// collapsed trims white space, and makes one space of each run within. It also composes accents.
+func collapsed(text string) string { return norm.NFC.String(strings.Join(strings.Fields(text), " ")) }

@@ -83,6 +83,7 @@ func readings() map[string]string {
 	for _, same := range []string{bill, "\uFEFF" + bill, utf16(bill), latin1, inSBDH(bill), `<!DOCTYPE Bill SYSTEM "b.dtd">` + bill} {
 		all[same] = key
 	}
+	all[strings.ReplaceAll(bill, "ü", "u\u0308")] = key
 	all[inSBDH(bill+strings.ReplaceAll(bill, "7", "8"))] = "several"
 	all[inSBDH(bill+"<Other/>")] = ""
 	return all

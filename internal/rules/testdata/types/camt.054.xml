@@ -4,6 +4,9 @@
     <GrpHdr>
       <MsgId>M-09:30</MsgId>
       <CreDtTm>2026-11-02T09:30:00</CreDtTm>
+      <OrgnlBizQry>
+        <MsgId>Q-09:30</MsgId>
+      </OrgnlBizQry>
     </GrpHdr>
     <Ntfctn>
       <Id>S-1</Id>
