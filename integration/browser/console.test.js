@@ -143,7 +143,8 @@ test("fields suggest names, and an unknown address gets a page", async () => {
   await open("/partners");
   await page.getByLabel("Flow", { exact: true }).focus();
   await page.locator("#known-topic option").waitFor({ state: "attached" });
-  assert.deepEqual(await page.locator("datalist:not(#known-scope) option").evaluateAll((all) => all.map((o) => o.getAttribute("value"))), ["acme", "bulk", "edifact", "rest", fixture.raw]);
+  assert.deepEqual(await page.locator("datalist:not(#known-scope) option").evaluateAll((all) => all.map((o) => o.getAttribute("value"))), ["bulk", "edifact", "rest", fixture.raw]);
+  await page.getByRole("combobox", { name: "Tenant" }).selectOption("acme");
   assert.equal((await page.goto("/no/such/page"))?.status(), 404);
   assert.match(await click("Open the overview", "link"), /Outcomes/);
 });
@@ -311,7 +312,7 @@ test("redrive by reason code, and reopen", async () => {
   await click("Reopen");
   assert.match(await submit("Reopen"), /Done/);
   await click("Close");
-  await page.getByText("Window ended", { exact: true }).waitFor();
+  await page.locator(".standing", { hasText: "It was reopened" }).waitFor();
 });
 
 test("a flow tries a file, and health runs the doctor", async () => {

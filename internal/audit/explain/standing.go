@@ -69,6 +69,9 @@ func Standing(events []ledger.Event) (words string, about *ledger.Event) {
 	if words == "" && rejected != nil {
 		words, about = AfterRejection(RejectionOf(rejected)), rejected
 	}
+	if row.ClosedBy == "reopened" {
+		words += " It was reopened, so its next copy passes unchecked."
+	}
 	if waiting != nil {
 		return words + " A later copy waits for your decision.", waiting
 	}
