@@ -53,7 +53,9 @@ func (p *program) diffWithFile(c *cobra.Command, first, second string) (*client.
 		}
 	}
 
-	r := diff.Compare(diff.Avro(nil).Open(original.value), diff.Avro(nil).Open(resent.value))
+	before := diff.Avro(nil).Open(original.value)
+	before.Types = p.typesOfAllFlows()
+	r := diff.Compare(before, diff.Avro(nil).Open(resent.value))
 	return &client.Diff{
 		Original: new(original.describe()), Copy: resent.describe(), Rows: append([]client.DiffRow{}, r.Rows...), Notes: r.Notes,
 		Changes: r.Changes, ChangeCount: r.ChangeCount, Summary: r.Summary(), BankAccount: r.Bank, Incomplete: r.Incomplete,
