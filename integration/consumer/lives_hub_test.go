@@ -53,11 +53,11 @@ func (h *lifeHub) live(path string, backUp, restore int) {
 		if h.current = h.round >= h.olderRounds; h.round == h.olderRounds {
 			h.upgrade()
 		}
-		require.NoError(h.t, h.config().Write(h.program.Config))
-		h.activate()
 		for _, n := range h.tenants {
 			n.wraps = h.current && h.round >= h.movesIn
 		}
+		require.NoError(h.t, h.config().Write(h.program.Config))
+		h.activate()
 		if h.round == 0 && h.current {
 			h.importHistory()
 		}
@@ -119,6 +119,9 @@ func (h *lifeHub) config() rig.Config {
 		"preset": "hub", "channels": "[as2, sftp, rest]", "topics.operator": "operator." + string(h.id), "processor.sessions": "1", "processor.batch_records": "50",
 		"processor.slot": "0",
 	}}
+	if len(h.tenants) > 0 && h.tenants[0].wraps {
+		c.Settings["formats"] = "all"
+	}
 	if h.round >= h.vanJoins {
 		c.Settings["channels"] = "[as2, sftp, rest, van]"
 	}
@@ -207,7 +210,11 @@ func (h *lifeHub) sendCopies() {
 	var copies []*arrival
 	var records []*kgo.Record
 	for _, n := range h.tenants {
-		for _, a := range n.drawRound() {
+		drawn := n.drawRound()
+		if n.wraps {
+			drawn = append(drawn, n.drawFiles()...)
+		}
+		for _, a := range drawn {
 			copies, records = append(copies, a), append(records, a.Record)
 		}
 	}

@@ -37,7 +37,7 @@ type laws struct {
 	found           map[string][]string
 }
 
-// The next three functions are all the exceptions to the laws.
+// The next three functions and passedApart are all the exceptions to the laws.
 
 // shared leaves out the deliveries of a flow that is no channel, or all others.
 func (l *laws) shared(a *arrival, all []delivery) []delivery {
@@ -69,7 +69,7 @@ func (l *laws) outdated(a *arrival) bool {
 }
 
 func (l *laws) note(a *arrival, what ...string) {
-	a.of.told = append(a.of.told, fmt.Sprintf("round %d: #%d %s, purpose %d, value %d: %s", l.round, a.Offset, a.flow, a.purpose, a.value, strings.Join(what, " ")))
+	a.of.told = append(a.of.told, fmt.Sprintf("round %d: #%d %s, purpose %d, value %d: %s", l.round, a.Offset, a.flow, a.purpose, cmp.Or(a.transfer, a.value), strings.Join(what, " ")))
 }
 
 func (l *laws) forbid(broken bool, law string, a *arrival) {
@@ -84,6 +84,11 @@ func (l *laws) decided(a *arrival, out *kgo.Record, clean bool) {
 	h := headersOf(out)
 	l.note(a, h["dedup-status"], h["dedup-reason"], h["dedup-namespace"])
 	a.output = h
+	if a.of.unknown {
+		l.decidedFile(a, clean)
+		return
+	}
+
 	passes := h["dedup-status"] == "NEW" || h["dedup-reason"] == "correction"
 	rejected := l.shared(a, a.of.rejected)
 	wanted := slices.ContainsFunc(rejected, func(d delivery) bool { return d.value == a.value })
@@ -126,6 +131,11 @@ func (l *laws) accounted(a *arrival) {
 
 func (l *laws) released(a *arrival, out *kgo.Record) {
 	l.note(a, "released")
+	if a.of.unknown {
+		l.releasedFile(a, headersOf(out))
+		return
+	}
+
 	repeated := slices.ContainsFunc(a.of.copies, func(c *arrival) bool { return c.Offset > a.Offset && c.value == a.value })
 	l.forbid(l.has(a) && l.inOrder(a), doubled, a)
 	l.forbid(l.outdated(a) && !repeated, undone, a)
@@ -135,5 +145,5 @@ func (l *laws) released(a *arrival, out *kgo.Record) {
 func (l *laws) refused(a *arrival, why string) {
 	l.note(a, "refused:", why)
 	followed := slices.ContainsFunc(a.of.copies, func(c *arrival) bool { return c.Offset > a.Offset && c.value != a.value })
-	l.forbid(!l.has(a) && !followed && !l.inDoubt(a), unreleasing, a)
+	l.forbid((a.of.unknown || !l.has(a)) && !followed && !l.inDoubt(a), unreleasing, a)
 }

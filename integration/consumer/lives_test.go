@@ -24,12 +24,14 @@ var lifeFlows = []string{"as2", "sftp", "van"}
 // tenant is the life that one seed draws. Its steps are numbers of rounds.
 type tenant struct {
 	partner
+	seed                     uint64
 	name                     string
 	imports                  bool
-	wraps                    bool // its hub has key version 6, so copies may come in packages
+	wraps                    bool // its hub has key version 6, so it gets packages and unknown files
 	as2Enforces, allEnforce  int
 	dropsYear, takesYearBack int
 	papers                   []*paper
+	files                    []*paper // of an unknown format
 }
 
 // paper is a numbered document, with all that was sent of it and all that its consumer has.
@@ -38,6 +40,7 @@ type paper struct {
 	id         string
 	write      writer
 	money      bool
+	unknown    bool // it is a file without a number
 	copies     []*arrival
 	deliveries []delivery
 	rejected   []delivery
@@ -47,18 +50,19 @@ type paper struct {
 // arrival is one copy. The value of an invoice stands for its bank account.
 type arrival struct {
 	*kgo.Record
-	of      *paper
-	flow    string
-	purpose purpose
-	value   int
-	routine bool              // it must not need a person
-	open    bool              // it has a review item
-	output  map[string]string // its headers
+	of       *paper
+	flow     string
+	purpose  purpose
+	value    int
+	transfer int               // the AS4 ID of an unknown file
+	routine  bool              // it must not need a person
+	open     bool              // it has a review item
+	output   map[string]string // its headers
 }
 
 func drawTenant(seed uint64) *tenant {
 	random := rand.New(rand.NewPCG(seed, 6))
-	n := &tenant{partner: partner{random: random}, name: fmt.Sprint("t", seed), imports: random.IntN(3) > 0, dropsYear: 1 + random.IntN(rounds)}
+	n := &tenant{partner: partner{random: random}, seed: seed, name: fmt.Sprint("t", seed), imports: random.IntN(3) > 0, dropsYear: 1 + random.IntN(rounds)}
 	if n.takesYearBack = n.dropsYear + 1 + random.IntN(rounds); random.IntN(4) > 0 {
 		n.as2Enforces = 1 + random.IntN(3)
 		n.allEnforce = n.as2Enforces + random.IntN(3)
