@@ -115,7 +115,7 @@ func TestImportedDocumentsCountAsDelivered(t *testing.T) {
 	p.save(t, "v-change", 17, processedFile(5, processedOrder(1)))
 	p.save(t, "u-amount", 16, processedFile(6, processedInvoice(1, 1, 200)))
 	p.save(t, "t-account", 15, processedFile(7, processedInvoice(2, 666, 100)))
-	p.save(t, "s-note", 14, []byte("call me"))
+	p.save(t, "s-note", 14, []byte("UNB+UNOC:3+ACME"))
 	p.save(t, "r-old", 150, processedFile(8, processedInvoice(901, 1, 100)))
 	p.save(t, "q-future", -1, processedFile(9, processedInvoice(902, 1, 100)))
 	r := p.bring(t, 1)

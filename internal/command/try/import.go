@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -49,14 +50,19 @@ type fileImport struct {
 func Import(ctx context.Context, o *ImportOptions) (*ImportReport, error) {
 	r := &ImportReport{DryRun: o.DryRun, Skipped: append([]files.Skipped{}, o.Listing.Skipped...), LeftOut: []*Document{}}
 	m := &fileImport{ImportOptions: o, report: r, known: fileIndex{last: map[uint32]int32{}}}
+
+	// One batch is stored while the accounts of the next are hashed.
+	var storing errgroup.Group
 	err := o.eachBatch(ctx, func(batch []piece) error {
-		regs, err := m.decode(ctx, batch)
-		for from := 0; from < len(batch) && err == nil; from += ledger.MaxChunk {
-			to := min(from+ledger.MaxChunk, len(batch))
-			err = m.register(ctx, batch[from:to], regs[from:to])
+		accounts := m.hashAccounts(batch)
+		if err := storing.Wait(); err != nil {
+			return err
 		}
-		return err
+		storing.Go(func() error { return m.store(ctx, batch, accounts) })
+		return nil
 	})
+	err = cmp.Or(storing.Wait(), err)
+
 	m.sumUpDoubts()
 	m.known = fileIndex{} // the comparison needs its memory
 	err = cmp.Or(err, o.compare(ctx, m.pairs))
@@ -77,9 +83,6 @@ func (m *fileImport) decode(ctx context.Context, batch []piece) ([]ledger.Regist
 		g.Go(func() error {
 			from, to := n*len(batch)/maxDecoders, (n+1)*len(batch)/maxDecoders
 			share, err := m.Decode(ctx, records[from:to], origins[from:to])
-			for i := range share {
-				m.describe(&batch[from+i], &share[i])
-			}
 			copy(regs[from:], share)
 			return err
 		})
@@ -94,14 +97,44 @@ func (m *fileImport) decode(ctx context.Context, batch []piece) ([]ledger.Regist
 	return regs, err
 }
 
-// describe adds what a reviewer needs when a changed copy comes, because the payload is not stored.
-func (m *fileImport) describe(p *piece, reg *ledger.Registration) {
-	if m.DryRun || len(reg.Keys) == 0 {
-		return
+// hashAccounts returns a hash for each piece. A dry run needs none.
+func (m *fileImport) hashAccounts(batch []piece) []string {
+	hashes := make([]string, len(batch))
+	if m.DryRun {
+		return hashes
 	}
-	name := kgo.RecordHeader{Key: topics.HeaderFileName, Value: []byte(m.Listing.ShortName(p.File))}
-	reg.Document.Name = topics.Input{}.SourceName([]kgo.RecordHeader{name})
-	reg.Document.Accounts = diff.AccountsHash(p.Value, m.Types)
+	var workers sync.WaitGroup
+	for first := range maxDecoders {
+		workers.Go(func() {
+			for i := first; i < len(batch); i += maxDecoders {
+				hashes[i] = diff.AccountsHash(batch[i].Value, m.Types)
+			}
+		})
+	}
+	workers.Wait()
+	return hashes
+}
+
+// store registers a batch. Payloads are not stored, so it adds what a reviewer needs when a changed
+// copy comes: the file's name and the hash of its accounts.
+func (m *fileImport) store(ctx context.Context, batch []piece, accounts []string) error {
+	regs, err := m.decode(ctx, batch)
+	if err != nil {
+		return err
+	}
+	for i := range regs {
+		name := kgo.RecordHeader{Key: topics.HeaderFileName, Value: []byte(m.Listing.ShortName(batch[i].File))}
+		regs[i].Document.Name = topics.Input{}.SourceName([]kgo.RecordHeader{name})
+		regs[i].Document.Accounts = accounts[i]
+	}
+
+	for from := 0; from < len(batch); from += ledger.MaxChunk {
+		to := min(from+ledger.MaxChunk, len(batch))
+		if err := m.register(ctx, batch[from:to], regs[from:to]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // register imports one chunk. A dry run has stored nothing, so it puts the earlier documents with

@@ -57,6 +57,8 @@ func TestAHashOfAccountsAgreesWithAComparison(t *testing.T) {
 		require.Equal(t, c.want, comparePayloads([]byte(c.original), []byte(c.resent)).Bank, name)
 	}
 
+	require.Empty(t, AccountsHash(nil, nil), "a file that could not be read")
+
 	later := "2" + strings.TrimPrefix(accountsOfText(invoice), accountsVersion)
 	require.Equal(t, client.BankUnchecked, Avro(nil).Open([]byte(invoice)).CheckAccounts(later))
 }
