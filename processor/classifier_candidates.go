@@ -113,7 +113,8 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 	next := candidate{item: it, reg: *r, observe: keyed.Observe, noPayload: keyed.NoPayload}
 
 	// A record always meets the row of its own key, even if an earlier key version hashed it.
-	if hasPrimaryKey(it.reg.Keys, keyed.Key) && olderHash(r, it.reg) {
+	isOwn := hasPrimaryKey(it.reg.Keys, keyed.Key) || fallsBackTo(it.previous, keyed.Key)
+	if isOwn && olderHash(r, it.reg) {
 		next.olderHash = true
 		next.observe = it.observe
 		next.reg.OtherMode = false
@@ -141,6 +142,17 @@ func needsOwnRow(own *ledger.Registration, earlier *ledger.Keyed) bool {
 	scheme, _, _ := strings.Cut(earlier.Key.Key, ":")
 	byTransmission := slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.SBDH, msgkey.IDoc}, scheme)
 	return docalias.IsFile(earlier.Key.Key) || byTransmission && !slices.ContainsFunc(earlier.Aliases, ledger.IsDocumentKey)
+}
+
+// fallsBackTo reports whether a record's look-ups have an IDoc's key in its own flow, where it was
+// stored before the channels shared it.
+func fallsBackTo(lookup *ledger.Keyed, key ledger.Key) bool {
+	for ; lookup != nil; lookup = lookup.Previous {
+		if lookup.Fallback && lookup.Key.Scope == key.Scope && lookup.Key.Key == key.Key {
+			return strings.HasPrefix(key.Key, msgkey.IDoc+":")
+		}
+	}
+	return false
 }
 
 // soundKeys returns those of a record's earlier keys whose row is evidence of a resend.
