@@ -119,8 +119,8 @@ func WithoutIssuer(key string) string {
 	return key
 }
 
-// DigestSQL is dedup_digest_1 of two SQL expressions, spelled out: dedup_read may not call that
-// function, and a call costs more than a lookup.
+// DigestSQL is dedup_digest_1 of two SQL expressions, spelled out, because a call costs more
+// than a lookup.
 func DigestSQL(scope, key string) string {
 	plain := `case when ` + key + ` like '` + Prefix + `%@%' then regexp_replace(` + key + `, '^((?:[^/]*/){5}(?:9|00|any))@[^/]*', '\1') else ` + key + ` end`
 	return `('x' || left(encode(sha256(convert_to(` + scope + `, 'UTF8') || '\x00'::bytea || convert_to(` + plain + `, 'UTF8')), 'hex'), 16))::bit(64)::bigint`
