@@ -84,3 +84,32 @@ func (c *verdictCase) checkImported(t *testing.T) {
 		require.Equal(t, c.verdicts()[n:], got[n:], "after %s", s.text)
 	}
 }
+
+// A tenant goes back to its old route, which processes a change, and then goes live again.
+func TestAnImportAddsALaterVersionToALiveDocument(t *testing.T) {
+	t.Parallel()
+	cases, err := parseCases(`case
+		preset hub
+		send order.edi                                   -> NEW
+		send order.edi control=2 quantity=10 function=5  -> DRIFT drift.repeated
+		send order.edi control=3                         -> DRIFT drift.reverted`)
+	require.NoError(t, err)
+	r := newRun(t, &cases[0], postgres)
+	change := r.regs[1]
+	change.Origin = ledger.Origin{Gate: ledger.IngressImport, Client: "old/", Attempt: "change.edi"}
+	importAt := func(at time.Time) ledger.Imported {
+		change.RecordTime = at
+		results, err := postgres.ImportDocuments(t.Context(), []ledger.Registration{change}, false)
+		require.NoError(t, err)
+		return results[0].Outcome
+	}
+
+	r.regs = r.regs[:1]
+	delivered := r.register(0, 1).results[0].Entry.FirstSeenAt
+	require.Equal(t, ledger.KnownOtherHash, importAt(delivered.Add(-time.Hour)), "an earlier file is only listed")
+	require.Equal(t, ledger.EnteredVersion, importAt(delivered.Add(time.Microsecond)))
+	require.Equal(t, ledger.Known, importAt(delivered.Add(time.Microsecond)))
+
+	r.regs = r.regs[:3]
+	require.Equal(t, cases[0].verdicts(), r.register(1, 1).verdicts())
+}

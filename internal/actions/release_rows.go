@@ -21,7 +21,7 @@ func (s *Service) findRows(ctx context.Context, rec kgo.Record, r *state.Resend,
 	own, err := s.cfg.Choose(ctx, &rows, &rec, ledger.Origin{})
 	dated := *reg
 	unopened := len(reg.Keys) == 0 || ledger.NamesEnvelope(reg.Keys[0].Key) // the row's rules saw only a package
-	for _, row := range append([]ledger.Registration{own}, rows.live...) { // a live row knows its hash better
+	for _, row := range append([]ledger.Registration{own}, rows.live...) {  // a live row knows its hash better
 		switch {
 		case row.Document.Kind == "":
 		case row.Keys[0].Scope != r.Scope || row.Keys[0].Key != r.Key:

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 483237a86800964a
+-- functions: 60f4cfd560423360
 
 -- A rejected delivery has a review item. The rejection's receipt describes it, and these columns hold its state.
 -- plan: locks dedup_decision ACCESS EXCLUSIVE

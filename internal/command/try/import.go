@@ -211,7 +211,7 @@ func (m *fileImport) list(p *piece, reg *ledger.Registration, res *ledger.Import
 	d.Outcome, d.Verdict, d.Key, d.Number = ledger.OutcomeReview.String(), ledger.Drift.String(), reg.Keys[0].Key, numberOf(reg.Keys)
 	d.Fields = &Fields{Summary: "Not compared, because the ledger's copy is in no earlier file.", BankAccount: client.BankUnchecked}
 	if res.Reason == ledger.ReasonCorrection {
-		d.Summary = "A new version, but a document that is known from live traffic stays as it is."
+		d.Summary = "A version that is older than the last one from live traffic, which stays as it is."
 		return
 	}
 	if res.Reason != ledger.ReasonRepeated {

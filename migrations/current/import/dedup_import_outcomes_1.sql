@@ -1,9 +1,9 @@
 -- A step of dedup_import_documents_2: turns verdicts into what the import does. It writes nothing.
 --
 --   states     per record: 1 a first copy, 7 a new version, 2 a resend, 3 a changed copy, which is only listed
---   reasons    of a changed copy. It is correction for a version of a row that no import of documents has made.
+--   reasons    of a changed copy. It is correction for a version from before a live row's last delivery.
 --   originals  of a changed copy: the payload hash of the version that the consumer had at its time
---   events     the versions and resends of imported rows
+--   events     the versions and resends that are stored
 --
 -- The verdicts take a file for its document's latest arrival. When an import is repeated, or
 -- reads another channel's folder, later versions are already stored, and must not count.
@@ -27,7 +27,7 @@ declare
     v_hash    bytea;
     stored    dedup_row_1;
     previous  record;          -- the version that the consumer had at the file's time
-    imported  boolean;         -- an import of documents makes or has made the row
+    imported  boolean;         -- the file is stored with its row, as when an import has made that
 begin
     states := array_fill(c_first, array[p_records]);
     reasons := array_fill(''::text, array[p_records]);
@@ -75,6 +75,12 @@ begin
                                 and coalesce(a.kind, 'original') in ('original', 'shipment', this.kind))
         then -- it came before the replacement or cancellation that made the row
             v.reason := 'correction';
+        end if;
+
+        -- A tenant has gone back to its old route, which processed this version after all of the filter's.
+        if v.reason = 'correction' and not imported then
+            imported := not exists (
+                select from dedup_versions_1(this.scope, stored.key, v.row_first) a where a.at > this.record_time);
         end if;
 
         states[v.line] := case
