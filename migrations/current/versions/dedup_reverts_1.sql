@@ -1,5 +1,5 @@
 -- For a record whose payload was delivered before: returns when another version was delivered last,
--- or null if the consumer has this one or an earlier line has it under the same primary key.
+-- or null if the consumer has this one.
 --
 --   p_key, p_first  the row that it matched
 --   p_document      the alias by which it did
@@ -26,15 +26,6 @@ begin
     is_the_last := v_last.payload = l.payload or v_last.mode = l.mode and v_last.canonical = l.canonical;
     if v_last_at is null or is_the_last then
         return null;
-    end if;
-
-    if l.kind is null then -- a document's key is the same in every envelope
-        for n in l.head .. l.line - 1 loop
-            continue when p_lines[n].head is distinct from l.head;
-            if p_lines[n].payload = l.payload or p_lines[n].mode = l.mode and p_lines[n].canonical = l.canonical then
-                return null;
-            end if;
-        end loop;
     end if;
 
     return v_last_at;
