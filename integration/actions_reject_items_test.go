@@ -236,3 +236,40 @@ func TestABacklogDoesNotUndoACancellationThroughTheAPI(t *testing.T) {
 	require.Contains(t, h.clerk(1, "release", "--reason-code", "drift.late"), "--again")
 	require.Len(t, h.delivered(), 1)
 }
+
+//suite:full
+func TestAChangeIsNotSentAgainOutOfSequence(t *testing.T) {
+	t.Parallel()
+	h := newRejectingHub(t)
+	change := func(control int, order string) string {
+		return h.send(replacing(documentIn(control, "ORDCHG", "230+C1+4", control), "DTM+137:20261201:102", "RFF+ON:"+order))
+	}
+
+	h.send(documentIn(1, "ORDERS", "220+PO1+9", 1))
+	overtaken := change(2, "PO1")
+	change(3, "PO1")
+
+	order := h.send(documentIn(4, "ORDERS", "220+PO2+9", 1))
+	alone := change(5, "PO2")
+	heldOrder := h.send(documentIn(6, "ORDERS", "220+PO2+9", 1))
+
+	h.reject(overtaken, order, alone)
+	require.Contains(t, h.clerk(1, "release", "--reason-code", "drift.rejected"), "left open")
+	h.waiting(overtaken, heldOrder, alone)
+}
+
+//suite:full
+func TestAReplayedRecordIsRejectedByItsNewID(t *testing.T) {
+	t.Parallel()
+	h := newRejectingHub(t)
+	first := h.send(invoicePayableTo(usualAccount))
+	h.command(t, []string{"DEDUP_PRESET=hub", "DEDUP_CHANNELS=edi,rest"},
+		"replay", "--topic", h.raw[0], "--offsets", "0:0-0", "--reason", "lost", "--new-id")
+
+	replayed := h.delivered()[1]
+	_, err := h.api().Reject(t.Context(), &client.RejectRequest{
+		Scope: "acme:edi", Key: header(replayed, "dedup-key"), ID: header(replayed, "dedup-id"), Reason: "unknown supplier",
+	})
+	require.NoError(t, err)
+	h.waiting(first)
+}

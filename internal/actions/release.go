@@ -82,6 +82,7 @@ func (s *Service) addDocument(ctx context.Context, payload *kgo.Record, r *state
 
 // cautions puts the results of dedup_caution_1 into words.
 var cautions = map[string]string{
+	"sequence": "the receiver would get this change after a later one, or without its order",
 	"changed":  "it differs from the version that was rejected",
 	"released": "it was released, or had needed a release, before it was rejected",
 	"replaced": "the receiver has a later version",

@@ -156,8 +156,23 @@ func (s ActionStore) findDelivery(ctx context.Context, r *state.Rejection) (*del
 	case len(all) == 0:
 		return nil, ledger.ErrNotFound
 	case at < 0:
-		return nil, state.ErrNotDelivered
+		return s.findReplayed(ctx, *r, all)
 	default:
 		return &all[at], nil
 	}
+}
+
+// findReplayed returns the delivery that a replay has sent under r's ID. A consumer need not name that replay.
+func (s ActionStore) findReplayed(ctx context.Context, r state.Rejection, all []delivery) (*delivery, error) {
+	var replays []string
+	if err := s.read(ctx, "listing the replays", `select array(select id::text from dedup_replay)`, nil, &replays); err != nil {
+		return nil, err
+	}
+
+	for _, r.ReplayID = range replays {
+		if at := slices.IndexFunc(all, func(d delivery) bool { return d.matches(&r) }); at >= 0 {
+			return &all[at], nil
+		}
+	}
+	return nil, state.ErrNotDelivered
 }

@@ -57,7 +57,7 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 		}
 		open, registered = slices.Concat(left, later), registered || len(left) == 0
 	}
-	for i := range out.Called {
+	for i := range calls {
 		if c := &out.Called[i]; c.Reason == ledger.ReasonCorrection {
 			version := []ledger.Result{{Entry: c.Entry, Drift: c.Reason}}
 			if err := l.nameCorrections(ctx, []ledger.Registration{calls[i].Registration}, version); err != nil {

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 60f4cfd560423360
+-- functions: 841f3281e92e0740
 
 -- A rejected delivery has a review item. The rejection's receipt describes it, and these columns hold its state.
 -- plan: locks dedup_decision ACCESS EXCLUSIVE

@@ -3,6 +3,7 @@
 --   changed   the consumer has rejected another version than this one
 --   released  it has rejected a release of this version, which may have been a mistake
 --   replaced  it has a later version
+--   sequence  it is a partial change, and the consumer has a later one, or will not get the order before it
 --
 --   p_doc, p_key  state.Resend, and the primary key of its row
 create or replace function dedup_caution_1(p_doc jsonb, p_key text) returns text
@@ -11,7 +12,7 @@ as $$
 declare
     latest record;
 begin
-    select v.how, v.rejection into latest
+    select v.how, v.kind, v.at, v."offset", v.rejection into latest
     from dedup_versions_1(p_doc->>'scope', p_key, (p_doc->>'firstSeenAt')::timestamptz) v
     where v.rejected and case
         when p_doc ? 'repeats' then v.rejection->>'id' = p_doc->>'repeats'
@@ -26,6 +27,19 @@ begin
         return 'released';
     elsif (dedup_successor_1(latest.rejection, '-infinity')).outcome in ('replaced', 'followed') then
         return 'replaced';
+    end if;
+
+    if latest.kind = 'change' and exists (
+        select from dedup_versions_1(p_doc->>'scope', p_key, (p_doc->>'firstSeenAt')::timestamptz) v
+        where case
+            when (v.at, v."offset") > (latest.at, latest."offset") then
+                v.kind = 'change' and not v.rejected and (v.release ? 'repeats') is not true
+            else v.kind <> 'change' and exists (
+                select from dedup_decision d
+                where d.id = (v.rejection->>'id')::uuid and d.item_state in ('held', 'dismissed'))
+        end)
+    then
+        return 'sequence';
     end if;
     return null;
 end

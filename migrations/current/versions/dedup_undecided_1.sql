@@ -17,7 +17,8 @@ begin
         )
         select v.ordinality from unnest(p_verdicts) with ordinality v
         where v.status = 'DRIFT' or v.status = 'SEEN' and case
-            when v.hit = any(p_rejected_rows) then true
+            when v.hit = any(p_rejected_rows) then
+                not v.fresh or dedup_may_repeat_1(p_lines[v.line], p_verdicts[v.ordinality])
             when not p_reverts then false
             when not (v.hit in (table changed_before) or v.head in (table changed_in_chunk)) then false
             when dedup_is_file_1(p_lines[v.line].kind) then false -- it has no versions
