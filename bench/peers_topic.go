@@ -89,10 +89,10 @@ func restarted(change []byte) []byte {
 func (w workload) configure(config string) (env []string, stop func(), err error) {
 	rule := "extractors: [json], json_pointers: [/id]"
 	env = []string{"DEDUP_TOPICS_SCOPE_FROM=topic"}
-	switch {
-	case w.format == formatDebezium:
+	switch w.format {
+	case formatDebezium:
 		rule = "extractors: [debezium]"
-	case w.format == "":
+	case "":
 		return nil, func() {}, nil
 	}
 	text, err := os.ReadFile(config)

@@ -24,7 +24,7 @@ func TestAWatcherChangesNoOtherObject(t *testing.T) {
 	require.Subset(t, args, []string{"acme:{1}", "*.md[5]"})
 	out, err := help(t, args)
 	require.NoError(t, err, out)
-	require.EqualValues(t, 1000, p.Spec.SecurityContext.RunAsUser)
+	require.Equal(t, 1000, p.Spec.SecurityContext.RunAsUser)
 
 	cfg, err := p.load(t)
 	require.NoError(t, err)

@@ -66,7 +66,7 @@ func nameDelivery(request *client.RejectRequest, argument string) error {
 	if err != nil {
 		return fmt.Errorf("expected topic/partition/offset or a file: %w", err)
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }() // it was only read
 
 	hash := sha256.New()
 	if _, err := io.Copy(hash, file); err != nil {

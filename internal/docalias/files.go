@@ -2,8 +2,11 @@ package docalias
 
 import "strings"
 
-// FilePrefix starts the key of a file that has no number of its own. A hash of its contents follows.
-const FilePrefix = "file:sha256:"
+// These start the key of a file that has no number of its own. A hash of its contents follows.
+const (
+	FileScheme = "file"
+	FilePrefix = FileScheme + ":sha256:"
+)
 
 // The kinds of such files. They say what an equal file means, and dedup_equal_files_1 reads them.
 const (

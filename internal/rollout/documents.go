@@ -63,7 +63,7 @@ const version6 = `Under preset: hub, version 6 changes this:
   A document in an AS4 package, a ZIP or a mail has its own key.
   Payment files, bank statements, CDAR, Facturae, Finvoice, ebInterface and IDoc invoices are read (docs/formats.md).
   An unnumbered payment, an IDoc, TRADACOMS, VDA or HL7 with the same key and content is a resend on every channel.
-An invoice or payment that was known only by its package's ID or Message-ID can pass once more, under another ID.
+An invoice, payment or statement that was known only by its package's ID or Message-ID can pass once more, under another ID.
 To prevent that, import those files with dedup import --documents (docs/import.md).`
 
 // noteFormats tells a hub what formats: all does, when it is turned on or could be.
@@ -74,7 +74,8 @@ func (a *Activation) noteFormats(c *change) {
 	case c.was == nil || !is.Hub:
 	case is.AllFormats() && !was.AllFormats():
 		a.formats = "With formats: all, the consumers also get files of unknown formats, and a package of several documents in parts.\n" +
-			"A package that cannot be split is a dead letter, even with a transport ID. Dead letters of unknown formats can be redriven now."
+			"A package that cannot be split is a dead letter, even with a transport ID. Dead letters of unknown formats can be redriven now.\n" +
+			"An unknown file that was known only by its transport ID can pass once more under another, unless you import it."
 	case !is.AllFormats() && (a.KeyVersion != 0 || a.movesPreset):
 		a.formats = "Unknown formats and whole packages are treated as before. To filter them too, set formats: all and activate again."
 	}

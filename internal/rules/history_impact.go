@@ -40,7 +40,7 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if was != nil && was.preset.Hub != s.preset.Hub {
 		return Found, "" // see keepHolding
 	}
-	if flow.ownKeys && strings.HasPrefix(docalias.FilePrefix, k.Scheme+":") {
+	if flow.ownKeys && k.Scheme == docalias.FileScheme {
 		return Found, "" // no setting changes the hash of a file's contents
 	}
 	if ledger.IsShared(k.Scope) && ledger.IsShared(flow.documents) && !ledger.HasNumber(k.Scheme) {

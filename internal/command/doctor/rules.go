@@ -83,7 +83,7 @@ func (r *Rules) Judge() (fs Findings) {
 		} else if r.Version == int(msgkey.Version4) {
 			faults = "under the preset holds the repair of a malformed time, and passes claims and IDocs that are issued again"
 		} else if r.Version == int(msgkey.Version5) {
-			faults = "under the preset finds no document in an AS4 package or a ZIP, and reads no payment file or declared type"
+			faults = "under the preset overlooks documents in AS4 packages and ZIP files, payment files and declared types"
 		}
 		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/rule-changes.md#key-versions)",
 			"the ledger uses key version %d, which %s; version %d does not", r.Version, faults, msgkey.CurrentVersion())

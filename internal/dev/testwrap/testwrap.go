@@ -91,12 +91,12 @@ func SBDH(n int, file string) string {
 // FacturX is a PDF that embeds an invoice.
 func FacturX(n int, invoice string) string {
 	pdf := fmt.Sprintf("%%PDF-1.7\n%% %d\n", n)
-	table := "xref\n1 2\n"
+	table := []byte("xref\n1 2\n")
 	for i, object := range []string{
 		"<</AF[<</F(factur-x.xml)/EF<</F 2 0 R>>>>]>>",
 		fmt.Sprintf("<</Type/EmbeddedFile/Length %d>>stream\n%s\nendstream", len(invoice), invoice),
 	} {
-		table += fmt.Sprintf("%010d 00000 n \n", len(pdf))
+		table = fmt.Appendf(table, "%010d 00000 n \n", len(pdf))
 		pdf += fmt.Sprintf("%d 0 obj\n%s\nendobj\n", i+1, object)
 	}
 	return fmt.Sprintf("%s%strailer\n<</Size 3/Root 1 0 R>>\nstartxref\n%d\n%%%%EOF\n", pdf, table, len(pdf))

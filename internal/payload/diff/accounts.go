@@ -190,7 +190,7 @@ func withoutLineItems(payload []byte) (shorter []byte, isEDI bool) {
 				shorter = append(shorter, segment...)
 			}
 		}
-		return shorter, true //nolint:staticcheck // SA4004: the first segment has the separators
+		return shorter, true // the first segment has the separators
 	}
 	return nil, false
 }

@@ -80,7 +80,7 @@ func TestLineItemsAddNothingToAHashOfAccounts(t *testing.T) {
 			"LIN+1++4012345:EN'", "\r\nQTY+47:5'", "RFF+ADE:7'", "NAD+SU+1'", "FII+RB+1:O?'", "IMD+F++:::Konto 123456'", "IMD+it?'",
 			"IMD+Konto?+123456'", "PIA+1+" + oldIBAN + "'", "UNS+S'", "SEQ++1'", "'",
 		},
-		x12[:strings.Index(x12, "REF*IA")]: {"IT1*1*5*EA~", "PID*F****ACCT 123456~", "\nPID*F****bolt~", "N1*RI*A~N3*B~", "REF*PY*1~", "TDS*5~"},
+		strings.Split(x12, "REF*IA")[0]: {"IT1*1*5*EA~", "PID*F****ACCT 123456~", "\nPID*F****bolt~", "N1*RI*A~N3*B~", "REF*PY*1~", "TDS*5~"},
 	} {
 		for range 500 {
 			parts := []string{header}
