@@ -159,7 +159,10 @@ func TestTryFindsCopiesOfPlainPDFs(t *testing.T) {
 	const pdf = "%PDF-1.4\n1 0 obj\n<</Type/Catalog>>\nendobj\nxref\n0 2\n0000000000 65535 f \n0000000009 00000 n \n" +
 		"trailer\n<</Size 2/Root 1 0 R>>\nstartxref\n42\n%%EOF\n"
 	dir := folderOf(t, map[string]string{"a.pdf": pdf, "b.pdf": pdf})
-	require.Contains(t, tryFiles(t, exitDone, dir).Documents[0].Cause, "--key content")
+	require.Equal(t, try.Verdicts{New: 1, Drift: 1}, tryFiles(t, exitDone, dir).Verdicts)
+
+	known := folderOf(t, map[string]string{"dedup.yaml": "{preset: hub, formats: known}"}) + "/dedup.yaml"
+	require.Contains(t, tryFiles(t, exitDone, dir, "-c", known).Documents[0].Cause, "--key content")
 	require.Regexp(t, `b\.pdf repeats \S+a\.pdf\n`, call{}.run(t, "try", dir, "--key", "content").stdout)
 }
 
