@@ -49,7 +49,8 @@ func TestAnUpgradeKeepsItsKeysUntilTheHubIsMoved(t *testing.T) {
 
 			s.up(t, files.moved)
 			s.send(t, "acme:as2", inbox)
-			require.Equal(t, clean, s.clean(t), "the old rows still hold their resends")
+			payment := string(read(t, inbox, "8-payments.xml")) // it was a dead letter before the move
+			require.Equal(t, append(clean, payment), s.clean(t), "the old rows still hold their resends")
 			require.Equal(t, inboxVerdicts, verdicts(s.send(t, "gamma:as2", inbox)))
 		})
 	}
