@@ -44,6 +44,10 @@ func (r *ImportGuard) Recheck(ctx context.Context) error {
 // AdmitTenant fails unless the rules of another ledger give a tenant the same keys. It adds their
 // replaced rules to the active ones, because the tenant's older rows have those keys.
 func (r *ImportGuard) AdmitTenant(ctx context.Context, l Adder, tenant string, theirs rules.KeyRules, actor string) error {
+	if err := r.adoptFormats(ctx, theirs); err != nil {
+		return err
+	}
+
 	ours, err := rules.ParseKeyRules(r.Rules.followed.Load().Text)
 	if err != nil {
 		return err
@@ -65,6 +69,24 @@ func (r *ImportGuard) AdmitTenant(ctx context.Context, l Adder, tenant string, t
 	c := &change{ours: &KeyRules{definition: ours, Fingerprint: active.Fingerprint}, was: ours.WithHistory(history), added: ours.Added()}
 	out := &Activation{Fingerprint: active.Fingerprint, Was: active.Fingerprint}
 	return out.store(ctx, l, c, &active, actor, "the replaced rules of the imported tenant "+tenant)
+}
+
+// adoptFormats resolves formats: auto for an empty ledger. A tenant that moves there keeps its consumers.
+func (r *ImportGuard) adoptFormats(ctx context.Context, theirs rules.KeyRules) error {
+	adopted := r.Rules.withFormatsOf(theirs)
+	if adopted == r.Rules {
+		return nil
+	}
+
+	active, err := r.ActiveRules(ctx)
+	if err != nil {
+		return fmt.Errorf("reading the active rules: %w", err)
+	}
+	if active.Empty {
+		r.Rules = adopted
+		r.Rules.followed.Store(&following{Rules: adopted.rules()})
+	}
+	return nil
 }
 
 // Check fails unless Rules are active.
