@@ -193,7 +193,9 @@ func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
 }
 
 func leaveOpen(x *client.ResendResult, title, detail string) {
-	x.State, x.To, x.DedupID = "", "", ""
+	x.State = ""
+	x.To = ""
+	x.DedupID = ""
 	x.Problem = &client.Problem{Status: http.StatusConflict, Code: client.CodeActionConflict, Title: title, Detail: detail}
 }
 

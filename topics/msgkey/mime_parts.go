@@ -25,7 +25,8 @@ func (m *Message) Parts(limit int) ([]Part, Code) {
 
 	var parts []Part
 	for range limit {
-		next, last, ok := e.lone, true, true
+		next := e.lone
+		last, ok := true, true
 		if e.parts {
 			next, last, ok = e.next()
 		}

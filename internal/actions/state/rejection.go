@@ -89,7 +89,9 @@ type RejectedRecord struct {
 // Repeat makes r the release that sends the rejected delivery again.
 func (d *RejectedRecord) Repeat(r *Resend) {
 	r.Repeats = d.ID
-	r.Scope, r.RowKey, r.FirstSeenAt = d.Scope, d.Key, d.FirstSeenAt
+	r.Scope = d.Scope
+	r.RowKey = d.Key
+	r.FirstSeenAt = d.FirstSeenAt
 	r.RawTopicID, r.SHA256 = d.Rejected.Topic, d.Rejected.SHA256
 }
 

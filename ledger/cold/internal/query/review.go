@@ -93,7 +93,8 @@ func (r *Reader) FilterArgs(ctx context.Context, f *review.Filter) (args []any, 
 
 // Cursor: $8 time, $9 scope, $10 tie.
 func itemsSQL(q *review.ItemsQuery) string {
-	from, beyond, order := Queue+" d where d.state = 'open'", ">", "asc"
+	from := Queue + " d where d.state = 'open'"
+	beyond, order := ">", "asc"
 	if q.Closed {
 		from = "dedup_sighting d where true"
 	}
