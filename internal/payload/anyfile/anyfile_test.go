@@ -1,6 +1,7 @@
 package anyfile
 
 import (
+	"encoding/hex"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -64,6 +65,34 @@ func TestSoundAndDamagedFiles(t *testing.T) {
 			require.Equal(t, want, code)
 		})
 	}
+}
+
+func TestAMailThatEndsInItsHeaderIsDamaged(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]msgkey.Code{
+		"Received: from a.example\r\n\tby b.example\r\nSubj": msgkey.MIMEBroken,
+		"From: a@a.example\nMessage-ID: <1@a.example>\n":     msgkey.MIMEBroken,
+		"Content-Type: multipart/mixed; bound":               msgkey.MIMEBroken,
+		"Subject: Invoice\nMIME-Version: 1.0\nContent-Ty":    msgkey.MIMEBroken,
+		"Received: 12\nShipped: 3\n":                         "",
+		"Message-ID: 7\nItem: 4711\n":                        "",
+		"Received: from a.example\n\nA note\n":               "",
+	} {
+		_, code := sum(file)
+		require.Equal(t, want, code, file)
+	}
+}
+
+// Ledgers hold these hashes as keys.
+func TestSumsNeverChange(t *testing.T) {
+	t.Parallel()
+	var sums []string
+	for _, files := range [][]string{{"a;b\r\n1;2\r\n"}, {"x\x00\r\n"}, {"<a> <b>1</b></a>"}, {`{"b":2,"a":1}`}, {"ab", "c"}} {
+		hash, code := sum(files...)
+		require.Empty(t, code)
+		sums = append(sums, hex.EncodeToString(hash[:8]))
+	}
+	require.Equal(t, []string{"43807b5e0bbd1508", "360f00866800bcf2", "23551dcb3411f734", "43258cff783fe703", "877f6169ea7ea03a"}, sums)
 }
 
 func TestEqualContents(t *testing.T) {

@@ -26,6 +26,20 @@ var (
 	knownRoot = regexp.MustCompile(`urn:oasis:names:specification:ubl|CrossIndustry(Invoice|Document)|FatturaElettronica|crd\.gov\.pl|<cXML|<EDI_DC40|StandardBusinessDocument`)
 )
 
+var (
+	headerStart = regexp.MustCompile(`^[A-Za-z][\w-]*: `)
+	mailField   = regexp.MustCompile(`(?im)^(received: (from|by) \S+\.|(message-id|return-path): <|mime-version: 1|content-type: multipart/)`)
+)
+
+// endsInMailHeader reports whether a file is the start of a mail, without the blank line before its body.
+func endsInMailHeader(text []byte) bool {
+	if !headerStart.Match(text[:min(len(text), edge)]) {
+		return false
+	}
+	hasBody := bytes.Contains(text, []byte("\n\n")) || bytes.Contains(text, []byte("\n\r\n"))
+	return !hasBody && mailField.Match(text[:min(len(text), 8*edge)])
+}
+
 // headless recognizes EDI that has lost its header, by an inner segment at its start or a trailer at its end.
 var headless = []struct {
 	start   *regexp.Regexp
@@ -63,6 +77,8 @@ func damageOf(file []byte, format msgkey.Format) msgkey.Code {
 		return msgkey.JSONNotJSON
 	case format == msgkey.FormatXML && xmlStart.Match(start) && !htmlStart.Match(start) && !isXML(text):
 		return msgkey.XMLNotWellFormed
+	case endsInMailHeader(text):
+		return msgkey.MIMEBroken
 	}
 
 	end := text[max(0, len(text)-edge):]
