@@ -189,3 +189,31 @@ func TestTypesThatCannotApplyAreRefused(t *testing.T) {
 	_, err = p.New(nil, true)
 	require.ErrorContains(t, err, "preset: hub")
 }
+
+func TestAFinvoiceIsReadBehindItsFrame(t *testing.T) {
+	t.Parallel()
+	framed := func(id int, invoice string) string {
+		const frame = `<S:Envelope xmlns:S="http://schemas.xmlsoap.org/soap/envelope/" ` +
+			`xmlns:eb="http://www.oasis-open.org/committees/ebxml-msg/schema/msg-header-2_0.xsd">` +
+			`<S:Header><eb:MessageHeader><eb:MessageId>%d</eb:MessageId></eb:MessageHeader></S:Header>` +
+			`<S:Body><eb:Manifest><eb:Reference href="%[1]d"/></eb:Manifest></S:Body></S:Envelope>`
+		return fmt.Sprintf(frame, id) + "\r\n" + strings.TrimSpace(invoice)
+	}
+	set := splittingSet(t, FormatsAll)
+	invoice := strings.Replace(typeSample(t, "finvoice"), " ?>", ` encoding="ISO-8859-15"?>`, 1)
+	invoice = strings.Replace(invoice, "</Finvoice>", "<Note>\xA4</Note></Finvoice>", 1)
+	first := framed(1, invoice)
+	second := framed(2, strings.Replace(invoice, "<InvoiceNumber>", "<InvoiceNumber>2", 1))
+
+	require.Contains(t, typedKey(set, first).Key.Key, "/finvoice")
+	require.Equal(t, storedForm(typedKey(set, invoice)), storedForm(typedKey(set, first+"\n")))
+
+	flow, _ := set.Flow("acme:sftp")
+	cut := flow.Cut([]byte(first+"\n"+second), nil)
+	require.Equal(t, 2, cut.Len())
+	require.Equal(t, []string{first, second}, []string{string(cut.Part(0)), string(cut.Part(1))})
+
+	for _, cutOff := range []string{first[:len(first)-20], first + second[:len(second)-20], first + framed(2, "")} {
+		require.EqualValues(t, msgkey.XMLNotWellFormed, typedKey(set, cutOff).Code)
+	}
+}

@@ -241,6 +241,7 @@ func FuzzInspect(f *testing.F) {
 	for _, seed := range []string{
 		testwrap.ZIP(2, invoice, orders(1, 2)), testwrap.AS4(1, invoice), testwrap.Mail(1, "Attached.", orders(1), table),
 		testwrap.SBDH(1, invoice), testwrap.SBDH(1, table), testwrap.XMLIDocs(1, 2), testwrap.FlatIDocs("\n", 1, 2),
+		strings.Repeat(`<Envelope xmlns="/soap/`+ebXMLHeader+`"><Body/></Envelope>`+invoice, 2),
 	} {
 		f.Add(seed)
 	}
