@@ -20,7 +20,7 @@ const accountsVersion = "1"
 // accountsHash holds short hashes of what a comparison would look at. Each is "" if the document
 // has nothing of that sort.
 type accountsHash struct {
-	kind   string // only documents of one kind share fields
+	kind   string // only documents of one kind share fields; "" from hashWhole
 	fields string // those that say where money goes, with their places
 	ibans  string // for a copy of another kind
 	files  string // PDF pages, attachments and a mail's text, which may show another account
@@ -39,8 +39,12 @@ func parseAccountsHash(text string) (accountsHash, bool) {
 }
 
 // AccountsHash returns what CheckAccounts needs of an original, in at most 80 characters. It
-// returns "" if the payload's accounts cannot be read.
+// returns "" without a payload.
 func AccountsHash(payload []byte, types *doctype.Catalog) string {
+	if len(payload) == 0 {
+		return ""
+	}
+
 	d := &Document{}
 	if shorter, isEDI := withoutLineItems(payload); isEDI {
 		d.inner, d.why = readable(shorter)
@@ -51,7 +55,7 @@ func AccountsHash(payload []byte, types *doctype.Catalog) string {
 
 	t := d.accountsTree()
 	if t == nil {
-		return ""
+		return Avro(nil).Open(payload).hashWhole().String()
 	}
 	return d.hashAccounts(t).String()
 }
@@ -62,8 +66,11 @@ func (d *Document) CheckAccounts(stored string) string {
 	if !known {
 		return client.BankUnchecked
 	}
+	if before.kind == "" && before == d.hashWhole() {
+		return client.BankUnchanged
+	}
 	t := d.accountsTree()
-	if t == nil {
+	if t == nil || before.kind == "" {
 		return client.BankUnchecked
 	}
 
@@ -100,15 +107,30 @@ func (d *Document) accountsTree() *tree {
 	return t
 }
 
+// hashWhole is for a file whose accounts cannot be read. Only an equal file is known to have the same ones.
+func (d *Document) hashWhole() accountsHash {
+	content := d.inner
+	if d.why != "" {
+		content = string(d.content[:])
+	}
+	return accountsHash{files: shortHash(26, append(d.otherFiles(), content))}
+}
+
+// otherFiles returns digests of the PDF pages, attachments and mail text.
+func (d *Document) otherFiles() (files []string) {
+	if d.pdf != (supplements{}) {
+		files = append(files, d.pdf.pages, d.pdf.attachments)
+	}
+	for _, c := range d.companions {
+		files = append(files, string(c.sum[:]), c.pdf.pages, c.pdf.attachments)
+	}
+	return files
+}
+
 func (d *Document) hashAccounts(t *tree) accountsHash {
 	var found accountFields
 	found.collect(step{node: &t.root})
-	if d.pdf != (supplements{}) {
-		found.files = append(found.files, d.pdf.pages, d.pdf.attachments)
-	}
-	for _, c := range d.companions {
-		found.files = append(found.files, string(c.sum[:]), c.pdf.pages, c.pdf.attachments)
-	}
+	found.files = append(found.files, d.otherFiles()...)
 
 	// Equal fields and files mean "unchanged", so their hashes are long enough not to be forged.
 	return accountsHash{

@@ -63,6 +63,21 @@ func TestAHashOfAccountsAgreesWithAComparison(t *testing.T) {
 	require.Equal(t, client.BankUnchecked, Avro(nil).Open([]byte(invoice)).CheckAccounts(later))
 }
 
+func TestAnEqualFileHasUnchangedAccountsWhateverItsFormat(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"item;stock\n4711;12\n", "\x89PNG\x00\x01"} {
+		for resent, want := range map[string]string{
+			testwrap.ZIP(1, file):                    client.BankUnchanged,
+			testwrap.Gzip(1, file):                   client.BankUnchanged,
+			file + "3":                               client.BankUnchecked,
+			testwrap.Mail(1, "Pay elsewhere.", file): client.BankUnchecked,
+			testwrap.Invoice(1, oldIBAN):             client.BankUnchecked,
+		} {
+			require.Equal(t, want, Avro(nil).Open([]byte(resent)).CheckAccounts(accountsOfText(file)), resent)
+		}
+	}
+}
+
 // Ledgers hold these hashes. If one changes, raise accountsVersion.
 func TestHashesOfAccountsStayTheSame(t *testing.T) {
 	t.Parallel()
