@@ -67,6 +67,7 @@ type DismissMatchingRequest struct {
 	Partner    string `json:"partner,omitempty" nullable:"true" doc:"a key's sender field, or flow/NAME"`
 	Status     string `json:"status,omitempty" nullable:"true" doc:"DRIFT or INVALID; default: both"`
 	ReasonCode string `json:"reasonCode,omitempty" nullable:"true" doc:"a reason code, or changed for a DRIFT without one"`
+	Key        string `json:"key,omitempty" nullable:"true" doc:"only the copies with this key"`
 	Since      string `json:"since,omitempty" nullable:"true" doc:"RFC 3339"`
 	Until      string `json:"until" example:"2026-11-29T14:02:11Z" doc:"exclusive, RFC 3339: until of GET /v1/review/counts, which is the preview"`
 	Reason     string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"partner informed" doc:"why you are doing this, for the audit log"`

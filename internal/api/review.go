@@ -36,6 +36,7 @@ type ReviewInput struct {
 	PartnerInput
 	Status string `query:"status" enum:"DRIFT,INVALID" doc:"only items with this verdict; default: both"`
 	Reason string `query:"reason" maxLength:"64" doc:"a reason code, or changed for a DRIFT without one"`
+	Key    string `query:"key" maxLength:"200" doc:"only the copies with this key"`
 }
 
 type reviewInput struct {
@@ -70,6 +71,7 @@ func (in *PartnerInput) filter(c *auth.Client) (f review.Filter, problem *Proble
 func (in *ReviewInput) filter(c *auth.Client) (review.Filter, *Problem) {
 	f, problem := in.PartnerInput.filter(c)
 	f.Verdict, f.Reason = verdictNamed(in.Status), in.Reason
+	f.Key = in.Key
 	return f, problem
 }
 

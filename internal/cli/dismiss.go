@@ -112,7 +112,7 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 	}
 	req := &client.DismissMatchingRequest{
 		Tenant: q.Get("tenant"), Flow: q.Get("flow"), Partner: q.Get("partner"), Status: q.Get("status"), ReasonCode: q.Get("reason"),
-		Since: q.Get("since"), Until: counts.Until.String(), Reason: d.reason,
+		Key: q.Get("key"), Since: q.Get("since"), Until: counts.Until.String(), Reason: d.reason,
 	}
 	total := client.DismissMatchingResponse{More: true}
 	for total.More {

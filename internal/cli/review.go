@@ -22,8 +22,8 @@ import (
 
 // reviewFlags select open items, to list, dismiss or release them.
 type reviewFlags struct {
-	tenant, flow, partner, kind, code string
-	span                              spanFlags
+	tenant, flow, partner, kind, code, key string
+	span                                   spanFlags
 }
 
 func (f *reviewFlags) add(c *cobra.Command, p *program) {
@@ -33,6 +33,7 @@ func (f *reviewFlags) add(c *cobra.Command, p *program) {
 	c.Flags().StringVar(&f.partner, "partner", "", "only this `PARTNER`, as dedup review prints it")
 	c.Flags().StringVar(&f.kind, "kind", "", "only this `KIND`: drift or invalid")
 	c.Flags().StringVar(&f.code, "reason-code", "", "only this reason `CODE`")
+	c.Flags().StringVar(&f.key, "key", "", "only the copies with this `KEY`, as dedup explain prints it")
 	f.span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
 	suggestNames(c, p)
@@ -43,12 +44,14 @@ func (f *reviewFlags) query(c *cobra.Command) (url.Values, error) {
 		return nil, usage(c, fmt.Errorf("--kind %q: must be drift or invalid", f.kind))
 	}
 	// An unset shell variable must not widen a dismissal.
-	for _, name := range []string{"tenant", "flow", "partner", "kind", "reason-code", "since", "until"} {
+	for _, name := range []string{"tenant", "flow", "partner", "kind", "reason-code", "key", "since", "until"} {
 		if flag := c.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
 			return nil, usage(c, fmt.Errorf("--%s is empty", name))
 		}
 	}
-	q := nonEmptyValues(map[string]string{"tenant": f.tenant, "flow": f.flow, "partner": f.partner, "status": strings.ToUpper(f.kind), "reason": f.code})
+	q := nonEmptyValues(map[string]string{
+		"tenant": f.tenant, "flow": f.flow, "partner": f.partner, "status": strings.ToUpper(f.kind), "reason": f.code, "key": f.key,
+	})
 	return q, f.span.into(c, q, time.Now())
 }
 
@@ -113,8 +116,8 @@ func (r *reviewCommand) run(c *cobra.Command) error {
 		return err
 	case r.changes && (r.by != "" || r.p.output != outputTable):
 		return usage(c, errors.New("--changes works only for the table of items; use dedup diff for other formats"))
-	case r.all && r.by+r.code != "":
-		return usage(c, errors.New("--closed cannot be combined with --by or --reason-code"))
+	case r.all && r.by+r.code+r.key != "":
+		return usage(c, errors.New("--closed cannot be combined with --by, --reason-code or --key"))
 	case r.by == "partner" || r.by == "reason":
 		return r.groups(c, q)
 	case r.by != "":

@@ -28,6 +28,7 @@ var ErrTooManyPeriods = errors.New("the range has more than 2000 periods; use lo
 type Filter struct {
 	Tenants               ledger.Tenants
 	Flow, Partner, Reason string
+	Key                   string // only for review items
 	Verdict               ledger.Verdict
 	ledger.Span
 }

@@ -50,12 +50,15 @@ const actionOfSQL = `((select by_item from ids) ->> concat_ws(' ', d.scope, d.ke
 // Dismissing another document loses it, so a filter must name that reason.
 const sparedSQL = `($6::text is null and d.reason is not distinct from '` + ledger.ReasonOtherDocument + `')`
 
+// dismissedSQL tests the event d against the filter of a dismissal.
+var dismissedSQL = query.MatchesFilter + ` and ` + query.HasKey("$11")
+
 // One statement, so that no lock waits on the client. Each item gets its own audit event, which
 // its key's history shows. $8: limit; $9, $10: actor and reason.
 var dismissMatchingSQL = `
 with x as materialized (
     select d.seen_at, d.scope, d.key, d.status, d.origin_topic, d.origin_partition, d.origin_offset, ` + auditedOriginSQL + ` as origin
-    from dedup_sighting d where d.state = 'open' and ` + query.MatchesFilter + ` and not ` + sparedSQL + ` and not ` + query.Queued + `
+    from dedup_sighting d where d.state = 'open' and ` + dismissedSQL + ` and not ` + sparedSQL + ` and not ` + query.Queued + `
     order by d.seen_at limit $8 for no key update),
 named as materialized (select p.topic_id, p.partition, p.topic, ` + query.NamedFrom + ` as from_offset from dedup_position p),
 a as (
@@ -69,19 +72,19 @@ a as (
 ids as materialized (select jsonb_object_agg(item, id) as by_item from a),
 closed as (
     update dedup_sighting d set state = 'dismissed', action = ` + actionOfSQL + `
-    where d.state = 'open' and ` + query.MatchesFilter + ` and d.seen_at between (select min(seen_at) from x) and (select max(seen_at) from x)
+    where d.state = 'open' and ` + dismissedSQL + ` and d.seen_at between (select min(seen_at) from x) and (select max(seen_at) from x)
       and ` + actionOfSQL + ` is not null
     returning 1)
 select (select count(*) from closed), t.more, rest.queued, rest.spared
 from (select count(*) = $8 as more from x) t, lateral (
     select count(*) filter (where not ` + sparedSQL + ` and ` + query.Queued + `) as queued, count(*) filter (where ` + sparedSQL + `) as spared
-    from dedup_sighting d where not t.more and d.state = 'open' and ` + query.MatchesFilter + `) rest`
+    from dedup_sighting d where not t.more and d.state = 'open' and ` + dismissedSQL + `) rest`
 
 // The same for the items of rejected deliveries.
 var dismissRejectionsSQL = `
 select count(*) filter (where done.state = 'dismissed'), count(*) filter (where done.state = 'queued')
 from (select r.id, r.doc->>'place' as place from dedup_decision r, dedup_rejection_item_1(r) d
-      where r.item_state = 'open' and ` + query.MatchesFilter + `
+      where r.item_state = 'open' and ` + dismissedSQL + `
       order by ` + query.Queued + `, r.id limit $8) x,
      dedup_dismiss_rejection_1(x.id, false, $9, $10, x.place) done`
 
@@ -98,13 +101,13 @@ func (s ReviewStore) Dismiss(ctx context.Context, d *review.Dismissal) (*review.
 	}
 	done := &review.Dismissed{}
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		err := conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why)...).Scan(&done.Count, &done.More, &done.Queued, &done.OtherDocuments)
+		err := conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why, query.OrNull(d.Filter.Key))...).Scan(&done.Count, &done.More, &done.Queued, &done.OtherDocuments)
 		if err != nil || done.More {
 			return err
 		}
 
 		var dismissed, queued int64
-		err = conn.QueryRow(sent, dismissRejectionsSQL, append(args, review.MaxDismissed-done.Count, d.Actor, d.Why)...).Scan(&dismissed, &queued)
+		err = conn.QueryRow(sent, dismissRejectionsSQL, append(args, review.MaxDismissed-done.Count, d.Actor, d.Why, query.OrNull(d.Filter.Key))...).Scan(&dismissed, &queued)
 		done.Count += dismissed
 		done.Queued += queued
 		if done.Count == review.MaxDismissed {

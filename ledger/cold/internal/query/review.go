@@ -43,12 +43,17 @@ var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ` + ofTenants("$3") 
   and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
   and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + PartnerSQL + ` = $7)`
 
+// HasKey tests the event d against a parameter with the Key of a filter, where null is any.
+func HasKey(parameter string) string {
+	return strings.ReplaceAll(`($::text is null or d.key = $)`, "$", parameter)
+}
+
 // Compiling an aggregate takes longer than running it, and its groups should fit in memory.
 const groupingSQL = `select set_config('jit', 'off', true), set_config('work_mem', '32MB', true)`
 
 // filtered runs do in a snapshot, after checking the filter.
 func (r *Reader) filtered(ctx context.Context, attempt string, f *review.Filter, do func(context.Context, snapshot) error) error {
-	if err := Authorize(f.Tenants, "", f.Flow, f.Partner, f.Reason); err != nil {
+	if err := Authorize(f.Tenants, "", f.Flow, f.Partner, f.Reason, f.Key); err != nil {
 		return err
 	}
 	return r.read(ctx, r.Timeout, attempt, func(ctx context.Context, s snapshot) error {
@@ -102,14 +107,14 @@ func itemsSQL(q *review.ItemsQuery) string {
 		beyond, order = "<", "desc"
 	}
 	return sightingColumns + `
-from ` + from + ` and ` + MatchesFilter + `
+from ` + from + ` and ` + MatchesFilter + ` and ` + HasKey("$12") + `
   and ($8::timestamptz is null or d.seen_at ` + beyond + `= $8 and (d.seen_at, d.scope, ` + tie + `) ` + beyond + ` ($8, $9, $10))
 order by d.seen_at ` + order + `, d.scope ` + order + `, ` + tie + ` ` + order + ` limit $11`
 }
 
 // ReviewItems lists the events that match a filter.
 func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger.Sightings, error) {
-	g, err := newPager(q.Page, 2, "review", q.Flow, q.Partner, q.Reason, q.Verdict, q.Newest, q.Closed)
+	g, err := newPager(q.Page, 2, "review", q.Flow, q.Partner, q.Reason+q.Key, q.Verdict, q.Newest, q.Closed)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +136,7 @@ func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger
 		if g.begun {
 			at = micro(g.At)
 		}
-		rows, err := collect(ctx, s, readSeen, itemsSQL(q), append(args, at, g.key(0), g.key(1), g.limit+1)...)
+		rows, err := collect(ctx, s, readSeen, itemsSQL(q), append(args, at, g.key(0), g.key(1), g.limit+1, OrNull(q.Key))...)
 		if err != nil {
 			return err
 		}

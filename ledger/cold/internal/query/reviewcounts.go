@@ -14,7 +14,7 @@ import (
 
 // $8: how many items to count.
 var (
-	openItemsSQL = ` from ` + Queue + ` d where d.state = 'open' and ` + MatchesFilter + ` limit $8`
+	openItemsSQL = ` from ` + Queue + ` d where d.state = 'open' and ` + MatchesFilter + ` and ` + HasKey("$9") + ` limit $8`
 	countsSQL    = `select count(*) filter (where x.status <> 'INVALID'), count(*) filter (where x.status = 'INVALID') from (select d.status` + openItemsSQL + `) x`
 	// PostgreSQL sends these rows in a quarter of the time that it needs to group them by PartnerSQL.
 	groupedItemsSQL = `select d.status, ` + reasonSQL + `, d.scope, d.flow, d.key, ` + senderSQL + openItemsSQL
@@ -42,7 +42,7 @@ func (r *Reader) ReviewCounts(ctx context.Context, f *review.Filter, groups bool
 		if err != nil {
 			return err
 		}
-		if args = append(args, review.MaxCounted); groups {
+		if args = append(args, review.MaxCounted, OrNull(f.Key)); groups {
 			err = countGroups(ctx, s, c, args)
 		} else {
 			err = s.tx.QueryRow(ctx, countsSQL, args...).Scan(&c.Drifts, &c.DeadLetters)
