@@ -77,6 +77,9 @@ type Registration struct {
 	// AnyIssuer also finds that document with or without its issuer, and
 	// leaves out the rows of API calls with a key.
 	AnyIssuer bool
+	// ByTransfer makes a lookup ask only whether a live file of the ledger scope has come under the
+	// record's transport ID, on its flow.
+	ByTransfer bool
 	// OtherMode marks a lookup of an enforced channel among observed documents, or the reverse.
 	// The row must then have come over a channel that is now in the record's own mode.
 	OtherMode bool

@@ -41,6 +41,7 @@ const (
 	byEnvelope rank = iota + 1 // ledger.Keyed.Fallback
 	byDocument
 	byPayload
+	byTransfer // only the row that knows a file's transport ID can tell that it is a retry
 )
 
 // addEarlier adds the registrations that replaced rules would have made of the items.
@@ -178,7 +179,12 @@ func (c *candidates) addSoundKeys(next candidate, sound []ledger.Key, keyed *led
 	lookUp := func(keys []ledger.Key, by rank) {
 		lookup := next.reg
 		lookup.Keys = keys
+		lookup.ByTransfer = by == byTransfer
 		c.addLookup(next, lookup, by)
+	}
+
+	if keyed.AnyPayload && docalias.IsFile(keyed.Key.Key) && keyed.Document.Envelope != "" {
+		lookUp(sound, byTransfer)
 	}
 
 	switch {

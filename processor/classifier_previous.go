@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -202,9 +203,17 @@ func (c *candidates) rivalsOf(live []*candidate) *candidates {
 			rivals.addRival(own, byDocument)
 			rivals.addRival(own, byPayload)
 			rivals.addRival(*found, byPayload)
+		case found.rank == byPayload && becameDocument(&found.reg, &own.reg):
+			// The consumer may have rejected that row's delivery, and got the document under its own key since.
+			rivals.addRival(own, byPayload)
 		}
 	}
 	return rivals
+}
+
+// becameDocument reports whether replaced rules have known a document only by its envelope or transport ID.
+func becameDocument(was, is *ledger.Registration) bool {
+	return isDocument(is) && is.Document.Kind != docalias.UnknownFile && !slices.ContainsFunc(was.Keys, namesDocument)
 }
 
 // addRival looks a candidate up by the key that names its document, or else by its primary key.

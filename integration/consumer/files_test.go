@@ -181,6 +181,53 @@ func TestTypesChangeBetweenAFileAndItsResend(t *testing.T) {
 	require.Equal(t, []string{equal, seen}, h.outcomes(files("as2", 50, "2")[1:]...))
 }
 
+func TestTransportIDsStayKnownWhenAFlowBecomesAChannel(t *testing.T) {
+	t.Parallel()
+	h := newFileHub(t)
+	h.vanJoins = 1
+	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
+	startRound := func(round int) {
+		h.round = round
+		require.NoError(t, h.config().Write(h.program.Config))
+		h.activate()
+		h.start()
+	}
+	files := []transmission{{"van", 1, "item;3"}, {"sftp", 2, "item;3"}}
+
+	startRound(0)
+	require.Equal(t, []string{"NEW ", "NEW "}, h.outcomes(files...))
+	require.NoError(t, h.filter.Terminate(t.Context()))
+
+	startRound(1)
+	require.Equal(t, []string{"SEEN ", "SEEN "}, h.outcomes(files...))
+	require.Equal(t, []string{"DRIFT drift.other_document"}, h.outcomes(transmission{"van", 1, "item;30"}))
+	require.Equal(t, []string{"DRIFT drift.equal_file"}, h.outcomes(transmission{"van", 2, "item;3"}))
+	require.Equal(t, []string{"SEEN "}, h.outcomes(transmission{"van", 2, "item;3"}))
+}
+
+func TestOneFilesLoopIsDismissedAtOnce(t *testing.T) {
+	t.Parallel()
+	h := newFileHub(t)
+	h.start()
+	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
+	require.NoError(t, h.filter.Ready(t.Context()))
+
+	h.produceRecords(transmission{"sftp", 0, "loop"}.record())
+	key := headersOf(h.next(1)[0])["dedup-key"]
+	for id, contents := range []string{"loop", "loop", "order", "order"} {
+		h.outcomes(transmission{"sftp", 1 + id, contents})
+	}
+
+	listed := h.command("review", "--key", key, "-o", "jsonl", "--server", h.filter.URL)
+	require.Equal(t, 2, strings.Count(listed, "drift.equal_file"), listed)
+	h.command("dismiss", "--key", key, "--reason", "a loop", "--server", h.filter.URL)
+	h.readItems()
+	require.Equal(t, map[int64]bool{4: true}, h.items)
+
+	_, err := h.program.Command(t.Context(), "dismiss", "--key", key, "--dry-run", "--server", h.filter.URL)
+	require.ErrorContains(t, err, "no open item")
+}
+
 func TestKeysWithoutANumberAreReopenedOnTheirChannel(t *testing.T) {
 	t.Parallel()
 	h := newFileHub(t)

@@ -4,6 +4,8 @@ package consumer
 
 import (
 	"fmt"
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -43,4 +45,33 @@ func TestAHubOf070TakesUnknownFilesOnlyWhenItAsks(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{seen, changed, isNew, seen}, h.outcomes(first, grown, upload, upload))
 	require.Contains(t, h.command("config", "activate", "--reason", "nothing"), "are the active ones")
+}
+
+// Release 0.7.0 knew a payment file only by its Message-ID, so its resend under a new one gets another row.
+func TestARejectedPaymentOf070ArrivesOnceMore(t *testing.T) {
+	t.Parallel()
+	sample, err := os.ReadFile("../../internal/rules/testdata/types/pain.001.xml")
+	require.NoError(t, err)
+	first := transmission{"as2", 1, string(sample)}
+	regenerated := transmission{"as2", 2, strings.ReplaceAll(first.contents, "09:30", "10:30")}
+
+	old, err := released.V070.Program(t.Context())
+	require.NoError(t, err)
+	h := &lifeHub{t: t}
+	h.install(old)
+	h.start()
+	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
+	require.Equal(t, []string{"NEW "}, h.outcomes(first))
+	require.NoError(t, h.filter.Terminate(t.Context()))
+
+	h.upgrade()
+	h.activate()
+	h.start()
+	require.NoError(t, h.filter.Ready(t.Context()))
+	h.command("reject", rawAddress(h.sent[0]), "--reason", "no funds", "--server", h.filter.URL)
+
+	require.Equal(t, []string{"NEW "}, h.outcomes(regenerated))
+	require.Equal(t, []string{"SEEN "}, h.outcomes(first))
+	_, err = h.program.Command(t.Context(), "release", rawAddress(h.sent[0]), "--reason", "funds", "--server", h.filter.URL)
+	require.ErrorContains(t, err, "--again")
 }

@@ -49,18 +49,6 @@ func (p *paper) drawTransfer() *arrival {
 	return a
 }
 
-// passedApart reports whether a file was new on two flows that did not share it yet. Only one of them
-// is asked for its transport IDs later, so a retry on the other may need a review.
-func (p *paper) passedApart() bool {
-	firsts := 0
-	for _, a := range p.copies {
-		if a.output["dedup-status"] == "NEW" {
-			firsts++
-		}
-	}
-	return firsts > 1
-}
-
 // decidedFile takes the output of a file. The consumer needs each transfer at most once.
 func (l *laws) decidedFile(a *arrival, clean bool) {
 	switch {
@@ -69,7 +57,7 @@ func (l *laws) decidedFile(a *arrival, clean bool) {
 	case clean:
 		l.forbid(l.has(a), doubled, a)
 	case a.routine:
-		l.forbid(a.open && !l.inDoubt(a) && !a.of.passedApart(), needlessly, a)
+		l.forbid(a.open && !l.inDoubt(a), needlessly, a)
 	default:
 		l.forbid(!a.open, hidden, a)
 	}
@@ -80,7 +68,7 @@ func (l *laws) decidedFile(a *arrival, clean bool) {
 
 func (l *laws) releasedFile(a *arrival, headers map[string]string) {
 	sameTransfer := func(d delivery) bool { return d.transfer == a.transfer }
-	l.forbid(slices.ContainsFunc(l.known(a), sameTransfer) && !a.of.passedApart(), doubled, a)
+	l.forbid(slices.ContainsFunc(l.known(a), sameTransfer), doubled, a)
 	l.forbid(headers["dedup-version-of"] != "", versioned, a)
 	l.deliver(a, headers, false)
 }

@@ -37,7 +37,7 @@ type laws struct {
 	found           map[string][]string
 }
 
-// The next three functions and passedApart are all the exceptions to the laws.
+// The next three functions are all the exceptions to the laws.
 
 // shared leaves out the deliveries of a flow that is no channel, or all others.
 func (l *laws) shared(a *arrival, all []delivery) []delivery {

@@ -108,6 +108,24 @@ func TestCopiesStayHeldWhenTypesAreAddedChangedAndRemoved(t *testing.T) {
 }
 
 //suite:full
+func TestAChangedRetryNeedsAReviewAfterItsTypeWasAdded(t *testing.T) {
+	t.Parallel()
+	h := newTypesHub(t, "all")
+	h.expect("clean", jsonBill(1, 100, 1), "m1")
+
+	h.declare(billType)
+	h.expect("review", jsonBill(1, 666, 1), "m1")
+	item := h.last["dedup-origin"]
+	h.expect("held", jsonBill(1, 666, 1), "m1")
+	require.Contains(t, h.command("diff", item, "--server", h.filter.URL), "Bank account")
+
+	h.command("release", item, "--reason", "confirmed", "--server", h.filter.URL)
+	require.Equal(t, h.id.Clean("edi"), h.next(1)[0].Topic)
+	h.expect("held", jsonBill(1, 666, 1), "m1")
+	h.expect("held", jsonBill(1, 666, 2), "m2")
+}
+
+//suite:full
 func TestAnAddedTypeFindsFilesThatHadOnlyATransportID(t *testing.T) {
 	t.Parallel()
 	h := newTypesHub(t, "known")

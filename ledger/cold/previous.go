@@ -2,6 +2,7 @@ package cold
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -18,6 +19,35 @@ const samePayloadSQL = `select * from dedup_look_up_1($1, $2, $3, $4, $5, $6, $7
 // A redelivered record must keep the keys it first registered, or a rejection would close
 // the wrong rows. So its own row counts even if closed, but only under the same primary key.
 func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+	byKey, err := l.lookUpKeys(ctx, regs)
+	if err != nil {
+		return nil, err
+	}
+	byTransfer, err := l.lookUpTransfers(ctx, regs)
+	return append(byKey, byTransfer...), err
+}
+
+func (l *Ledger) lookUpTransfers(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+	var indexes []int
+	var scopes, flows, ids []string
+	for i := range regs {
+		if r := &regs[i]; r.ByTransfer {
+			_, flow, _ := strings.Cut(r.Account, ":")
+			indexes = append(indexes, i)
+			scopes = append(scopes, r.Keys[0].Scope)
+			flows = append(flows, flow)
+			ids = append(ids, r.Document.Envelope)
+		}
+	}
+	if len(indexes) == 0 {
+		return nil, nil
+	}
+
+	const sql = `select * from dedup_look_up_transfers_1($1, $2, $3, $4)`
+	return column[int](ctx, l, "looking up transport IDs", sql, indexes, scopes, flows, ids)
+}
+
+func (l *Ledger) lookUpKeys(ctx context.Context, regs []ledger.Registration) ([]int, error) {
 	var (
 		indexes              []int
 		digests              []int64
@@ -34,6 +64,9 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 	)
 	for i := range regs {
 		r := &regs[i]
+		if r.ByTransfer {
+			continue
+		}
 		asked, channels := r.Keys, ""
 		if r.AnyPayload {
 			asked = r.Keys[len(r.Keys)-1:]

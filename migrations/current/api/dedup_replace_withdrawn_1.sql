@@ -15,7 +15,8 @@ begin
       and coalesce(d.canonical_sha256, d.payload_sha256) = p_version;
     if not found then
         return false;
-    elsif exists (select from dedup_versions_1(p_scope, p_key, v_row.first_seen_at) v where not v.rejected and v.delivery is distinct from p_release) then
+    elsif exists (select from dedup_versions_1(p_scope, p_key, v_row.first_seen_at) v
+                  where not v.rejected and v.delivery is distinct from p_release) then
         return false;
     end if;
     perform dedup_close_withdrawn_1(v_row, p_at);

@@ -58,7 +58,8 @@ begin
         dedup_gate_any_1(), array[v_scope], null, array[(p_doc#>>'{document,seconds}')::integer]); -- notes the window
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_client, origin_attempt,
                               scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, flow, closed_at, closed_by, document_kind, envelope)
-    select dedup_digest_1(v_scope, k), p_at, p_at, p_at + make_interval(secs => (p_doc#>>'{document,seconds}')::integer),
+    select dedup_digest_1(v_scope, k), p_at, p_at,
+           p_at + make_interval(secs => (p_doc#>>'{document,seconds}')::integer),
            dedup_gate_import_1(), 'release', v_raw,
            v_scope, k, nullif(v_free[1], k), decode(p_doc->>'sha256', 'hex'), decode(p_doc#>>'{document,canonical}', 'hex'),
            p_doc#>>'{document,mode}', p_doc#>>'{document,flow}', v_ended, case when v_ended is not null then 'reopened' end,

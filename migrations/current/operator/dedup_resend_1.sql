@@ -82,7 +82,8 @@ begin
            and substring(x.raw from '/(\d{1,18})$')::bigint > (p_doc#>>'{raw,offset}')::bigint and x.how = 'correction'
            and split_part(x.raw, '/', 2) = p_doc#>>'{raw,partition}')
       and case when e.state = 'open' and p_doc#>'{document,observed}' is not null then not exists ( -- as in dedup_only_observed_1
-              select from dedup_versions_1(m.scope, m.key, m.first) v where v.delivery = x.raw and p_doc#>'{document,observed}' ? v.flow) else true end
+              select from dedup_versions_1(m.scope, m.key, m.first) v
+              where v.delivery = x.raw and p_doc#>'{document,observed}' ? v.flow) else true end
       and (x.unread or x.equal is not false) and not p_doc ? 'again'
     order by case when x.unread then 2 when x.equal then 1 else 3 end, x.queued, x.at desc limit 1;
     if d.unread then

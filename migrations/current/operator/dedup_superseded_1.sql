@@ -67,7 +67,8 @@ begin
     from unnest(v_documents) k, dedup_rows_since_1(case when v_own_key then p_doc#>>'{document,scope}' else v_scope end, k, p_doc) d
     where d.closed_at is null and d.expires_at > now() and (coalesce(d.alias_of, d.key) <> p_key and k is distinct from p_doc->>'matched'
           or exists (select from dedup_rejections_1(v_scope, p_key, v_first)) and d.first_seen_at > v_first -- it has followed a withdrawal
-             and exists (select from dedup_versions_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) v where not v.rejected))
+             and exists (select from dedup_versions_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) v
+                         where not v.rejected))
       and d.payload_sha256 <> decode(p_doc->>'sha256', 'hex')
       and not exists (select from dedup_rows_since_1(v_scope, k, p_doc) o where o.first_seen_at = v_first and o.alias_of = p_key)
     union all

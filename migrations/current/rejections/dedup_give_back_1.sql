@@ -34,7 +34,8 @@ begin
     if repeated then
         return;
     end if;
-    with history as (select x.*, row_number() over (order by x.at, x."offset") as n from dedup_versions_1(p_scope, p_key, p_first) x)
+    with history as (select x.*, row_number() over (order by x.at, x."offset") as n
+                     from dedup_versions_1(p_scope, p_key, p_first) x)
     select x.*, (select count(*) from history h where h.version = x.version and h.n < x.n and not h.rejected) as equal_before,
            exists (select from history h where h.version = x.version and h.n > x.n and not h.rejected) as delivered_since,
            array(select encode(substr(h.version, 1, 8), 'hex') from history h
@@ -47,7 +48,8 @@ begin
     where l.h = dedup_digest_1(p_scope, p_key) and l.scope = p_scope and l.key = p_key and (l.first_seen_at = p_first or p_withdrawn and l.closed_by = 'withdrawn')
       and case when e.status = 'SEEN' then coalesce(l.canonical_sha256, l.payload_sha256) else coalesce((e.event).canonical_sha256, (e.event).payload_sha256) end = d.version
       and (e.state is null and e.reason is distinct from 'correction' and (e.event).delivered_as is null or p_withdrawn and (e.event).delivered_as = 'equal')
-      and (p_withdrawn or (e.event).payload_sha256 <> d.payload and (d.how = 'release' or (e.seen_at, e.origin_offset) > (d.at, d."offset") or e.seen_at = d.at))
+      and (p_withdrawn or (e.event).payload_sha256 <> d.payload
+           and (d.how = 'release' or (e.seen_at, e.origin_offset) > (d.at, d."offset") or e.seen_at = d.at))
       and (e.event).origin_gate <> dedup_gate_import_1() and not d.delivered_since
       and (p_withdrawn
            or (e.event).payload_sha256 not in (select r.payload from dedup_rejections_1(p_scope, p_key, p_first) r))

@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 73559b7e19ea66bd
