@@ -200,7 +200,7 @@ func TestAFinvoiceIsReadBehindItsFrame(t *testing.T) {
 		return fmt.Sprintf(frame, id) + "\r\n" + strings.TrimSpace(invoice)
 	}
 	set := splittingSet(t, FormatsAll)
-	invoice := strings.Replace(typeSample(t, "finvoice"), " ?>", ` encoding="ISO-8859-15"?>`, 1)
+	invoice := strings.Replace(typeSample(t, "finvoice"), " ?>", ` encoding="ISO-8859-15"?><!DOCTYPE Finvoice SYSTEM "Finvoice.dtd">`, 1)
 	invoice = strings.Replace(invoice, "</Finvoice>", "<Note>\xA4</Note></Finvoice>", 1)
 	first := framed(1, invoice)
 	second := framed(2, strings.Replace(invoice, "<InvoiceNumber>", "<InvoiceNumber>2", 1))
@@ -213,7 +213,7 @@ func TestAFinvoiceIsReadBehindItsFrame(t *testing.T) {
 	require.Equal(t, 2, cut.Len())
 	require.Equal(t, []string{first, second}, []string{string(cut.Part(0)), string(cut.Part(1))})
 
-	for _, cutOff := range []string{first[:len(first)-20], first + second[:len(second)-20], first + framed(2, "")} {
+	for _, cutOff := range []string{first[:len(first)-20], first + second[:len(second)-20], first + framed(2, ""), framed(1, "")} {
 		require.EqualValues(t, msgkey.XMLNotWellFormed, typedKey(set, cutOff).Code)
 	}
 }

@@ -18,7 +18,7 @@ func (w *walker) openEnvelope(it Item, depth int) msgkey.Code {
 	switch root, isXML := xmlspan.Root(it.Content); {
 	case isXML && root.Is("StandardBusinessDocument"):
 		return w.openSBDH(it, root, depth)
-	case isXML && isSOAP(it.Content) && isFramed(it.Content):
+	case isXML && isSOAP(it.Content) && w.isFramed(it.Content):
 		return w.openFramed(it.Content, depth)
 	case isXML && isSOAP(it.Content):
 		return w.openSOAP(it.Content, root, depth)

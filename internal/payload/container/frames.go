@@ -2,6 +2,7 @@ package container
 
 import (
 	"bytes"
+	"slices"
 
 	"dedupledger/internal/payload/xmlspan"
 	"dedupledger/topics/msgkey"
@@ -14,13 +15,15 @@ import (
 
 const ebXMLHeader = "ebxml-msg/schema/msg-header"
 
-// isFramed reports whether a file goes on after its first frame.
-func isFramed(data []byte) bool {
+// isFramed reports whether a file goes on after its first frame, or should. Outside MIME, the
+// document that a manifest names can only follow in the same file.
+func (w *walker) isFramed(data []byte) bool {
 	if !bytes.Contains(data[:min(len(data), maxTag)], []byte(ebXMLHeader)) {
 		return false
 	}
 	frame, ok := firstDocument(data)
-	return ok && !xmlspan.EndsAt(data, len(frame))
+	namesDocument := bytes.Contains(frame, []byte("Manifest")) && !slices.Contains(w.Wrappers, MIME)
+	return ok && (namesDocument || !xmlspan.EndsAt(data, len(frame)))
 }
 
 // openFramed adds the document behind each frame. A split leaves it with its frame.
@@ -46,12 +49,17 @@ func (w *walker) openFramed(data []byte, depth int) msgkey.Code {
 
 // firstDocument returns data up to the end of its first root element.
 func firstDocument(data []byte) ([]byte, bool) {
+	start := 0
 	root, ok := xmlspan.Root(data)
+	if root.Is("!DOCTYPE") { // as in Finvoice 1
+		start = root.Inner
+		root, ok = xmlspan.Root(data[start:])
+	}
 	if !ok {
 		return nil, false
 	}
 
 	const maxChildren = 100_000 // a Finvoice has one for each invoice row
-	_, end, ok := xmlspan.Children(data, root, maxChildren)
-	return data[:end], ok
+	_, end, ok := xmlspan.Children(data[start:], root, maxChildren)
+	return data[:start+end], ok
 }
