@@ -126,6 +126,24 @@ func TestAChangedRetryNeedsAReviewAfterItsTypeWasAdded(t *testing.T) {
 }
 
 //suite:full
+func TestAResendRepeatsARejectedFileFromBeforeItsType(t *testing.T) {
+	t.Parallel()
+	h := newTypesHub(t, "all")
+	h.expect("clean", jsonBill(1, 100, 1), "m1")
+	first := h.last
+
+	h.declare(billType)
+	h.command("reject", first["dedup-origin"], "--reason", "unknown supplier", "--server", h.filter.URL)
+	h.expect("clean", jsonBill(1, 100, 1), "m2")
+	require.Equal(t, first["dedup-id"], h.last["dedup-version-of"])
+	h.expect("held", jsonBill(1, 100, 1), "m1")
+
+	require.NotContains(t, h.command("review", "-o", "json", "--server", h.filter.URL), "drift.rejected")
+	_, err := h.program.Command(t.Context(), "release", first["dedup-origin"], "--reason", "fixed", "--server", h.filter.URL)
+	require.ErrorContains(t, err, "--again")
+}
+
+//suite:full
 func TestAnAddedTypeFindsFilesThatHadOnlyATransportID(t *testing.T) {
 	t.Parallel()
 	h := newTypesHub(t, "known")

@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 73559b7e19ea66bd
+-- functions: e7f64d1ec0267c37
