@@ -3,6 +3,7 @@ package consumer
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -19,6 +20,18 @@ func (h *batchHub) receives(t *testing.T, files ...string) {
 	for _, file := range files {
 		h.send(t, h.intake, []byte(file))
 	}
+}
+
+// restartWith replaces a text in the configuration, and activates that.
+func (h *batchHub) restartWith(t *testing.T, before, after string) {
+	t.Helper()
+	require.NoError(t, h.filter.Terminate(t.Context()))
+	text, err := os.ReadFile(h.Config)
+	require.NoError(t, err)
+	require.Contains(t, string(text), before)
+	require.NoError(t, os.WriteFile(h.Config, replaced(text, before, after), 0o600))
+	h.run(t, "config", "activate", "--reason=new settings")
+	h.start(t)
 }
 
 func savedFile(t *testing.T, name, content string) string {
@@ -81,27 +94,38 @@ func TestAPackageThatIsKnownWholeStaysWhole(t *testing.T) {
 	}
 	h.receives(t, whole...)
 	h.expect(t, "NEW", "NEW", "NEW")
-	restartWith := func(before, after string) {
-		require.NoError(t, h.filter.Terminate(t.Context()))
-		text, err := os.ReadFile(h.Config)
-		require.NoError(t, err)
-		require.Contains(t, string(text), before)
-		require.NoError(t, os.WriteFile(h.Config, replaced(text, before, after), 0o600))
-		h.run(t, "config", "activate", "--reason=new settings")
-		h.start(t)
-	}
 
-	restartWith("formats: known", "formats: all")
+	h.restartWith(t, "formats: known", "formats: all")
 	h.receives(t, whole...)
 	h.expect(t, "SEEN", "SEEN", "SEEN")
 	h.receives(t, testwrap.AS4(1, invoiceNumber(1), invoiceNumber(7)), testwrap.AS4(3, invoiceNumber(8), invoiceNumber(9)))
 	h.expect(t, "DRIFT", "NEW", "NEW")
+}
+
+//suite:full
+func TestAPackageStaysHeldWhenTheTypeOfItsFilesIsAddedAndRemoved(t *testing.T) {
+	t.Parallel()
+	h := initBatchHub(t, "--set=formats=all")
+	h.start(t)
 
 	t.Log("a type makes documents of the files in a package that has passed as an unknown file")
 	const billA, billB = "<Bill><By>S</By><No>A1</No></Bill>", "<Bill><By>S</By><No>B1</No></Bill>"
-	h.receives(t, testwrap.ZIP(1, billA, billB))
-	h.expect(t, "NEW")
-	restartWith("formats: all", "formats: all\ndocument_types: [{name: bill, root: Bill, class: money, issuer: /Bill/By, number: /Bill/No}]")
+	const types = "\ndocument_types: [{name: bill, root: Bill, class: money, issuer: /Bill/By, number: /Bill/No}]"
+	h.receives(t, testwrap.ZIP(1, billA, billB), testwrap.ZIP(1, invoiceNumber(10), billA))
+	h.expect(t, "NEW", "NEW")
+	h.restartWith(t, "formats: all", "formats: all"+types)
 	h.receives(t, testwrap.ZIP(2, billB, billA))
 	require.Equal(t, h.id.Duplicates(), h.next(t, 1)[0].Topic)
+
+	t.Log("it also makes a document of an invoice's attachment")
+	h.receives(t, testwrap.ZIP(2, invoiceNumber(10), billA))
+	h.expect(t, "SEEN")
+
+	t.Log("a package that was split is still split after the type is removed")
+	later := testwrap.ZIP(1, strings.ReplaceAll(billA, "1", "2"), strings.ReplaceAll(billB, "1", "2"))
+	h.receives(t, later)
+	h.expect(t, "NEW", "NEW")
+	h.restartWith(t, types, "")
+	h.receives(t, later)
+	h.expect(t, "SEEN", "SEEN")
 }

@@ -25,6 +25,8 @@ type unit struct {
 	value       []byte
 	asked       []ledger.Key // by findLive
 	known       bool
+
+	asDocument *ledger.Keyed // see asOneDocument
 }
 
 // keepKnown leaves those batches whole that the filter will hold as copies of a whole one:
@@ -42,7 +44,9 @@ func (p *Planner) keepKnown(ctx context.Context, files []*File) error {
 		gateway, _, _ := strings.Cut(string(attempt), "/")
 		for _, u := range f.units() {
 			units = append(units, u)
-			u.asked = wholeKeys(new(keyer.WholeKey(f.scope, u.value, u.lookup(p.Input))))
+			whole := keyer.WholeKey(f.scope, u.value, u.lookup(p.Input))
+			u.asked = wholeKeys(&whole)
+			u.asDocument = asOneDocument(&whole)
 			for _, k := range u.asked {
 				keys[k.Scope], owners[k.Scope] = append(keys[k.Scope], ledger.LiveKey{Key: k, Both: true, NotBy: gateway}), append(owners[k.Scope], u)
 			}
@@ -132,6 +136,15 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 			regs = append(regs, whole)
 		}
 	}
+	for _, u := range units {
+		if k := u.asDocument; k != nil {
+			owners = append(owners, u)
+			regs = append(regs, ledger.Registration{
+				Keys: []ledger.Key{k.Key}, Document: k.Document,
+				PayloadSHA256: sha256.Sum256(u.value), HashMode: k.HashMode, CanonicalSHA256: k.CanonicalSHA256,
+			})
+		}
+	}
 	if len(regs) == 0 {
 		return nil
 	}
@@ -140,6 +153,16 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 		owners[i].known = true
 	}
 	return err
+}
+
+// asOneDocument returns the keys that a package had before its attachments got a type, or nil.
+func asOneDocument(whole *ledger.Keyed) *ledger.Keyed {
+	for k := whole.Previous; k != nil; k = k.Previous {
+		if !k.AnyPayload && ledger.IsDocumentKey(k.Key.Key) {
+			return k
+		}
+	}
+	return nil
 }
 
 // wholeKeys omits the keys of single documents, which their parts have too.

@@ -44,6 +44,7 @@ type Flow struct {
 	documents         string  // the ledger scope of numbered documents under the preset
 	observed          string  // of a channel: as in ledger.Document
 	builtinExtractors bool    // no rule of the user names its extractors
+	skipsRecentTypes  bool    // in a copy, for lookUpUntypedPackage
 	options           options // the rules that decide with
 }
 

@@ -34,6 +34,7 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 	}
 	f, newer := &followed{set: inUse}, inUse
 	var distinct []string
+	var withTypes []*Set
 	for _, r := range active.History(now) {
 		reached := inUse.preset.withChannels(r.Scopes)
 		was := r.Rules.For(reached...)
@@ -52,6 +53,9 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 		for _, later := range f.replaced {
 			later.set.afterVersion3 = later.set.afterVersion3 || later.set.active != nil && set.version == msgkey.Version3
 		}
+		if len(set.preset.Types) > 0 {
+			withTypes = append(withTypes, set)
+		}
 		newer = set
 		covers, changed := globOf(reached).match, globOf(inUse.preset.withChannels(r.Rules.For(r.Scopes...).Outdated(active.For(r.Scopes...))))
 		f.replaced = append(f.replaced, replacedSet{set, r.At, globOf(r.Scopes).match})
@@ -64,6 +68,7 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 		}
 	}
 	inUse.recentTypes.Store(new(active.RecentTypes(now)))
+	inUse.formerTypes.Store(&withTypes)
 	s.followed.Store(f)
 	return nil
 }

@@ -90,7 +90,8 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	found, code := flow.read(m, &c, read.opens || flow.opensPackages())
 	keyed := flow.keyContent(read, m, &found, code, &c)
 	if c.opened.Several {
-		return flow.keyPackage(keyed, m, &found, &c)
+		keyed = flow.keyPackage(keyed, &found, &c)
+		flow.lookUpUntypedPackage(&keyed, value, header)
 	}
 	return keyed
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"dedupledger/internal/docalias"
-	"dedupledger/internal/payload/anyfile"
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
@@ -159,7 +158,7 @@ func unwrap(m *msgkey.Message) {
 
 // keyPackage is the result for several documents that have reached the filter in one package. whole
 // has the keys of the package itself. Under formats: all they only find a copy that has passed before.
-func (f *Flow) keyPackage(whole ledger.Keyed, m *msgkey.Message, found *msgkey.Found, c *content) ledger.Keyed {
+func (f *Flow) keyPackage(whole ledger.Keyed, found *msgkey.Found, c *content) ledger.Keyed {
 	passes := whole.Code == "" || whole.Unkeyed
 	wantedWhole := !f.Splits() && (f.set.preset.Splits || isSendersID(found) || !ledger.NamesEnvelope(found.Key))
 	if passes && (!f.allFormats || wantedWhole) {
@@ -170,12 +169,30 @@ func (f *Flow) keyPackage(whole ledger.Keyed, m *msgkey.Message, found *msgkey.F
 	if whole.Code == "" {
 		lookLast(&keyed, asFallback(whole))
 	}
-	if f.takesUnknownFiles() && !slices.ContainsFunc(c.opened.Files, container.IsDocument) {
-		if sum, damage := anyfile.Sum(c.opened.Files); damage == "" { // it may have passed before its type was declared
-			lookLast(&keyed, byLastKey(f.keyContents(m, found, c, sum)))
-		}
-	}
 	return keyed
+}
+
+// lookUpUntypedPackage lets a package find the row that it got before some of its files had a type.
+// It was then an unknown file, or one document with attachments.
+func (f *Flow) lookUpUntypedPackage(keyed *ledger.Keyed, value []byte, header split.Lookup) {
+	if recent := f.set.recentTypes.Load(); recent == nil || len(*recent) == 0 {
+		return
+	}
+
+	before := *f
+	before.skipsRecentTypes = true
+	m := &msgkey.Message{Value: value, Header: header}
+	var c content
+	found, code := before.read(m, &c, true)
+	was := before.keyContent(&reading{}, m, &found, code, &c)
+
+	switch {
+	case c.opened.Several, was.Code != "":
+	case docalias.IsFile(was.Key.Key):
+		lookLast(keyed, byLastKey(was))
+	default:
+		lookLast(keyed, &was)
+	}
 }
 
 // Cut says how the split stage cuts a file. It reads as strictly as the flow's extractors do.
@@ -184,7 +201,8 @@ func (f *Flow) Cut(value []byte, header split.Lookup) container.Cutting {
 		return container.CutEDI(value, header, f.with.Lenient)
 	}
 
-	cut := container.Cut(value, header, f.with.Lenient, f.isDocument)
+	isDocument := func(file []byte) bool { return f.isDocument(file) || f.hadType(file) }
+	cut := container.Cut(value, header, f.with.Lenient, isDocument)
 	if cut.Package && !f.allFormats && f.passedWhole(value, header) {
 		return container.Cutting{Batch: &split.Batch{}, Held: cut.Held}
 	}

@@ -26,6 +26,7 @@ type Set struct {
 	types       []scopedType
 	catalogs    cache[*doctype.Catalog]              // by the names of the types that apply
 	recentTypes atomic.Pointer[map[string]time.Time] // set by Follow
+	formerTypes atomic.Pointer[[]*Set]               // likewise: the replaced rules that declare types
 	movesTypes  bool                                 // a rule has one in document_classes
 
 	version msgkey.Version
