@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -111,21 +110,6 @@ func (t *tail) noteDeleted(d *destroyed) {
 	}
 }
 
-// addUnread adds the parts that a filter read, but whose topic was deleted before the tail could.
-func (t *tail) addUnread(d *destroyed) (n int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	slices.SortFunc(t.parts, func(a, b rawRecord) int { return cmp.Compare(a.place.Offset, b.place.Offset) })
-	for _, r := range t.parts {
-		if partitionOf(r.place.Topic, r.place.Partition) == d.at && r.place.Offset >= t.ends[d.at] {
-			r.epoch, t.ends[d.at] = d.d.epoch, r.place.Offset+1
-			t.kept, n = append(t.kept, r), n+1
-			t.ids[r.id]++
-		}
-	}
-	return n
-}
-
 // awaitFiles requires each file to have all its parts once, none of them deleted, or to lie in a recorded gap.
 func (c *campaign) awaitFiles(ctx context.Context) error {
 	const inGap = `select exists (select from dedup_gap g join dedup_position p using (topic_id, partition)
@@ -135,10 +119,10 @@ func (c *campaign) awaitFiles(ctx context.Context) error {
 		return err
 	}
 	defer db.Close(context.WithoutCancel(ctx))
-	files, gone, unread := c.traffic.sentFiles(), 0, 0
-	for i := range c.destroyed {
-		unread += c.tail.addUnread(&c.destroyed[i])
+	if err := c.addUnreadParts(ctx, db); err != nil {
+		return err
 	}
+	files, gone := c.traffic.sentFiles(), 0
 	for _, f := range files {
 		err := rig.Until(ctx, func() (done bool, err error) {
 			if least, _ := c.tail.copies(f); least > 0 && !slices.ContainsFunc(f.parts, func(id string) bool { return c.tail.deleted[id] }) {
@@ -158,7 +142,7 @@ func (c *campaign) awaitFiles(ctx context.Context) error {
 			return fmt.Errorf("the file %s was split %d times", f.place, most)
 		}
 	}
-	c.say("%d files have all their parts once, and %d lie in a gap; %d parts are known only from their outputs", len(files)-gone, gone, unread)
+	c.say("%d files have all their parts once, and %d lie in a gap", len(files)-gone, gone)
 	return nil
 }
 
