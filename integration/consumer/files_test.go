@@ -79,6 +79,14 @@ func newFileHub(t *testing.T) *lifeHub {
 	return h
 }
 
+// startRound starts a filter with the rules of a round.
+func (h *lifeHub) startRound(round int) {
+	h.round = round
+	require.NoError(h.t, h.config().Write(h.program.Config))
+	h.activate()
+	h.start()
+}
+
 // If the clerk releases every item, the consumer gets each transmission exactly once. Nearly all
 // have one content, so that its row has more duplicates than it keeps events.
 func TestEachTransmissionOfAnUnknownFileArrivesOnce(t *testing.T) {
@@ -186,19 +194,13 @@ func TestTransportIDsStayKnownWhenAFlowBecomesAChannel(t *testing.T) {
 	h := newFileHub(t)
 	h.vanJoins = 1
 	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
-	startRound := func(round int) {
-		h.round = round
-		require.NoError(t, h.config().Write(h.program.Config))
-		h.activate()
-		h.start()
-	}
 	files := []transmission{{"van", 1, "item;3"}, {"sftp", 2, "item;3"}}
 
-	startRound(0)
+	h.startRound(0)
 	require.Equal(t, []string{"NEW ", "NEW "}, h.outcomes(files...))
 	require.NoError(t, h.filter.Terminate(t.Context()))
 
-	startRound(1)
+	h.startRound(1)
 	require.Equal(t, []string{"SEEN ", "SEEN "}, h.outcomes(files...))
 	require.Equal(t, []string{"DRIFT drift.other_document"}, h.outcomes(transmission{"van", 1, "item;30"}))
 	require.Equal(t, []string{"DRIFT drift.equal_file"}, h.outcomes(transmission{"van", 2, "item;3"}))

@@ -272,3 +272,26 @@ func TestRejectionsAreFollowedUp(t *testing.T) {
 	require.NoError(t, err)
 	require.Zero(t, len(rejectionsGoneWrong(t, path, true))) //nolint:testifylint // Empty would print all
 }
+
+// The rows of one chunk have the same first_seen_at, so that time does not tell them apart.
+func TestARejectedVersionYieldsToAnotherRowOfItsChunk(t *testing.T) {
+	t.Parallel()
+	h := newFileHub(t)
+	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
+	order := func(flow string, function, quantity int) *kgo.Record {
+		file := edifact("ORDERS", envelope{control: quantity}, fmt.Sprint("BGM+220+A+", function), fmt.Sprint("QTY+21:", quantity))
+		return &kgo.Record{Key: []byte("acme:" + flow), Value: file}
+	}
+
+	h.vanJoins = 1
+	h.produceRecords(order("sftp", 9, 20), order("van", 5, 30))
+	h.startRound(0)
+	h.next(2)
+	require.NoError(t, h.filter.Terminate(t.Context()))
+
+	h.startRound(1)
+	require.NoError(t, h.filter.Ready(t.Context()))
+	h.command("reject", rawAddress(h.sent[0]), "--reason", "unknown item", "--server", h.filter.URL)
+	_, err := h.program.Command(t.Context(), "release", rawAddress(h.sent[0]), "--reason", "fixed", "--server", h.filter.URL)
+	require.ErrorContains(t, err, "--again")
+}

@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: e7f64d1ec0267c37
+-- functions: 488802cf2b984e1e

@@ -77,7 +77,8 @@ begin
                   order by y.how, y.raw, y.id, y.payload nulls last) x
     where x.id is distinct from (p_doc->>'id')::uuid and not (x.how = 'original' and x.raw = v_own)
       and (not x.queued or v_queued is null or (x.at, x.id) < (v_queued, (p_doc->>'id')::uuid))
-      and (coalesce(e.reason, '') not in ('drift.reverted', 'drift.rejected') or e.reason = 'drift.rejected' and m.first <> v_first
+      and (coalesce(e.reason, '') not in ('drift.reverted', 'drift.rejected')
+           or e.reason = 'drift.rejected' and (m.scope, m.key, m.first) <> (v_scope, v_row_key, v_first)
            or x.at > e.seen_at or x.at = e.seen_at -- the events of one chunk have one time
            and substring(x.raw from '/(\d{1,18})$')::bigint > (p_doc#>>'{raw,offset}')::bigint and x.how = 'correction'
            and split_part(x.raw, '/', 2) = p_doc#>>'{raw,partition}')

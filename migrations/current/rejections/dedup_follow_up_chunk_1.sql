@@ -21,14 +21,16 @@ begin
                       offset 0) d
         where split_part(d.doc->>'scope', ':', 1) = split_part(l.scope, ':', 1)
           and (l.key = d.doc->>'key' or dedup_numbered_1(l.key))
-          and (l.scope = d.doc->>'scope' or l.scope like '%:\_documents')
+          and (l.scope = d.doc->>'scope' or l.scope like '%:\_documents'
+               or l.scope like '%:\_observed' and not l.observed)
           and l.key not like 'file:%' -- in its next window, an equal file is another message
     loop
         update dedup_decision d set item_state = 'repeated'
         where d.id = item.id and exists (
             select from dedup_ledger r, dedup_versions_1(r.scope, coalesce(r.alias_of, r.key), r.first_seen_at) v
             where r.h = dedup_digest_1(item.scope, item.key) and r.scope = item.scope and r.key = item.key
-              and r.first_seen_at <> (item.doc->>'firstSeenAt')::timestamptz
+              and (r.scope, coalesce(r.alias_of, r.key), r.first_seen_at)
+                  <> (item.doc->>'scope', item.doc->>'key', (item.doc->>'firstSeenAt')::timestamptz)
               and v.payload = item.payload and not v.rejected and v.at > (item.doc->>'at')::timestamptz);
     end loop;
 end

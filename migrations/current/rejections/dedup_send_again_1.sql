@@ -40,7 +40,12 @@ begin
         from jsonb_array_elements(p_doc#>'{document,elsewhere}') o,
              dedup_rows_since_1(o->>'scope', o->>'key', p_doc) d,
              dedup_versions_1(d.scope, d.key, d.first_seen_at) v
-        where d.closed_at is null and d.first_seen_at <> v_first and not v.rejected and v.at > v_first
+        where d.closed_at is null and not v.rejected
+          and (d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) <> (p_doc->>'scope', p_doc->>'rowKey', v_first)
+          -- All rows and events of one chunk have the same time.
+          and (v.at > v_first or v.at = v_first and (
+              v."offset" > (p_doc#>>'{raw,offset}')::bigint
+              or (v.topic::text, v.partition::text) <> (p_doc->>'rawTopicId', p_doc#>>'{raw,partition}')))
           and (v.kind is distinct from 'change' or v.version = decode(item.doc#>>'{rejected,version}', 'hex'))
         limit 1;
     end if;
