@@ -11,7 +11,7 @@ import (
 const (
 	maxFiles   = 10_000
 	maxDepth   = 12       // a forwarded, signed mail with a ZIP of signed PDFs needs 9
-	maxPDFWork = 16 << 20 // as budget.pdfWork
+	maxPDFWork = 12 << 20 // as budget.pdfWork
 	maxScanned = 64 << 20 // bytes of nested MIME and envelopes, beyond four times the record
 )
 
