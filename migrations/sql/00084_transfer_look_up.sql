@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 488802cf2b984e1e
+-- functions: 5b2ad1329cf38e2b

@@ -89,7 +89,9 @@ func OnlyUnknown(code msgkey.Code) bool {
 func sumOfBytes(file []byte) [sha256.Size]byte {
 	if isText(file) {
 		file = bytes.TrimPrefix(file, []byte("\uFEFF"))
-		file = bytes.ReplaceAll(file, []byte("\r\n"), []byte("\n"))
+		if bytes.IndexByte(file, '\r') >= 0 { // ReplaceAll would copy every file
+			file = bytes.ReplaceAll(file, []byte("\r\n"), []byte("\n"))
+		}
 	}
 
 	h := sha256.New()

@@ -13,6 +13,12 @@ begin
     from (select unnest(p_lines) as l offset 0) a
     where dedup_is_file_1((a.l).kind) and (a.l).envelope is not null;
 
+    -- If every ID is new, the contents need not be grouped.
+    if (select count(distinct hashtextextended(id, 0)) from unnest(v_ids) id) = cardinality(v_ids)
+       and not exists (select from dedup_transfers_1(v_ids, p_at - v_window, p_at + interval '1 hour')) then
+        return '{}';
+    end if;
+
     return array(
         select f.id
         from (select x.id collate "C", x.key collate "C" from unnest(v_ids, v_keys) x (id, key)
