@@ -89,7 +89,7 @@ func (in *instance) install(ctx context.Context, w workload) (err error) {
 		return err
 	}
 	defer conn.Close(ctx)
-	return preload(ctx, conn, preloadSQL, w.months*w.records, w.months)
+	return preload(ctx, conn, w.months*w.records, w.months)
 }
 
 // drain runs the filter until it has committed and cached the backlog, and sets the cost.

@@ -37,7 +37,7 @@ func (h *hub) steady(topic string, next *int, rate, seconds int) (cores float64,
 
 // BenchmarkSteadyHub runs the builds in turn, at the average and the peak of 100 million documents a month.
 func BenchmarkSteadyHub(b *testing.B) {
-	s, builds := hubBuilds(b, &options{})
+	s, builds := hubBuilds(b)
 	hubs, figures, next := []*hub{newHub(b, s, builds[0]), newHub(b, s, builds[1])}, spreads{}, 0
 	hubs[0].start()
 	hubs[0].steady(hubs[0].intake(), &next, 200, 40) // the broker's JVM compiles
@@ -83,7 +83,7 @@ func (h *hub) drainBacklog(figures spreads, name string, n int) {
 // BenchmarkIntakeBacklog drains single invoices on the default path, and weighs them in Kafka.
 func BenchmarkIntakeBacklog(b *testing.B) {
 	const invoices = 60_000
-	s, builds := hubBuilds(b, &options{})
+	s, builds := hubBuilds(b)
 	hubs := []*hub{newHub(b, s, builds[0]), newHub(b, s, builds[1]), newHub(b, s, build{name: "with zstd", path: s.binary}, "DEDUP_KAFKA_COMPRESSION=zstd")}
 	figures, sent := spreads{}, 0
 	for b.Loop() {
@@ -112,7 +112,7 @@ func BenchmarkIntakeBacklog(b *testing.B) {
 // BenchmarkLargeInvoices drains UBL invoices with attachments of 500 KB.
 func BenchmarkLargeInvoices(b *testing.B) {
 	const invoices = 120
-	s, builds := hubBuilds(b, &options{})
+	s, builds := hubBuilds(b)
 	figures, file := spreads{}, make([]byte, 500_000)
 	for b.Loop() {
 		for i := range 4 {

@@ -31,12 +31,12 @@ type hub struct {
 }
 
 // hubBuilds starts the servers, and returns the base and the working tree.
-func hubBuilds(b *testing.B, o *options) (*stage, []build) {
+func hubBuilds(b *testing.B) (*stage, []build) {
 	b.Helper()
 	b.Chdir("..")
 	base, err := findBuild(b.Context(), *baseBuild)
 	require.NoError(b, err)
-	s, err := newStage(b.Context(), o)
+	s, err := newStage(b.Context(), &options{})
 	require.NoError(b, err)
 	b.Cleanup(func() { require.NoError(b, s.close()) })
 	base.path, err = s.compile(b.Context(), base)

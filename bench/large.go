@@ -43,7 +43,7 @@ func (s *stage) runLarge(ctx context.Context) (err error) {
 		defer s.drop(ctx, (*set).db)
 		defer s.dropTopics(context.WithoutCancel(ctx), (*set).outputs...)
 	}
-	if err := onDatabase(ctx, g.large.db.OwnerURL, func(c *pgx.Conn) error { return preload(ctx, c, preloadSQL, s.o.rows, s.o.months) }); err != nil {
+	if err := onDatabase(ctx, g.large.db.OwnerURL, func(c *pgx.Conn) error { return preload(ctx, c, s.o.rows, s.o.months) }); err != nil {
 		return fmt.Errorf("filling the ledger: %w", err)
 	}
 	say("the ledger is filled")

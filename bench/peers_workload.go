@@ -39,7 +39,6 @@ type workload struct {
 	resends int64 // in every ten records
 	scopes  int64
 	topics  int32 // that share the partitions, each with all scopes; 0 means one
-	spread  bool  // each scope is on every partition, instead of that of its record key
 	extract bool  // there is no dedup-key header; the key is in the EDIFACT envelope
 	kills   int64
 	alone   bool   // only builds of the filter run
@@ -57,9 +56,7 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: baseWorkload, records: base, size: valueSize, resends: 1, scopes: scopes},
 		{name: killWorkload, records: kill, size: valueSize, resends: 1, scopes: scopes, kills: 3},
 		{name: "hub", records: base, size: valueSize, resends: 1, scopes: 24, topics: 2},
-		{name: "spread", records: other, size: valueSize, resends: 1, scopes: 24, topics: 2, spread: true, alone: true},
 		{name: "edifact", records: other, size: 2048, resends: 1, scopes: scopes, extract: true},
-		{name: "resends", records: other, size: valueSize, resends: 9, scopes: scopes},
 		{name: "onescope", records: other, size: valueSize, resends: 1, scopes: 1},
 		{name: "scopes", records: other, size: valueSize, resends: 1, scopes: 10_000},
 		{name: "large", records: other / 30, size: 100_000, resends: 1, scopes: scopes, alone: true},
@@ -79,9 +76,6 @@ func (w workload) String() string {
 	}
 	if w.topics > 1 {
 		spread += fmt.Sprintf(", each on %d topics", w.topics)
-	}
-	if w.spread {
-		spread += " and all their partitions"
 	}
 	if w.extract {
 		key = "key extracted from " + cmp.Or(w.syntax, "EDIFACT")
@@ -157,9 +151,6 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 		r.Key = []byte("tenant0:" + channels[n%w.scopes])
 	}
 	r.Partition = topics.Partition(r.Key, 0, 0, w.partitions())
-	if w.spread {
-		r.Partition = int32(n / w.scopes % int64(w.partitions()))
-	}
 	if !w.extract {
 		r.Headers = []kgo.RecordHeader{{Key: topics.HeaderKey, Value: fmt.Appendf(nil, "order-%013d", n)}}
 	} else if w.named {

@@ -18,7 +18,7 @@ from (select generate_series($1::bigint, $2::bigint) i) x`
 // preload spreads rows over the current and earlier months. It loads them without indexes
 // and then builds the same indexes, which leaves those denser than ones that grew. A month's
 // bloom index stays, and VACUUM summarizes it.
-func preload(ctx context.Context, c *pgx.Conn, insert string, rows, months int64) error {
+func preload(ctx context.Context, c *pgx.Conn, rows, months int64) error {
 	var drop string
 	var build []string
 	err := c.QueryRow(ctx, `select 'drop index ' || string_agg(indexrelid::regclass::text, ', '),
@@ -33,7 +33,7 @@ func preload(ctx context.Context, c *pgx.Conn, insert string, rows, months int64
 	now := time.Now().UTC()
 	for m := range months {
 		month := time.Date(now.Year(), now.Month()-time.Month(m), 1, 0, 0, 0, 0, time.UTC)
-		if err := loadMonth(ctx, c, insert, month, rows*m/months, rows*(m+1)/months); err != nil {
+		if err := loadMonth(ctx, c, month, rows*m/months, rows*(m+1)/months); err != nil {
 			return err
 		}
 	}
@@ -47,14 +47,14 @@ func preload(ctx context.Context, c *pgx.Conn, insert string, rows, months int64
 	return nil
 }
 
-func loadMonth(ctx context.Context, c *pgx.Conn, insert string, month time.Time, from, to int64) error {
+func loadMonth(ctx context.Context, c *pgx.Conn, month time.Time, from, to int64) error {
 	const step = 2_000_000
 	if _, err := c.Exec(ctx, "select dedup_month_1($1)", month); err != nil {
 		return err
 	}
 	for ; from < to; from += step {
 		last := min(from+step, to)
-		if _, err := c.Exec(ctx, insert, from+1, last, month, month.AddDate(0, 0, 60)); err != nil {
+		if _, err := c.Exec(ctx, preloadSQL, from+1, last, month, month.AddDate(0, 0, 60)); err != nil {
 			return err
 		}
 		say("loaded %d rows", last)
