@@ -144,7 +144,7 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 	return errors.Join(err, spared(total.OtherDocuments))
 }
 
-var errNoItem = errors.New("no open item matches; dedup review --by partner lists the partners that have some")
+var errNoItem = errors.New("no open item matches; dedup review lists the open items, and dedup review --by partner their partners")
 
 // spared explains why a filter leaves n other documents open.
 func spared(n int64) error {
