@@ -295,3 +295,31 @@ func TestARejectedVersionYieldsToAnotherRowOfItsChunk(t *testing.T) {
 	_, err := h.program.Command(t.Context(), "release", rawAddress(h.sent[0]), "--reason", "fixed", "--server", h.filter.URL)
 	require.ErrorContains(t, err, "--again")
 }
+
+func TestAReleaseStaysTheLastVersionAfterARestore(t *testing.T) {
+	t.Parallel()
+	h := newFileHub(t)
+	h.activate()
+	backup := h.copyOf(h.db, h.db.Name+"_backup")
+	h.start()
+	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
+	require.NoError(t, h.filter.Ready(t.Context()))
+	order := func(quantity int) string {
+		file := edifact("ORDERS", envelope{control: 1 + len(h.sent)}, "BGM+220+A+9", fmt.Sprint("QTY+21:", quantity))
+		return h.outcomes(transmission{"sftp", len(h.sent), string(file)})[0]
+	}
+
+	require.Equal(t, "NEW ", order(20))
+	h.command("reject", rawAddress(h.sent[0]), "--reason", "unknown item", "--server", h.filter.URL)
+	require.Equal(t, "DRIFT hash.body/4", order(10))
+	require.Equal(t, "DRIFT correction", order(20))
+	require.Equal(t, "DRIFT drift.repeated", order(10))
+	h.command("release", rawAddress(h.sent[1]), "--reason", "corrected", "--server", h.filter.URL)
+	h.next(1)
+	require.NoError(t, h.filter.Terminate(t.Context()))
+
+	h.restore(backup)
+	h.start()
+	require.Equal(t, "DRIFT drift.repeated", order(10))
+	require.Equal(t, "DRIFT drift.reverted", order(20))
+}

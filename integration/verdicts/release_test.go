@@ -60,6 +60,7 @@ func (r *run) release(i int) string {
 	require.NoError(r.t, err)
 	require.Empty(r.t, held.How, "nothing has arrived since the request")
 	request.RegisteredAt, request.VersionOf, r.ids[request.ID] = held.RegisteredAt, held.VersionOf, i
+	request.Follows = held.Follows
 	require.NoError(r.t, pool.QueryRow(ctx, `select clock_timestamp()`).Scan(&request.SentAt))
 	_, err = actions.Apply(ctx, &state.Receipts{Resends: []state.Resend{*request}})
 	require.NoError(r.t, err)

@@ -95,6 +95,7 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 		return time.Time{}, err
 	}
 	r.RowKey, r.RegisteredAt, r.VersionOf = held.RowKey, held.RegisteredAt.UTC(), held.VersionOf
+	r.Follows = held.Follows
 	r.Caution = cautions[held.Caution]
 	if r.ExpectState != "" && r.ExpectState != cmp.Or(held.State, client.StateNone) {
 		return held.DeliveredAt, Stale(held.State, held.By)
@@ -114,6 +115,7 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 		"unknown":    "this payload may have gone to clean at %s: that record was hashed under other rules and can no longer be read, so ask the receiver" + anyway,
 		"later":      "the partner sent a newer version of this document, or the delivered one again, at %s, which the consumer has and this copy would replace" + anyway,
 		"document":   "another copy of this document was delivered at %s, through clean or the API, and may have the same content" + anyway,
+		"current":    "this payload went to clean at %s, and the consumer has rejected the change that followed" + once,
 		"reopened":   "the key was reopened at %s, so the partner's resend will pass too" + anyway,
 		"repeated":   "this rejected payload went to clean again at %s" + once,
 		"replaced":   "a replacement, correction or cancellation of this rejected version went to clean at %s" + anyway,

@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 5b2ad1329cf38e2b
+-- functions: 615c7fa25efbb30c

@@ -59,7 +59,12 @@ type Resend struct {
 	RowKey       string    `json:"rowKey,omitempty"`      // primary key of the accepted message
 	Document     *Document `json:"document,omitempty"`
 	RegisteredAt time.Time `json:"registeredAt,omitzero"` // of the rows that Document got, if it is another document
-	Reverts      bool      `json:"-"`                     // the copy was held as ledger.ReasonReverted
+
+	// Follows names the corrections that went to clean before a release. Times cannot tell after a
+	// restore, because a recovered correction has the time of its recovery.
+	Follows []string `json:"follows,omitempty"`
+
+	Reverts bool `json:"-"` // the copy was held as ledger.ReasonReverted
 
 	VersionOf uuid.UUID `json:"versionOf,omitzero"` // as the header dedup-version-of; 0.4.0 did not write it
 	KeyedAt   time.Time `json:"-"`                  // the rules of this time judge the document's versions; zero means today's
@@ -134,6 +139,7 @@ type Held struct {
 	How          string        `json:"how"` // what stands against a release, from dedup_delivered_1 or dedup_superseded_1; "unknown"; or ""
 	DeliveredAt  time.Time     `json:"deliveredAt"`
 	RegisteredAt time.Time     `json:"registeredAt"`
+	Follows      []string      `json:"follows"`
 	Compare      *Delivery     `json:"compare"` // if set, there is no answer until it is in Document.Compared
 	VersionOf    uuid.UUID     `json:"-"`       // only at StepSend
 	Caution      string        `json:"caution"` // see dedup_caution_1

@@ -181,6 +181,8 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 	case "batch":
 		return NextStep{Advice: "This file holds several documents, and a release would also deliver those that the receiver has. " +
 			"Ask the partner to send each new or corrected one by itself, and dismiss this file once they have arrived."}
+	case "current":
+		return NextStep{Advice: "The receiver got this version on " + on + ", and has rejected the change that followed. If the partner has taken that change back, dismiss both."}
 	case "reopened":
 		return NextStep{Advice: "The partner's next resend will pass, because the key was reopened on " + on + ". Dismiss this copy once that has arrived."}
 	}

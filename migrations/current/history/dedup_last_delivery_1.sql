@@ -8,7 +8,8 @@ returns table (at timestamptz, payload bytea, mode text, canonical bytea)
 language sql stable
 as $$
     select x.seen_at, x.payload_sha256, x.hash_mode, x.canonical_sha256 from (
-    (select s.seen_at, s.payload_sha256, s.hash_mode::text, s.canonical_sha256, s.origin_offset
+    (select s.seen_at, s.payload_sha256, s.hash_mode::text, s.canonical_sha256, s.origin_offset,
+            public.dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at) as name
      from (select s.* from public.dedup_sighting s
            where coalesce(s.row_key, s.key) || ' ' || s.scope = p_key || ' ' || p_scope and s.seen_at >= p_first - interval '1 hour'
              and (s.reason = 'correction' or s.delivered_as = 'observed' and s.status = 'DRIFT')
@@ -21,9 +22,17 @@ as $$
      limit 1)
     union all
     -- Recovered events have the time of their recovery, and a release follows its own.
-    select greatest(r.at, (select e.seen_at from public.dedup_event_sent_1(q.doc) e)), r.payload, r.mode, r.canonical, (q.doc#>>'{raw,offset}')::bigint
+    select greatest(r.at, (select e.seen_at from public.dedup_event_sent_1(q.doc) e)),
+           r.payload, r.mode, r.canonical, (q.doc#>>'{raw,offset}')::bigint, null
     from (select r.* from public.dedup_releases_1(p_scope, p_key, p_first) r
           where p_document = any(r.keys) and not exists (select from public.dedup_rejected_1(r.id::text, r.payload)) order by r.at desc limit 1) r,
          lateral (select q.doc from public.dedup_resend q where q.id = r.id offset 0) q
-    order by 1 desc, 5 desc limit 1) x
+    ) x
+    -- A release also follows the corrections that it names.
+    where x.name is null or not exists (
+        select from public.dedup_releases_1(p_scope, p_key, p_first) r,
+                    lateral (select q.doc from public.dedup_resend q where q.id = r.id offset 0) q
+        where q.doc->'follows' ? x.name and p_document = any(r.keys)
+          and not exists (select from public.dedup_rejected_1(r.id::text, r.payload)))
+    order by x.seen_at desc, x.origin_offset desc limit 1
 $$;

@@ -107,6 +107,7 @@ begin
     end if;
     if p_step = 'send' and coalesce(p_doc->>'expectState' = coalesce(e.state, 'none'), true) then
         v_held := v_held || jsonb_build_object('registeredAt', dedup_release_keys_1(p_doc, clock_timestamp()));
+        v_held := v_held || jsonb_build_object('follows', dedup_last_corrections_1(v_scope, v_row_key, v_first));
     end if;
     return v_held;
 end

@@ -1,7 +1,8 @@
--- Says why releasing a payload that never went to clean would still harm the consumer, or returns no row.
+-- Says why releasing a new payload or a change back would still harm the consumer, or returns no row.
 --
 --   later     a newer version of the document was delivered, or a delivered version arrived later, in a new envelope
 --   document  the copy is another document than its original, and that document was delivered with other content
+--   current   the copy is a change back, but the consumer has rejected the change and so has this version
 --   reopened  the key was reopened for a resend, which would pass as well
 --
 --   p_doc               state.Resend
@@ -71,6 +72,14 @@ begin
                          where not v.rejected))
       and d.payload_sha256 <> decode(p_doc->>'sha256', 'hex')
       and not exists (select from dedup_rows_since_1(v_scope, k, p_doc) o where o.first_seen_at = v_first and o.alias_of = p_key)
+    union all
+    select 'current', v.at
+    from dedup_event_sent_1(p_doc) e,
+         lateral (select v.* from dedup_versions_1(v_scope, p_key, e.row_first_seen_at) v
+                  where not v.rejected and not v.other_message and v.delivery is distinct from p_doc->>'id'
+                  order by v.at desc, v."offset" desc limit 1) v
+    where e.reason = 'drift.reverted' and v.version = v_version
+      and exists (select from dedup_rejections_1(v_scope, p_key, v_first) r where r.version <> v_version)
     union all
     select 'reopened', max(d.closed_at) from dedup_rows_since_1(v_scope, p_key, p_doc) d
     where d.first_seen_at >= v_first

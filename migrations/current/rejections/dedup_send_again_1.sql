@@ -18,6 +18,10 @@ begin
     select d.* into item from dedup_decision d where d.id = v_id;
 
     v_held := jsonb_build_object('rowKey', p_doc->'rowKey', 'caution', dedup_caution_1(p_doc, p_doc->>'rowKey'));
+    if p_step = 'send' then
+        v_held := v_held || jsonb_build_object(
+            'follows', dedup_last_corrections_1(p_doc->>'scope', p_doc->>'rowKey', v_first));
+    end if;
     if item.item_state in ('open', 'dismissed') then
         v_held := v_held || jsonb_build_object('state', item.item_state, 'by', (
             select jsonb_build_object('actor', a.actor, 'reason', a.reason, 'at', a.at)

@@ -1,0 +1,12 @@
+-- Names a message's last corrections, for state.Resend.Follows. Only the last one counts, unless it is rejected.
+--
+--   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
+create or replace function dedup_last_corrections_1(p_scope text, p_key text, p_first timestamptz) returns text[]
+language sql stable
+as $$
+    select array(
+        select v.delivery from public.dedup_versions_1(p_scope, p_key, p_first) v
+        where v.how in ('correction', 'observed') and not v.rejected
+        order by v.at desc, v."offset" desc
+        limit 10)
+$$;
