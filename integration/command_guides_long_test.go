@@ -19,7 +19,7 @@ func TestGuides(t *testing.T) {
 		"quick start": quickStart, "tutorial": tutorial, "existing topic": existingTopic, "actions": dailyActions, "upkeep": upkeep,
 		"audit": audit, "outbox": outboxAndInbox, "restore": restoreAndStaging, "repairs": rareRepairs, "archive": archiveAndErasure,
 		"files": ownFiles, "batches": splitBatches, "older hub": olderHub, "go live": goLive,
-		"three tenants": threeTenants, "observe": observeFirst,
+		"three tenants": threeTenants, "observe": observeFirst, "unknown file": loopAndRejection,
 	}
 	var finished atomic.Int64
 	running := make(chan struct{}, 4) // each has a broker, and more of them starve each other on two cores

@@ -17,6 +17,22 @@ import (
 	"dedupledger/internal/dev/hung"
 )
 
+// loopAndRejection dismisses the loop of an unknown file, and sends its rejected first copy again.
+func loopAndRejection(term *terminal) {
+	const send = "dedup send stock.csv --scope acme:sftp"
+	term.install()
+	term.write("stock.csv", "item;stock\n4711;12\n")
+	first := strings.Fields(term.run(send + " 2>&1 | grep -o 'raw-ingest.as2/[0-9/]*'"))[0]
+	term.run(send + " && " + send)
+
+	key := strings.Fields(term.run("dedup explain " + first + " 2>&1 | grep -oE 'file:sha256:[0-9a-f]{64}'"))[0]
+	term.says("dismissed 2", "dedup dismiss --key "+key+" --reason 'a loop'")
+
+	term.run("dedup reject " + first + " --reason 'the ERP is down'")
+	term.run("dedup release --reason-code drift.rejected --tenant acme --reason 'the ERP is back'")
+	term.delivered("clean.as2", 2)
+}
+
 func dailyActions(term *terminal) {
 	term.install()
 	term.says(`"status":"ready"`, "curl -s http://127.0.0.1:8080/readyz")
