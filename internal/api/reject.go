@@ -77,7 +77,7 @@ func (s *server) readRejection(ctx context.Context, o *object) (*state.Rejection
 	case o.problem() != nil:
 		return nil, o.problem()
 	case hash+name+tenant != "" && place+scope+r.Key+id+r.ReplayID != "":
-		return nil, invalidField(client.CodeQueryMalformed, "body", "cannot combine sha256, fileName or tenant with place, scope, key, id or replayId")
+		return nil, invalidField(client.CodeQueryMalformed, "body", "sha256, fileName and tenant cannot be combined with scope, key, id, replayId or place")
 	case hash != "":
 		return r, identifyFile(c, hash, name, tenant, r)
 	case place != "" && scope+r.Key+id+r.ReplayID != "":

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/review"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
 
@@ -69,6 +71,10 @@ func (in *PartnerInput) filter(c *auth.Client) (f review.Filter, problem *Proble
 }
 
 func (in *ReviewInput) filter(c *auth.Client) (review.Filter, *Problem) {
+	if in.Key != "" && strings.Trim(in.Key, " \t\r\n") == "" {
+		return review.Filter{}, invalidField(rules.KeyEmpty, "query.key", "must not be blank")
+	}
+
 	f, problem := in.PartnerInput.filter(c)
 	f.Verdict, f.Reason = verdictNamed(in.Status), in.Reason
 	f.Key = in.Key

@@ -48,6 +48,7 @@ func TestDismissMatchingRefusesWhatItCannotApply(t *testing.T) {
 	} {
 		require.Contains(t, []int{http.StatusBadRequest, http.StatusUnprocessableEntity}, b.send(t, "POST", "/v1/review/dismiss", "all", body).status, body)
 	}
+	require.Equal(t, http.StatusUnprocessableEntity, b.send(t, "POST", "/v1/review/dismiss", "all", `{"key":" ",`+rest).status)
 	requireProblem(t, b.send(t, "POST", "/v1/review/dismiss", "auditor", `{`+rest), client.CodeAuthRole)
 	require.Nil(t, reviews.dismissal)
 
