@@ -98,7 +98,7 @@ func TestPeerOptions(t *testing.T) {
 	t.Parallel()
 	o, err := parsePeers(strings.Fields("-workloads scopes -lanes bento,filter -other-messages 50000"), io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, allWorkloads(0, 0, 50_000)[7:8], o.workloads)
+	require.Equal(t, allWorkloads(0, 0, 50_000)[5:6], o.workloads)
 	require.Len(t, o.lanes, 2)
 	require.False(t, o.latency)
 	for _, args := range []string{"-lanes flink", "-workloads base,", "-messages 5", "-repeat 0", "more"} {
