@@ -28,6 +28,7 @@ func (w *walker) isFramed(data []byte) bool {
 
 // openFramed adds the document behind each frame. A split leaves it with its frame.
 func (w *walker) openFramed(data []byte, depth int) msgkey.Code {
+	data = bytes.TrimRight(data, blanks+"\x00\x1A") // or EndsAt would read the padding once for each frame
 	for !xmlspan.EndsAt(data, 0) {
 		frame, hasFrame := firstDocument(data)
 		document, hasDocument := firstDocument(data[len(frame):])
