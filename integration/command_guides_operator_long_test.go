@@ -26,7 +26,7 @@ func loopAndRejection(term *terminal) {
 	term.run(send + " && " + send)
 
 	key := strings.Fields(term.run("dedup explain " + first + " 2>&1 | grep -oE 'file:sha256:[0-9a-f]{64}'"))[0]
-	term.says("dismissed 2", "dedup dismiss --key "+key+" --reason 'a loop'")
+	term.says("dismissed 2", "dedup dismiss --key "+key+" --tenant acme --reason-code drift.equal_file --reason 'a loop'")
 
 	term.run("dedup reject " + first + " --reason 'the ERP is down'")
 	term.run("dedup release --reason-code drift.rejected --tenant acme --reason 'the ERP is back'")
