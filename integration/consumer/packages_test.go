@@ -129,3 +129,28 @@ func TestAPackageStaysHeldWhenTheTypeOfItsFilesIsAddedAndRemoved(t *testing.T) {
 	h.receives(t, later)
 	h.expect(t, "SEEN", "SEEN")
 }
+
+//suite:full
+func TestAPackageStaysHeldIfItCameBetweenTwoAddedTypes(t *testing.T) {
+	t.Parallel()
+	const (
+		bill     = "<Bill><By>S</By><No>A1</No></Bill>"
+		note     = "<Note><By>S</By><No>N1</No></Note>"
+		billType = "{name: bill, root: Bill, class: money, issuer: /Bill/By, number: /Bill/No}"
+		noteType = "{name: note, root: Note, class: once, issuer: /Note/By, number: /Note/No}"
+	)
+	h := initBatchHub(t, "--set=formats=all")
+	h.start(t)
+	h.receives(t, invoiceNumber(1))
+	h.expect(t, "NEW")
+
+	h.restartWith(t, "formats: all", "formats: all\ndocument_types: ["+billType+"]")
+	h.receives(t, testwrap.ZIP(1, bill, note))
+	h.expect(t, "NEW")
+
+	h.restartWith(t, billType, billType+", "+noteType)
+	h.receives(t, testwrap.ZIP(2, bill, note))
+	h.expect(t, "SEEN")
+	h.receives(t, invoiceNumber(1))
+	h.expect(t, "SEEN")
+}

@@ -39,13 +39,13 @@ type Flow struct {
 	// The deciding rules among those without key, and the resulting ledger scope.
 	chosen            chosen
 	space             string
-	ownKeys           bool    // the preset applies, which aliases: [] prevents
-	allFormats        bool    // it does so with formats: all
-	documents         string  // the ledger scope of numbered documents under the preset
-	observed          string  // of a channel: as in ledger.Document
-	builtinExtractors bool    // no rule of the user names its extractors
-	skipsRecentTypes  bool    // in a copy, for lookUpUntypedPackage
-	options           options // the rules that decide with
+	ownKeys           bool     // the preset applies, which aliases: [] prevents
+	allFormats        bool     // it does so with formats: all
+	documents         string   // the ledger scope of numbered documents under the preset
+	observed          string   // of a channel: as in ledger.Document
+	builtinExtractors bool     // no rule of the user names its extractors
+	skippedTypes      []string // in a copy, for lookUpUntypedPackage
+	options           options  // the rules that decide with
 }
 
 // chosen holds the index of the deciding rule for each key-dependent setting.

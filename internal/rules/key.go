@@ -91,7 +91,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	keyed := flow.keyContent(read, m, &found, code, &c)
 	if c.opened.Several {
 		keyed = flow.keyPackage(keyed, &found, &c)
-		flow.lookUpUntypedPackage(&keyed, value, header)
+		flow.lookUpUntypedPackage(&keyed, &c.opened, value, header)
 	}
 	return keyed
 }

@@ -91,7 +91,7 @@ func (f *Flow) hasType(value []byte) bool {
 		return false
 	}
 	d := f.readType(value, "")
-	if d == nil || f.skipsRecentTypes && f.isRecentType(d.Type.Name) {
+	if d == nil || slices.Contains(f.skippedTypes, d.Type.Name) {
 		return false
 	}
 	return d.Lacks == ""

@@ -173,14 +173,41 @@ func (f *Flow) keyPackage(whole ledger.Keyed, found *msgkey.Found, c *content) l
 }
 
 // lookUpUntypedPackage lets a package find the row that it got before some of its files had a type.
-// It was then an unknown file, or one document with attachments.
-func (f *Flow) lookUpUntypedPackage(keyed *ledger.Keyed, value []byte, header split.Lookup) {
-	if recent := f.set.recentTypes.Load(); recent == nil || len(*recent) == 0 {
+// It was then an unknown file, or one document with attachments. So at most one of those types existed.
+func (f *Flow) lookUpUntypedPackage(keyed *ledger.Keyed, opened *container.Contents, value []byte, header split.Lookup) {
+	recent := f.recentTypesIn(opened)
+	if len(recent) == 0 {
 		return
 	}
 
+	f.lookUpWithout(recent, keyed, value, header)
+	if len(recent) > 1 {
+		for i := range recent {
+			others := slices.Concat(recent[:i], recent[i+1:])
+			f.lookUpWithout(others, keyed, value, header)
+		}
+	}
+}
+
+// recentTypesIn names the recently added types of a package's files.
+func (f *Flow) recentTypesIn(opened *container.Contents) (names []string) {
+	if recent := f.set.recentTypes.Load(); f.types == nil || recent == nil || len(*recent) == 0 {
+		return nil
+	}
+
+	for _, file := range opened.Files {
+		if d := f.readType(file, ""); d != nil && f.isRecentType(d.Type.Name) {
+			names = append(names, d.Type.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// lookUpWithout looks up the keys that a package had before the named types were added.
+func (f *Flow) lookUpWithout(types []string, keyed *ledger.Keyed, value []byte, header split.Lookup) {
 	before := *f
-	before.skipsRecentTypes = true
+	before.skippedTypes = types
 	m := &msgkey.Message{Value: value, Header: header}
 	var c content
 	found, code := before.read(m, &c, true)
