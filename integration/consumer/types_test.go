@@ -198,3 +198,26 @@ func TestADeclaredDocumentGetsAllThatABuiltinOneHas(t *testing.T) {
 	h.expect("held", jsonBill(2, 200, 3))
 	h.expect("clean", jsonBill(2, 202, 1))
 }
+
+//suite:full
+func TestARejectedFileIsSentAgainAlthoughItWasImportedForItsType(t *testing.T) {
+	t.Parallel()
+	for _, formats := range []string{"all", "known"} {
+		t.Run(formats, func(t *testing.T) {
+			t.Parallel()
+			h := newTypesHub(t, formats)
+			h.expect("clean", jsonBill(1, 100, 1), "m1")
+			first := h.last["dedup-origin"]
+
+			h.declare(billType)
+			dir := filepath.Dir(savedFile(t, "1.json", jsonBill(1, 100, 1)))
+			h.command("import", "--documents", dir, "--scope", "acme:as2", "--reason", "history")
+			h.command("reject", first, "--reason", "unknown supplier", "--server", h.filter.URL)
+			h.command("release", first, "--reason", "supplier added", "--server", h.filter.URL)
+			require.Equal(t, h.id.Clean("edi"), h.next(1)[0].Topic)
+
+			h.expect("held", jsonBill(1, 100, 1), "m1")
+			h.expect("held", jsonBill(1, 100, 2), "m2")
+		})
+	}
+}

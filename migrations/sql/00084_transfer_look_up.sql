@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 615c7fa25efbb30c
+-- functions: 9b5accaf89d5ade9

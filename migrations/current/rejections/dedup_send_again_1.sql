@@ -46,6 +46,9 @@ begin
              dedup_versions_1(d.scope, d.key, d.first_seen_at) v
         where d.closed_at is null and not v.rejected
           and (d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) <> (p_doc->>'scope', p_doc->>'rowKey', v_first)
+          -- An import of these bytes only stood for the delivery that was rejected afterwards.
+          and (v.gate = dedup_gate_import_1() and v.payload = decode(p_doc->>'sha256', 'hex')
+               and v.at < (item.doc->>'at')::timestamptz) is not true
           -- All rows and events of one chunk have the same time.
           and (v.at > v_first or v.at = v_first and (
               v."offset" > (p_doc#>>'{raw,offset}')::bigint
