@@ -45,6 +45,8 @@ func isMailText(part msgkey.Part, followsText bool) bool {
 	disposition := field("content-disposition")
 
 	switch {
+	case strings.HasPrefix(contentType, "text/rfc822-headers"), strings.HasPrefix(contentType, "message/global-headers"):
+		return true // a bounce or receipt quotes them; as a file they would be a cut-off mail
 	case strings.HasPrefix(disposition, "attachment"):
 		return false
 	case strings.HasPrefix(contentType, "image/"):
