@@ -228,6 +228,8 @@ func TestOneFilesLoopIsDismissedAtOnce(t *testing.T) {
 
 	_, err := h.program.Command(t.Context(), "dismiss", "--key", key, "--dry-run", "--server", h.filter.URL)
 	require.ErrorContains(t, err, "no open item")
+	_, err = h.program.Command(t.Context(), "release", "--key", key, "--reason-code", "drift.equal_file", "--dry-run", "--server", h.filter.URL)
+	require.ErrorContains(t, err, "no open item")
 }
 
 func TestKeysWithoutANumberAreReopenedOnTheirChannel(t *testing.T) {

@@ -101,6 +101,8 @@ func (r *releaseCommand) matching(c *cobra.Command, q url.Values) ([]string, err
 		switch {
 		case page.Next != nil:
 			q.Set("cursor", *page.Next)
+		case len(items) == 0 && q.Has("key"): // a key names one message, as a place does
+			return nil, cmp.Or(checkReasonCode(c, r.filter.code), errNoItem)
 		case len(items) == 0:
 			return nil, checkReasonCode(c, r.filter.code)
 		default:
