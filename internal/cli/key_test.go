@@ -190,3 +190,15 @@ func headerArgs(t *testing.T, headers []byte) (args []string) {
 	}
 	return args
 }
+
+func TestKeyOfAnInvoiceIsItsNumberAndNotItsEnvelope(t *testing.T) {
+	t.Parallel()
+	const invoice = "UNB+UNOC:3+A+B+261102:1200+2'UNH+1+INVOIC:D:96A:UN'BGM+380+INV-1+9'UNT+3+1'UNZ+1+2'"
+	file := filepath.Join(folderOf(t, map[string]string{"dedup.yaml": "preset: hub"}), "dedup.yaml")
+
+	o := call{stdin: []byte(invoice)}.run(t, "key", "--scope", "acme:as2", "-c", file, "-")
+	require.Equal(t, exitDone, o.code, o.stderr)
+	require.Regexp(t, `\(the key\) +document:`, o.stdout)
+	require.NotRegexp(t, `\(the key\) +edifact:`, o.stdout)
+	require.Regexp(t, `window +60d.*180d`, o.stdout)
+}

@@ -95,7 +95,7 @@ func printKeyFlow(w io.Writer, k *client.KeyReport, several bool) error {
 	t.Row()
 	t.Row("tried", "gives")
 	for _, x := range k.Flow.Tried {
-		row(triedName(&x), x.Key+x.Code)
+		row(triedName(&x, k.Key), x.Key+x.Code)
 		for _, f := range x.Fields {
 			row("", "  "+fieldText(&f))
 		}
@@ -103,17 +103,23 @@ func printKeyFlow(w io.Writer, k *client.KeyReport, several bool) error {
 	t.Row()
 	t.Row("setting", "value", "from", "rule")
 	for _, s := range k.Flow.Settings {
-		t.Row(s.Name, valueText(s.Value), s.From, strings.TrimSpace(ruleText(&s)+" "+keysText(s.Keys)))
+		value := valueText(s.Value)
+		if s.Name == "window" && k.Flow.Window != "" && value != k.Flow.Window {
+			value += ", but " + k.Flow.Window + " for this key"
+		}
+		t.Row(s.Name, value, s.From, strings.TrimSpace(ruleText(&s)+" "+keysText(s.Keys)))
 	}
 	t.Row()
 	return t.Flush()
 }
 
-func triedName(x *client.Extraction) string {
+func triedName(x *client.Extraction, key string) string {
 	switch {
+	case x.Alias && x.Key == key && key != "":
+		return x.Extractor + " (the key)"
 	case x.Alias:
 		return "alias " + x.Extractor
-	case x.Taken:
+	case x.Taken && strings.HasPrefix(key, x.Key): // with_date adds to it
 		return x.Extractor + " (the key)"
 	}
 	return x.Extractor

@@ -67,6 +67,8 @@ func newTry(p *program) *cobra.Command {
 			}
 			if absent == nil {
 				t.progress("%[1]s is taken as a topic; for the file or folder, write ./%[1]s", args[0])
+			} else if !t.hasKafka() {
+				t.progress("%q is no file or folder here, so it is taken as a topic", args[0])
 			}
 			if err := refuseFlags(c, "is for files", "scope", "order", "lenient"); err != nil {
 				return usage(c, err)

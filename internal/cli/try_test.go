@@ -15,15 +15,16 @@ import (
 func TestTryRefusesBadArguments(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
-		"orders":                                    "--kafka",
-		"a,b":                                       "not a topic name",
-		"orders --key id":                           "did you mean /id?",
-		"orders --limit -1":                         "--limit",
-		"orders --since yesterday":                  "--since",
-		"orders --window 1000d":                     "--window",
-		"orders --key /id --against new":            "omit --key",
-		"orders --schema-registry ftp://a":          "--schema-registry",
-		"orders --set log.level=loud":               "dedup try: log.level",
+		"orders":                           "--kafka",
+		"inbxo":                            "no file or folder",
+		"a,b":                              "not a topic name",
+		"orders --key id":                  "did you mean /id?",
+		"orders --limit -1":                "--limit",
+		"orders --since yesterday":         "--since",
+		"orders --window 1000d":            "--window",
+		"orders --key /id --against new":   "omit --key",
+		"orders --schema-registry ftp://a": "--schema-registry",
+		"orders --set log.level=loud":      "dedup try: log.level",
 		"orders --kafka 127.0.0.1:1 --against none": "none: no such file",
 	} {
 		o := call{}.run(t, strings.Fields("try "+args)...)

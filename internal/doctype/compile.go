@@ -52,7 +52,7 @@ func (t *Type) CheckClass(class string) string {
 	case !slices.Contains([]string{Money, Versions, Once, State}, class):
 		return "write one of the classes money, versions, once and state"
 	case !t.Numbered() && (class == Money || class == Versions):
-		return "this class needs the path of a number; without one, write once or state"
+		return "this class needs the path of a number, in XML or JSON; without one, write once or state"
 	}
 	return ""
 }
