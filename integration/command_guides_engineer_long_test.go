@@ -111,7 +111,7 @@ func existingTopic(term *terminal) {
 	term.open("any-topic")
 	term.follow("dedup topics move-group")
 	term.open("read")
-	term.follow("dedup topics move-group invoice-pipeline", "invoice-pipeline clean.as2", "billing clean.orders", "2026-11-28", "2001-01-01")
+	term.follow("dedup topics move-group invoice-pipeline", "invoice-pipeline clean.edi", "billing clean.orders", "2026-11-28", "2001-01-01")
 	term.run("dedup topics move-group billing orders --back")
 
 	term.run("dedup init payments --key /id && dedup init doors --key /door")
