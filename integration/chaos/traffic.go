@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -328,12 +329,30 @@ func (t *traffic) aliased() invariants.Message {
 func (t *traffic) watched() invariants.Message {
 	scope := fmt.Sprintf("t%d:watched", t.scope())
 	if t.rng.IntN(8) == 0 {
-		return invariants.Message{Key: scope, Value: []byte("no key"), Want: invariants.Want{Code: "key.not_found", Observe: true}}
+		m := t.keyless(scope)
+		m.Want.Observe = true
+		return m
 	}
 	t.chain++
 	m := invariants.Keyed(scope, fmt.Sprintf("w-%d", t.chain+t.rng.IntN(near)), bytes.Repeat([]byte("w"), 1+t.rng.IntN(2)))
 	m.Want.Observe = true
 	t.remember(m)
+	return m
+}
+
+// keyless has neither a number nor an ID. The preset takes it as an unknown file, unless it is damaged.
+func (t *traffic) keyless(scope string) invariants.Message {
+	const text = "no key"
+	m := invariants.Message{Key: scope, Value: []byte(text)}
+	switch {
+	case !t.s.o.preset:
+		m.Want.Code = "key.not_found"
+	case t.rng.IntN(2) == 0:
+		m = invariants.CutOrder(scope, "1")
+	default:
+		key := fmt.Sprintf("file:sha256:%x", sha256.Sum256([]byte("file\x00"+text)))
+		m.Want = invariants.Want{Key: key, Window: 30 * 24 * time.Hour, Unknown: true}
+	}
 	return m
 }
 

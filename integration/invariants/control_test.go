@@ -183,6 +183,7 @@ func TestCheckerOfWhatIsObserved(t *testing.T) {
 		"equal to the first's: false": func(o *Observation) { set(o.Outputs[2], "dedup-status", "SEEN") },
 		"equal to the first's: true":  func(o *Observation) { set(o.Outputs[1], "dedup-status", "DRIFT") },
 		`status SEEN in clean`:        func(o *Observation) { sent(o, 1).Want.Observe = false },
+		"wanted drift.equal_file":     func(o *Observation) { sent(o, 1).Want.Unknown = true },
 		`reason "x"`:                  func(o *Observation) { set(o.Outputs[3], "dedup-reason", "x") },
 		"first that was seen at": func(o *Observation) {
 			set(o.Outputs[1], "dedup-first-seen-at", sent(o, 0).At.Add(time.Second).Format(time.RFC3339Nano))

@@ -251,10 +251,7 @@ func observedRepeatOf(out *Output, s *Sent, accepted []*Output, o *Observation) 
 		if Header(first.Record, "dedup-first-seen-at") != seen {
 			continue
 		}
-		if same := bytes.Equal(o.Sent[first.Origin].Value, s.Value); same != (out.Status() == "SEEN") {
-			return fmt.Errorf("status %s, but bytes equal to the first's: %v", out.Status(), same)
-		}
-		return nil
+		return repeatVerdict(out, s, bytes.Equal(o.Sent[first.Origin].Value, s.Value))
 	}
 	for p := range o.Gone {
 		if first := o.Sent[p]; first != nil && slices.Contains(first.keys(), s.keys()[0]) {
@@ -262,6 +259,20 @@ func observedRepeatOf(out *Output, s *Sent, accepted []*Output, o *Observation) 
 		}
 	}
 	return fmt.Errorf("a first that was seen at %s is not in clean", seen)
+}
+
+// repeatVerdict checks the choice between SEEN and DRIFT. same says whether the copy equals its first.
+func repeatVerdict(out *Output, s *Sent, same bool) error {
+	status, reason := out.Status(), Header(out.Record, "dedup-reason")
+	switch {
+	case same && s.Want.Unknown:
+		if status != "DRIFT" || reason != "drift.equal_file" {
+			return fmt.Errorf("status %s, reason %q, wanted drift.equal_file", status, reason)
+		}
+	case same != (status == "SEEN"):
+		return fmt.Errorf("status %s, but bytes equal to the first's: %v", status, same)
+	}
+	return nil
 }
 
 // judgedAnew reports whether the first that a repeat names has become a repeat
@@ -297,8 +308,10 @@ func repeatOf(o *Observation, out *Output, s *Sent, byOrigin map[Place]*Output) 
 		return errors.New("is called a repeat of itself")
 	case !slices.Contains(s.keys(), by) || !slices.Contains(first.keys(), by):
 		return fmt.Errorf("first %s has another scope or key than %s %s", at, by.scope, by.key)
-	case bytes.Equal(first.content(), s.content()) != (out.Status() == "SEEN"):
-		return fmt.Errorf("status %s, but bytes equal to the first's: %v", out.Status(), out.Status() != "SEEN")
+	default:
+		if err := repeatVerdict(out, s, bytes.Equal(first.content(), s.content())); err != nil {
+			return err
+		}
 	}
 	if got, want := Header(out.Record, "dedup-first-id"), o.IDOf(at); got != want {
 		return fmt.Errorf("first id %q, wanted %q", got, want)

@@ -72,6 +72,7 @@ type Want struct {
 	Code    string        // INVALID with this code; "": valid
 	Observe bool          // its flow only observes: nothing goes elsewhere than to clean
 	Pass    bool          // its flow has on_drift: pass
+	Unknown bool          // its format is unknown and it has no transport ID, so no copy is a certain resend
 }
 
 // Sent is a committed raw record.
