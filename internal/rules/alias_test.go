@@ -95,7 +95,14 @@ func TestNoAllocationForAliases(t *testing.T) { //nolint:paralleltest // counts 
 	value, header := []byte(aliasedOrder), toldBy(nil)
 	allocs := func(texts ...string) float64 {
 		k := NewKeyer(newSet(t, true, texts...))
-		return testing.AllocsPerRun(100, func() { k.Key(topics.Scope{Tenant: "acme", Flow: "edi"}, value, header) })
+		key := func() { k.Key(topics.Scope{Tenant: "acme", Flow: "edi"}, value, header) }
+
+		// Under the race detector, sync.Pool drops items at random, which would blur an average.
+		fewest := testing.AllocsPerRun(1, key)
+		for range 100 {
+			fewest = min(fewest, testing.AllocsPerRun(1, key))
+		}
+		return fewest
 	}
 	require.InDelta(t, allocs(), allocs("match=acme:other aliases=[as2]"), 0)
 	f, _ := newSet(t, true, "match=acme:other aliases=[as2]").Flow("acme:edi")
