@@ -122,7 +122,7 @@ func (w *world) openStores(ctx context.Context) (s stores, err error) {
 	if s.admin, err = pgxpool.New(ctx, s.db.AdminURL); err != nil {
 		return s, err
 	}
-	if s.cold, err = cold.Open(ctx, cold.Config{URL: s.db.AppURL, MaxConns: 3, KeepPerKey: 1_000_000}); err != nil {
+	if s.cold, err = ledgerdb.Open(ctx, cold.Config{URL: s.db.AppURL, MaxConns: 3, KeepPerKey: 1_000_000}); err != nil {
 		return s, err
 	}
 	s.hot, err = hot.Open(hot.Config{Addrs: []string{w.redis}, Prefix: "crash:", LedgerID: s.cold.ID().String(), Timeout: 5 * time.Second, Compact: true})

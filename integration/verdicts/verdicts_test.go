@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/ledgertest"
@@ -43,7 +44,7 @@ func runOnPostgres(ctx context.Context, m *testing.M) (err error) {
 	if err = migrations.Up(ctx, services.Database.OwnerURL, migrations.Options{}); err != nil {
 		return err
 	}
-	if postgres, err = cold.Open(ctx, cold.Config{URL: services.Database.AppURL}); err != nil {
+	if postgres, err = ledgerdb.Open(ctx, cold.Config{URL: services.Database.AppURL}); err != nil {
 		return err
 	}
 	defer postgres.Close()

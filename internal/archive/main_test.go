@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/archive/store"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger"
@@ -252,7 +253,7 @@ func (f *fixture) flip(pattern string) {
 // searcher connects as the API does.
 func (f *fixture) searcher() *Searcher {
 	f.t.Helper()
-	l, err := cold.Open(f.t.Context(), cold.Config{URL: f.url(template.AppURL), SearchTimeout: time.Minute})
+	l, err := ledgerdb.Open(f.t.Context(), cold.Config{URL: f.url(template.AppURL)})
 	require.NoError(f.t, err)
 	f.t.Cleanup(l.Close)
 	return NewSearcher(l, f.Store, time.Minute, slog.New(slog.NewTextHandler(f.t.Output(), nil)))

@@ -33,7 +33,7 @@ func (b *bundle) rowsRead(do func()) int {
 		b.exec("select pg_stat_force_next_flush()")
 		n, err := strconv.Atoi(b.one("select sum(seq_tup_read + idx_tup_fetch) from pg_stat_user_tables where relname like 'dedup_ledger%'"))
 		require.NoError(b, err)
-		b.l = b.open(cold.Config{SearchTimeout: time.Minute})
+		b.l = b.open(cold.Config{})
 		return n
 	}
 	before := read()

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -79,7 +78,7 @@ type bundle struct {
 func setup(t testing.TB) *bundle {
 	t.Helper()
 	b := newDatabase(t, template.Copy)
-	b.l = b.open(cold.Config{SearchTimeout: time.Minute, ConnectTimeout: time.Minute}) // tests of these set their own
+	b.l = b.open(cold.Config{})
 	return b
 }
 
@@ -132,7 +131,7 @@ func (b *bundle) open(c cold.Config) *cold.Ledger {
 	if c.URL == "" {
 		c.URL = b.url("dedup_app")
 	}
-	l, err := cold.Open(b.Context(), c)
+	l, err := ledgerdb.Open(b.Context(), c)
 	require.NoError(b, err)
 	b.Cleanup(l.Close)
 	return l

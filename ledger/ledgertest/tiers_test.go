@@ -132,7 +132,7 @@ func (l *twoTiers) Accounts(ctx context.Context) (ledgertest.Accounts, error) {
 func openCold(t *testing.T) (*cold.Ledger, *pgxpool.Pool) {
 	t.Helper()
 	d := database(t)
-	c, err := cold.Open(t.Context(), cold.Config{URL: d.AppURL, MaxConns: 6})
+	c, err := ledgerdb.Open(t.Context(), cold.Config{URL: d.AppURL, MaxConns: 6})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	pool, err := pgxpool.New(t.Context(), d.OwnerURL)
