@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/integration/ledgerdb"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
@@ -122,7 +123,11 @@ func (w *world) openStores(ctx context.Context) (s stores, err error) {
 	if s.admin, err = pgxpool.New(ctx, s.db.AdminURL); err != nil {
 		return s, err
 	}
-	if s.cold, err = ledgerdb.Open(ctx, cold.Config{URL: s.db.AppURL, MaxConns: 3, KeepPerKey: 1_000_000}); err != nil {
+	connection := cold.Config{
+		URL: s.db.AppURL, MaxConns: 3, KeepPerKey: 1_000_000,
+		ConnectTimeout: hung.Limit, StatementTimeout: hung.Limit, SearchTimeout: hung.Limit,
+	}
+	if s.cold, err = cold.Open(ctx, connection); err != nil {
 		return s, err
 	}
 	s.hot, err = hot.Open(hot.Config{Addrs: []string{w.redis}, Prefix: "crash:", LedgerID: s.cold.ID().String(), Timeout: 5 * time.Second, Compact: true})

@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/integration/ledgerdb"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/ledgertest"
@@ -44,7 +44,11 @@ func runOnPostgres(ctx context.Context, m *testing.M) (err error) {
 	if err = migrations.Up(ctx, services.Database.OwnerURL, migrations.Options{}); err != nil {
 		return err
 	}
-	if postgres, err = ledgerdb.Open(ctx, cold.Config{URL: services.Database.AppURL}); err != nil {
+	connection := cold.Config{
+		URL:            services.Database.AppURL,
+		ConnectTimeout: hung.Limit, StatementTimeout: hung.Limit, SearchTimeout: hung.Limit,
+	}
+	if postgres, err = cold.Open(ctx, connection); err != nil {
 		return err
 	}
 	defer postgres.Close()

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/archive/store"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -253,7 +253,11 @@ func (f *fixture) flip(pattern string) {
 // searcher connects as the API does.
 func (f *fixture) searcher() *Searcher {
 	f.t.Helper()
-	l, err := ledgerdb.Open(f.t.Context(), cold.Config{URL: f.url(template.AppURL)})
+	connection := cold.Config{
+		URL:            f.url(template.AppURL),
+		ConnectTimeout: hung.Limit, StatementTimeout: hung.Limit, SearchTimeout: hung.Limit,
+	}
+	l, err := cold.Open(f.t.Context(), connection)
 	require.NoError(f.t, err)
 	f.t.Cleanup(l.Close)
 	return NewSearcher(l, f.Store, time.Minute, slog.New(slog.NewTextHandler(f.t.Output(), nil)))

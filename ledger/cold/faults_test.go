@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -134,7 +133,7 @@ func TestOpenTellsWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	b := setupEmpty(t)
 	open := func(c cold.Config) error {
-		l, err := ledgerdb.Open(t.Context(), c)
+		l, err := openLedger(t.Context(), c)
 		if err == nil {
 			l.Close()
 		}
@@ -164,7 +163,7 @@ func TestThePasswordFileIsReadForEachConnection(t *testing.T) {
 	b := setup(t)
 	file := filepath.Join(t.TempDir(), "password")
 	require.ErrorContains(t, func() error {
-		_, err := ledgerdb.Open(t.Context(), cold.Config{URL: b.url("dedup_app"), Password: fromFile(file)})
+		_, err := openLedger(t.Context(), cold.Config{URL: b.url("dedup_app"), Password: fromFile(file)})
 		return err
 	}(), "postgres.password_file")
 	require.NoError(t, os.WriteFile(file, []byte("dedup\n"), 0o600))

@@ -1,6 +1,7 @@
 package cold_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/integration/ledgerdb"
+	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
@@ -131,10 +133,19 @@ func (b *bundle) open(c cold.Config) *cold.Ledger {
 	if c.URL == "" {
 		c.URL = b.url("dedup_app")
 	}
-	l, err := ledgerdb.Open(b.Context(), c)
+	l, err := openLedger(b.Context(), c)
 	require.NoError(b, err)
 	b.Cleanup(l.Close)
 	return l
+}
+
+// openLedger is cold.Open with timeouts that a busy machine does not reach. The filter retries a
+// statement that timed out, but a test would fail. A test of a timeout sets its own.
+func openLedger(ctx context.Context, c cold.Config) (*cold.Ledger, error) {
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, hung.Limit)
+	c.StatementTimeout = cmp.Or(c.StatementTimeout, hung.Limit)
+	c.SearchTimeout = cmp.Or(c.SearchTimeout, hung.Limit)
+	return cold.Open(ctx, c)
 }
 
 func (b *bundle) exec(sql string, args ...any) {

@@ -9,7 +9,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/integration/ledgerdb"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
@@ -67,7 +66,7 @@ func TestReadOnly(t *testing.T) {
 	b := setup(t)
 	name := "dedup_app"
 	open := func() error {
-		l, err := ledgerdb.Open(t.Context(), cold.Config{URL: b.url(name)})
+		l, err := openLedger(t.Context(), cold.Config{URL: b.url(name)})
 		if err == nil {
 			l.Close()
 		}
@@ -84,7 +83,7 @@ func TestReadOnly(t *testing.T) {
 		b.asWriter(reset)
 		require.NoError(t, open())
 	}
-	_, err := ledgerdb.Open(t.Context(), cold.Config{URL: b.url("dedup_app") + b.separator() + "default_transaction_read_only=on"})
+	_, err := openLedger(t.Context(), cold.Config{URL: b.url("dedup_app") + b.separator() + "default_transaction_read_only=on"})
 	require.ErrorIs(t, err, ledger.ErrSchema)
 	require.ErrorContains(t, err, "take default_transaction_read_only out of postgres.url")
 }
@@ -152,12 +151,12 @@ func TestLeastGrants(t *testing.T) {
 	b := setup(t)
 	for _, right := range b.granted() {
 		b.exec(b.sql("revoke %s on %s from dedup_app", right))
-		_, err := ledgerdb.Open(t.Context(), cold.Config{URL: b.url("dedup_app")})
+		_, err := openLedger(t.Context(), cold.Config{URL: b.url("dedup_app")})
 		require.ErrorIs(t, err, ledger.ErrSchema, right)
 		require.ErrorContains(t, err, "PostgreSQL role dedup_app lacks "+right+": connect as dedup_app, or make that role and run `dedup migrate up` again")
 		b.exec(b.sql("grant %s on %s to dedup_app", right))
 	}
-	_, err := ledgerdb.Open(t.Context(), cold.Config{URL: b.url("dedup_read")})
+	_, err := openLedger(t.Context(), cold.Config{URL: b.url("dedup_read")})
 	require.ErrorContains(t, err, "PostgreSQL role dedup_read lacks INSERT on dedup_ledger, UPDATE on dedup_ledger, INSERT on dedup_sighting, UPDATE on dedup_sighting and")
 	require.NoError(t, migrations.Up(t.Context(), b.url("dedup_owner"), migrations.Options{}), "harmless when repeated")
 	b.open(cold.Config{})

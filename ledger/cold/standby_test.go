@@ -5,7 +5,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/integration/ledgerdb"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -15,7 +14,7 @@ import (
 func TestRequireSyncStandby(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	_, err := ledgerdb.Open(t.Context(), cold.Config{URL: b.url("dedup_app"), RequireSyncStandby: true})
+	_, err := openLedger(t.Context(), cold.Config{URL: b.url("dedup_app"), RequireSyncStandby: true})
 	require.ErrorIs(t, err, ledger.ErrSchema)
 	require.ErrorContains(t, err, "synchronous_standby_names of PostgreSQL is empty, so commits wait for no standby: name one there, or set postgres.require_sync_standby: false")
 

@@ -14,7 +14,6 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
@@ -93,7 +92,11 @@ func (s *stores) desk(t *testing.T, change func(*ledger.RepeatsConfig)) *desk {
 // deskWith takes calls of durability: fast too, unless fast is nil.
 func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast func(*ledger.DrainConfig)) *desk {
 	t.Helper()
-	c, err := ledgerdb.Open(t.Context(), cold.Config{URL: s.url, MaxConns: 6})
+	connection := cold.Config{
+		URL: s.url, MaxConns: 6,
+		ConnectTimeout: hung.Limit, StatementTimeout: hung.Limit, SearchTimeout: hung.Limit,
+	}
+	c, err := cold.Open(t.Context(), connection)
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	d := &desk{t: t, cold: c, pool: s.pool, hot: openHot(t, c, s.redis.Addr(), 10*time.Second)}

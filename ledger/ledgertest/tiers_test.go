@@ -132,7 +132,11 @@ func (l *twoTiers) Accounts(ctx context.Context) (ledgertest.Accounts, error) {
 func openCold(t *testing.T) (*cold.Ledger, *pgxpool.Pool) {
 	t.Helper()
 	d := database(t)
-	c, err := ledgerdb.Open(t.Context(), cold.Config{URL: d.AppURL, MaxConns: 6})
+	connection := cold.Config{
+		URL: d.AppURL, MaxConns: 6,
+		ConnectTimeout: hung.Limit, StatementTimeout: hung.Limit, SearchTimeout: hung.Limit,
+	}
+	c, err := cold.Open(t.Context(), connection)
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	pool, err := pgxpool.New(t.Context(), d.OwnerURL)
