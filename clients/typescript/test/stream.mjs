@@ -46,6 +46,8 @@ export async function newStream(t, settings = {}) {
   await ownAdmin.connect();
   t.after(() => ownAdmin.disconnect());
   for (const name of [topic, deadLetterTopic]) await until("the topic has leaders", () => ownAdmin.fetchTopicOffsets(name).catch(() => false));
+  // A new broker refuses this request until it has loaded the group's offsets.
+  await until("the group has a coordinator", () => ownAdmin.fetchOffsets({ groupId: consumer, topics: [topic] }).catch(() => false));
   const options = {
     pool, consumer, topics: [topic], deadLetterTopic, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 2,
     ...clients[env.CLIENT], ...settings,
