@@ -56,7 +56,7 @@ func TestAnUpgradeKeepsItsKeysUntilTheHubIsMoved(t *testing.T) {
 	}
 }
 
-// A hub keeps its key version through an upgrade, and version 5 reads neither the payment file nor its ZIP.
+// The preset under key version 5 reads neither the payment file nor its ZIP.
 const version5Verdicts = "NEW NEW SEEN NEW NEW DRIFT NEW SEEN INVALID INVALID INVALID"
 
 // The last release installs a hub with the preset and splitting. Each program must hold the resends of the other.
@@ -70,7 +70,7 @@ func TestAHubWithThePresetIsUpgradedAndRolledBack(t *testing.T) {
 	s.binary = oldBinary
 	s.up(t, compose(t, old))
 	first, topics := s.send(t, "acme:as2", inbox), s.topics(t)
-	require.Equal(t, version5Verdicts, verdicts(first))
+	require.Equal(t, inboxVerdicts, verdicts(first))
 
 	replace := func(binary, files, known, added string) {
 		clean := s.clean(t)
@@ -79,7 +79,7 @@ func TestAHubWithThePresetIsUpgradedAndRolledBack(t *testing.T) {
 		require.Equal(t, topics, s.topics(t))
 		require.Equal(t, keys(first), keys(s.send(t, known+":sftp", inbox)))
 		require.Equal(t, clean, s.clean(t), "resends of %s over another channel", known)
-		require.Equal(t, version5Verdicts, verdicts(s.send(t, added+":as2", inbox)), added)
+		require.Equal(t, inboxVerdicts, verdicts(s.send(t, added+":as2", inbox)), added)
 	}
 	replace(current(t), checkout, "acme", "beta")
 	replace(oldBinary, old, "beta", "gamma")

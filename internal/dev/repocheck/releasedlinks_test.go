@@ -25,7 +25,7 @@ func TestLinksOfReleases(t *testing.T) {
 			t.Errorf("a release prints %s: %s", target, wrong)
 		}
 	}
-	require.GreaterOrEqual(t, checked, 56, "the list only grows")
+	require.GreaterOrEqual(t, checked, 63, "the list only grows")
 
 	for _, bad := range []string{"docs/no-such.md", "docs/runbook.md#no-such"} {
 		require.NotEmpty(t, wrongReleasedLink(bad), bad)

@@ -35,10 +35,11 @@ var (
 	V050 = Release{Version: "0.5.0", Commit: "40fb966a5547cbf57a11a97f73f44ad93933c09f", Schema: 69}
 	V060 = Release{Version: "0.6.0", Commit: "738de982b4c9fb78e2f083d7fac54c87577e7a75", Schema: 73}
 	V070 = Release{Version: "0.7.0", Commit: "3e38cd0a95720f6b31e68496dcc7ab75ec385ef0", Schema: 76}
+	V080 = Release{Version: "0.8.0", Commit: "80a7d2fa12526d1a5b257ccbce26b13610e42189", Schema: 84}
 )
 
 // All returns the releases, oldest first.
-func All() []Release { return []Release{V010, V020, V030, V040, V050, V060, V070} }
+func All() []Release { return []Release{V010, V020, V030, V040, V050, V060, V070, V080} }
 
 // Tested returns the releases that the compatibility check and the upgrade tests build: the oldest
 // and the two newest. With DEDUP_TEST_RELEASES=all, as in `make long-releases`, it returns All.
