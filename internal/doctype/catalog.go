@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
+
+	"dedupledger/topics/msgkey"
 )
 
 // maxStart bounds starts_with.
@@ -17,8 +19,9 @@ const maxStart = 500
 // Catalog has the types of one flow, indexed so that their number does not slow a file. It is
 // safe for concurrent use.
 type Catalog struct {
-	types  []*Type // in order of precedence
-	byName map[string]*Type
+	version msgkey.Version
+	types   []*Type // in order of precedence
+	byName  map[string]*Type
 
 	byRoot map[string]*rootTypes
 
@@ -35,13 +38,17 @@ type rootTypes struct {
 	other                 *Type
 }
 
-// NewCatalog indexes the declared types, and the built-in ones whose names they do not take.
-func NewCatalog(declared []*Type) *Catalog {
+// NewCatalog is NewCatalogAt for the current key version.
+func NewCatalog(declared []*Type) *Catalog { return NewCatalogAt(msgkey.CurrentVersion(), declared) }
+
+// NewCatalogAt indexes the declared types, and the built-in ones whose names they do not take.
+func NewCatalogAt(v msgkey.Version, declared []*Type) *Catalog {
 	c := &Catalog{
-		byName: map[string]*Type{}, byRoot: map[string]*rootTypes{}, byStart: map[string]*Type{},
+		version: v,
+		byName:  map[string]*Type{}, byRoot: map[string]*rootTypes{}, byStart: map[string]*Type{},
 		jsonPaths: &pathTree{}, byCondition: map[string][]int{},
 	}
-	for _, t := range slices.Concat(declared, Builtin(), []*Type{idocInvoice}) {
+	for _, t := range slices.Concat(declared, BuiltinAt(v), []*Type{idocInvoice}) {
 		if c.byName[t.Name] == nil {
 			c.byName[t.Name] = t
 			c.types = append(c.types, t)
@@ -177,6 +184,8 @@ func (t *Type) TakesFrom(o *Type, first bool) bool {
 	switch {
 	case t.Name == o.Name:
 		return true
+	case o == nachaFile:
+		return slices.ContainsFunc(t.starts, mayStartNACHA)
 	case t.members != nil:
 		return first && o.members != nil
 	case t.starts != nil:

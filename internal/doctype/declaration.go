@@ -3,11 +3,9 @@
 package doctype
 
 import (
-	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"go.yaml.in/yaml/v3"
 
@@ -95,16 +93,3 @@ func parseOne(f *yamlfile.File, item *yaml.Node, path string) Declaration {
 	}
 	return d
 }
-
-//go:embed builtin6.yaml
-var builtin6 []byte
-
-// Builtin returns the types of key version 6. They are read-only.
-var Builtin = sync.OnceValue(func() []*Type {
-	f := yamlfile.File{Name: "built-in"}
-	types, _ := Compile(Parse(&f, f.Top(builtin6))) // a test checks them
-	for _, t := range types {
-		t.Builtin = true
-	}
-	return types
-})

@@ -19,6 +19,8 @@ type Document struct {
 	Lacks string
 	// Several says that the file has several numbers.
 	Several bool
+	// Damage is the code of a file that is cut off.
+	Damage msgkey.Code
 
 	value    []byte
 	alias    docalias.Alias // without what depends on the class
@@ -106,7 +108,12 @@ func (d *Document) Identity(class string) msgkey.Identity {
 	}
 	id.Key = a.String()
 
-	if len(d.Type.newIDs) > 0 && !id.Declared {
+	if d.Type == nachaFile {
+		id.Money = true
+		id.Form = nachaForm(d.value)
+	}
+
+	if d.Type == nachaFile || len(d.Type.newIDs) > 0 && !id.Declared {
 		sum, ok := d.sum(d.Type.withoutIDs, nil)
 		if !ok {
 			return msgkey.Identity{}
@@ -122,6 +129,10 @@ func (d *Document) Sum(supplements []byte) ([sha256.Size]byte, bool) {
 }
 
 func (d *Document) sum(mode msgkey.Mode, supplements []byte) ([sha256.Size]byte, bool) {
+	if d.Type == nachaFile {
+		return nachaPayments(d.value), true
+	}
+
 	m := &msgkey.Message{Value: d.value, Supplements: supplements}
 	_, sum, ok := mode.Identified(m, &msgkey.Identity{Type: d.Type.Name}, "")
 	return sum, ok

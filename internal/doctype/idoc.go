@@ -3,6 +3,7 @@ package doctype
 import (
 	"bytes"
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -37,10 +38,17 @@ var idocSegments = map[string][]idocField{
 	"EDKA1": {{"PARVW", 0, 3}, {"PARTN", 3, 20}, {"LIFNR", 20, 37}},
 }
 
+const messageTypeField = 2
+
+// controlFields splits an IDoc's full key into sender, recipient, message type, DOCNUM and test flag.
+func controlFields(key string) []string {
+	return strings.Split(strings.TrimPrefix(key, msgkey.IDoc+":"), "/")
+}
+
 // ReadIDoc returns the invoice in a flat or XML IDoc whose full key is given, or nil.
 func ReadIDoc(value []byte, key string) *Document {
-	control := strings.Split(strings.TrimPrefix(key, msgkey.IDoc+":"), "/") // sender, recipient, type, DOCNUM, test flag
-	if len(control) < 4 || control[2] != "INVOIC" {
+	control := controlFields(key)
+	if len(control) < 4 || control[messageTypeField] != "INVOIC" {
 		return nil
 	}
 
@@ -132,22 +140,33 @@ func (r *idocReader) endSegment() {
 func (r *idocReader) readFlat(data []byte) {
 	data = bytes.Trim(data, "\r\n\x00\x1A")
 	if bytes.ContainsAny(data, "\r\n") {
-		for line := range bytes.FieldsFuncSeq(data, func(c rune) bool { return c == '\r' || c == '\n' }) {
+		for line := range bytes.FieldsFuncSeq(data, isLineEnd) {
 			r.readRecord(line)
 		}
 		return
 	}
 
-	// Without line ends, records have a fixed number of bytes or of characters.
-	data = data[min(len(data), controlLength):]
-	inBytes := len(data)%recordLength == 0
-	for len(data) > 0 {
-		end := recordLength
-		if !inBytes {
-			end = offsetOf(data, recordLength)
+	for record := range fixedRecords(data[min(len(data), controlLength):], recordLength) {
+		r.readRecord(record)
+	}
+}
+
+func isLineEnd(c rune) bool { return c == '\r' || c == '\n' }
+
+// fixedRecords cuts text without line ends into records of a number of bytes, or else of characters.
+func fixedRecords(data []byte, length int) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		inBytes := len(data)%length == 0
+		for rest := data; len(rest) > 0; {
+			end := length
+			if !inBytes {
+				end = offsetOf(rest, min(length, len(rest)))
+			}
+			if !yield(rest[:end]) {
+				return
+			}
+			rest = rest[end:]
 		}
-		r.readRecord(data[:end])
-		data = data[end:]
 	}
 }
 

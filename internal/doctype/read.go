@@ -26,10 +26,15 @@ func (c *Catalog) Read(value []byte) *Document {
 		t = c.jsonType(r.found)
 	}
 
-	if t == nil {
+	switch {
+	case t != nil:
+		return t.document(value, r.found)
+	case c.version < msgkey.Version7:
 		return nil
+	case isNACHA(value) && c.Named(NACHA) == nachaFile:
+		return readNACHA(value)
 	}
-	return t.document(value, r.found)
+	return ReadIDoc(value, unnumberedIDoc(value))
 }
 
 // values has what a file holds at each path. A condition that it meets has an empty entry.

@@ -22,6 +22,9 @@ func (f *Flow) identifyType(document *msgkey.Message, found *msgkey.Found, code 
 
 	class := f.classOf(d, found, c.idoc)
 	switch {
+	case d.Damage != "":
+		c.damage = d.Damage
+		c.opened.Code = d.Damage // so it is no unknown file either
 	case d.Several && class == doctype.Money && !f.with.Lenient:
 		c.damage = msgkey.DocumentMultipleDocuments
 	case d.Several, d.Lacks != "": // an unknown file
@@ -63,8 +66,10 @@ func (f *Flow) allowsType(found *msgkey.Found, code msgkey.Code) bool {
 	switch format {
 	case msgkey.EDIFACT, msgkey.X12, msgkey.HL7, msgkey.Tradacoms, msgkey.VDA, msgkey.Debezium:
 		return false
-	case msgkey.Header, msgkey.IDoc:
+	case msgkey.Header:
 		return code == ""
+	case msgkey.IDoc:
+		return code == "" || code == msgkey.IDocMissingNumber && f.with.Version >= msgkey.Version7
 	}
 	return code == "" || slices.Contains(f.Extractors, msgkey.Auto)
 }

@@ -55,7 +55,7 @@ func storedForm(k ledger.Keyed) string {
 
 func builtinTypeNames() []string {
 	names := []string{doctype.IDocInvoice}
-	for _, t := range doctype.Builtin() {
+	for _, t := range doctype.BuiltinAt(msgkey.Version6) {
 		names = append(names, t.Name)
 	}
 	return names
@@ -84,7 +84,7 @@ func TestFrozenKeysOfBuiltinTypes(t *testing.T) {
 	for _, name := range builtinTypeNames() {
 		fmt.Fprintln(&got, name, storedForm(typedKey(set, typeSample(t, name))))
 	}
-	for _, builtin := range doctype.Builtin() {
+	for _, builtin := range doctype.BuiltinAt(msgkey.Version6) {
 		declarations = append(declarations, typeRule(builtin.Declaration))
 	}
 	fmt.Fprintln(&got, "declarations", declarations.Fingerprint())

@@ -188,7 +188,7 @@ const (
 	PDFMultipleInvoices Code = "pdf.multiple_invoices" // the PDF embeds several invoices
 	P7MBroken           Code = "p7m.broken"            // the container is damaged
 	P7MEncrypted        Code = "p7m.encrypted"         // the container is encrypted
-	P7MCompressed       Code = "p7m.compressed"        // AS2 compression, which the gateway must unpack
+	P7MCompressed       Code = "p7m.compressed"        // AS2 compression, which only preset: hub unpacks, from key version 7
 	P7MDetached         Code = "p7m.detached"          // a signature without the signed file
 )
 
@@ -199,8 +199,14 @@ const (
 	MIMEBroken                 Code = "mime.broken"                  // the message is cut off, or a part cannot be decoded
 	ZipBroken                  Code = "zip.broken"                   // the container is damaged
 	ZipEncrypted               Code = "zip.encrypted"                // the container is encrypted
-	PayloadArchive             Code = "payload.archive"              // a wrapper that is not opened, such as 7z, RAR, tar or bzip2; unpack it
+	PayloadArchive             Code = "payload.archive"              // a wrapper that is not opened, such as 7z, RAR or bzip2; unpack it
 	PayloadEncrypted           Code = "payload.encrypted"            // OpenPGP, XML Encryption or other ciphertext; decrypt it
+)
+
+// Codes of the formats that key version 7 reads under preset: hub.
+const (
+	TarBroken      Code = "tar.broken"       // the container is damaged
+	NACHANoTrailer Code = "nacha.no_trailer" // the record is truncated, or does not end with its trailer
 )
 
 // Codes of XML that is read by paths.
@@ -295,5 +301,6 @@ func Codes() []Code {
 		DebeziumNoEnvelope, DebeziumNoRecordKey,
 		FatturaPAMultipleInvoices, VDAMissingNumber, DocumentMissingNumber, DocumentReportsState, DocumentMultipleDocuments,
 		ContainerMultipleDocuments, ContainerTooManyFiles, MIMEBroken, ZipBroken, ZipEncrypted, PayloadArchive, PayloadEncrypted,
+		TarBroken, NACHANoTrailer,
 	}
 }

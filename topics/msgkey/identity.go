@@ -20,6 +20,7 @@ type Identity struct {
 	Money    bool
 	Number   string // its own, encoded, if it is an EDIFACT change and Key has another
 	Type     string // the name of its declared type, whose hash leaves out all of an SBDH
+	Form     []byte // what the mode body hashes in place of the value, if the type is neither XML nor JSON
 
 	// Report is a hash of a message that reports a state. With its envelope, that identifies it.
 	Report string

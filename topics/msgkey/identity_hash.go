@@ -31,6 +31,9 @@ func (m Mode) Identified(msg *Message, id *Identity, date string) (stored string
 	} else if m.compact && known && inner != nil && (inner.sbdh == nil || bodyPayload(inner.Value).format != FormatXML) {
 		msg = inner
 	}
+	if m.compact && id.Form != nil {
+		msg = &Message{Value: id.Form, Container: msg.raw(), Supplements: msg.Supplements}
+	}
 	if sum, ok = m.Canonical(msg); !ok || !m.compact || id.Key == "" && id.Body == "" && !msg.hasXML {
 		return m.String(), sum, ok
 	}

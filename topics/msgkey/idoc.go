@@ -49,6 +49,14 @@ func fromIDoc(m *Message, p payload, with *settings) (Found, Code, bool) {
 	return f, code, true
 }
 
+// UnnumberedIDoc returns the fields of a sound IDoc whose DOCNUM is blank or zero, in the form of a
+// full key. They do not identify it. For any other value it returns "".
+func UnnumberedIDoc(value []byte) string {
+	with := &settings{Options: Options{Version: Version7}, unnumbered: true}
+	found, _, _ := byScheme[IDoc].extract(&Message{Value: value}, with.prepare(value), with)
+	return found.full
+}
+
 // idocControlRecord checks what it can: a flat IDoc has no trailer.
 func idocControlRecord(data []byte) ([]byte, Code) {
 	data = bytes.TrimRight(data, "\r\n\x00\x1A")
@@ -87,8 +95,12 @@ func idocKey(v []string, with *settings) (Found, Code) {
 		normalizeIDoc(v)
 	}
 	sender, recipient, kind, number, test, date := v[:3], v[3], v[4], strings.TrimLeft(v[5], "0"), v[6], v[7]
+	if with.unnumbered && number != "" {
+		return Found{}, KeyNotFound
+	}
+
 	switch {
-	case number == "":
+	case number == "" && !with.unnumbered:
 		return Found{}, IDocMissingNumber
 	case sender[0] == "" && sender[1] == "":
 		return Found{}, IDocMissingSender

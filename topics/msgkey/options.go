@@ -136,6 +136,7 @@ type settings struct {
 	globalFirst bool
 	alias       bool     // see Chain.AsAlias
 	moves       []string // see Chain.WithClasses
+	unnumbered  bool     // see UnnumberedIDoc
 }
 
 func (o Options) compile() (*settings, error) {

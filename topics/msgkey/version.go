@@ -14,11 +14,12 @@ const (
 	Version4 Version = 4
 	Version5 Version = 5
 	Version6 Version = 6
+	Version7 Version = 7
 )
 
 // CurrentVersion returns the version of new ledgers, which changes between releases. To make keys
 // for an existing ledger, name its version instead.
-func CurrentVersion() Version { return Version6 }
+func CurrentVersion() Version { return Version7 }
 
 // Newest stays at version 3, so that programs built with it keep their keys.
 //

@@ -33,6 +33,7 @@ func TestMoreVectors(t *testing.T) {
 	// No extractor gives these. internal/payload/container and internal/rules test them.
 	for _, c := range []msgkey.Code{
 		msgkey.MIMEBroken, msgkey.ZipBroken, msgkey.ZipEncrypted, msgkey.PayloadArchive, msgkey.PayloadEncrypted, msgkey.DocumentMultipleDocuments,
+		msgkey.TarBroken, msgkey.NACHANoTrailer,
 	} {
 		told[c] = true
 	}
