@@ -106,7 +106,7 @@ func (m *metrics) initSeries() {
 func invalidCodes() []string {
 	codes := []string{
 		topics.CodeScopeMalformed, topics.CodeTenantMismatch, topics.CodeFedByAPI, topics.CodeFlowUnknown,
-		topics.CodeRecordTooLarge, topics.CodeOutputRejected, topics.CodeLedgerRejected,
+		topics.CodeRecordTooLarge, topics.CodeOutputRejected, topics.CodeLedgerRejected, topics.CodeFileTooLarge, topics.CodeFileUnreadable,
 	}
 	for _, c := range msgkey.Codes() {
 		codes = append(codes, string(c))

@@ -19,6 +19,8 @@ const (
 	CodeRecordTooLarge = "record.too_large"        // above topics.max_record_bytes, uncompressed
 	CodeOutputRejected = ledger.CodeOutputRejected // the output topic refused the record's size or timestamp
 	CodeLedgerRejected = "ledger.rejected"         // PostgreSQL refused one of the record's values
+	CodeFileTooLarge   = "file.too_large"          // the folder watcher has not sent a file above topics.max_record_bytes or the topic's limit
+	CodeFileUnreadable = "file.unreadable"         // the folder watcher could not read a file
 )
 
 // Reason codes of values in the wire format of a Schema Registry.
