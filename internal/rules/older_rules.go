@@ -67,6 +67,7 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 	was.OtherMode = ledger.IsShared(was.Key.Scope) && then.Observes() != now.Observes()
 
 	var todaysKey string // empty unless both sets have the preset
+	var todaysAliases []string
 	if s.preset.Hub {
 		today := s.active.keyRecord(&reading{noHash: true}, of, value, header)
 		was.Observe = today.Observe // s has the mode of its own time
@@ -76,6 +77,7 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 		}
 		if s.active.preset.Hub {
 			todaysKey = today.Key.Key
+			todaysAliases = today.Aliases
 		}
 	}
 	replaced := func(key string) bool { return todaysKey != "" && todaysKey != key }
@@ -89,8 +91,11 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 	onlyHashChanged := sameKeyInNewVersion && (read.idoc || NamesBatch(todaysKey))
 	readsMore := s.version != s.active.version || s.preset.AllFormats() != s.active.preset.AllFormats()
 	lostItsID := readsMore && (read.idoc || isTransportID(was.Key.Key))
-	lostItsBody := hasDocumentKey(was) && slices.ContainsFunc(was.Aliases, isBody) // as when a type is changed
-	if presetChanged || onlyHashChanged || replaced(was.Key.Key) && (lostItsID || lostItsBody) {
+	isLostBody := func(alias string) bool { // as when a type is changed
+		return isBody(alias) && (replaced(was.Key.Key) || todaysKey != "" && !slices.Contains(todaysAliases, alias))
+	}
+	lostItsBody := hasDocumentKey(was) && slices.ContainsFunc(was.Aliases, isLostBody)
+	if presetChanged || onlyHashChanged || lostItsBody || replaced(was.Key.Key) && lostItsID {
 		lookFirst(was, asFallback(*was))
 	}
 
