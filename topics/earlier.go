@@ -1,6 +1,10 @@
 package topics
 
-import "dedupledger/ledger"
+import (
+	"slices"
+
+	"dedupledger/ledger"
+)
 
 // EarlierRules are key rules that an activation has replaced, and whose keys may be live.
 type EarlierRules struct {
@@ -17,4 +21,17 @@ type EarlierRules struct {
 	// Wrong reports whether an operator has declared their keys of a tenant:flow wrong. It
 	// may be nil.
 	Wrong func(scope string) bool
+	// KeyGlobs is set if only rules with these key globs have changed, as for one partner.
+	KeyGlobs []string
+}
+
+// Concern reports whether a record of a scope in which they differ must be looked up under
+// these rules. matched is the record's ledger.Keyed.KeyGlobs.
+func (e *EarlierRules) Concern(matched []string) bool {
+	for _, glob := range matched {
+		if slices.Contains(e.KeyGlobs, glob) {
+			return true
+		}
+	}
+	return len(e.KeyGlobs) == 0
 }

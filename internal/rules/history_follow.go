@@ -189,3 +189,17 @@ func (k Keyer) setAt(s topics.Scope, firstSeen time.Time) *Set {
 	}
 	return k.set.inUse()
 }
+
+// formerFlows returns the flow under each replaced set of rules that declares types.
+func (f *Flow) formerFlows() (all []*Flow) {
+	former := f.set.formerTypes.Load()
+	if former == nil {
+		return nil
+	}
+	for _, s := range *former {
+		if then, existed := s.flowOf([]byte(f.scope)); existed {
+			all = append(all, then)
+		}
+	}
+	return all
+}

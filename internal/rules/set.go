@@ -29,7 +29,8 @@ type Set struct {
 	formerTypes atomic.Pointer[[]*Set]               // likewise: the replaced rules that declare types
 	movesTypes  bool                                 // a rule has one in document_classes
 
-	version msgkey.Version
+	version     msgkey.Version
+	changedKeys *changedKeys // set by Follow; nil if no rule with key has changed
 
 	preset          Preset
 	modes           []int // the rules without key that set a mode
