@@ -62,7 +62,8 @@ type ResendResult struct {
 	DeliveredAt *Time `json:"deliveredAt,omitempty" doc:"with a problem: when this payload or a newer version went to clean, or the key was reopened. Only again sends it"`
 
 	BankAccount string `json:"bankAccount,omitempty" enum:"changed,unchanged,unchecked" doc:"in the dry run of a release: as in GET /v1/diff. Show it to the reviewer before you release"`
-	Caution     string `json:"caution,omitempty" doc:"in the dry run of a release: why this item of a rejection needs a decision of its own. Leave it out when you release many"`
+	Caution     string `json:"caution,omitempty" doc:"in the dry run of a release: why this item needs a decision of its own. Leave it out when you release many"`
+	CautionCode string `json:"cautionCode,omitempty" enum:"sequence,changed,released,replaced,followed,equal_copy" doc:"present with caution. followed: the file's feed has delivered a later one. equal_copy: a later, equal copy is waiting too"`
 }
 
 // ResendResponse has one result per record, in request order.

@@ -14,6 +14,7 @@ type DocumentRequest struct {
 	Scope         string            `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:rest" doc:"tenant:flow"`
 	Document      []byte            `json:"document" pattern:"^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$" doc:"one message as it arrived, in base64"`
 	Headers       map[string]string `json:"headers,omitempty" maxProperties:"64" doc:"the headers that its Kafka record would have, such as dedup-key"`
+	Sender        string            `json:"sender,omitempty" nullable:"true" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"who sent it, as in the header dedup-sender"`
 	SourceService string            `json:"sourceService,omitempty" nullable:"true" minLength:"1" maxLength:"40" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"as with a key"`
 	Attempt       string            `json:"attempt,omitempty" nullable:"true" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"as with a key"`
 	Fresh         bool              `json:"fresh,omitempty" nullable:"true" doc:"has no effect: PostgreSQL judges every document"`

@@ -10,11 +10,12 @@ type ReviewItem struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Sighting
-	Partner  string `json:"partner" doc:"the key's sender field, percent-encoded as in the key; flow/NAME if it has none"`
+	Partner  string `json:"partner" doc:"the key's sender field, or else the file's sender, percent-encoded as in a key; flow/NAME if it has neither"`
 	Document string `json:"document,omitempty" doc:"the key's document or control number, percent-encoded"`
 	Summary  string `json:"summary" doc:"why it was held, without reading the payload"`
 
 	Deadline *Deadline `json:"deadline,omitempty" doc:"of an open item, unless its record is kept for ever"`
+	Copies   int64     `json:"copies,omitempty" doc:"in GET /v1/review/feeds: the feed's open items that match, including this one"`
 }
 
 // Deadline says until when an open item can be released or redriven.
@@ -52,6 +53,8 @@ type ReviewCounts struct {
 	Drifts       int64         `json:"drifts"`
 	DeadLetters  int64         `json:"deadLetters"`
 	Gaps         int64         `json:"gaps" doc:"open gaps, whatever the filter; 0 without access to all tenants"`
+	Feeds        int64         `json:"feeds,omitempty" doc:"feeds that have equal or empty files among these items"`
+	FeedItems    int64         `json:"feedItems,omitempty" doc:"those files; drifts and deadLetters include them"`
 	Capped       bool          `json:"capped" doc:"counting stopped at 200,000 items; more match"`
 	Until        Time          `json:"until" doc:"the end of the counted range. Pass it to a dismissal, so that later items stay open"`
 	Forbidden    int64         `json:"forbidden,omitempty" doc:"with groups: counted items that a dismissal would leave open, because the user operates only some of the tenants"`
@@ -68,6 +71,7 @@ type DismissMatchingRequest struct {
 	Status     string `json:"status,omitempty" nullable:"true" doc:"DRIFT or INVALID; default: both"`
 	ReasonCode string `json:"reasonCode,omitempty" nullable:"true" doc:"a reason code, or changed for a DRIFT without one"`
 	Key        string `json:"key,omitempty" nullable:"true" doc:"only the copies with this key"`
+	Feed       string `json:"feed,omitempty" nullable:"true" pattern:"^[0-9a-f]{16}$" doc:"only this feed's equal or empty files"`
 	Since      string `json:"since,omitempty" nullable:"true" doc:"RFC 3339"`
 	Until      string `json:"until" example:"2026-11-29T14:02:11Z" doc:"exclusive, RFC 3339: until of GET /v1/review/counts, which is the preview"`
 	Reason     string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"partner informed" doc:"why you are doing this, for the audit log"`

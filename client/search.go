@@ -53,6 +53,8 @@ type Registration struct {
 	DriftCount      int64      `json:"driftCount"`
 	SourceService   string     `json:"sourceService,omitempty"`
 	SourceName      string     `json:"sourceName,omitempty" doc:"the file name and Message-ID that this copy came with"`
+	Sender          string     `json:"sender,omitempty" doc:"who sent a file that names no partner itself"`
+	Feed            string     `json:"feed,omitempty" doc:"the ID that the unnumbered files of one sender, name and beginning share"`
 	Origin          Origin     `json:"origin"`
 	Place           string     `json:"place,omitempty" doc:"address of the origin, for explain"`
 	Forwarded       string     `json:"forwarded,omitempty" enum:"committed,pending,never,unknown" doc:"for Kafka records, whether the clean record is committed. pending: may already be committed. never: the record is in a gap, or an output topic rejected it"`
@@ -89,6 +91,8 @@ type Sighting struct {
 	PayloadSHA256  string `json:"payloadSha256"`
 	SourceService  string `json:"sourceService,omitempty"`
 	SourceName     string `json:"sourceName,omitempty" doc:"the file name and Message-ID that this copy came with"`
+	Sender         string `json:"sender,omitempty" doc:"who sent a file that names no partner itself"`
+	Feed           string `json:"feed,omitempty" doc:"the ID that the unnumbered files of one sender, name and beginning share"`
 	RowKey         string `json:"rowKey,omitempty" doc:"primary key of the message it was compared with"`
 	RowFirstSeenAt *Time  `json:"rowFirstSeenAt,omitempty" doc:"firstSeenAt of the registration it was compared with"`
 	Matched        string `json:"matched,omitempty" doc:"the matching key, if an alias was involved"`
@@ -99,6 +103,8 @@ type Sighting struct {
 	Result      string `json:"result,omitempty" enum:"new version,resend,review,unreadable" doc:"what the filter did with it; outcome also covers later decisions"`
 	Aliases     string `json:"aliases,omitempty" doc:"the other keys of a DRIFT, separated by spaces"`
 	DeliveredAt *Time  `json:"deliveredAt,omitempty" doc:"when this very copy went to clean, as a correction, by a release or in observe mode"`
+
+	OtherSender string `json:"otherSender,omitempty" doc:"the sender of the file that this one equals, if that is another"`
 
 	Rejected       string     `json:"rejected,omitempty" doc:"why the consumer rejected or withdrew this delivery"`
 	AfterRejection string     `json:"afterRejection,omitempty" doc:"why the consumer rejected another delivery: of the same version for a correction, of the same message for a review item"`

@@ -16,6 +16,7 @@ const (
 	HeaderAttempt     = "dedup-attempt"              // raw: client/attempt of the API registration that the record takes over
 	HeaderFileName    = "dedup-file-name"            // intake, raw, all outputs: the name of the file, as the producer set it; it changes no key. Its last 200 bytes are shown and searched, as are those of message-id or as2-message-id. Without it, the name is read from sftp-filename, oftp2-dsn, CamelFileName, filename, file.name or sftp_path
 	HeaderTransferID  = "dedup-transfer-id"          // intake, raw, all outputs: a random ID that the folder watcher gives each file. It stays the same if the watcher sends that file again
+	HeaderSender      = "dedup-sender"               // intake, raw, all outputs: who sent the file, as the producer set it. It is the partner of a file that names none, changes no key and grants no right. The ledger shortens one of over 100 bytes
 	HeaderAction      = "dedup-action"               // redriven records in raw: redrive/ and the original address
 	HeaderID          = "dedup-id"                   // clean: a UUID that is stable across crashes and redelivery, the consumer's idempotency key
 	HeaderVersionOf   = "dedup-version-of"           // later versions in clean: the dedup-id of the document's first version
@@ -87,7 +88,8 @@ func Nth(headers []kgo.RecordHeader, name string, back int) (value []byte, ok bo
 
 // isForeign reports whether a header is the producer's, and so is forwarded.
 func isForeign(name string) bool {
-	return !Ours(name) || strings.EqualFold(name, HeaderFileName) || strings.EqualFold(name, HeaderTransferID)
+	return !Ours(name) || strings.EqualFold(name, HeaderFileName) || strings.EqualFold(name, HeaderTransferID) ||
+		strings.EqualFold(name, HeaderSender)
 }
 
 func countForeign(headers []kgo.RecordHeader) int {

@@ -1,0 +1,122 @@
+package client
+
+import (
+	"context"
+	"net/url"
+)
+
+// The answers for a feed. They say what becomes of its later equal or empty files.
+const (
+	AnswerCounts  = "counts"  // "Each one counts": they are delivered
+	AnswerRepeats = "repeats" // "They are repeats": they are held without a review item
+)
+
+// Values of ResendResult.CautionCode for the files of a feed.
+const (
+	CautionFollowed  = "followed"   // the feed has delivered a later file
+	CautionEqualCopy = "equal_copy" // a later, equal copy is waiting too
+)
+
+// FeedAnswer is what a person has decided about a feed.
+type FeedAnswer struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Feed    string `json:"feed"`
+	Scope   string `json:"scope" doc:"tenant:flow"`
+	Sender  string `json:"sender,omitempty"`
+	Name    string `json:"name,omitempty" doc:"of the file about which the question was answered"`
+	Empty   bool   `json:"empty,omitempty" doc:"the feed's files are empty"`
+	Answer  string `json:"answer" enum:"counts,repeats"`
+	Actor   string `json:"actor"`
+	Reason  string `json:"reason"`
+	At      Time   `json:"at"`
+	Decided int64  `json:"decided" doc:"files that this answer has delivered or held, as far as the ledger still has them"`
+}
+
+// FeedAnswerPage is a response of GET /v1/feeds.
+type FeedAnswerPage struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Items []FeedAnswer `json:"items" nullable:"false" doc:"by scope and feed"`
+	Next  *string      `json:"next" nullable:"true"`
+}
+
+// FeedFile is one file of a feed.
+type FeedFile struct {
+	_ struct{} `additionalProperties:"true"`
+
+	At       Time   `json:"at" doc:"when it arrived"`
+	Name     string `json:"name,omitempty"`
+	Place    string `json:"place,omitempty" doc:"record address, for explain"`
+	Contents string `json:"contents,omitempty" doc:"a hash that equal files share; absent for an empty file that was not delivered"`
+	Outcome  string `json:"outcome" enum:"delivered,waiting,held,dismissed"`
+	ByAnswer bool   `json:"byAnswer,omitempty" doc:"an answer has decided it"`
+}
+
+// Feed is the response of GET /v1/feeds/files.
+type Feed struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Answer *FeedAnswer `json:"answer,omitempty" doc:"if it has one"`
+	Files  []FeedFile  `json:"files" nullable:"false" doc:"the 10 newest that were delivered on arrival and the 10 newest others, newest first"`
+}
+
+// AnswerRequest is the body of POST /v1/feeds/answer.
+type AnswerRequest struct {
+	Place  string `json:"place" minLength:"1" maxLength:"300" example:"raw-ingest.edi/0/17" doc:"the address of one of the feed's equal or empty files"`
+	Answer string `json:"answer" enum:"counts,repeats" doc:"counts: later equal or empty files are delivered. repeats: they are held without an item"`
+	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"daily stock list" doc:"why you are doing this, for the audit log"`
+	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+}
+
+// ForgetRequest is the body of POST /v1/feeds/forget.
+type ForgetRequest struct {
+	Feed   string `json:"feed" pattern:"^[0-9a-f]{16}$" example:"5d41402abc4b2a76"`
+	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"the loop is fixed" doc:"why you are doing this, for the audit log"`
+	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+}
+
+// AnswerResponse has the answer that was stored or forgotten.
+type AnswerResponse struct {
+	_ struct{} `additionalProperties:"true"`
+
+	FeedAnswer
+	Before    string `json:"before,omitempty" enum:"counts,repeats" doc:"the answer that the feed had"`
+	Dismissed int64  `json:"dismissed" doc:"waiting copies that the answer repeats has closed"`
+	Waiting   int64  `json:"waiting" doc:"the feed's items that are still open"`
+	Warning   string `json:"warning,omitempty" doc:"set if the decision has no receipt in Kafka yet, so that a restore of PostgreSQL would undo it"`
+}
+
+// WaitingFeeds returns one page of the feeds with open items, each as its newest item (GET /v1/review/feeds).
+func (c *Client) WaitingFeeds(ctx context.Context, query url.Values) (*ReviewPage, error) {
+	return get[ReviewPage](ctx, c, "/v1/review/feeds", query)
+}
+
+// FeedAnswers returns one page of the answers (GET /v1/feeds).
+func (c *Client) FeedAnswers(ctx context.Context, query url.Values) (*FeedAnswerPage, error) {
+	return get[FeedAnswerPage](ctx, c, "/v1/feeds", query)
+}
+
+// Feed returns a feed's answer and recent files.
+func (c *Client) Feed(ctx context.Context, id string) (*Feed, error) {
+	return get[Feed](ctx, c, "/v1/feeds/files", url.Values{"feed": {id}})
+}
+
+// AnswerFeed stores an answer. [AnswerRepeats] also dismisses the feed's waiting copies. [AnswerCounts] sends
+// none of them: release an equal file, and redrive an empty one.
+func (c *Client) AnswerFeed(ctx context.Context, req *AnswerRequest) (*AnswerResponse, error) {
+	return c.postAnswer(ctx, "/v1/feeds/answer", req)
+}
+
+// ForgetAnswer removes an answer, so that the feed's next equal or empty file gets a review item.
+func (c *Client) ForgetAnswer(ctx context.Context, req *ForgetRequest) (*AnswerResponse, error) {
+	return c.postAnswer(ctx, "/v1/feeds/forget", req)
+}
+
+func (c *Client) postAnswer(ctx context.Context, path string, req any) (*AnswerResponse, error) {
+	var done AnswerResponse
+	if err := c.postOnce(ctx, path, req, &done); err != nil {
+		return nil, err
+	}
+	return &done, nil
+}
