@@ -34,40 +34,6 @@ func (s ActionStore) run(ctx context.Context, attempt, sql string, arg any, dst 
 	return nil
 }
 
-// redrivenVerdictSQL is null until the filter has committed the record that r sent to raw.
-const redrivenVerdictSQL = `
-select coalesce(
-    (select s.status from dedup_sighting s where s.origin_topic = p.topic_id and s.origin_partition = p.partition
-     and s.origin_offset = t.o and s.state is not null limit 1),
-    (select 'NEW' from dedup_ledger d where d.h = t.h
-     and d.origin_topic = p.topic_id and d.origin_partition = p.partition and d.origin_offset = t.o limit 1),
-    (select s.status from dedup_sighting s where s.scope = r.doc->>'scope' and s.key = r.doc->>'key'
-     and s.origin_topic = p.topic_id and s.origin_partition = p.partition and s.origin_offset = t.o limit 1),
-    'SEEN')
-from dedup_position p, (select (r.doc#>>'{to,offset}')::bigint o, dedup_digest_1(r.doc->>'scope', r.doc->>'key') h) t
-where r.state = 'sent' and p.topic_id = (r.doc->>'toTopicId')::uuid and p.partition = (r.doc#>>'{to,partition}')::integer and p.w_offset > t.o`
-
-const snapshotSQL = `
-select jsonb_build_object(
-    'applied', (select j.next_offset from dedup_journal j where j.topic_id = ($1::jsonb->>'journal')::uuid),
-    'resends', (
-        select jsonb_agg(r.doc || jsonb_build_object('state', r.state, 'action', r.action, 'verdict', (` + redrivenVerdictSQL + `)) order by r.queued_at)
-        from dedup_resend r
-        where r.id = any(array(select jsonb_array_elements_text($1::jsonb->'resends')::uuid)
-            || array(select q.id from dedup_resend q where ($1::jsonb->>'pending')::boolean and q.state = 'queued' order by q.queued_at limit 100)
-            || array(select q.id from dedup_resend q where q.doc->>'kind' = 'release'
-                     and q.doc->>'sha256' = any(array(select jsonb_array_elements_text($1::jsonb->'hashes')))
-                     and not exists (select from dedup_rejected_1(q.id::text, decode(q.doc->>'sha256', 'hex'))))
-            || array(select q.id from dedup_resend q where $1::jsonb->>'from' is not null
-                     and q.state = 'sent' and q.doc->>'kind' = 'release' and q.doc#>>'{raw,topic}' = $1::jsonb->>'from'))),
-    'replays', array(
-        select r.doc || jsonb_build_object('state', r.state, 'error', r.error, 'rate', r.rate, 'background', r.background,
-            'leased', exists (select from dedup_lease l where l.name = 'replay-' || r.id and l.expires_at > clock_timestamp()))
-        from dedup_replay r
-        where r.id = $1::jsonb->>'replay' or ($1::jsonb->>'replays')::boolean
-           or ($1::jsonb->>'pending')::boolean and r.state = 'running' and r.background
-        order by r.state = 'running' desc, (r.doc->>'startedAt')::timestamptz desc limit 100))`
-
 // Snapshot reads resends and replays together with the applied offset of the operator topic.
 func (s ActionStore) Snapshot(ctx context.Context, q state.Query) (*state.Snapshot, error) {
 	doc, err := json.Marshal(q)
@@ -75,7 +41,7 @@ func (s ActionStore) Snapshot(ctx context.Context, q state.Query) (*state.Snapsh
 		return nil, fmt.Errorf("encoding a query: %w", err)
 	}
 	var snap state.Snapshot
-	if err := s.ask(ctx, "reading operator actions", &snap, snapshotSQL, string(doc)); err != nil {
+	if err := s.ask(ctx, "reading operator actions", &snap, `select dedup_snapshot_1($1::jsonb)`, string(doc)); err != nil {
 		return nil, err
 	}
 	return &snap, nil

@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 4d6c26ce90839dfb
