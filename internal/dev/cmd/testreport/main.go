@@ -1,6 +1,6 @@
 // Command testreport reads the events of go test -json. It prints progress, each failure at once,
-// and last the numbers of tests that passed and failed. It appends "PACKAGE TEST" for each passed
-// test to the file that DEDUP_TEST_PASSED names.
+// and last the slowest tests and the numbers of tests that passed and failed. It appends
+// "PACKAGE TEST" for each passed test to the file that DEDUP_TEST_PASSED names.
 package main
 
 import (
@@ -10,12 +10,17 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
 
-const progressEvery = 15 * time.Second
+const (
+	progressEvery = 15 * time.Second
+	slowestShown  = 20
+)
 
 type event struct {
 	Time                          time.Time
@@ -30,6 +35,7 @@ type report struct {
 
 	running              map[string]map[string][]byte // output by package and test; "" is the package's own
 	explained            map[string]bool              // packages with a failed test
+	seconds              map[string]float64           // by "PACKAGE TEST"
 	done, passed, failed int
 	shown                time.Time
 }
@@ -52,6 +58,7 @@ func main() {
 // read leaves the exit code for failed tests to go test.
 func (r *report) read(in io.Reader) error {
 	r.running, r.explained = map[string]map[string][]byte{}, map[string]bool{}
+	r.seconds = map[string]float64{}
 	for events := json.NewDecoder(in); events.More(); {
 		var e event
 		if err := events.Decode(&e); err != nil {
@@ -59,6 +66,7 @@ func (r *report) read(in io.Reader) error {
 		}
 		r.take(e)
 	}
+	r.printSlowest()
 	fmt.Fprintf(r.out, "%d passed, %d failed\n", r.passed, r.failed)
 	if r.passed+r.failed == 0 {
 		return errors.New("no test ran")
@@ -69,6 +77,11 @@ func (r *report) read(in io.Reader) error {
 func (r *report) take(e event) {
 	test, _, subtest := strings.Cut(e.Test, "/")
 	ended := e.Action == "pass" || e.Action == "fail" || e.Action == "skip"
+	if ended && test != "" { // a test's own time leaves out its parallel subtests
+		name := e.Package + " " + test
+		r.seconds[name] = max(r.seconds[name], e.Elapsed)
+	}
+
 	switch {
 	case e.Action == "start":
 		r.running[e.Package], r.shown = map[string][]byte{}, e.Time
@@ -114,6 +127,18 @@ func (r *report) endPackage(e event) {
 	r.done++
 	r.progress(e, "%-4s %s %.1fs", result, e.Package, e.Elapsed)
 	delete(r.running, e.Package)
+}
+
+func (r *report) printSlowest() {
+	names := slices.SortedFunc(maps.Keys(r.seconds), func(a, b string) int {
+		return cmp.Or(cmp.Compare(r.seconds[b], r.seconds[a]), cmp.Compare(a, b))
+	})
+	if len(names) > 0 {
+		fmt.Fprintln(r.out, "slowest tests:")
+	}
+	for _, name := range names[:min(len(names), slowestShown)] {
+		fmt.Fprintf(r.out, "%7.1fs %s\n", r.seconds[name], name)
+	}
 }
 
 func (r *report) progress(e event, format string, args ...any) {

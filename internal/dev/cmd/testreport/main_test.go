@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -38,6 +39,23 @@ func TestEveryKindOfFailureIsShownAndCounted(t *testing.T) {
 	require.NotContains(t, out.String(), "chatter")
 	require.Regexp(t, "\n1 passed, 3 failed\n$", out.String())
 	require.Equal(t, "m/mixed TestGood\n", names.String())
+}
+
+func TestTheSlowestTestsAreListed(t *testing.T) {
+	t.Parallel()
+	var events, out bytes.Buffer
+	pass := func(test string, seconds int) {
+		fmt.Fprintf(&events, `{"Action": "pass", "Package": "p", "Test": %q, "Elapsed": %d}`, test, seconds)
+	}
+	for n := range 30 {
+		pass(fmt.Sprint("Test", n), n)
+	}
+	pass("TestParent/parallel", 99)
+	pass("TestParent", 0)
+
+	r := report{out: &out, names: io.Discard}
+	require.NoError(t, r.read(&events))
+	require.Regexp(t, `:\n +99.0s p TestParent\n +29.0s p Test29\n(.*\n){17} +11.0s p Test11\n31 passed`, out.String())
 }
 
 func TestARunWithoutTestsFails(t *testing.T) {
