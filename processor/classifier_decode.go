@@ -182,6 +182,8 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 	case forged:
 		r.Reason = topics.CodeTenantMismatch
 		keyed.Observe = d.keyer.Observes(topics.Scope{Tenant: tenant, Flow: scope.Flow})
+	case topics.UnsentCode(rec) != "": // never observed, because it is only a notice
+		r.Reason = topics.UnsentCode(rec)
 	default:
 		keyed, err = d.key(ctx, rec, scope.Scope, route.Fixed())
 		switch {
