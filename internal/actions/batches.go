@@ -149,13 +149,13 @@ func (s *Service) partsOf(ctx context.Context, rec *kgo.Record, r *state.Resend)
 	return file.Records(), nil
 }
 
-// decodeFirst returns the registration of the first record that is sent for rec.
+// decodeFirst returns the registration of the first valid record that is sent for rec, or else of the last.
 func (s *Service) decodeFirst(ctx context.Context, rec *kgo.Record, r *state.Resend) (reg ledger.Registration, err error) {
 	parts, err := s.partsOf(ctx, rec, r)
 	if err == nil {
 		parts(func(first *kgo.Record) bool {
 			reg = s.cfg.Decoder(rec.Topic)(first, ledger.Origin{})
-			return false
+			return len(reg.Keys) == 0
 		})
 	}
 	return reg, err
