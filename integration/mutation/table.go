@@ -41,6 +41,24 @@ var controls = []control{
 		in:      integration, test: "TestPostgresPutBackBetween/stopped", says: `was split twice`,
 	},
 	{
+		name:    "packages: attachments are hashed in the reverse order",
+		file:    "internal/payload/container/inspect.go",
+		changes: []change{{`return slices.Concat(digests...)`, `slices.Reverse(digests); return slices.Concat(digests...)`}},
+		in:      rulesOf, test: "TestAPackageKeepsItsKeysHashAndParts", says: `key version \d has changed`,
+	},
+	{
+		name:    "packages: an attachment has another digest",
+		file:    "internal/payload/container/inspect.go",
+		changes: []change{{`sum := sha256.Sum256(it.Content)`, `sum := sha256.Sum224(it.Content)`}},
+		in:      rulesOf, test: "TestAPackageKeepsItsKeysHashAndParts", says: `key version \d has changed`,
+	},
+	{
+		name:    "packages: unknown files are hashed in the order of their package",
+		file:    "internal/payload/container/inspect.go",
+		changes: []change{{`slices.SortFunc(c.Files, bytes.Compare)`, ``}},
+		in:      rulesOf, test: "TestAPackageKeepsItsKeysHashAndParts", says: `key version \d has changed`,
+	},
+	{
 		name:    "preset: each channel keeps its own documents",
 		file:    "internal/rules/key_channels.go",
 		changes: []change{{`= ledger.SharedScope(f.scope),`, `= f.scope,`}},
