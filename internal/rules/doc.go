@@ -14,5 +14,15 @@
 //
 // To read how a new hub keys a record, start at Keyer.Key and follow the key_ files. The check_
 // files validate rules, the history_ files compare and store them across activations, and the
-// older_ files find the rows that other rules have made.
+// older_ files find the rows that other rules have made:
+//
+//	Look-up               Needed after                          Ends when
+//	keepHolding           a change of a hub's key rules         the replaced rules' keys have expired
+//	addFormer             the move from key version 3           that version's keys have expired
+//	linkUnsplit           a flow starts to be split             its unsplit keys have expired
+//	linkWrapped           a key version opens more wrappers     the older version's keys have expired
+//	lookUpUntyped         a type is added                       the keys from before it have expired
+//	lookUpUntypedPackage  a type is added for a package's file  the keys from before it have expired
+//	hadType               a type is changed or removed          the replaced rules' keys have expired
+//	passedWhole           the move from key version 5           the hub takes formats: all
 package rules

@@ -125,32 +125,6 @@ func (f *Flow) keyByTransfer(keyed *ledger.Keyed) {
 	keyed.Unkeyed = true
 }
 
-// lookUpUntyped lets a file find the row that it got before its type was declared. So adding a type
-// needs no replaced rules, which every other record would have to look up.
-func (f *Flow) lookUpUntyped(keyed *ledger.Keyed, m *msgkey.Message, found *msgkey.Found, c *content) {
-	if !f.isRecentType(cmp.Or(c.Type, c.unnumbered.name)) || isSendersID(found) {
-		return // addSendersID covers the second
-	}
-
-	if found.Key != "" {
-		untyped := f.keyMessage(&reading{}, m, *found, &content{})
-		if isTransportID(found.Key) {
-			lookFirst(keyed, asFallback(untyped))
-		} else {
-			lookFirst(keyed, &untyped)
-		}
-	}
-
-	if !f.takesUnknownFiles() || c.unnumbered.class == doctype.State {
-		return
-	}
-	if sum, damage := contentsOf(c); damage == "" {
-		unknown := f.keyContents(m, found, &content{opened: c.opened}, sum)
-		unknown.Document.Kind = docalias.OnceFile // the type says that an equal file is a resend
-		lookFirst(keyed, byLastKey(unknown))
-	}
-}
-
 func fileKey(sum [sha256.Size]byte) string { return docalias.FilePrefix + hex.EncodeToString(sum[:]) }
 
 // transportID returns the ID under which a sender repeats one transmission, or "". A file's name is

@@ -172,56 +172,6 @@ func (f *Flow) keyPackage(whole ledger.Keyed, found *msgkey.Found, c *content) l
 	return keyed
 }
 
-// lookUpUntypedPackage lets a package find the row that it got before some of its files had a type.
-// It was then an unknown file, or one document with attachments. So at most one of those types existed.
-func (f *Flow) lookUpUntypedPackage(keyed *ledger.Keyed, opened *container.Contents, value []byte, header split.Lookup) {
-	recent := f.recentTypesIn(opened)
-	if len(recent) == 0 {
-		return
-	}
-
-	f.lookUpWithout(recent, keyed, value, header)
-	if len(recent) > 1 {
-		for i := range recent {
-			others := slices.Concat(recent[:i], recent[i+1:])
-			f.lookUpWithout(others, keyed, value, header)
-		}
-	}
-}
-
-// recentTypesIn names the recently added types of a package's files.
-func (f *Flow) recentTypesIn(opened *container.Contents) (names []string) {
-	if recent := f.set.recentTypes.Load(); f.types == nil || recent == nil || len(*recent) == 0 {
-		return nil
-	}
-
-	for _, file := range opened.Files {
-		if d := f.readType(file, ""); d != nil && f.isRecentType(d.Type.Name) {
-			names = append(names, d.Type.Name)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-// lookUpWithout looks up the keys that a package had before the named types were added.
-func (f *Flow) lookUpWithout(types []string, keyed *ledger.Keyed, value []byte, header split.Lookup) {
-	before := *f
-	before.skippedTypes = types
-	m := &msgkey.Message{Value: value, Header: header}
-	var c content
-	found, code := before.read(m, &c, true)
-	was := before.keyContent(&reading{}, m, &found, code, &c)
-
-	switch {
-	case c.opened.Several, was.Code != "":
-	case docalias.IsFile(was.Key.Key):
-		lookLast(keyed, byLastKey(was))
-	default:
-		lookLast(keyed, &was)
-	}
-}
-
 // Cut says how the split stage cuts a file. It reads as strictly as the flow's extractors do.
 func (f *Flow) Cut(value []byte, header split.Lookup) container.Cutting {
 	if !f.opensPackages() {
@@ -234,15 +184,6 @@ func (f *Flow) Cut(value []byte, header split.Lookup) container.Cutting {
 		return container.Cutting{Batch: &split.Batch{}, Held: cut.Held}
 	}
 	return cut
-}
-
-// passedWhole reports whether key version 5 delivers a package. Its consumers then expect it whole.
-func (f *Flow) passedWhole(value []byte, header split.Lookup) bool {
-	m := &msgkey.Message{Value: value, Header: header}
-	found, code := f.extract(m)
-	c := f.identify(m, &found, code)
-	code = cmp.Or(c.damage, code)
-	return code == "" || c.own.Key != "" || f.PassesUnkeyed && lacksID(code)
 }
 
 // addBareHash lets the ledger see that a declared change differs from a delivered one only in its

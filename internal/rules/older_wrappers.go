@@ -1,10 +1,13 @@
 package rules
 
 import (
+	"cmp"
+
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // linkWrapped lets replaced rules find a document in a wrapper that they did not open. was is the
@@ -36,4 +39,13 @@ func (k Keyer) linkWrapped(was *ledger.Keyed, set *Set, of topics.Scope, value [
 	byID := asFallback(*was)
 	byID.Previous = &inner
 	was.Previous = byID
+}
+
+// passedWhole reports whether key version 5 delivers a package. Its consumers then expect it whole.
+func (f *Flow) passedWhole(value []byte, header split.Lookup) bool {
+	m := &msgkey.Message{Value: value, Header: header}
+	found, code := f.extract(m)
+	c := f.identify(m, &found, code)
+	code = cmp.Or(c.damage, code)
+	return code == "" || c.own.Key != "" || f.PassesUnkeyed && lacksID(code)
 }
