@@ -50,6 +50,9 @@ type Keyed struct {
 	// RecordClock measures the window by the records' timestamps (window_clock: record).
 	RecordClock bool
 
+	// Facts say what the record is. Its look-ups in Previous may have none.
+	Facts Facts
+
 	// Previous has other keys, which the record takes if they are live: its sender's ID, the
 	// documents in its batch, or its keys under earlier rules. It may have a Previous of its own.
 	Previous *Keyed

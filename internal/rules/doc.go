@@ -23,6 +23,6 @@
 //	linkWrapped           a key version opens more wrappers     the older version's keys have expired
 //	lookUpUntyped         a type is added                       the keys from before it have expired
 //	lookUpUntypedPackage  a type is added for a package's file  the keys from before it have expired
-//	hadType               a type is changed or removed          the replaced rules' keys have expired
+//	hasFormerType         a type is changed or removed          the replaced rules' keys have expired
 //	passedWhole           the move from key version 5           the hub takes formats: all
 package rules

@@ -88,11 +88,17 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 
 	var c content
 	found, code := flow.read(m, &c, read.opens || flow.opensPackages())
+	var facts ledger.Facts
+	if flow.opensPackages() {
+		facts = factsOf(m, &found, &c)
+	}
+
 	keyed := flow.keyContent(read, m, &found, code, &c)
 	if c.opened.Several {
 		keyed = flow.keyPackage(keyed, &found, &c)
 		flow.lookUpUntypedPackage(&keyed, &c.opened, value, header)
 	}
+	keyed.Facts = facts
 	return keyed
 }
 

@@ -25,6 +25,7 @@ type content struct {
 	damage  msgkey.Code  // why no other key may stand in: it would hold back the complete document
 
 	opened     container.Contents // from key version 6, unless one of Go's formats has read the record itself
+	place      container.Place    // of the document in that case
 	unnumbered unnumberedType
 }
 

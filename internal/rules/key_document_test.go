@@ -28,13 +28,16 @@ func frozenText(t testing.TB, name string) string {
 }
 
 // overSFTP keys a text, with a dedup-key unless id is "".
+// overSFTP returns what decides a verdict, which the facts do not.
 func overSFTP(s *Set, text, id string) ledger.Keyed {
-	return NewKeyer(s).Key(topics.Scope{Tenant: "acme", Flow: "sftp"}, []byte(text), func(name string, back int) ([]byte, bool) {
+	keyed := NewKeyer(s).Key(topics.Scope{Tenant: "acme", Flow: "sftp"}, []byte(text), func(name string, back int) ([]byte, bool) {
 		if name != topics.HeaderKey || back > 0 || id == "" {
 			return nil, false
 		}
 		return []byte(id), true
 	})
+	keyed.Facts = ledger.Facts{}
+	return keyed
 }
 
 func TestOnlyTheDigitsOfAValidTimeAreIgnored(t *testing.T) {
@@ -110,7 +113,7 @@ func TestAnAttachmentOpensLikeAFile(t *testing.T) {
 			require.NotEmpty(t, overSFTP(set.At(msgkey.Version4), mixed(part), "").Code)
 			require.NotEmpty(t, overSFTP(set, mixed(part, part), "").Code, "neither of two documents gives the key")
 			if name == "claims" {
-				require.Equal(t, 2, container.Batch([]byte(mixed(part, part))).Messages)
+				require.Equal(t, 2, container.Frozen().Batch([]byte(mixed(part, part))).Messages)
 			}
 		}
 	}

@@ -98,7 +98,7 @@ func (k Keyer) WholeKey(s topics.Scope, value []byte, header split.Lookup) ledge
 // documentsOf reads all that it can of a batch, in the wrappers that the flow's key version opens.
 func (f *Flow) documentsOf(value []byte) *split.Batch {
 	if f.opensPackages() {
-		return container.Batch(value)
+		return container.Frozen().Batch(value)
 	}
 	return container.CutEDI(value, nil, true).Batch
 }

@@ -102,6 +102,16 @@ func (f *Flow) hasType(value []byte) bool {
 	return d.Lacks == ""
 }
 
+// hadType reports whether replaced rules had a type for a value. Its packages must still be split,
+// because the ledger knows only their parts.
+func (f *Flow) hadType(value []byte) bool {
+	former := f.set.formerTypes.Load()
+	return former != nil && slices.ContainsFunc(*former, func(s *Set) bool {
+		then, existed := s.flowOf([]byte(f.scope))
+		return existed && then.hasType(value)
+	})
+}
+
 // classOf applies document_classes. A rule names the partner by the document's key, or by the
 // transport's if the type has no number.
 func (f *Flow) classOf(d *doctype.Document, found *msgkey.Found, idoc string) string {

@@ -15,10 +15,26 @@ import (
 // opensPackages reports whether the flow looks for documents in every wrapper.
 func (f *Flow) opensPackages() bool { return f.ownKeys && f.with.Version >= msgkey.Version6 }
 
-// isDocument reports whether a file in a package would have a key of its own, were it complete.
-func (f *Flow) isDocument(value []byte) bool {
-	return container.IsDocument(value) || f.hasConfiguredKey(value) || f.hasType(value)
+// Reader returns the reader of a tenant:flow. It has only the built-in types if the flow is unknown, or s is nil.
+func (s *Set) Reader(scope string) container.Reader {
+	if s != nil {
+		if f, known := s.Flow(scope); known {
+			return f.Reader()
+		}
+	}
+	return container.Reader{}
 }
+
+// Reader opens files as the flow does.
+func (f *Flow) Reader() container.Reader {
+	if !f.opensPackages() {
+		return container.Frozen()
+	}
+	return container.NewReader(f.with.Version, f.types).WithDocuments(f.isOwnDocument)
+}
+
+// isOwnDocument reports whether the flow's settings or types make a file a document.
+func (f *Flow) isOwnDocument(value []byte) bool { return f.hasConfiguredKey(value) || f.hasType(value) }
 
 // hasConfiguredKey reports whether the flow's xml_paths or json_pointers find a key.
 func (f *Flow) hasConfiguredKey(value []byte) bool {
@@ -43,12 +59,14 @@ func (f *Flow) read(m *msgkey.Message, c *content, opens bool) (found msgkey.Fou
 	}
 
 	// Key version 5 reads first, so the documents that it finds keep their keys and hashes.
-	outer := container.OpenOuter(m)
+	reader := container.NewReader(f.with.Version, f.types)
+	outer := reader.OpenOuter(m)
 	found, code = outer.Extract(f.chain, f.Extractors)
 	lone := m.Enclosed
 	*c = f.identify(m, &found, code)
 	attached := m.Enclosed != lone
-	if c.own.Key != "" && !attached && !container.IsZIP(m.Value) {
+	if c.own.Key != "" && !attached && !reader.IsArchive(m.Value) {
+		c.place = outer.Place()
 		return found, code
 	}
 
@@ -56,7 +74,7 @@ func (f *Flow) read(m *msgkey.Message, c *content, opens bool) (found msgkey.Fou
 		c.damage = ""
 	}
 
-	opened := outer.Inspect(f.isDocument)
+	opened := reader.WithDocuments(f.isOwnDocument).InspectOuter(&outer)
 	isNew := opened.Document != nil && !attached && c.idoc == "" && f.takeDocument(m, &opened, code, c)
 	c.opened = opened
 	if isNew || attached || c.idoc != "" || len(opened.Wrappers) == 0 {
@@ -100,7 +118,7 @@ func (f *Flow) takeDocument(m *msgkey.Message, opened *container.Contents, code 
 // faultOf says why a document of a known format has no key in this flow, or returns "".
 func (f *Flow) faultOf(document *msgkey.Message) msgkey.Code {
 	_, fault := container.ReadDocument(document.Value)
-	if fault == "" {
+	if fault == "" || fault == msgkey.IDocMissingNumber && f.with.Version >= msgkey.Version7 {
 		return ""
 	}
 	if _, code := f.chain.Extract(&msgkey.Message{Value: document.Value}); code == "" && f.with.Lenient {
@@ -127,7 +145,7 @@ func (f *Flow) keyEnclosed(
 	switch {
 	case m.Enclosed == nil:
 	case isSendersID(&found):
-		if isNew && container.IsZIP(m.Value) { // the other wrappers have a hash, which must stay
+		if isNew && f.Reader().IsArchive(m.Value) { // the other wrappers have a hash, which must stay
 			unwrap(m)
 		}
 	case c.own.Key != "":
@@ -178,8 +196,8 @@ func (f *Flow) Cut(value []byte, header split.Lookup) container.Cutting {
 		return container.CutEDI(value, header, f.with.Lenient)
 	}
 
-	isDocument := func(file []byte) bool { return f.isDocument(file) || f.hadType(file) }
-	cut := container.Cut(value, header, f.with.Lenient, isDocument)
+	isDocument := func(file []byte) bool { return f.isOwnDocument(file) || f.hasFormerType(file) }
+	cut := f.Reader().WithDocuments(isDocument).Cut(value, header, f.with.Lenient)
 	if cut.Package && !f.allFormats && f.passedWhole(value, header) {
 		return container.Cutting{Batch: &split.Batch{}, Held: cut.Held}
 	}

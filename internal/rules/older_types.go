@@ -88,9 +88,9 @@ func (f *Flow) lookUpWithout(types []string, keyed *ledger.Keyed, value []byte, 
 	}
 }
 
-// hadType reports whether replaced rules had a type for a value. Its packages must still be split,
+// hasFormerType reports whether replaced rules had a type for a value. Its packages must still be split,
 // because the ledger knows only their parts.
-func (f *Flow) hadType(value []byte) bool {
+func (f *Flow) hasFormerType(value []byte) bool {
 	former := f.set.formerTypes.Load()
 	return former != nil && slices.ContainsFunc(*former, func(s *Set) bool {
 		then, existed := s.flowOf([]byte(f.scope))

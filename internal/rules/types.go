@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"dedupledger/internal/doctype"
-	"dedupledger/internal/payload/container"
 	"dedupledger/internal/setting"
 	"dedupledger/topics/msgkey"
 )
@@ -82,7 +81,7 @@ func (s *Set) catalogOf(f *Flow) *doctype.Catalog {
 			names = append(names, t.Name+" "...)
 		}
 	}
-	return s.catalogs.get(names, func(string) *doctype.Catalog { return doctype.NewCatalog(types) })
+	return s.catalogs.get(names, func(string) *doctype.Catalog { return doctype.NewCatalogAt(s.version, types) })
 }
 
 // Types returns the types of a tenant:flow. It returns nil if none apply, or if s is nil.
@@ -104,7 +103,7 @@ func (k Keyer) DeclaredTypes() []doctype.Declaration { return k.set.Preset().Typ
 
 // Recognize returns the one file inside a value's wrappers, and what a type reads in it. Either may be nil.
 func (f *Flow) Recognize(value []byte) (d *doctype.Document, content []byte) {
-	opened := container.Inspect(value, nil, f.isDocument)
+	opened := f.Reader().Inspect(value, nil)
 	switch {
 	case f.types == nil:
 		return nil, nil

@@ -12,14 +12,14 @@ import (
 // This file has the rules of key version 5. Later ones apply them first, so that the parts, keys
 // and hashes that they give stay the same.
 
-// Content returns what a file that may be a batch holds inside its containers and signatures, or
+// content returns what a file that may be a batch holds inside its containers and signatures, or
 // else the file. The code is that of a container which is damaged, past a limit or cannot be split.
-func Content(value []byte, header split.Lookup) ([]byte, msgkey.Code) {
+func (r Reader) content(value []byte, header split.Lookup) ([]byte, msgkey.Code) {
 	for m, depth := (&msgkey.Message{Value: value, Header: header}), 0; m != nil && depth < 2; m, depth = m.Unwrap(), depth+1 {
 		if hasPrefix(withoutLead(m.Value), "%PDF-") { // slow to open, and never a batch
 			break
 		}
-		if o := unpack(m); o.Refused && !hasPrefix(withoutLead(o.Content), "%PDF-") {
+		if o := r.unpack(m); o.Refused && !hasPrefix(withoutLead(o.Content), "%PDF-") {
 			return value, o.Code
 		}
 		value = m.Value

@@ -8,6 +8,7 @@ package container
 import (
 	"bytes"
 	"io"
+	"slices"
 
 	"dedupledger/topics/msgkey"
 )
@@ -29,16 +30,19 @@ type Opened struct {
 	// nil if there is nothing that counts.
 	Attachments, Pages []byte
 
-	inPDF     bool // Content was embedded in a PDF
-	otherData bool // a PDF without an invoice embeds a file that may be a document
+	wrappers  []string // around Content, as in Place
+	inPDF     bool     // Content was embedded in a PDF
+	otherData bool     // a PDF without an invoice embeds a file that may be a document
 }
 
 // Open unpacks a value. The result is zero for one that is no container.
-func Open(value []byte) Opened {
+func Open(value []byte) Opened { return Frozen().open(value) }
+
+func (r Reader) open(value []byte) Opened {
 	if openerOf(value) == nil {
 		return Opened{}
 	}
-	return openWithin(value, newBudget(value))
+	return openWithin(value, r.budgetFor(value))
 }
 
 func openWithin(value []byte, b *budget) Opened {
@@ -50,8 +54,10 @@ func openWithin(value []byte, b *budget) Opened {
 		o.inPDF = o.inPDF || reached.inPDF
 		if o.Code != "" {
 			o.Content = reached.Content
+			o.wrappers = reached.wrappers
 			return o
 		}
+		o.wrappers = slices.Concat(reached.wrappers, []string{singleName(value)})
 		if open = openerOf(o.Content); open == nil {
 			return o
 		}
@@ -113,6 +119,8 @@ func hasPrefix(data []byte, prefix string) bool {
 
 // budget is what the containers of one record may still cost.
 type budget struct {
+	version msgkey.Version // decides what is opened
+
 	unpacked int
 	// packed bounds the input of decompression by the record's size. Deflate can be slow
 	// without any output, and a small outer gzip could hold much of that.
@@ -123,6 +131,12 @@ type budget struct {
 
 func newBudget(value []byte) *budget {
 	return &budget{unpacked: maxUnpacked, packed: 2*len(value) + 1<<20}
+}
+
+func (r Reader) budgetFor(value []byte) *budget {
+	b := newBudget(value)
+	b.version = r.Version()
+	return b
 }
 
 // charge accounts for compressed input.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dedupledger/internal/payload/split"
-	"dedupledger/internal/payload/xmlspan"
 	"dedupledger/topics/msgkey"
 )
 
@@ -24,12 +23,16 @@ type Cutting struct {
 	// Package means that CutEDI leaves the file whole, while Cut finds several documents in it.
 	Package bool
 
-	content []byte // as Content returns it
+	content []byte // as Reader.content returns it
 }
 
 // CutEDI splits only EDIFACT and X12, as key versions before 6 and flows without the preset do.
 func CutEDI(value []byte, header split.Lookup, lenient bool) Cutting {
-	content, code := Content(value, header)
+	return Frozen().cutEDI(value, header, lenient)
+}
+
+func (r Reader) cutEDI(value []byte, header split.Lookup, lenient bool) Cutting {
+	content, code := r.content(value, header)
 	return Cutting{
 		Batch: split.Read(content, lenient), Code: code,
 		Unpacked: !bytes.Equal(content, value), Held: len(content), content: content,
@@ -37,22 +40,22 @@ func CutEDI(value []byte, header split.Lookup, lenient bool) Cutting {
 }
 
 // Cut also splits IDoc packets, and every package in which Inspect finds several documents.
-func Cut(value []byte, header split.Lookup, lenient bool, isDocument func([]byte) bool) Cutting {
-	if isBareXML(value) {
+func (r Reader) Cut(value []byte, header split.Lookup, lenient bool) Cutting {
+	if r.isBareXML(value) {
 		return Cutting{Batch: &split.Batch{}, Held: len(value)}
 	}
 
-	edi := CutEDI(value, header, lenient)
+	edi := r.cutEDI(value, header, lenient)
 	switch {
-	case IsZIP(edi.content):
+	case r.IsArchive(edi.content):
 		edi.Batch = &split.Batch{} // a stored member can look like EDI after a mailbox's lines
 	case edi.Code == split.CodeAttachments: // they may be a mail's text, or documents too
 	case edi.Code != "", edi.Messages > 0, edi.Fault != nil, hasPrefix(withoutLead(edi.content), "%PDF-"):
 		return edi
 	}
 
-	outer := OpenOuter(&msgkey.Message{Value: edi.content, Header: header})
-	c := outer.walk()
+	outer := r.OpenOuter(&msgkey.Message{Value: edi.content, Header: header})
+	c := r.walk(&outer)
 	if code := c.Items[0].Code; len(c.Items) == 1 && code != msgkey.EmptyPayload {
 		edi.Closed = code
 	}
@@ -60,7 +63,7 @@ func Cut(value []byte, header split.Lookup, lenient bool, isDocument func([]byte
 		edi.Held = c.size()
 	}
 
-	batch := c.batch(lenient, isDocument)
+	batch := r.batchOf(&c, lenient)
 	if batch.Messages < 2 && batch.Len() == 0 {
 		return edi
 	}
@@ -73,32 +76,22 @@ func Cut(value []byte, header split.Lookup, lenient bool, isDocument func([]byte
 	return cut
 }
 
-// isBareXML tells by its start that a value is neither an envelope nor a packet of IDocs.
-func isBareXML(value []byte) bool {
-	const look = 2 << 10
-	root, isXML := xmlspan.Root(value)
-	if !isXML || root.Is("StandardBusinessDocument") || root.Is("Envelope") {
-		return false
-	}
-	return !bytes.Contains(value[root.Inner:min(len(value), root.Inner+look)], []byte("_DC40"))
-}
+// Batch reads all that it can of a file's documents, for comparisons.
+func (r Reader) Batch(value []byte) *split.Batch { return r.Cut(value, nil, true).Batch }
 
-// Batch reads the documents of a file without a flow's settings.
-func Batch(value []byte) *split.Batch { return Cut(value, nil, true, WithTypes(nil)).Batch }
-
-func (c *Contents) batch(lenient bool, isDocument func([]byte) bool) *split.Batch {
+func (r Reader) batchOf(c *Contents, lenient bool) *split.Batch {
 	if only := &c.Items[0]; len(c.Items) == 1 && only.Code == "" {
-		return split.ReadAny(only.Content, lenient)
+		return r.readBatch(only.Content, lenient)
 	}
 
-	c.markDocuments(isDocument)
+	c.markDocuments(r.IsDocument)
 	var members []split.Member
 	for i := range c.Items {
 		if it := &c.Items[i]; it.Kind == Document {
 			members = append(members, split.Member{Content: it.Content, Whole: firstGiven(it.sent, it.Content)})
 		}
 	}
-	return split.Join(members, lenient)
+	return split.Join(members, func(file []byte) *split.Batch { return r.readBatch(file, lenient) })
 }
 
 // size counts a wrapper that could not be opened as if it had been unpacked up to the limit.

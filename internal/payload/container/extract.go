@@ -23,11 +23,14 @@ type Outer struct {
 }
 
 // OpenOuter changes m as Unpack does.
-func OpenOuter(m *msgkey.Message) Outer {
-	o := Outer{m: m, first: unpack(m)}
+func OpenOuter(m *msgkey.Message) Outer { return Frozen().OpenOuter(m) }
+
+// OpenOuter changes m as Unpack does, by the rules of the reader's key version.
+func (r Reader) OpenOuter(m *msgkey.Message) Outer {
+	o := Outer{m: m, first: r.unpack(m)}
 	if m.Enclosed = m.Unwrap(); m.Enclosed != nil {
 		o.enclosed = m.Enclosed
-		o.second = unpack(m.Enclosed)
+		o.second = r.unpack(m.Enclosed)
 	}
 	return o
 }
@@ -41,8 +44,8 @@ func (o *Outer) Result() Opened {
 	return result
 }
 
-func unpack(m *msgkey.Message) Opened {
-	o := Open(m.Value)
+func (r Reader) unpack(m *msgkey.Message) Opened {
+	o := r.open(m.Value)
 	if o.Content == nil {
 		return o
 	}

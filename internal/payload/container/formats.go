@@ -2,38 +2,16 @@ package container
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
-	"sync"
 
-	"dedupledger/internal/doctype"
+	"dedupledger/internal/payload/split"
+	"dedupledger/internal/payload/xmlspan"
 	"dedupledger/topics/msgkey"
 )
 
 // documentFormats is never changed. Its options and names are valid.
 var documentFormats, _ = msgkey.Options{Version: msgkey.Version6, InvoiceDate: msgkey.InvoiceYear}.NewChain(
 	append(msgkey.DocumentFormats(), msgkey.IDoc, msgkey.Tradacoms, msgkey.VDA, msgkey.HL7)...)
-
-// IsDocument reports whether a value has one of the formats of package msgkey, even if it is damaged.
-func IsDocument(value []byte) bool {
-	is, _ := ReadDocument(value)
-	return is
-}
-
-var builtinTypes = sync.OnceValue(func() *doctype.Catalog { return doctype.NewCatalog(nil) })
-
-// WithTypes returns an IsDocument that also knows document types. Without a catalog it knows the built-in ones.
-func WithTypes(types *doctype.Catalog) func([]byte) bool {
-	return func(value []byte) bool { return IsDocument(value) || ReadType(types, value) != nil }
-}
-
-// ReadType returns the document of a type that a value is, or nil. types is as in WithTypes.
-func ReadType(types *doctype.Catalog, value []byte) *doctype.Document {
-	if d := cmp.Or(types, builtinTypes()).Read(value); d != nil && d.Lacks == "" {
-		return d
-	}
-	return nil
-}
 
 // ReadDocument is IsDocument, and also says why the document has no key under the default options.
 func ReadDocument(value []byte) (is bool, fault msgkey.Code) {
@@ -48,14 +26,22 @@ func ReadDocument(value []byte) (is bool, fault msgkey.Code) {
 	}
 }
 
-// invoiceKeyOf returns the key that an invoice has in both UBL and CII, or "".
-func invoiceKeyOf(value []byte) string {
-	m := &msgkey.Message{Value: value}
-	found, code := documentFormats.Extract(m)
-	if code != "" || !found.NamesInvoice() {
-		return ""
+// isBareXML tells by its start that a value is neither an envelope nor a packet of IDocs.
+func (r Reader) isBareXML(value []byte) bool {
+	const look = 2 << 10
+	root, isXML := xmlspan.Root(value)
+	if !isXML || root.Is("StandardBusinessDocument") || root.Is("Envelope") {
+		return false
 	}
-	return documentFormats.Identify(m, &found).Key
+	return !bytes.Contains(value[root.Inner:min(len(value), root.Inner+look)], []byte("_DC40"))
+}
+
+// IsArchive reports whether a value starts like an archive that the reader opens.
+func (r Reader) IsArchive(value []byte) bool { return IsZIP(value) }
+
+// readBatch finds the documents in a file that has no wrapper.
+func (r Reader) readBatch(file []byte, lenient bool) *split.Batch {
+	return split.ReadAny(file, lenient)
 }
 
 // closedFormats are the formats that may hold a document, and that are not opened.

@@ -23,6 +23,10 @@ const (
 
 // Item is a file that is no wrapper, or a wrapper that could not be opened.
 type Item struct {
+	Place
+	// Name is what the package calls its member. The walker adds it to Path.
+	Name string
+
 	Kind    Kind
 	Content []byte
 	// Code says why the item is damaged or may hide a document.
@@ -33,9 +37,15 @@ type Item struct {
 	Packed bool
 
 	inPDF    bool
+	from     origin
 	sent     []byte          // Content in its own PDF, signature or SBDH, if it has any
 	envelope []byte          // the SBDH that holds Content as XML
 	binary   *msgkey.Message // knows the SBDH that holds Content in base64
+}
+
+// origin is the member of a package that holds an item.
+type origin struct {
+	file []byte // as it was sent
 }
 
 // Contents is what a record holds inside all its wrappers.
@@ -58,27 +68,26 @@ type Contents struct {
 	Several bool
 }
 
-// Inspect opens all wrappers of a value, also inside each other. isDocument is IsDocument, or a
-// function that also knows a flow's own formats. header may be nil.
-func Inspect(value []byte, header split.Lookup, isDocument func([]byte) bool) Contents {
-	outer := OpenOuter(&msgkey.Message{Value: value, Header: header})
-	return outer.Inspect(isDocument)
+// Inspect opens all wrappers of a value, also inside each other. header may be nil.
+func (r Reader) Inspect(value []byte, header split.Lookup) Contents {
+	outer := r.OpenOuter(&msgkey.Message{Value: value, Header: header})
+	return r.InspectOuter(&outer)
 }
 
-// Inspect opens the wrappers that remain.
-func (o *Outer) Inspect(isDocument func([]byte) bool) Contents {
-	c := o.walk()
+// InspectOuter opens the wrappers that remain.
+func (r Reader) InspectOuter(o *Outer) Contents {
+	c := r.walk(o)
 	c.listFiles()
 	if len(c.Wrappers) == 0 {
 		return c
 	}
 
-	c.markDocuments(isDocument)
-	first := slices.IndexFunc(c.Items, func(it Item) bool { return it.Kind == Document })
+	c.markDocuments(r.IsDocument)
+	first := c.index(Document)
 	several := c.count(Document) > 1
 	switch {
 	case first < 0:
-	case c.count(Attachment) > 0 && (several || split.ReadAny(c.Items[first].Content, true).Messages > 1):
+	case c.count(Attachment) > 0 && (several || r.readBatch(c.Items[first].Content, true).Messages > 1):
 		c.Several = true
 		c.Code = cmp.Or(c.Code, split.CodeAttachments)
 	case several:
@@ -97,18 +106,23 @@ func OnlyDocument(m *msgkey.Message) *msgkey.Message {
 	if msgkey.Sniff(m.Value) == msgkey.FormatXML {
 		return m
 	}
-	return cmp.Or(Inspect(m.Value, m.Header, IsDocument).Document, m)
+	withoutTypes := Reader{}.WithDocuments(func([]byte) bool { return false })
+	return cmp.Or(withoutTypes.Inspect(m.Value, m.Header).Document, m)
 }
 
 // Main returns the first document in a value's wrappers, or else its first file, to describe a record by.
-func Main(value []byte, header split.Lookup) []byte {
-	c := Inspect(value, header, WithTypes(nil))
+func (r Reader) Main(value []byte, header split.Lookup) []byte {
+	c := r.Inspect(value, header)
 	for i := range c.Items {
 		if it := &c.Items[i]; it.Kind == Document {
 			return firstGiven(it.envelope, it.Content)
 		}
 	}
 	return c.Files[0]
+}
+
+func (c *Contents) index(kind Kind) int {
+	return slices.IndexFunc(c.Items, func(it Item) bool { return it.Kind == kind })
 }
 
 func (c *Contents) count(kind Kind) (n int) {
@@ -210,4 +224,14 @@ func firstGiven(preferred, other []byte) []byte {
 		return preferred
 	}
 	return other
+}
+
+// invoiceKeyOf returns the key that an invoice has in both UBL and CII, or "".
+func invoiceKeyOf(value []byte) string {
+	m := &msgkey.Message{Value: value}
+	found, code := documentFormats.Extract(m)
+	if code != "" || !found.NamesInvoice() {
+		return ""
+	}
+	return documentFormats.Identify(m, &found).Key
 }

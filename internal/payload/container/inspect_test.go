@@ -16,10 +16,10 @@ import (
 
 const table = "item;stock\n4711;12\n"
 
-func inspect(value string) Contents { return Inspect([]byte(value), nil, IsDocument) }
+func inspect(value string) Contents { return Frozen().Inspect([]byte(value), nil) }
 
 func cutUp(value string) (parts []string, code msgkey.Code) {
-	cut := Cut([]byte(value), nil, false, IsDocument)
+	cut := Frozen().Cut([]byte(value), nil, false)
 	for i := range cut.Len() {
 		parts = append(parts, string(cut.Part(i)))
 	}
@@ -224,7 +224,7 @@ func BenchmarkCutTenTimesAsMany(b *testing.B) {
 			for b.Loop() {
 				for _, n := range append(slices.Repeat([]int{200}, 10), 2000) {
 					start := cpuNanos(b)
-					cut := Cut(files[n], nil, false, IsDocument)
+					cut := Reader{}.Cut(files[n], nil, false)
 					for i := range n {
 						cut.Part(i)
 					}
@@ -249,7 +249,7 @@ func FuzzInspect(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file string) {
 		for _, value := range []string{file, testwrap.ZIP(2, file, invoice)} {
 			data := []byte(value)
-			c := Inspect(data, nil, IsDocument)
+			c := Reader{}.Inspect(data, nil)
 			require.Equal(t, value, string(data))
 			require.NotEmpty(t, c.Files)
 			require.False(t, c.Several && c.Document != nil)

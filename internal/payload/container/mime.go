@@ -24,7 +24,7 @@ func (w *walker) openMIME(it Item, header split.Lookup, depth int) msgkey.Code {
 	isAS4 := slices.ContainsFunc(parts, func(p msgkey.Part) bool { return isSOAP(p.Content) })
 	first := len(w.Items)
 	for _, part := range parts {
-		inner := Item{Content: part.Content}
+		inner := Item{Name: fileNameOf(part), Content: part.Content}
 		followsText := len(w.Items) > first && w.Items[first].Kind == MailText
 		if !isAS4 && isMailText(part, followsText) {
 			inner.Kind = MailText

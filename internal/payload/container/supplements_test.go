@@ -111,7 +111,7 @@ func TestCertificatesAreNotParsed(t *testing.T) {
 	with := func(content string) []byte {
 		return []byte(der(0x30, cmsSigned, der(0xA0, der(0x30, one, der(0x31), der(0x30, data, content), der(0xA0, negativeSerial), der(0x31)))))
 	}
-	require.Equal(t, Opened{Content: []byte(invoice)}, Open(with(der(0xA0, der(0x04, invoice)))))
+	require.Equal(t, Opened{Content: []byte(invoice), wrappers: []string{"p7m"}}, Open(with(der(0xA0, der(0x04, invoice)))))
 	require.Equal(t, Opened{Code: msgkey.P7MDetached}, Open(with("")))
 }
 

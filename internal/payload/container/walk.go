@@ -29,6 +29,7 @@ const notThisWrapper = msgkey.KeyNotFound
 // walker collects the items of one record.
 type walker struct {
 	Contents
+	position
 
 	budget    budget
 	filesLeft int
@@ -37,11 +38,12 @@ type walker struct {
 }
 
 // walk goes on where OpenOuter has stopped.
-func (o *Outer) walk() Contents {
+func (r Reader) walk(o *Outer) Contents {
 	raw := firstGiven(o.m.Container, o.m.Value)
-	w := walker{budget: *newBudget(raw), filesLeft: maxFiles, scanLeft: maxScanned + 4*len(raw)}
+	w := walker{budget: *r.budgetFor(raw), filesLeft: maxFiles, scanLeft: maxScanned + 4*len(raw)}
 
-	root := Item{Content: o.m.Value}
+	root := Item{Place: o.Place(), Content: o.m.Value}
+	w.next = root.Place
 	root.enter(&o.first)
 	header := o.m.Header
 	last := &o.first
@@ -92,6 +94,9 @@ func (w *walker) visit(it Item, header split.Lookup, depth int) {
 		return
 	}
 
+	outside := w.enter(&it)
+	defer func() { w.position = outside }()
+
 	before := len(w.Items)
 	switch code := w.open(it, header, depth+1); code {
 	case "":
@@ -141,6 +146,7 @@ func (w *walker) openSingle(it Item, open opener, depth int) msgkey.Code {
 		if !hasPrefix(it.Content, gzipStart) {
 			it.sent = firstGiven(it.sent, it.Content)
 		}
+		w.descend(singleName(it.Content))
 		it.Content = o.Content
 		it.enter(&o)
 		w.visit(it, nil, depth)
@@ -150,6 +156,7 @@ func (w *walker) openSingle(it Item, open opener, depth int) msgkey.Code {
 
 // opened accounts for a package and its files.
 func (w *walker) opened(wrapper string, size, files int) {
+	w.descend(wrapper)
 	w.scanLeft -= size
 	w.filesLeft -= files
 	if !slices.Contains(w.Wrappers, wrapper) {

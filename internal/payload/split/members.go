@@ -8,15 +8,15 @@ type Member struct {
 	Whole   []byte // the part for a single document: Content in its PDF, signature or SBDH
 }
 
-// Join makes one batch of the documents in all members.
-func Join(members []Member, lenient bool) *Batch {
+// Join makes one batch of the documents in all members. read finds those of one.
+func Join(members []Member, read func([]byte) *Batch) *Batch {
 	b := &Batch{}
 	for _, member := range members {
 		if b.tooMany() {
 			break
 		}
 
-		inner := ReadAny(member.Content, lenient)
+		inner := read(member.Content)
 		if inner.Messages == 0 {
 			inner.documents = []part{wholePart(member.Content)}
 		}
