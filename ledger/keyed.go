@@ -53,6 +53,9 @@ type Keyed struct {
 	// Facts say what the record is. Its look-ups in Previous may have none.
 	Facts Facts
 
+	// KeyGlobs are the key globs of changed rules that the record matches; see topics.EarlierRules.
+	KeyGlobs []string
+
 	// Previous has other keys, which the record takes if they are live: its sender's ID, the
 	// documents in its batch, or its keys under earlier rules. It may have a Previous of its own.
 	Previous *Keyed

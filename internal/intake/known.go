@@ -25,6 +25,7 @@ type unit struct {
 	value       []byte
 	asked       []ledger.Key // by findLive
 	known       bool
+	keyGlobs    []string // as in ledger.Keyed
 
 	asDocument *ledger.Keyed // see asOneDocument
 }
@@ -46,6 +47,7 @@ func (p *Planner) keepKnown(ctx context.Context, files []*File) error {
 			units = append(units, u)
 			whole := keyer.WholeKey(f.scope, u.value, u.lookup(p.Input))
 			u.asked = wholeKeys(&whole)
+			u.keyGlobs = whole.KeyGlobs
 			u.asDocument = asOneDocument(&whole)
 			for _, k := range u.asked {
 				keys[k.Scope], owners[k.Scope] = append(keys[k.Scope], ledger.LiveKey{Key: k, Both: true, NotBy: gateway}), append(owners[k.Scope], u)
@@ -119,6 +121,9 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 	var owners []*unit
 	for _, earlier := range history {
 		for _, u := range units {
+			if !earlier.Concern(u.keyGlobs) {
+				continue
+			}
 			if scope := u.file.scope.String(); !earlier.Differ(scope) || earlier.Wrong != nil && earlier.Wrong(scope) {
 				continue
 			}

@@ -133,6 +133,10 @@ const maxWork = 16 << 20
 
 // plan reads the first files of a poll, and returns the position after them.
 func (x *session) plan(ctx context.Context, fetches kgo.Fetches) (files []*File, ends map[*part]ledger.Position) {
+	if x.FollowRules != nil && fetches.NumRecords() > 0 {
+		x.FollowRules(ctx)
+	}
+
 	var work int64
 	ends = map[*part]ledger.Position{}
 	fetches.EachTopic(func(t kgo.FetchTopic) {

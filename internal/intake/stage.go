@@ -48,6 +48,9 @@ type Config struct {
 	Interval  time.Duration // between transactions outside a backlog
 	Log       *slog.Logger
 	*Metrics
+
+	// FollowRules switches Planner.Rules to a new activation before files are cut. It may be nil.
+	FollowRules func(context.Context)
 }
 
 // Stage splits until it is stopped. Only one Run may be active.

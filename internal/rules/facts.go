@@ -60,7 +60,8 @@ func (c *content) mainFile(m *msgkey.Message) ([]byte, container.Place) {
 		return main.Content, main.Place
 	}
 	if len(c.opened.Items) > 0 {
-		return nil, container.Place{Wrappers: c.opened.Items[0].Wrappers[:1]}
+		wrappers := c.opened.Items[0].Wrappers
+		return nil, container.Place{Wrappers: wrappers[:min(len(wrappers), 1)]}
 	}
 
 	file := cmp.Or(m.Enclosed, m).Value

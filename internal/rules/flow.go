@@ -46,6 +46,8 @@ type Flow struct {
 	builtinExtractors bool     // no rule of the user names its extractors
 	skippedTypes      []string // in a copy, for lookUpUntypedPackage
 	options           options  // the rules that decide with
+
+	trace *keyTrace // in a copy for one record; otherwise nil
 }
 
 // chosen holds the index of the deciding rule for each key-dependent setting.
@@ -129,6 +131,7 @@ func (f *Flow) decision(c chosen) Decision {
 
 // choose lets those of the rules among that match key take precedence over c.
 func (f *Flow) choose(c chosen, key string, among bitset) chosen {
+	f.trace.note(key)
 	s := f.set
 	for at := s.keys.find(key); at >= 0; at = s.keys.entries[at].parent {
 		s.keys.entries[at].each(among, func(rule int) bool {

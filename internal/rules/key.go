@@ -82,6 +82,12 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	if code := refusal(header); code != "" {
 		return flow.refused(code)
 	}
+	if s.changedKeys != nil {
+		traced := *flow
+		traced.trace = &keyTrace{changed: s.changedKeys}
+		flow = &traced
+	}
+
 	m := messages.Get().(*msgkey.Message)
 	defer release(m)
 	m.Reset(value, header)
@@ -99,6 +105,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 		flow.lookUpUntypedPackage(&keyed, &c.opened, value, header)
 	}
 	keyed.Facts = facts
+	keyed.KeyGlobs = flow.trace.globs()
 	return keyed
 }
 

@@ -91,9 +91,5 @@ func (f *Flow) lookUpWithout(types []string, keyed *ledger.Keyed, value []byte, 
 // hasFormerType reports whether replaced rules had a type for a value. Its packages must still be split,
 // because the ledger knows only their parts.
 func (f *Flow) hasFormerType(value []byte) bool {
-	former := f.set.formerTypes.Load()
-	return former != nil && slices.ContainsFunc(*former, func(s *Set) bool {
-		then, existed := s.flowOf([]byte(f.scope))
-		return existed && then.hasType(value)
-	})
+	return slices.ContainsFunc(f.formerFlows(), func(then *Flow) bool { return then.hasType(value) })
 }
