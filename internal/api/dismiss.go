@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -54,6 +55,10 @@ func (s *server) dismiss(ctx context.Context, in *actionBody) (*output[client.Di
 			s.countAction(ActDismiss, out.Body.Items[i].Problem)
 		}
 	}
+	if !d.DryRun {
+		s.protectDismissals(ctx)
+	}
+
 	out.Body.Action = out.Body.Items[0].Action
 	for _, item := range out.Body.Items {
 		if item.Action != out.Body.Action {
@@ -61,6 +66,17 @@ func (s *server) dismiss(ctx context.Context, in *actionBody) (*output[client.Di
 		}
 	}
 	return out, nil
+}
+
+// protectDismissals waits for their receipts, but only briefly, because a clerk dismisses many items in
+// a row. The filter writes what is left, and it and doctor warn if that fails.
+func (s *server) protectDismissals(ctx context.Context) {
+	if s.cfg.Protect == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	s.cfg.Protect(ctx)
 }
 
 // actor is the user named by a trusted proxy, or else the client.

@@ -54,6 +54,7 @@ func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*output[c
 		s.countAction(ActDismiss, problem)
 		return nil, problem
 	}
+	s.protectDismissals(ctx)
 	for range done.Count {
 		s.countAction(ActDismiss, nil)
 	}

@@ -1,4 +1,4 @@
-// Package decisions keeps activations, reopens, erasures and reinstatements across a restore of PostgreSQL.
+// Package decisions keeps operators' decisions, such as activations, rejections and dismissals, across a restore of PostgreSQL.
 //
 // A trigger stores each decision in dedup_decision. From there its receipt is written to
 // the operator topic. On a new PostgreSQL server, a filter repeats the decisions that the

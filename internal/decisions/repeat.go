@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -215,6 +216,8 @@ func valid(d *state.Decision) bool {
 		return d.Place == "" && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970
 	case state.KindReject:
 		return len(d.Place) <= 300 && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970 && d.Rejected.Valid()
+	case state.KindDismiss:
+		return utf8.RuneCountInString(d.Place) <= 300 && d.Dismissed.Valid()
 	case state.KindErase, state.KindReinstate:
 		_, err := topics.ParseScope(d.Place + ":flow")
 		return err == nil && (d.Kind == state.KindErase || d.FirstSeenAt.Year() >= 1970)

@@ -33,7 +33,7 @@ func (e explaining) Query(ctx context.Context, sql string, args ...any) (pgx.Row
 }
 
 // The questions of a look-out, for their plans.
-const (
+var (
 	ResentSQL     = resentSQL
 	ResentRowsSQL = resentRowsSQL
 	FlowHoursSQL  = flowHoursSQL

@@ -170,9 +170,9 @@ func (l *Ledger) FlowHours(ctx context.Context, now time.Time, least int64) ([]l
 	return all, nil
 }
 
-const openItemsSQL = `
+var openItemsSQL = `
 select split_part(d.scope, ':', 1), case d.status when 'DRIFT' then 'drift' else 'invalid' end, count(*)
-from ` + query.Queue + ` d where d.state = 'open' group by 1, 2 order by 1, 2`
+from ` + query.Queue("null") + ` d where d.state = 'open' group by 1, 2 order by 1, 2`
 
 // OpenItems counts events that await review.
 func (l *Ledger) OpenItems(ctx context.Context) ([]ledger.OpenItems, error) {

@@ -84,7 +84,7 @@ from (select count(*) = $8 as more from x) t, lateral (
 var dismissRejectionsSQL = `
 select count(*) filter (where done.state = 'dismissed'), count(*) filter (where done.state = 'queued')
 from (select r.id, r.doc->>'place' as place from dedup_decision r, dedup_rejection_item_1(r) d
-      where r.item_state = 'open' and ` + dismissedSQL + `
+      where ` + query.OpenRejection("$3") + ` and ` + dismissedSQL + `
       order by ` + query.Queued + `, r.id limit $8) x,
      dedup_dismiss_rejection_1(x.id, false, $9, $10, x.place) done`
 

@@ -13,11 +13,12 @@ import (
 const (
 	KindActivate  = "config.activate"
 	KindReject    = "reject"
+	KindDismiss   = "dismiss"
 	KindErase     = "tenant.erase"
 	KindReinstate = "tenant.reinstate"
 )
 
-// Decision is the receipt of an operator's decision that changes verdicts.
+// Decision is the receipt of an operator's decision that must survive a restore.
 // dedup_decision_of_1 builds it.
 type Decision struct {
 	ID     uuid.UUID `json:"id"`
@@ -36,6 +37,8 @@ type Decision struct {
 	ExpiresAt   time.Time `json:"expiresAt,omitzero"`
 
 	Rejected *Rejected `json:"rejected,omitempty"` // a delivery of that row
+
+	Dismissed *Dismissed `json:"dismissed,omitempty"`
 
 	Foreign bool `json:"foreign,omitempty"` // made in a ledger that the group used before this one
 }

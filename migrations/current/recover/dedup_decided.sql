@@ -1,13 +1,17 @@
--- Trigger function: gives each audit event of a decision that changes verdicts a row in
+-- Trigger function: gives each audit event of a decision that must survive a restore a row in
 -- dedup_decision, in the same transaction. It thus covers the commands of older releases
 -- too. Runs with the owner's privileges.
 create or replace function dedup_decided() returns trigger
 language plpgsql volatile security definer
 set search_path = pg_catalog, public, pg_temp
+set enable_seqscan = off
+set jit = off
 as $$
+declare
+    v_receipt constant jsonb := dedup_decision_of_1(new);
 begin
     insert into dedup_decision (id, kind, doc)
-    select (d->>'id')::uuid, new.kind, d from dedup_decision_of_1(new) d where d is not null
+    select (v_receipt->>'id')::uuid, new.kind, v_receipt where v_receipt is not null
     on conflict do nothing;
     if new.kind = 'reject' and new.detail ? 'rejected' and not new.detail ? 'moved' then -- a tenant's counts stay behind
         insert into dedup_handled (scope, hour, kind, count)
@@ -15,6 +19,9 @@ begin
     end if;
     if new.kind = 'reject' and new.detail ? 'rejected' then
         perform dedup_open_item_1(new);
+    end if;
+    if new.kind = 'dismiss' then -- for dedup_dismiss_again_1
+        update dedup_decision d set item_action = new.id where d.id = (v_receipt->>'id')::uuid;
     end if;
     if new.kind in ('tenant.erase', 'tenant.reinstate') then
         -- Their receipts can arrive in either order.
@@ -26,7 +33,8 @@ begin
     if new.kind = 'tenant.erase' and new.detail->>'state' = 'done' and not dedup_reinstated_1(new.place, new.at) then
         -- These receipts name the tenant's keys, and its erasure makes them needless.
         update dedup_decision d set doc = null, written_to = '', item_state = null
-        where d.kind in ('reopen', 'reject') and split_part(d.doc->>'scope', ':', 1) = new.place and (d.doc->>'at')::timestamptz <= new.at;
+        where d.kind in ('reopen', 'reject', 'dismiss')
+          and split_part(d.doc->>'scope', ':', 1) = new.place and (d.doc->>'at')::timestamptz <= new.at;
     end if;
     return null;
 end

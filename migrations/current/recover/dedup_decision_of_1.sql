@@ -1,5 +1,5 @@
 -- Returns the receipt of an audit event (state.Decision in internal/actions/state), or
--- null if the event changes no verdict. The ID depends on the event alone, so an event
+-- null if the event needs none. The ID depends on the event alone, so an event
 -- that is restored from its receipt gets the same one. An erasure keeps only the
 -- tenant's name, the time and the actor.
 create or replace function dedup_decision_of_1(p dedup_action) returns jsonb
@@ -17,6 +17,9 @@ as $$
                jsonb_build_object('id', dedup_rejection_id_1(p.detail#>>'{rejected,delivery}', decode(p.detail#>>'{rejected,sha256}', 'hex')),
                                   'reason', p.reason, 'scope', p.scope, 'key', p.key, 'place', p.place,
                                   'firstSeenAt', p.detail->'firstSeenAt', 'rejected', p.detail->'rejected')
+           when p.kind = 'dismiss' and p.detail ?| '{origin,rejection}' then
+               jsonb_build_object('reason', p.reason, 'scope', p.scope, 'key', p.key, 'place', p.place,
+                                  'dismissed', p.detail)
            when p.kind = 'config.activate' then
                (select jsonb_build_object('reason', p.reason, 'place', p.place, 'rules', m.rules)
                 from dedup_meta m where m.fingerprint = p.place)

@@ -67,7 +67,14 @@ begin
         values (v_at, v_doc->>'actor', v_doc->>'kind', v_doc->>'scope', v_doc->>'key', v_doc->>'place',
                 coalesce(v_doc->>'reason', 'repeated from its receipt'),
                 jsonb_strip_nulls(jsonb_build_object('outcome', 'done', 'fromReceipt', true, 'firstSeenAt', v_doc->'firstSeenAt',
-                    'expiresAt', v_doc->'expiresAt', 'rejected', v_doc->'rejected', 'state', case when v_doc->>'kind' = 'tenant.erase' then 'done' end)));
+                    'expiresAt', v_doc->'expiresAt', 'rejected', v_doc->'rejected', 'state', case when v_doc->>'kind' = 'tenant.erase' then 'done' end))
+                    || coalesce(v_doc->'dismissed', '{}'));
+
+        -- An event or gap that is yet to be recovered is dismissed by dedup_learn_7.
+        if v_doc->>'kind' in ('dismiss', 'reject') then
+            perform dedup_dismiss_again_1(
+                coalesce(v_doc#>>'{dismissed,rejection}', v_doc#>>'{dismissed,origin}', v_doc->>'id'));
+        end if;
     end loop;
     return v_repeated;
 end

@@ -169,6 +169,10 @@ begin
     select v_now, p_topic, p_partition, g.*, 'no_output'
     from unnest(g_from_epoch, g_from_offset, g_to_epoch, g_to_offset) g
     on conflict do nothing;
+    if found then
+        perform dedup_dismiss_again_1(d.doc#>>'{dismissed,origin}') from dedup_decision d
+        where d.kind = 'dismiss' and d.doc#>>'{dismissed,what}' = 'gap';
+    end if;
 
     update dedup_position p
     set seq = greatest(p.seq, p_seq) + 1, updated_at = v_now,

@@ -86,5 +86,7 @@ begin
             where d.h = o.h and d.scope = o.scope and d.key = o.key and d.first_seen_at > o.first_seen_at
               and d.origin_gate = dedup_gate_kafka_1() and coalesce(d.canonical_sha256, d.payload_sha256) = r.version)
     end;
+
+    perform dedup_dismiss_again_1(format('kafka:%s/%s/%s/%s', o.topic, o.partition, o.epoch, o."offset"));
 end
 $$;

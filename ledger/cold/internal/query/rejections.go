@@ -13,11 +13,19 @@ import (
 	"dedupledger/ledger"
 )
 
-// RejectionItems selects the open items of rejected deliveries, with the columns of dedup_sighting.
-const RejectionItems = `select i.* from dedup_decision r, dedup_rejection_item_1(r) i where r.item_state = 'open'`
+// OpenRejection tests whether the decision r has an open item in one of a parameter's tenants, where null is all.
+// It uses an index, so that no item of another tenant is built.
+func OpenRejection(tenants string) string {
+	const test = `r.item_state = 'open' and ($::text[] is null or split_part(r.doc->>'scope', ':', 1) = any($))`
+	return strings.ReplaceAll(test, "$", tenants)
+}
 
-// Queue takes the place of dedup_sighting in the statements that list or count open items.
-const Queue = `(select * from dedup_sighting union all ` + RejectionItems + `)`
+// Queue takes the place of dedup_sighting in the statements that list or count open items. It adds the
+// rejected deliveries of a parameter's tenants.
+func Queue(tenants string) string {
+	return `(select * from dedup_sighting union all
+    select i.* from dedup_decision r, dedup_rejection_item_1(r) i where ` + OpenRejection(tenants) + `)`
+}
 
 // $1, $2: scopes and keys. dedup_give_back_1 describes the facts.
 const rejectionsSQL = `

@@ -73,9 +73,9 @@ func filterArgs(ctx context.Context, s snapshot, f *review.Filter, since, until 
 	return []any{since, until, names, OrNull(f.Flow), status, OrNull(f.Reason), OrNull(f.Partner)}, err
 }
 
-const oldestItemSQL = `
+var oldestItemSQL = `
 select greatest($1, least(min(o.seen_at), $2, (
-    select min((r.doc->>'at')::timestamptz) from dedup_decision r where r.item_state = 'open')))
+    select min((r.doc->>'at')::timestamptz) from dedup_decision r where ` + OpenRejection("$3") + `)))
 from unnest($3::text[]) t(name),
 lateral (select w.seen_at from dedup_waiting w where w.tenant = t.name and w.tenant like '%' order by w.seen_at limit 1) o`
 
@@ -98,7 +98,7 @@ func (r *Reader) FilterArgs(ctx context.Context, f *review.Filter) (args []any, 
 
 // Cursor: $8 time, $9 scope, $10 tie.
 func itemsSQL(q *review.ItemsQuery) string {
-	from := Queue + " d where d.state = 'open'"
+	from := Queue("$3") + " d where d.state = 'open'"
 	beyond, order := ">", "asc"
 	if q.Closed {
 		from = "dedup_sighting d where true"

@@ -14,7 +14,7 @@ import (
 
 // $8: how many items to count.
 var (
-	openItemsSQL = ` from ` + Queue + ` d where d.state = 'open' and ` + MatchesFilter + ` and ` + HasKey("$9") + ` limit $8`
+	openItemsSQL = ` from ` + Queue("$3") + ` d where d.state = 'open' and ` + MatchesFilter + ` and ` + HasKey("$9") + ` limit $8`
 	countsSQL    = `select count(*) filter (where x.status <> 'INVALID'), count(*) filter (where x.status = 'INVALID') from (select d.status` + openItemsSQL + `) x`
 	// PostgreSQL sends these rows in a quarter of the time that it needs to group them by PartnerSQL.
 	groupedItemsSQL = `select d.status, ` + reasonSQL + `, d.scope, d.flow, d.key, ` + senderSQL + openItemsSQL

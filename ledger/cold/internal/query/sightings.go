@@ -70,8 +70,8 @@ const sightingsSQL = sightingColumns + `
 from dedup_sighting d where $12::text[] is null and ` + sightingsWhere + sightingsOrder
 
 // Open events have a partial index.
-const openSightingsSQL = sightingColumns + `
-from ` + Queue + ` d where d.state = 'open' and ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ` + sightingsWhere + sightingsOrder
+var openSightingsSQL = sightingColumns + `
+from ` + Queue("$12") + ` d where d.state = 'open' and ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ` + sightingsWhere + sightingsOrder
 
 // Of tenants, by the index on scope and key.
 const tenantSightingsSQL = sightingColumns + `
