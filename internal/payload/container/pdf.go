@@ -51,7 +51,7 @@ func openPDF(value []byte, b *budget) Opened {
 	b.pdfWork += maxLexed - f.lexed + f.scanned + len(f.objects) + workPerEntry*f.entries
 	if code == "" {
 		o := Opened{Content: invoice, inPDF: true}
-		o.Attachments, o.Pages = f.supplementsOf(found.catalog, found.streams, invoice)
+		o.Attachments, o.Pages = f.supplementsOf(found.catalog, found.streams, isPageTheInvoice(invoice))
 		b.pdfWork += maxSupplementsLexed - f.lexed + (maxUnpacked-f.budget.unpacked)/unpackedPerWork
 		return o
 	}

@@ -1,9 +1,7 @@
 package container
 
 import (
-	"bytes"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/ledongthuc/pdf"
@@ -25,8 +23,8 @@ const (
 // Then all that it does takes reads, and those are counted.
 type pdfFile struct {
 	data    []byte
-	opened  []byte // what the library was given last
-	marked  *bool  // see mayHaveAttachment
+	opened  pdfText // what the library was given last
+	marked  *bool   // see mayHaveAttachment
 	budget  *budget
 	lexed   int // bytes that the library may still read
 	objects []location
@@ -40,13 +38,13 @@ func (f *pdfFile) catalog() (pdf.Value, msgkey.Code) {
 	if code != "" {
 		return pdf.Value{}, code
 	}
-	body := append(append(make([]byte, 0, len(f.data)+len(f.data)/4+lexerSlack), pdfHeader...), f.data...)
-	if body, code = f.unpackObjects(body); code != "" {
+	body := pdfText{file: f.data}
+	if code = f.unpackObjects(&body); code != "" {
 		return pdf.Value{}, code
 	}
 	last := max(len(f.objects), 1)
 	f.objects = append(f.objects, make([]location, last+1-len(f.objects))...)
-	body, f.objects[last] = appendObject(body, last, trailer)
+	f.objects[last] = body.addObject(last, trailer)
 	root := f.open(body, f.objects, []int{last}).Index(0).Key("Root")
 	if root.Kind() != pdf.Dict {
 		return pdf.Value{}, msgkey.PDFBroken
@@ -54,34 +52,30 @@ func (f *pdfFile) catalog() (pdf.Value, msgkey.Code) {
 	return root, ""
 }
 
-func appendObject(body []byte, number int, text []byte) ([]byte, location) {
-	at := location{kind: plain, at: len(body) + 1}
-	return append(append(fmt.Appendf(body, "\n%d 0 obj\n", number), text...), "\nendobj\n"...), at
-}
-
 // parse reads one object that refers to no other. It is null if that fails.
 func (f *pdfFile) parse(text []byte) pdf.Value {
-	body, at := appendObject([]byte(pdfHeader), 1, text)
+	var body pdfText
+	at := body.addObject(1, text)
 	return f.open(body, []location{1: at}, []int{1}).Index(0)
 }
 
-// open appends a table of the plain objects to body, and returns an array of the wanted ones.
-func (f *pdfFile) open(body []byte, objects []location, wanted []int) pdf.Value {
-	start := len(body) + 1
-	body = append(body, "\nxref\n"...)
+// open appends a table of the plain objects to a copy of body, and returns an array of the wanted ones.
+func (f *pdfFile) open(body pdfText, objects []location, wanted []int) pdf.Value {
+	start := body.size() + 1
+	body.printf("\nxref\n")
 	for number, o := range objects {
 		if o.kind == plain {
-			body = fmt.Appendf(body, "%d 1 %d %d n\n", number, o.at, o.generation)
+			body.printf("%d 1 %d %d n\n", number, o.at, o.generation)
 		}
 	}
-	body = fmt.Appendf(body, "trailer\n<</Size %d/Wanted[", len(objects))
+	body.printf("trailer\n<</Size %d/Wanted[", len(objects))
 	for _, number := range wanted {
-		body = fmt.Appendf(body, "%d %d R ", number, objects[number].generation)
+		body.printf("%d %d R ", number, objects[number].generation)
 	}
-	body = fmt.Appendf(body, "]>>%100s\nstartxref\n%d\n%%%%EOF", "", start) // the library reads the last 100 bytes
+	body.printf("]>>%100s\nstartxref\n%d\n%%%%EOF", "", start) // the library reads the last 100 bytes
 	f.opened = body
-	defer f.allow(len(body) - start)()
-	r, err := pdf.NewReader(counted{bytes.NewReader(body), &f.lexed}, int64(len(body)))
+	defer f.allow(body.size() - start)()
+	r, err := pdf.NewReader(counted{&body, &f.lexed}, int64(body.size()))
 	if err != nil {
 		return pdf.Value{}
 	}
@@ -117,7 +111,7 @@ func (c counted) ReadAt(p []byte, at int64) (int, error) {
 }
 
 // unpackObjects appends the objects of all object streams to body as plain ones.
-func (f *pdfFile) unpackObjects(body []byte) ([]byte, msgkey.Code) {
+func (f *pdfFile) unpackObjects(body *pdfText) msgkey.Code {
 	var numbers []int
 	listed := map[int]bool{}
 	for _, o := range f.objects {
@@ -126,28 +120,27 @@ func (f *pdfFile) unpackObjects(body []byte) ([]byte, msgkey.Code) {
 		}
 	}
 	if len(numbers) == 0 {
-		return body, ""
+		return ""
 	}
-	// The library has read the table when the objects overwrite it.
-	streams := f.open(body, f.objects, numbers)
+	streams := f.open(*body, f.objects, numbers)
 	for i, number := range numbers {
 		stream := streams.Index(i)
 		content, code := f.content(stream)
 		if code == "" {
-			body, code = f.appendPacked(body, number, content, stream.Key("First").Int64())
+			code = f.appendPacked(body, number, content, stream.Key("First").Int64())
 		}
 		if code != "" {
-			return nil, code
+			return code
 		}
 	}
-	return body, ""
+	return ""
 }
 
 // appendPacked appends the current objects of one object stream. It starts with the number
 // and offset of each, and offsets count from first.
-func (f *pdfFile) appendPacked(body []byte, stream int, content []byte, first int64) ([]byte, msgkey.Code) {
+func (f *pdfFile) appendPacked(body *pdfText, stream int, content []byte, first int64) msgkey.Code {
 	if first < 0 || first > int64(len(content)) {
-		return nil, msgkey.PDFBroken
+		return msgkey.PDFBroken
 	}
 	index, objects := words{rest: content[:first]}, content[first:]
 	number, from := index.number(), index.number()
@@ -157,12 +150,12 @@ func (f *pdfFile) appendPacked(body []byte, stream int, content []byte, first in
 			to = len(objects)
 		}
 		if from < 0 || to < from || to > len(objects) {
-			return nil, msgkey.PDFBroken
+			return msgkey.PDFBroken
 		}
 		if number < len(f.objects) && f.objects[number] == (location{kind: packed, at: stream}) {
-			body, f.objects[number] = appendObject(body, number, objects[from:to])
+			f.objects[number] = body.addObject(number, objects[from:to])
 		}
 		number, from = next, to
 	}
-	return body, ""
+	return ""
 }

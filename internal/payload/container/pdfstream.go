@@ -57,10 +57,10 @@ func isDeflated(filter pdf.Value) bool {
 // raw returns the stored bytes of a stream, or nil.
 func (f *pdfFile) raw(stream pdf.Value) []byte {
 	at, length := offsetOf(stream), stream.Key("Length").Int64()
-	if at < 0 || at > len(f.opened) || length < 0 || length > int64(len(f.opened)-at) {
+	if at < 0 || at > f.opened.size() || length < 0 || length > int64(f.opened.size()-at) {
 		return nil
 	}
-	return f.opened[at:][:length]
+	return f.opened.slice(at, int(length))
 }
 
 // offsetOf reads a stream's position from its description, <<…>>@123. The library has no

@@ -33,7 +33,7 @@ type supplements struct {
 // supplementsOf returns digests of the other attachments and, where they count, of the pages.
 // It has limits of its own, because it must not decide whether the file gets a key. If it
 // cannot read them, every byte of the file counts.
-func (f *pdfFile) supplementsOf(catalog pdf.Value, invoices []pdf.Value, xml []byte) (attachments, pages []byte) {
+func (f *pdfFile) supplementsOf(catalog pdf.Value, invoices []pdf.Value, pagesCount bool) (attachments, pages []byte) {
 	f.budget, f.lexed = newBudget(f.data), maxSupplementsLexed
 	defer func() {
 		if recover() != nil || f.lexed < 0 {
@@ -41,9 +41,16 @@ func (f *pdfFile) supplementsOf(catalog pdf.Value, invoices []pdf.Value, xml []b
 			attachments, pages = nil, whole[:]
 		}
 	}()
+
+	files := embeddedStreams(catalog)
+	pagesCount = pagesCount || f.opened.hasName("/FileAttachment") // a file pinned to a page
+	if !pagesCount && len(files) == 1 && f.raw(files[0]) != nil {  // only the invoice, with a length that fits
+		return nil, nil
+	}
+
 	s := supplements{pdfFile: f, streams: map[int][sha256.Size]byte{}}
-	attachments = s.attachments(catalog, invoices)
-	if isPageTheInvoice(xml) || bytes.Contains(f.opened, []byte("/FileAttachment")) { // a file pinned to a page
+	attachments = s.attachments(files, invoices)
+	if pagesCount {
 		h := sha256.New()
 		s.write(h, catalog.Key("Pages"), "Kids", 0)
 		pages = h.Sum(nil)
@@ -51,21 +58,33 @@ func (f *pdfFile) supplementsOf(catalog pdf.Value, invoices []pdf.Value, xml []b
 	return attachments, pages
 }
 
-// attachments hashes their contents, whatever their names and order.
-func (s *supplements) attachments(catalog pdf.Value, invoices []pdf.Value) []byte {
-	var sums []string
+// embeddedStreams lists the attached files, each once.
+func embeddedStreams(catalog pdf.Value) (files []pdf.Value) {
+	seen := map[int]bool{}
 	add := func(spec pdf.Value, _ string) {
 		stream := streamOf(spec)
 		if stream.Kind() != pdf.Stream {
 			return
 		}
+		if at := offsetOf(stream); !seen[at] {
+			seen[at] = true
+			files = append(files, stream)
+		}
+	}
+	eachEmbedded(catalog.Key("Names").Key("EmbeddedFiles"), 0, add)
+	eachAssociated(catalog, add)
+	return files
+}
+
+// attachments hashes their contents, whatever their names and order.
+func (s *supplements) attachments(files, invoices []pdf.Value) []byte {
+	var sums []string
+	for _, stream := range files {
 		sum := s.sumOf(stream)
 		if !slices.ContainsFunc(invoices, func(invoice pdf.Value) bool { return s.sumOf(invoice) == sum }) {
 			sums = append(sums, string(sum[:]))
 		}
 	}
-	eachEmbedded(catalog.Key("Names").Key("EmbeddedFiles"), 0, add)
-	eachAssociated(catalog, add)
 	if len(sums) == 0 {
 		return nil
 	}
