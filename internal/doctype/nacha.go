@@ -29,7 +29,7 @@ const (
 
 // nachaHeader matches the record type, priority, destination, origin, file ID, record size,
 // blocking factor and format code.
-var nachaHeader = regexp.MustCompile(`^1\d\d[\d ]{10}[ -~]{10}[\d ]{10}[\w ]094101`)
+var nachaHeader = regexp.MustCompile(`^1\d\d[\w ]{10}[ -~]{10}[\d ]{10}[\w ]094101`)
 
 // textStart returns up to n bytes of a file as text, without blank lines before it.
 func textStart(value []byte, n int) []byte {

@@ -10,6 +10,7 @@ import (
 const (
 	maxOutlineFields = 2000
 	maxOutlinePath   = 300
+	maxSamples       = 3
 )
 
 // Outline lists the fields of any XML or JSON file.
@@ -22,12 +23,13 @@ type Outline struct {
 	found           values
 
 	files     int
-	filesWith map[string]int // by path
+	filesWith map[string]int      // by path
+	samples   map[string][]string // by path: different values of the first files
 }
 
 // OutlineOf returns nil unless the value is well-formed XML or JSON.
 func OutlineOf(value []byte) *Outline {
-	r := outlineReader{Outline: &Outline{found: values{}, files: 1, filesWith: map[string]int{}}}
+	r := outlineReader{Outline: &Outline{found: values{}, files: 1, filesWith: map[string]int{}, samples: map[string][]string{}}}
 	if !msgkey.Walk(value, &r) {
 		return nil
 	}
@@ -76,6 +78,7 @@ func (r *outlineReader) Text(written []byte) {
 	} else if len(r.paths) < maxOutlineFields {
 		r.found[path] = value{first: text}
 		r.filesWith[path] = 1
+		r.samples[path] = []string{text}
 		r.paths = append(r.paths, path)
 	}
 }

@@ -78,6 +78,9 @@ func (o *Outline) Add(other *Outline) {
 		}
 
 		o.filesWith[path]++
+		if known, text := o.samples[path], other.samples[path][0]; len(known) < maxSamples && !slices.Contains(known, text) {
+			o.samples[path] = append(known, text)
+		}
 		if other.found[path].several {
 			o.found[path] = value{several: true}
 		}
@@ -130,10 +133,32 @@ func (o *Outline) Suggest(name string) string {
 
 	dates := slices.DeleteFunc(single, func(path string) bool { return path == number || !isDate.MatchString(o.found[path].first) })
 	b.WriteString("  class: money  # or versions, once, state\n")
-	write("issuer", issuer)
-	write("number", number)
-	write("date", guess(dates, datePaths))
+	b.WriteString(o.guessLine("issuer", issuer))
+	b.WriteString(o.guessLine("number", number))
+	b.WriteString(o.guessLine("date", guess(dates, datePaths)))
 	return b.String()
+}
+
+// guessLine shows values beside a path, because its name alone can hide that it is an article number or an account.
+func (o *Outline) guessLine(setting, path string) string {
+	const maxShown = 40 // characters; a UUID has 36
+	if path == "" {
+		return ""
+	}
+
+	var shown []string
+	for _, text := range o.samples[path] {
+		if characters := []rune(text); len(characters) > maxShown {
+			text = string(characters[:maxShown]) + "…"
+		}
+		shown = append(shown, strconv.Quote(text))
+	}
+
+	comment := "such as " + strings.Join(shown, ", ")
+	if files := o.filesWith[path]; len(shown) == 1 && files > 1 {
+		comment = fmt.Sprintf("always %s, in %d files", shown[0], files)
+	}
+	return fmt.Sprintf("  %s: %s  # %s\n", setting, quoted(path), comment)
 }
 
 // guess returns the shallowest of the paths that the best expression matches, or "".
