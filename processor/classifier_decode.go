@@ -145,6 +145,7 @@ type decoder struct {
 func (d *decoder) decodeItem(ctx context.Context, it *item, route *topics.Route, room []ledger.Key) error {
 	keyed, err := d.decode(ctx, it.reg, it.rec, it.reg.Origin, route)
 	it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
+	it.keyGlobs = keyed.KeyGlobs
 	if err == nil && it.reg.Reason == "" {
 		it.reg.Keys = appendKeys(room, keyed.Key, keyed.Aliases)
 	}
