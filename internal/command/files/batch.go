@@ -6,9 +6,12 @@ import (
 	"dedupledger/internal/payload/container"
 )
 
-// StaysWhole returns a warning if a record that is not split has several messages, and otherwise "".
-func (r *Record) StaysWhole() string {
-	if n := container.Batch(r.Value).Messages; n > 1 {
+// StaysWhole is BatchWarning with the built-in types.
+func (r *Record) StaysWhole() string { return r.BatchWarning(container.Reader{}) }
+
+// BatchWarning returns a warning if a record that is not split has several messages, and otherwise "".
+func (r *Record) BatchWarning(reader container.Reader) string {
+	if n := reader.Batch(r.Value).Messages; n > 1 {
 		return fmt.Sprintf("%s has %d messages but gets one verdict; `dedup init --split` gives each its own", r.Source, n)
 	}
 	return ""
