@@ -3,6 +3,7 @@ package doctype
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"iter"
 	"slices"
 	"strings"
@@ -43,6 +44,23 @@ const messageTypeField = 2
 // controlFields splits an IDoc's full key into sender, recipient, message type, DOCNUM and test flag.
 func controlFields(key string) []string {
 	return strings.Split(strings.TrimPrefix(key, msgkey.IDoc+":"), "/")
+}
+
+// unnumberedIDoc is msgkey.UnnumberedIDoc, and costs other files less.
+func unnumberedIDoc(value []byte) string {
+	if !bytes.Contains(textStart(value, markerReach), []byte("_DC40")) {
+		return ""
+	}
+	return msgkey.UnnumberedIDoc(value)
+}
+
+// UnnumberedIDocSum hashes an IDoc without DOCNUM, and leaves out the times of its control record.
+// It is zero for any other value.
+func UnnumberedIDocSum(value []byte) (sum [sha256.Size]byte) {
+	if unnumberedIDoc(value) != "" {
+		_, sum, _ = idocInvoice.Hash.Identified(&msgkey.Message{Value: value}, &msgkey.Identity{}, "")
+	}
+	return sum
 }
 
 // ReadIDoc returns the invoice in a flat or XML IDoc whose full key is given, or nil.

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"regexp"
 	"slices"
-
-	"dedupledger/topics/msgkey"
 )
 
 // markerReach is how far from a file's start its namespace or control record is looked for.
@@ -26,12 +24,4 @@ func IsPayment(value []byte) bool {
 
 	control := controlFields(unnumberedIDoc(value))
 	return len(control) > messageTypeField && slices.Contains(idocPayments, control[messageTypeField])
-}
-
-// unnumberedIDoc is msgkey.UnnumberedIDoc, and costs other files less.
-func unnumberedIDoc(value []byte) string {
-	if !bytes.Contains(textStart(value, markerReach), []byte("_DC40")) {
-		return ""
-	}
-	return msgkey.UnnumberedIDoc(value)
 }

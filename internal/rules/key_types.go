@@ -17,6 +17,9 @@ func (f *Flow) identifyType(document *msgkey.Message, found *msgkey.Found, code 
 
 	d := f.readType(document.Value, c.idoc)
 	if d == nil {
+		if f.with.Version >= msgkey.Version7 && len(c.opened.Files) == 1 && c.idoc == "" {
+			c.unnumbered.sum = doctype.UnnumberedIDocSum(c.opened.Files[0])
+		}
 		return
 	}
 
@@ -100,16 +103,6 @@ func (f *Flow) hasType(value []byte) bool {
 		return false
 	}
 	return d.Lacks == ""
-}
-
-// hadType reports whether replaced rules had a type for a value. Its packages must still be split,
-// because the ledger knows only their parts.
-func (f *Flow) hadType(value []byte) bool {
-	former := f.set.formerTypes.Load()
-	return former != nil && slices.ContainsFunc(*former, func(s *Set) bool {
-		then, existed := s.flowOf([]byte(f.scope))
-		return existed && then.hasType(value)
-	})
 }
 
 // classOf applies document_classes. A rule names the partner by the document's key, or by the

@@ -1,5 +1,5 @@
-// Package container takes documents out of their wrappers: gzip, signatures, Factur-X, MIME, AS4, SBDH
-// and ZIP. Inspect opens them all, and README.md has the rules.
+// Package container takes documents out of their wrappers: compression, signatures, PDF, MIME, XML
+// envelopes, ZIP and tar. Inspect opens them all, and README.md has the rules.
 //
 // All limits count bytes or objects, never time: a redelivered record must get the same
 // verdict on any machine. No signature is verified and nothing is decrypted.
@@ -10,6 +10,7 @@ import (
 	"io"
 	"slices"
 
+	"dedupledger/internal/payload/xmlspan"
 	"dedupledger/topics/msgkey"
 )
 
@@ -30,9 +31,10 @@ type Opened struct {
 	// nil if there is nothing that counts.
 	Attachments, Pages []byte
 
-	wrappers  []string // around Content, as in Place
-	inPDF     bool     // Content was embedded in a PDF
-	otherData bool     // a PDF without an invoice embeds a file that may be a document
+	wrappers   []string // around Content, as in Place
+	inPDF      bool     // Content was embedded in a PDF
+	onlyPacked bool     // the container is only compression, so a split leaves it out
+	otherData  bool     // a PDF without an invoice embeds a file that may be a document
 }
 
 // Open unpacks a value. The result is zero for one that is no container.
@@ -68,7 +70,10 @@ func openWithin(value []byte, b *budget) Opened {
 
 // Is reports whether Inspect may try to unpack a value.
 func Is(value []byte) bool {
-	return openerOf(value) != nil || IsZIP(value) || bytes.Contains(value, []byte("BinaryContent")) ||
+	if root, isXML := xmlspan.Root(value); isXML && mentionsAppHdr(value, root) {
+		return true
+	}
+	return openerOf(value) != nil || Reader{}.IsArchive(value) || bytes.Contains(value, []byte("BinaryContent")) ||
 		hasPrefix(value, "From ") || msgkey.Sniff(value) == msgkey.FormatMIME
 }
 
@@ -120,6 +125,7 @@ func hasPrefix(data []byte, prefix string) bool {
 // budget is what the containers of one record may still cost.
 type budget struct {
 	version msgkey.Version // decides what is opened
+	reader  Reader         // knows which attachments of a PDF are documents
 
 	unpacked int
 	// packed bounds the input of decompression by the record's size. Deflate can be slow
@@ -136,6 +142,7 @@ func newBudget(value []byte) *budget {
 func (r Reader) budgetFor(value []byte) *budget {
 	b := newBudget(value)
 	b.version = r.Version()
+	b.reader = r
 	return b
 }
 

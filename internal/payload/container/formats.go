@@ -26,21 +26,29 @@ func ReadDocument(value []byte) (is bool, fault msgkey.Code) {
 	}
 }
 
-// isBareXML tells by its start that a value is neither an envelope nor a packet of IDocs.
+// isBareXML tells without parsing that a value is no envelope, lot or packet of IDocs.
 func (r Reader) isBareXML(value []byte) bool {
 	const look = 2 << 10
 	root, isXML := xmlspan.Root(value)
 	if !isXML || root.Is("StandardBusinessDocument") || root.Is("Envelope") {
 		return false
 	}
+	if r.Version() >= msgkey.Version7 && (split.MayBeLot(value, root) || mentionsAppHdr(value, root)) {
+		return false
+	}
 	return !bytes.Contains(value[root.Inner:min(len(value), root.Inner+look)], []byte("_DC40"))
 }
 
 // IsArchive reports whether a value starts like an archive that the reader opens.
-func (r Reader) IsArchive(value []byte) bool { return IsZIP(value) }
+func (r Reader) IsArchive(value []byte) bool {
+	return IsZIP(value) || r.Version() >= msgkey.Version7 && (isMarkedZIP(value) || isTar(value))
+}
 
 // readBatch finds the documents in a file that has no wrapper.
 func (r Reader) readBatch(file []byte, lenient bool) *split.Batch {
+	if r.Version() >= msgkey.Version7 {
+		return split.ReadWithLots(file, lenient)
+	}
 	return split.ReadAny(file, lenient)
 }
 
@@ -55,8 +63,8 @@ var closedFormats = []struct {
 	{0, "\xFD7zXZ\x00", msgkey.PayloadArchive},
 	{0, "LZIP\x01", msgkey.PayloadArchive},
 	{0, "!<arch>\n", msgkey.PayloadArchive},
-	{257, "ustar\x00", msgkey.PayloadArchive},            // POSIX tar
-	{257, "ustar  \x00", msgkey.PayloadArchive},          // GNU tar
+	{257, "ustar\x00", msgkey.PayloadArchive},            // POSIX tar, before key version 7
+	{257, "ustar  \x00", msgkey.PayloadArchive},          // GNU tar, likewise
 	{4, "1AY&SY", msgkey.PayloadArchive},                 // bzip2
 	{0, "\x28\xB5\x2F\xFD", msgkey.PayloadArchive},       // Zstandard
 	{0, "\x04\x22\x4D\x18", msgkey.PayloadArchive},       // LZ4

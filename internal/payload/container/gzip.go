@@ -30,7 +30,7 @@ func openGzip(value []byte, b *budget) Opened {
 			return refused(code)
 		}
 	}
-	return Opened{Content: content.Bytes()}
+	return Opened{Content: content.Bytes(), onlyPacked: true}
 }
 
 // declaredSize is the size in the trailer, as far as it can be true.

@@ -37,10 +37,13 @@ func cmsType(value []byte) []byte {
 	return nil
 }
 
-func openP7M(value []byte, _ *budget) (o Opened) {
-	if t := string(cmsType(value)); t == cmsCompressed {
+func openP7M(value []byte, b *budget) (o Opened) {
+	switch t := string(cmsType(value)); {
+	case t == cmsCompressed && b.version >= msgkey.Version7:
+		return openCompressed(value, b)
+	case t == cmsCompressed:
 		return Opened{Code: msgkey.P7MCompressed}
-	} else if t != cmsSigned {
+	case t != cmsSigned:
 		return Opened{Code: msgkey.P7MEncrypted} // the usual form of AS2, whose key is in its headers
 	}
 	der, certified, code := definite(value)

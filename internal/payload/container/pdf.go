@@ -51,7 +51,7 @@ func openPDF(value []byte, b *budget) Opened {
 	b.pdfWork += maxLexed - f.lexed + f.scanned + len(f.objects) + workPerEntry*f.entries
 	if code == "" {
 		o := Opened{Content: invoice, inPDF: true}
-		o.Attachments, o.Pages = f.supplementsOf(found.catalog, found.streams, isPageTheInvoice(invoice))
+		o.Attachments, o.Pages = f.supplementsOf(found.catalog, found.streams, found.pagesCount || isPageTheInvoice(invoice))
 		b.pdfWork += maxSupplementsLexed - f.lexed + (maxUnpacked-f.budget.unpacked)/unpackedPerWork
 		return o
 	}
@@ -96,6 +96,9 @@ func (f *pdfFile) invoice(found *invoices) (xml []byte, code msgkey.Code) {
 	eachEmbedded(found.catalog.Key("Names").Key("EmbeddedFiles"), 0, found.add)
 	if len(found.streams) == 0 {
 		eachAssociated(found.catalog, found.add)
+	}
+	if len(found.streams) == 0 && f.budget.version >= msgkey.Version7 {
+		return f.documentByContent(found)
 	}
 	return f.only(found.streams)
 }
@@ -150,7 +153,8 @@ type invoices struct {
 	rank    int
 	streams []pdf.Value
 
-	otherData bool // as in Opened
+	otherData  bool // as in Opened
+	pagesCount bool // see documentByContent
 }
 
 // dataFile matches the names of attachments that may be or hold a document.

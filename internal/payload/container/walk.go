@@ -17,10 +17,12 @@ const (
 
 // The values of Contents.Wrappers.
 const (
-	ZIP  = "ZIP"
-	MIME = "MIME"
-	SBDH = "SBDH"
-	SOAP = "SOAP"
+	ZIP    = "ZIP"
+	TAR    = "TAR"
+	MIME   = "MIME"
+	SBDH   = "SBDH"
+	SOAP   = "SOAP"
+	AppHdr = "AppHdr"
 )
 
 // notThisWrapper is the code of a function that was given another format than its own.
@@ -123,6 +125,11 @@ func (w *walker) open(it Item, header split.Lookup, depth int) msgkey.Code {
 		return msgkey.ContainerTooComplex
 	case IsZIP(it.Content):
 		return w.openZIP(it.Content, depth)
+	case w.budget.version < msgkey.Version7:
+	case isMarkedZIP(it.Content):
+		return w.openZIP(fromOffsetZero(it.Content), depth)
+	case isTar(it.Content):
+		return w.openTar(it.Content, depth)
 	}
 
 	if open := openerOf(it.Content); open != nil {
@@ -131,10 +138,13 @@ func (w *walker) open(it Item, header split.Lookup, depth int) msgkey.Code {
 	if code := w.openEnvelope(it, depth); code != notThisWrapper {
 		return code
 	}
+	if code := w.openAppHdr(it, depth); code != notThisWrapper {
+		return code
+	}
 	return w.openMIME(it, header, depth)
 }
 
-// openSingle opens gzip, a signature or a PDF.
+// openSingle opens gzip, AS2's compression, a signature or a PDF.
 func (w *walker) openSingle(it Item, open opener, depth int) msgkey.Code {
 	it.Kind = Attachment
 	switch o := open(it.Content, &w.budget); {
@@ -143,7 +153,7 @@ func (w *walker) openSingle(it Item, open opener, depth int) msgkey.Code {
 		it.Code = o.fault()
 		w.Items = append(w.Items, it)
 	default:
-		if !hasPrefix(it.Content, gzipStart) {
+		if !o.onlyPacked {
 			it.sent = firstGiven(it.sent, it.Content)
 		}
 		w.descend(singleName(it.Content))

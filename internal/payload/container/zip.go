@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
-	"strings"
 
 	"dedupledger/topics/msgkey"
 )
@@ -23,6 +22,25 @@ const zipEncrypted = 1 // a bit of a member's flags
 
 // IsZIP reports whether a value starts like a ZIP.
 func IsZIP(value []byte) bool { return hasPrefix(value, zipMember) || hasPrefix(value, zipEnd) }
+
+// A program that was ready to write several volumes starts with one of these, also if it needed only one.
+const (
+	zipOneVolume = "PK00"
+	zipVolumes   = "PK\x07\x08"
+)
+
+// isMarkedZIP is false for the first of several volumes, which has no directory.
+func isMarkedZIP(value []byte) bool {
+	return hasPrefix(value, zipOneVolume+zipMember) || hasPrefix(value, zipVolumes+zipMember) && isOneZIP(fromOffsetZero(value))
+}
+
+// fromOffsetZero drops the marker of a ZIP whose offsets do not count it.
+func fromOffsetZero(marked []byte) []byte {
+	if isOneZIP(marked) {
+		return marked
+	}
+	return marked[len(zipOneVolume):]
+}
 
 // openZIP unpacks all members before it reads any, so a ZIP past a limit costs little.
 func (w *walker) openZIP(value []byte, depth int) msgkey.Code {
@@ -44,18 +62,21 @@ func (w *walker) openZIP(value []byte, depth int) msgkey.Code {
 		return msgkey.ZipBroken
 	}
 
-	var members [][]byte
-	for _, file := range slices.DeleteFunc(archive.File, isNoAttachment) {
+	var members []Item
+	for _, file := range archive.File {
+		isEmpty := file.UncompressedSize64 == 0 && file.CRC32 == 0 // as a folder is
+		if isEmpty || w.isSystemFile(file.Name) {
+			continue
+		}
+
 		content, code := w.budget.unzip(file)
 		if code != "" {
 			return code
 		}
-		members = append(members, content)
+		members = append(members, Item{Name: file.Name, Content: content, Packed: true})
 	}
 
-	for _, content := range members {
-		w.visit(Item{Content: content, Packed: true}, nil, depth)
-	}
+	w.visitMembers(members, depth)
 	return ""
 }
 
@@ -82,13 +103,6 @@ func isOneZIP(value []byte) bool {
 	size := binary.LittleEndian.Uint32(value[at+12:])
 	start := binary.LittleEndian.Uint32(value[at+16:])
 	return int64(start)+int64(size) == int64(at)
-}
-
-// isNoAttachment is true of folders, empty files, and what macOS adds.
-func isNoAttachment(f *zip.File) bool {
-	name := "/" + strings.ReplaceAll(f.Name, `\`, "/")
-	isEmpty := f.UncompressedSize64 == 0 && f.CRC32 == 0
-	return isEmpty || strings.Contains(name, "/__MACOSX/") || strings.HasSuffix(name, "/.DS_Store")
 }
 
 func (b *budget) unzip(f *zip.File) ([]byte, msgkey.Code) {

@@ -38,19 +38,19 @@ func startsIDoc(text []byte) bool {
 	return bytes.HasPrefix(text, []byte(idocControl+"  ")) || bytes.HasPrefix(text, []byte(idocControl+"_U"))
 }
 
-func (b *Batch) addIDoc(around *envelope, start, end int) {
+func (b *Batch) addDocument(around *envelope, start, end int) {
 	b.parts = append(b.parts, part{interchange: around, group: &envelope{}, start: start, end: end})
 	b.documents = b.parts
 	b.Messages++
 }
 
-// refusePacket replaces all parts by one that has the whole file.
-func (b *Batch) refusePacket(code string, at int, fault string) {
+// refuseWhole replaces all parts by one that has the whole file.
+func (b *Batch) refuseWhole(code string, fault error) {
 	if b.tooMany() {
 		return
 	}
 	b.parts = []part{{interchange: &envelope{}, group: &envelope{}, end: len(b.text), refusal: code}}
-	b.Fault = faultAt("IDoc", at, fault)
+	b.Fault = fault
 }
 
 // scanFlatIDocs cuts before each control record. Records are lines, or have fixed lengths.
@@ -59,7 +59,7 @@ func (b *Batch) scanFlatIDocs(first int) {
 	around := &envelope{header: b.text[:first]} // a byte order mark
 	for start := first; start < len(b.text) && !b.tooMany(); {
 		end := start + flatIDocLength(b.text[start:])
-		b.addIDoc(around, start, end)
+		b.addDocument(around, start, end)
 		start = end
 	}
 
@@ -72,10 +72,10 @@ func (b *Batch) scanFlatIDocs(first int) {
 	for _, p := range b.parts {
 		switch idoc := b.text[p.start:p.end]; {
 		case hasLines && !hasWholeLines(idoc, p.end == len(b.text)), !hasLines && !hasWholeRecords(idoc):
-			b.refusePacket(string(msgkey.IDocTruncated), p.start, "is cut off or has no data records")
+			b.refuseWhole(string(msgkey.IDocTruncated), faultAt("IDoc", p.start, "is cut off or has no data records"))
 			return
 		case hasForeignRecord(idoc, numbers):
-			b.refusePacket(CodeMalformed, p.start, "has a data record of another IDoc")
+			b.refuseWhole(CodeMalformed, faultAt("IDoc", p.start, "has a data record of another IDoc"))
 			return
 		}
 	}
@@ -135,13 +135,13 @@ func (b *Batch) scanXMLIDocs(root xmlspan.Element) {
 	last := idocs[len(idocs)-1]
 	around := &envelope{header: b.text[:idocs[0].Start], trailer: b.text[last.End:]}
 	for _, idoc := range idocs {
-		b.addIDoc(around, idoc.Start, idoc.End)
+		b.addDocument(around, idoc.Start, idoc.End)
 	}
 
 	switch {
 	case !complete || !xmlspan.EndsAt(b.text, end):
-		b.refusePacket(string(msgkey.XMLNotWellFormed), last.Start, "is followed by cut-off or malformed XML")
+		b.refuseWhole(string(msgkey.XMLNotWellFormed), faultAt("IDoc", last.Start, "is followed by cut-off or malformed XML"))
 	case len(idocs) < len(children):
-		b.refusePacket(CodeMalformed, idocs[0].Start, "stands beside an element that is no IDoc")
+		b.refuseWhole(CodeMalformed, faultAt("IDoc", idocs[0].Start, "stands beside an element that is no IDoc"))
 	}
 }
