@@ -172,11 +172,12 @@ services:
 
   # A watched folder: docs/ingest.md. FOLDER names another one that has a subfolder "in",
   # FOLDER_USER the ID of its owner, and FOLDER_PORT the port of the metrics.
+  # FOLDER_SENDER='{1}' names each file's partner after its subfolder.
   folder:
     <<: *dedup
     profiles: [folder]
     user: "${FOLDER_USER:-1000}"
-    command: [send, /folder/in, --watch, --done, /folder/done, --topic, raw-ingest.as2, --scope, "${FOLDER_SCOPE:-acme:sftp}", --listen, ":8080"]
+    command: [send, /folder/in, --watch, --done, /folder/done, --topic, raw-ingest.as2, --scope, "${FOLDER_SCOPE:-acme:sftp}", "--sender=${FOLDER_SENDER:-}", --listen, ":8080"]
     environment: *kafka
     ports: ["127.0.0.1:${FOLDER_PORT:-28082}:8080"]
     volumes: ["${FOLDER:-./deploy/compose/folder}:/folder"] # one mount, because files are renamed

@@ -32,15 +32,16 @@ func newWatched(t *testing.T) *watched {
 	return &watched{bundle: newBundle(t, setup{Hub: true, Partitions: 1}), in: t.TempDir(), done: t.TempDir(), scope: "{1}:sftp"}
 }
 
-func (w *watched) watch(t *testing.T, broker string) {
+func (w *watched) watch(t *testing.T, broker string, flags ...string) {
 	t.Helper()
 	address, err := rig.FreeAddress()
 	require.NoError(t, err)
 	binary, err := shared.binary()
 	require.NoError(t, err)
 	log := t.TempDir() + "/log"
+	args := []string{"send", w.in, "--watch", "--done", w.done, "--topic", w.raw[0], "--scope", w.scope, "--settle=50ms", "--listen", address}
 	p, err := rig.Program{Path: binary}.With("DEDUP_KAFKA_BROKERS="+broker, "DEDUP_PRESET=hub", "DEDUP_TOPICS_INTAKE=intake.{raw}").
-		Start(log, "send", w.in, "--watch", "--done", w.done, "--topic", w.raw[0], "--scope", w.scope, "--settle=50ms", "--listen", address)
+		Start(log, append(args, flags...)...)
 	require.NoError(t, err)
 	f := &filter{child: p.Child, url: "http://" + address, log: log, http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 	t.Cleanup(func() { f.cleanUp(t) })
@@ -207,9 +208,9 @@ func TestWatcherSetsFilesAside(t *testing.T) {
 	var got []string
 	for _, rec := range w.committedIn(t, "intake."+w.raw[0]) {
 		name, _ := topics.Last(rec.Headers, topics.HeaderFileName)
-		got = append(got, fmt.Sprintf("%s %s %s", rec.Key, name, rec.Value))
+		got = append(got, fmt.Sprintf("%s %s %s%s", rec.Key, name, rec.Value, topics.UnsentCode(rec)))
 	}
-	require.ElementsMatch(t, []string{"acme:sftp acme/" + strings.ToValidUTF8(odd, "\uFFFD") + " 3", "beta:sftp beta/empty "}, got)
+	require.ElementsMatch(t, []string{"acme:sftp acme/" + strings.ToValidUTF8(odd, "\uFFFD") + " 3", "beta:sftp beta/empty ", "acme:sftp acme/large file.too_large"}, got)
 }
 
 //suite:full

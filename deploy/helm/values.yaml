@@ -69,8 +69,8 @@ api:
   service: {type: ClusterIP, annotations: {}} # only with secrets.tokens
 
 # A watcher for each entry, with the resources of an API server (deploy/README.md). An entry is
-# {name: acme, claim: acme-files, scope: "acme:sftp", topic: raw-ingest.as2}, and may have args
-# and a securityContext.
+# {name: acme, claim: acme-files, scope: "acme:sftp", topic: raw-ingest.as2}, and may have a
+# sender such as "{1}", args and a securityContext.
 folders: []
 
 # Needs secrets.tokens.

@@ -12,7 +12,7 @@ import (
 func TestAWatcherChangesNoOtherObject(t *testing.T) {
 	t.Parallel()
 	const folders = `--set-json=folders=[{"name":"acme","claim":"acme-files","scope":"acme:{1}","topic":"raw-ingest.as2",` +
-		`"args":["--exclude","*.md[5]"],"securityContext":{"runAsNonRoot":true,"runAsUser":1000}}]`
+		`"sender":"{2}","args":["--exclude","*.md[5]"],"securityContext":{"runAsNonRoot":true,"runAsUser":1000}}]`
 	text := output(t, template(t, everything, folders))
 	for object := range strings.SplitSeq(output(t, template(t, everything)), "\n---\n") {
 		require.Contains(t, text, strings.TrimSpace(object))
@@ -21,7 +21,7 @@ func TestAWatcherChangesNoOtherObject(t *testing.T) {
 
 	p := decodeText(t, text).pod("dedup-folder-acme")
 	args := p.main().Args
-	require.Subset(t, args, []string{"acme:{1}", "*.md[5]"})
+	require.Subset(t, args, []string{"acme:{1}", "--sender", "{2}", "*.md[5]"})
 	out, err := help(t, args)
 	require.NoError(t, err, out)
 	require.Equal(t, 1000, p.Spec.SecurityContext.RunAsUser)

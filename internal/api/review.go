@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"strings"
@@ -115,7 +114,7 @@ func summaryOf(x *ledger.Sighting) string {
 	case x.Reason == ledger.ReasonRejected && x.Repeats == nil:
 		return "A changed copy, and the receiver has rejected every other version"
 	}
-	return review.Advise(cmp.Or(x.Reason, review.Changed)).Summary
+	return review.Summary(x)
 }
 
 func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*output[client.ReviewCounts], error) {

@@ -23,6 +23,7 @@ import (
 type sendCommand struct {
 	*program
 	topic, scope, wait string
+	sender             string
 	headers            []string
 	order              files.Order
 	watch              bool
@@ -42,13 +43,14 @@ func newSend(p *program) *cobra.Command {
 			"INVALID file. To see the verdicts without delivering anything, use `dedup try`.",
 		Example: "  dedup send invoice.edi --scope acme:as2\n" +
 			"  dedup send ./inbox --scope acme:sftp --topic raw-ingest.sftp -o csv\n" +
-			"  dedup send ./in --watch --done ./done --scope '{1}:sftp'    # docs/ingest.md",
+			"  dedup send ./in --watch --done ./done --scope acme:sftp --sender '{1}'    # docs/ingest.md",
 		Annotations: map[string]string{heading: underRun, opens: opensAll, formats: "table json jsonl csv"},
 		Args:        arguments(cobra.MinimumNArgs(1)),
 		RunE:        s.run,
 	}
 	f := c.Flags()
 	f.StringVar(&s.scope, "scope", "", "`TENANT:FLOW` of the files, unless the topic has a fixed scope; with --watch, {1} to {9} stand for a file's subfolders")
+	f.StringVar(&s.sender, "sender", "", "the partner's `NAME`, for files that name none; {1} to {9} stand for a file's subfolders")
 	f.StringVar(&s.topic, "topic", "", "the raw `TOPIC`, if there are several")
 	f.StringArrayVar(&s.headers, "header", nil, "a header for every record, as `NAME=VALUE`; repeatable")
 	f.StringVar(&s.wait, "wait", "", "longest `DURATION` without a verdict; 0 reads none (default: 30s if a filter runs)")
@@ -65,6 +67,10 @@ func newSend(p *program) *cobra.Command {
 
 func (s *sendCommand) options(c *cobra.Command) (*send.Options, error) {
 	o := &send.Options{Topic: s.topic, Scope: s.scope, Wait: 30 * time.Second, MustWait: s.wait != ""}
+	o.Sender, o.Folders = s.sender, c.Flags().Args()
+	if err := send.CheckSender(s.sender); err != nil {
+		return nil, err
+	}
 	if _, err := lookUp(s.headers); err != nil {
 		return nil, err
 	}

@@ -1,5 +1,5 @@
 {{- range $folder := .Values.folders }}
-{{- with omit $folder "name" "claim" "scope" "topic" "args" "securityContext" }}
+{{- with omit $folder "name" "claim" "scope" "topic" "sender" "args" "securityContext" }}
   {{- fail (print "folders: unknown setting " (keys . | sortAlpha | join ", ")) }}
 {{- end }}
 {{- range list "name" "claim" "scope" "topic" }}
@@ -8,6 +8,9 @@
 {{- $component := print "folder-" .name }}
 {{- $pod := dict "root" $ "component" $component "role" "app" "resources" $.Values.api.resources "folder" $folder }}
 {{- $args := list "send" "/folder/in" "--watch" "--done" "/folder/done" "--scope" .scope "--topic" .topic "--listen" ":9090" }}
+{{- with .sender }}
+  {{- $args = concat $args (list "--sender" .) }}
+{{- end }}
 {{- $args = concat $args (.args | default list) | toStrings | toJson | trimAll "[]" }}
 ---
 apiVersion: apps/v1

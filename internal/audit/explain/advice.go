@@ -9,6 +9,7 @@ import (
 // Advice says what to do about a payload that no extractor can open, or returns "".
 func Advice(code string) string {
 	const orElse = " before producing it, send a dedup-key header, or add the content extractor to the flow."
+	const unsplit = " Unless the hub has formats: all, a package with such a key is not split."
 	const orKey = " before producing it, or send a dedup-key header."
 	const damaged = " is truncated or damaged. Ask the sender for a new copy."
 	const otherKey = " Or take the key from the record key or a header: extractors record_key or headers."
@@ -24,11 +25,15 @@ func Advice(code string) string {
 		msgkey.P7MBroken:           "The signed file" + damaged,
 		msgkey.PDFEncrypted:        "The PDF is encrypted. Decrypt it" + orKey,
 		msgkey.P7MEncrypted:        "The payload is encrypted (CMS). Decrypt it" + orKey,
-		msgkey.PDFNoInvoice:        "The PDF has no Factur-X or ZUGFeRD attachment. Send a transport ID or a dedup-key header, or add the content extractor to the flow.",
+		msgkey.PDFNoInvoice:        "The PDF has no Factur-X or ZUGFeRD attachment. Send a transport ID or a dedup-key header, or add the content extractor to the flow." + unsplit,
 		msgkey.PDFMultipleInvoices: "The PDF has several different invoices attached. Split it" + orKey,
 		msgkey.P7MDetached:         "The payload is a signature without the signed file. Produce the file itself.",
-		msgkey.PayloadZip:          "The payload is a zip archive. Unpack it into one record per file" + orElse,
+		msgkey.PayloadZip:          "The payload is a zip archive. Unpack it into one record per file" + orElse + unsplit,
+		msgkey.PayloadArchive:      "The hub does not open this kind of archive. Have it sent unpacked or as ZIP, or deliver it unchecked with dedup release --as-is.",
 		msgkey.PayloadAvro:         "The payload is Avro, or other binary data in a Schema Registry frame. Set schema_registry.url and give the flow the json extractor, or convert it to JSON" + orElse,
+
+		topics.CodeFileTooLarge:   "The file is in the watcher's folder failed. Raise topics.max_record_bytes and the topics' max.message.bytes, restart the watcher, and move the file back.",
+		topics.CodeFileUnreadable: "The file is in the watcher's folder failed, with a note on the cause. Let the watcher read it, and move it back.",
 
 		split.CodeTooManyParts: "The file has more than 100,000 messages. Ask the sender for smaller files.",
 		split.CodeTooLarge:     "The file exceeds topics.max_record_bytes, or its parts with their headers exceed 128 MiB. Ask the sender for smaller files.",

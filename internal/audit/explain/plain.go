@@ -114,7 +114,7 @@ func (p *Report) Summary() string {
 	case ledger.IsCorrection(x.Verdict, x.Reason):
 		return "This is a new version of a document that was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + Fate(x)
 	case x.Verdict == ledger.Invalid:
-		return Rejection(x.Reason) + " " + Fate(x)
+		return "It could not be checked. " + review.Summary(x) + ". " + Fate(x)
 	}
 	difference := "This copy has the same content."
 	if x.Verdict == ledger.Drift {

@@ -40,6 +40,9 @@ type Options struct {
 	Topic   string // raw or intake; "" for the only raw topic
 	Scope   string // "" for a topic with a fixed scope; see ScopeOf
 	Headers []kgo.RecordHeader
+	// Sender is a name, in which {1} to {9} stand for a file's subfolders below one of Folders.
+	Sender  string
+	Folders []string
 	// Wait is the longest time without a verdict; 0 reads none. Unless MustWait is set, Run
 	// also reads none if no filter runs or the login may not read the outputs.
 	Wait     time.Duration
@@ -62,7 +65,8 @@ type sender struct {
 	sent    []Result // without verdicts, in order
 	claimed string   // a Watcher's folder of claimed files, with a slash
 
-	transfers files.Transfers // of the claimed files
+	transfers files.Transfers  // of the claimed files
+	failed    map[string]error // why claimed files were not sent, by path
 }
 
 // Run sends the files in order. The report is nil if it failed before the first one.
@@ -86,6 +90,7 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 		err = s.await(ctx, outputs, verdicts)
 	}
 	s.report.add(s.sent, verdicts)
+	s.warnOfNoSender()
 	for scope, numbered := range s.traffic {
 		s.report.Warnings = append(s.report.Warnings, o.KeptApart(ctx, o.Config, s.set, scope, numbered)...)
 	}
@@ -179,9 +184,25 @@ func (s *sender) warnOfBatch(rec *files.Record) {
 	}
 }
 
+func (s *sender) warnOfNoSender() {
+	n := 0
+	for _, path := range s.Listing.Paths {
+		if s.Sender != "" && s.senderOf(path) == "" {
+			n++
+		}
+	}
+	if n > 0 {
+		s.report.Warnings = append(s.report.Warnings, files.Counted(n, "file")+" had no subfolder for --sender, and so no sender")
+	}
+}
+
 func (s *sender) skip(source files.Source, err error) {
 	if source.Line > 0 {
 		err = fmt.Errorf("line %d: %w", source.Line, err)
+	}
+	if s.claimed != "" {
+		s.failed[source.File] = err
+		return
 	}
 	s.report.Skipped = append(s.report.Skipped, files.Unreadable(source.File, err))
 }
@@ -211,7 +232,7 @@ func (s *sender) produce(ctx context.Context, chunk []files.Record) error {
 		case tooLarge && len(chunk) > 1: // the broker refuses a batch as a whole
 			stopped = s.produce(ctx, chunk[i:i+1])
 		case tooLarge:
-			s.skip(chunk[i].Source, fmt.Errorf("larger than max.message.bytes of %s", s.topic))
+			s.skip(chunk[i].Source, fmt.Errorf("%w of %s", errTooLargeForTopic, s.topic))
 		case errors.Is(err, kerr.TopicAuthorizationFailed):
 			stopped = s.mayNotWrite()
 		default:
@@ -221,11 +242,14 @@ func (s *sender) produce(ctx context.Context, chunk []files.Record) error {
 	return stopped
 }
 
-// headersOf puts the file's name first, so that --header can replace it.
+// headersOf puts the file's name and sender first, so that --header can replace them.
 func (s *sender) headersOf(source files.Source) []kgo.RecordHeader {
 	path := source.File
 	name, _ := filepath.Rel(cmp.Or(s.claimed, filepath.Dir(path)), path) // a watched file's subfolders tell the partner
 	headers := []kgo.RecordHeader{{Key: topics.HeaderFileName, Value: []byte(strings.ToValidUTF8(name, "\uFFFD"))}}
+	if from := s.senderOf(path); from != "" {
+		headers = append(headers, kgo.RecordHeader{Key: topics.HeaderSender, Value: []byte(strings.ToValidUTF8(from, "\uFFFD"))})
+	}
 	headers = append(headers, s.headers...)
 
 	if id := s.transfers[name]; id != "" {

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -37,23 +35,12 @@ type Watcher struct {
 	recheck time.Time              // of the sent files
 }
 
-// ScopeOf puts a file's folders in place of {1}, {2} and so on. An empty template gives no scope.
-func ScopeOf(template, name string) (topics.Scope, error) {
-	for i, folder := range strings.Split(name, "/")[:strings.Count(name, "/")] {
-		template = strings.ReplaceAll(template, fmt.Sprintf("{%d}", i+1), strings.ReplaceAll(folder, "{", "?"))
-	}
-	scope, err := topics.ParseScope(template)
-	if err != nil && template != "" {
-		return scope, fmt.Errorf("--scope gives %q: %w", template, topics.ErrScope)
-	}
-	return scope, nil
-}
-
 // Run sends files until ctx ends. It retries after every error but a ChoiceError.
 func (w *Watcher) Run(ctx context.Context, metrics prometheus.Registerer) error {
 	w.registerMetrics(metrics)
 	w.claimed, w.acked, w.Progress = w.Sending()+"/", map[files.Version]bool{}, func(string, int64, int64) {}
 	w.traffic = rules.Traffic{}
+	w.Folders = []string{w.Sending()}
 	defer w.disconnect()
 	w.Log.Info("watching", "folder", w.In, "done", w.Done)
 	for ctx.Err() == nil {
@@ -150,17 +137,17 @@ func (w *Watcher) sendClaimed(ctx context.Context) error {
 }
 
 func (w *Watcher) sendScope(ctx context.Context, scope topics.Scope, list []files.Version) (err error) {
-	w.Listing, w.report = &files.Listing{}, &Report{}
-	refused := w.nameScope(scope)
-	if refused == nil {
-		w.checkTenant(ctx)
-	}
-	for _, v := range list {
-		if refused != nil {
-			w.skip(files.Source{File: v.Name}, refused)
-		} else {
-			w.Listing.Paths = append(w.Listing.Paths, w.claimed+v.Name)
+	if refused := w.nameScope(scope); refused != nil {
+		for _, v := range list {
+			err = cmp.Or(err, w.SetAside(v.Name, refused.Error()))
 		}
+		return err
+	}
+	w.checkTenant(ctx)
+
+	w.Listing, w.failed = &files.Listing{}, map[string]error{}
+	for _, v := range list {
+		w.Listing.Paths = append(w.Listing.Paths, w.claimed+v.Name)
 	}
 	flow := w.scope.String()
 	asked := w.traffic[flow]
@@ -172,15 +159,11 @@ func (w *Watcher) sendScope(ctx context.Context, scope topics.Scope, list []file
 	if err != nil {
 		return err
 	}
-	skipped := map[string]string{}
-	for _, s := range w.report.Skipped {
-		skipped[strings.TrimPrefix(s.File, w.claimed)] = s.Cause
-	}
 	for _, v := range list {
-		if cause, failed := skipped[v.Name]; failed {
-			err = cmp.Or(err, w.SetAside(v.Name, cause))
-		} else {
+		if cause := w.failed[w.claimed+v.Name]; cause == nil {
 			w.acked[v] = true
+		} else if err == nil {
+			err = w.giveUp(ctx, v, cause)
 		}
 	}
 	return err
