@@ -27,6 +27,7 @@ type ReleaseRequest struct {
 	DryRun       bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 
 	ExpectState string `json:"expectState,omitempty" nullable:"true" enum:"open,dismissed,released,redriven,none" doc:"the state in which the caller saw each item; if it has changed, the result is action.stale"`
+	AsIs        bool   `json:"asIs,omitempty" nullable:"true" doc:"the places are dead letters that the hub cannot open or split. The documents inside are neither checked nor remembered"`
 }
 
 // RedriveRequest is the body of POST /v1/redrive. It has either Places or ReasonCode.

@@ -43,6 +43,7 @@ type RecordExplanation struct {
 	Document string `json:"document,omitempty" doc:"as in the review queue"`
 
 	Advice   string    `json:"advice,omitempty" doc:"what to do with an open item"`
+	AsIs     bool      `json:"asIs,omitempty" doc:"it is a dead letter whose reason code allows a release with asIs"`
 	Settled  string    `json:"settled,omitempty" doc:"why an open item can be dismissed: its content, or a repaired resend, has gone to clean"`
 	Deadline *Deadline `json:"deadline,omitempty" doc:"as in the review queue"`
 

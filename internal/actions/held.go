@@ -53,8 +53,8 @@ func (h *held) id() uuid.UUID {
 }
 
 // heldIn returns the kind of topic whose records an action takes.
-func heldIn(kind string) topics.Kind {
-	if kind == state.KindRelease {
+func heldIn(kind string, asIs bool) topics.Kind {
+	if kind == state.KindRelease && !asIs {
 		return topics.KindDuplicates
 	}
 	return topics.KindDeadLetter
@@ -87,8 +87,8 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 		if err := identifyRejected(h, r); err != nil {
 			return nil, err
 		}
-	} else if s.identify(h, r); h.Kind != heldIn(r.Kind) {
-		return nil, refuse(client.CodeActionConflict, "the record is in %s: release takes duplicates and rejected deliveries, redrive takes dead letters, and replay takes what was NEW", h.Kind)
+	} else if s.identify(h, r); h.Kind != heldIn(r.Kind, r.AsIs) {
+		return nil, refuse(client.CodeActionConflict, "the record is in %s: release takes duplicates and rejected deliveries, redrive and release --as-is take dead letters, and replay takes what was NEW", h.Kind)
 	}
 	if erased, err := s.cfg.Store.Erasures(ctx); err != nil {
 		return nil, err
@@ -111,6 +111,9 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 		return s.redriven(ctx, h, raw, r)
 	}
 	r.To.Topic = route.Clean
+	if h.Kind == topics.KindDeadLetter {
+		return s.prepareAsIs(ctx, h, raw, r)
+	}
 	if raw == nil {
 		raw = new(*h.Record.Record)
 		if docalias.IsFile(r.Key) || ledger.IsShared(r.Scope) && !ledger.HasNumber(r.Key) {

@@ -59,20 +59,21 @@ func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
 		}
 		records.EndTurn(ctx)
 	}
+	holder := heldIn(q.Kind, q.AsIs)
 	ctx, cancel := context.WithTimeoutCause(ctx, searchTimeout,
-		refuse(client.CodeSearchTimeout, "the held copy was not found within %s; name its address in %s", searchTimeout, heldIn(q.Kind)))
+		refuse(client.CodeSearchTimeout, "the held copy was not found within %s; name its address in %s", searchTimeout, holder))
 	defer cancel()
 	for topic, all := range byTopic {
-		err := s.search(ctx, topic, heldIn(q.Kind), all)
+		err := s.search(ctx, topic, holder, all)
 		for _, w := range all {
 			switch {
 			case w.found:
 			case err != nil:
 				w.item.Err = err
 			case w.at.IsZero():
-				w.item.Err = refuse(client.CodePayloadExpired, "the raw record %s has expired, and %s has no copy of it", w.raw, heldIn(q.Kind))
+				w.item.Err = refuse(client.CodePayloadExpired, "the raw record %s has expired, and %s has no copy of it", w.raw, holder)
 			default:
-				w.item.Err = refuse(client.CodeNotFound, "%s has no committed copy of %s: it has another verdict or none yet, or the copy has expired", heldIn(q.Kind), w.raw)
+				w.item.Err = refuse(client.CodeNotFound, "%s has no committed copy of %s: it has another verdict or none yet, or the copy has expired", holder, w.raw)
 			}
 		}
 	}
@@ -96,6 +97,9 @@ func (s *Service) describe(ctx context.Context, q *Request, w *wanted) error {
 	verdicts, err := s.cfg.Store.Verdicts(ctx, []ledger.Registration{reg}, time.Unix(0, 0))
 	if err == nil && verdicts[0].Verdict == ledger.New {
 		return refuse(client.CodeActionConflict, "%s was NEW and went to clean; if the consumer did not process it, use dedup reject first. If clean has lost it, dedup replay sends it again", w.raw)
+	}
+	if err == nil && verdicts[0].Verdict == ledger.Invalid && heldIn(q.Kind, q.AsIs) != topics.KindDeadLetter {
+		return refuse(client.CodeNotFound, "%s is a dead letter, and no duplicate: redrive checks it again, and release --as-is delivers it unchecked", w.raw)
 	}
 	if err == nil && verdicts[0].Correction {
 		return refuse(client.CodeActionConflict, "%s went to clean as a correction; if the consumer did not process it, use dedup reject first. If clean has lost it, dedup replay sends it again", w.raw)

@@ -7,6 +7,7 @@ import (
 
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/audit/records"
+	"dedupledger/topics"
 )
 
 // Look returns what the release of a held duplicate would find. Unlike a dry run it never scans a
@@ -21,7 +22,7 @@ func (s *Service) Look(ctx context.Context, a *records.Arrival, sum [32]byte) (s
 		return state.Held{}, err
 	}
 	r := &state.Resend{Kind: state.KindRelease, RawTopicID: uuid.UUID(a.Origin.Topic)}
-	if s.identify(h, r); h.Kind != heldIn(r.Kind) || r.Raw.Partition != a.Origin.Partition || r.Raw.Offset != a.Origin.Offset {
+	if s.identify(h, r); h.Kind != topics.KindDuplicates || r.Raw.Partition != a.Origin.Partition || r.Raw.Offset != a.Origin.Offset {
 		return state.Held{}, records.ErrNotKept // that is another copy with the same bytes
 	}
 	released, err := s.prepare(ctx, h, r)

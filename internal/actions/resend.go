@@ -28,6 +28,7 @@ type Request struct {
 	Places  []string
 	SHA256  string        // the payload hash that each record must have, if set
 	Again   bool          // release a payload that has gone to clean
+	AsIs    bool          // release dead letters
 	Wait    time.Duration // for the commits
 
 	ExpectState   string // of each record's review item, if set
@@ -96,7 +97,7 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 	items := make([]Item, len(q.Places))
 	for i, place := range q.Places {
 		it := &items[i]
-		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place, Again: q.Again, ExpectState: q.ExpectState}
+		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place, Again: q.Again, AsIs: q.AsIs, ExpectState: q.ExpectState}
 		var err error
 		if strings.HasPrefix(place, "api:") {
 			it.Err = refuse(client.CodeQueryMalformed, "an API request has no record to send; `dedup explain` says what to do instead")
@@ -140,7 +141,7 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 		return ErrHidden
 	}
 	rec, err := s.prepare(ctx, h, &it.Resend)
-	if h.Kind != heldIn(q.Kind) && it.Repeats == uuid.Nil {
+	if h.Kind != heldIn(q.Kind, q.AsIs) && it.Repeats == uuid.Nil {
 		it.ID = uuid.Nil // no stored resend answers for it
 	}
 	if q.SHA256 != "" && !strings.EqualFold(q.SHA256, it.SHA256) {
@@ -155,10 +156,13 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 		step = state.StepLook
 	}
 	it.DeliveredAt, err = s.consult(ctx, &it.Resend, step)
+	if it.AsIs {
+		return err // its documents are not checked
+	}
 	if err == nil {
 		it.DeliveredAt, err = s.checkBatch(ctx, rec, &it.Resend)
 	}
-	if err == nil {
+	if err == nil && it.Repeats == uuid.Nil { // the ledger compares a rejected delivery with no other
 		it.DeliveredAt, _, err = s.checkPart(ctx, rec, it.Resend)
 	}
 	return err
@@ -176,6 +180,10 @@ func (s *Service) refresh(ctx context.Context, items []Item, states ...string) e
 	}
 	for i := range items {
 		it := &items[i]
+		if err := sentOtherwise(snap.Resends, &it.asked); err != nil {
+			it.Err = err
+			continue
+		}
 		switch stored := standIn(snap.Resends, &it.asked); {
 		case stored == nil || !slices.Contains(states, stored.State):
 		case stored.State != state.Failed && forestalled(&it.asked, stored) != nil:

@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/audit/explain"
 	"dedupledger/internal/audit/records"
 	"dedupledger/internal/payload/diff"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -38,6 +39,7 @@ func (s *server) advise(ctx context.Context, x *ledger.Sighting, out *client.Rec
 	if err != nil {
 		return err
 	}
+	out.AsIs = review.Unopened(x.Reason)
 	step := s.nextStep(ctx, x)
 	if out.Settled, out.Advice = step.Settled, step.Advice; !step.Gone {
 		out.Deadline = deadlines[0]
@@ -127,6 +129,10 @@ func (s *server) checkAccounts(ctx context.Context, items []actions.Item, result
 	for i := range items {
 		r := &results[i]
 		if r.Repeated || r.Problem != nil && r.DeliveredAt == nil {
+			continue
+		}
+		if items[i].FirstVersion && r.Problem == nil {
+			r.BankAccount = client.BankUnchanged
 			continue
 		}
 		changes, err := s.compareWithOriginal(ctx, topics.RecordAddress(items[i].Held))

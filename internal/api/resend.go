@@ -80,8 +80,9 @@ func (o *object) expectState() string {
 
 func (s *server) release(ctx context.Context, in *actionBody) (*resendOutput, error) {
 	o := readObject(in.RawBody, "body")
-	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256", "again", "expectState"), Places: o.places()}
+	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256", "again", "asIs", "expectState"), Places: o.places()}
 	q.Again, q.ExpectState = o.boolean("again"), o.expectState()
+	q.AsIs = o.boolean("asIs")
 	hash, given := o.text("expectSha256")
 	if p := o.problem(); p != nil {
 		return nil, p
@@ -151,7 +152,7 @@ func (s *server) resend(ctx context.Context, q *actions.Request, cursor string) 
 	}
 	q.Tenants, q.Wait = clientOf(ctx), commitWait
 	items, err := s.cfg.Actions.Resend(ctx, q)
-	if err == nil && q.Kind == state.KindRelease {
+	if err == nil && q.Kind == state.KindRelease && !q.AsIs {
 		err = s.releaseSubstitutes(ctx, q, items)
 	}
 	if err != nil {
@@ -176,7 +177,7 @@ func (s *server) resend(ctx context.Context, q *actions.Request, cursor string) 
 			_ = s.acted(ctx, q.Kind, q.Operator, ledger.Key{Scope: it.Scope, Key: it.Key}, r.Place, r.Problem)
 		}
 	}
-	if q.DryRun && q.Kind == state.KindRelease {
+	if q.DryRun && q.Kind == state.KindRelease && !q.AsIs {
 		s.checkAccounts(ctx, items, out.Body.Items)
 	}
 	return out, nil

@@ -22,6 +22,7 @@ type releaseCommand struct {
 	filter           reviewFlags
 	sha256           string
 	again, confirmed bool
+	asIs             bool
 }
 
 func newRelease(p *program) *cobra.Command {
@@ -37,6 +38,7 @@ func newRelease(p *program) *cobra.Command {
 			"open, while a PLACE is sent. The key's window is unchanged.\n" +
 			"A rejected delivery is sent again from clean. --reason-code drift.rejected sends them all, oldest first,\n" +
 			"but leaves rejected releases open.\n" +
+			"--as-is delivers a dead letter that the hub cannot open or split, such as a 7z archive.\n" +
 			"Safe to repeat. Needs the API and the filter; `dedup run` has both.",
 		Example: "  dedup release duplicates/3/1294 --reason 'INC-88: corrected invoice'\n" +
 			"  dedup release --reason-code drift.rejected --tenant acme --reason 'the ERP is back'\n" +
@@ -48,6 +50,7 @@ func newRelease(p *program) *cobra.Command {
 	c.Flags().StringVar(&r.sha256, "sha256", "", "fail unless the payload has this `HASH`")
 	c.Flags().BoolVar(&r.again, "again", false, "send it even if this payload has gone to clean; once per reason")
 	c.Flags().BoolVar(&r.confirmed, "account-confirmed", false, "do not ask about a changed bank account or payee, and send the copy")
+	c.Flags().BoolVar(&r.asIs, "as-is", false, "deliver a dead letter unopened; the documents inside are neither checked nor remembered")
 	r.filter.add(c, p)
 	r.addExpect(c)
 	r.add(c)
@@ -62,6 +65,8 @@ func (r *releaseCommand) run(c *cobra.Command, places []string) error {
 	case len(places) > 0 && len(q) > 0:
 		return usage(c, errors.New("give either places or a filter"))
 	case len(places) > 0:
+	case r.asIs:
+		return usage(c, errors.New("--as-is needs places; dedup review --kind invalid lists them"))
 	case r.filter.code == "":
 		return usage(c, errors.New("requires at least 1 arg(s), or --reason-code; dedup review --by reason lists the codes"))
 	case r.again || r.filter.kind == "invalid" || r.expect != "" && r.expect != client.StateOpen:
@@ -136,7 +141,7 @@ func oldestFirst(items []client.ReviewItem) (places []string) {
 
 func (r *releaseCommand) request(places []string, dry bool) resendCall {
 	return func(ctx context.Context, server *apiClient) (*client.ResendResponse, error) {
-		answer, err := server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: r.sha256, Again: r.again, ExpectState: r.expect, Reason: r.why(), DryRun: dry})
+		answer, err := server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: r.sha256, Again: r.again, AsIs: r.asIs, ExpectState: r.expect, Reason: r.why(), DryRun: dry})
 		if err == nil && len(answer.Items) != len(places) {
 			err = fmt.Errorf("the server answered for %d of %d records", len(answer.Items), len(places))
 		}
@@ -178,6 +183,9 @@ func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
 	if x.Caution != "" && r.filter.code != "" {
 		leaveOpen(x, "The item needs a decision of its own", "left open, because "+x.Caution+"; to send it, release it by its address")
 		return false
+	}
+	if r.asIs && !x.Repeated {
+		c.PrintErrf("warning: %s: the documents inside are neither checked nor remembered, so one that also comes in another file is delivered twice\n", x.Place)
 	}
 
 	warning, warns := map[string]string{

@@ -76,12 +76,17 @@ type Resend struct {
 	// own, for which no equal delivery stands in.
 	EqualFile bool `json:"equalFile,omitempty"`
 
+	// AsIs says that the release sends a dead letter, whose contents the filter has not read.
+	AsIs bool `json:"asIs,omitempty"`
+
 	SameBody bool `json:"-"` // the copy was held as ledger.ReasonSameBody
 
 	// Repeats is the ID of the rejection whose delivery this release sends again. Held is then in clean.
 	Repeats uuid.UUID `json:"repeats,omitzero"`
 	Replay  string    `json:"replay,omitempty"` // the ID of the replay that has sent it, if one has
 	Caution string    `json:"-"`                // as client.ResendResult.Caution
+
+	FirstVersion bool `json:"-"` // it repeats the rejected first version of its message, so nothing in it has changed
 
 	// Only the topic is known before the record is sent.
 	To        Address   `json:"to"`

@@ -34,8 +34,8 @@ export function partnerName(partner) {
   return partner.startsWith("flow/") ? `Unnamed on ${partner.slice(5)}` : decoded(partner);
 }
 
-/** @param {{document?: string, partner?: string}} message */
-export const messageName = ({ document, partner = "" }) => `${decoded(document) || "A message"} from ${partnerName(partner)}`;
+/** @param {{document?: string, sourceName?: string, partner?: string}} message */
+export const messageName = ({ document, sourceName = "", partner = "" }) => `${decoded(document || encodeURIComponent(sourceName)) || "A message"} from ${partnerName(partner)}`;
 
 /** Whether a held copy shares only a control number with its original. @param {{reason?: string}} copy */
 export const isOtherDocument = ({ reason }) => reason === "drift.other_document";
@@ -104,3 +104,6 @@ export const repeatsRejected = ({ repeats }) => Boolean(repeats);
 
 /** Whether a dead letter's file is incomplete or damaged, so that only a resend helps. @param {{reason?: string}} copy */
 export const isCutOff = ({ reason = "" }) => /\.(.*truncated|no_end|no_trailer|no_unz|no_iea|unb_unterminated|broken)$|^empty_payload$/.test(reason);
+
+/** Whether a dead letter only reports a file that the folder watcher could not send. @param {{reason?: string}} copy */
+export const isUnsent = ({ reason }) => reason === "file.too_large" || reason === "file.unreadable";

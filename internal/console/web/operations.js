@@ -1,13 +1,13 @@
 import { describe, get, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
-import { counted, isCutOff, isOtherDocument, messageName, number, partnerName, tenantName } from "./format.js";
+import { counted, isCutOff, isOtherDocument, isUnsent, messageName, number, partnerName, tenantName } from "./format.js";
 import { changedAccounts, NO_RESENDS, otherDocuments } from "./safeguards.js";
 import { badge, button, code, field, later, loading, notice, shortcut, time } from "./ui.js";
 
 /** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, deliveredAt?: string, problem?: Api["Problem"]}} Outcome */
 /** @typedef {import("./dialog.js").Attempt} Attempt */
-/** @typedef {{place?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
+/** @typedef {{place?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, asIs?: boolean, sourceName?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
 /** @typedef {keyof typeof operations} Operation */
 
 const BATCH = 100; // the API's limit
@@ -64,6 +64,26 @@ export function operate(name, chosen, then) {
       }
       if (all.some((item) => item.problem && item.deliveredAt)) again.hidden = false;
       return [places.length < items.length && notice("warn", `Left open, ${guard.why}: ${counted(items.length - places.length, "item")}.`), summary(all, attempt, items)];
+    },
+  });
+}
+
+/** Delivers a dead letter that the hub cannot open. @param {Item} item @param {() => unknown} [then] */
+function releaseAsIs(item, then) {
+  confirm({
+    then,
+    title: "Release this file as-is",
+    verb: "Release as-is",
+    effect: "Delivers the file once, unopened. This cannot be undone.",
+    irreversible: true,
+    subject: [
+      h("strong", "about", messageName(item)),
+      notice("warn", h("strong", {}, "The documents inside are neither checked nor remembered. "), "If one of them also comes in another file, the receiver gets it twice. Nobody compares their bank accounts."),
+    ],
+    async send(asked) {
+      const attempt = { ...asked, common: { ...asked.common, asIs: true } };
+      const { items } = await post("/v1/release", { places: [item.place], expectSha256: item.payloadSha256, expectState: item.state, ...attempt.common });
+      return summary(await follow("release", items, attempt), attempt);
     },
   });
 }
@@ -187,16 +207,18 @@ export function reopen(scope, key) {
  */
 export function operationButtons(me, item, small, then) {
   if (!me.roles.includes("operate") || ["correction", "lost", "queued", "observed", "dismissed", "redriven"].includes(item.outcome ?? "")) return null;
-  const name = item.status === "INVALID" ? "redrive" : "release";
+  const name = item.status === "INVALID" && !item.rejection ? "redrive" : "release";
+  if (name === "redrive" && delivered(item)) return null;
   /** @param {string} text @param {Operation} operation @param {boolean} main */
   function make(text, operation, main) {
     const onclick = () => operate(operation, [item], then);
     return small ? button(text, onclick, "small") : shortcut(text, operation[0], onclick, main ? "primary" : "");
   }
   const verb = item.rejection ? sendAgain.verb : operations[name].verb + (delivered(item) ? " again" : "");
-  const sendingHelps = !item.settled && !isCutOff(item);
+  const sendingHelps = !item.settled && !isCutOff(item) && !isUnsent(item);
   return [
     item.state === "open" && make("Dismiss", "dismiss", !sendingHelps),
-    item.origin?.gate === "kafka" && make(verb, name, sendingHelps && !delivered(item)),
+    item.asIs && button("Release as-is", () => releaseAsIs(item, then)),
+    item.origin?.gate === "kafka" && !isUnsent(item) && make(verb, name, sendingHelps && !item.asIs && !delivered(item)),
   ];
 }

@@ -41,7 +41,8 @@ begin
         values ((v_doc->>'sentAt')::timestamptz, v_doc->>'actor', v_doc->>'kind', v_doc->>'scope', v_doc->>'key', v_doc->>'place', v_doc->>'reason',
                 jsonb_build_object('outcome', 'done', 'payloadSha256', v_doc->'sha256',
                                    'origin', concat_ws('/', v_doc#>>'{raw,topic}', v_doc#>>'{raw,partition}', v_doc#>>'{raw,offset}'),
-                                   'to', concat_ws('/', v_doc#>>'{to,topic}', v_doc#>>'{to,partition}', v_doc#>>'{to,offset}')))
+                                   'to', concat_ws('/', v_doc#>>'{to,topic}', v_doc#>>'{to,partition}', v_doc#>>'{to,offset}'))
+                || jsonb_strip_nulls(jsonb_build_object('asIs', v_doc->'asIs')))
         returning id into v_action;
         update dedup_resend r set action = v_action where r.id = (v_doc->>'id')::uuid;
         continue when v_doc ? 'replay'; -- it is counted below

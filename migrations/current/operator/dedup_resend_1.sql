@@ -99,7 +99,7 @@ begin
         return v_held || jsonb_build_object('how', d.how, 'deliveredAt', d.at);
     end if;
     select x.* into v_against from dedup_superseded_1(p_doc, v_row_key, e.seen_at) x;
-    if found and not p_doc ? 'again' then
+    if found and not p_doc ?| '{again,asIs}' then -- an unopened file has no versions
         return v_held || jsonb_build_object('how', v_against.how, 'deliveredAt', v_against.at);
     end if;
     if d.how is not null then

@@ -3,7 +3,7 @@ import { archiveNotices, purgeNotice } from "../archive.js";
 import { readsPayloads } from "../change.js";
 import { diff } from "../diff.js";
 import { fill, h } from "../dom.js";
-import { atLeast, isCutOff, isOtherDocument, messageName, number, repeatsRejected, scopeName } from "../format.js";
+import { atLeast, isCutOff, isOtherDocument, isUnsent, messageName, number, repeatsRejected, scopeName } from "../format.js";
 import { poll } from "../live.js";
 import { currentQuery, refresh, remember, replace, url } from "../navigation.js";
 import { operationButtons } from "../operations.js";
@@ -28,7 +28,7 @@ export async function record({ me, query }, place) {
   }
   const stored = r.sighting ?? r.registration;
   const own = itemOf(r);
-  const item = own && { ...own, partner: r.partner, document: r.document, settled: r.settled };
+  const item = own && { ...own, partner: r.partner, document: r.document, settled: r.settled, asIs: r.asIs };
   const bar = h(
     "div",
     { className: "actionbar", role: "group", ariaLabel: "Review actions" },
@@ -41,7 +41,7 @@ export async function record({ me, query }, place) {
   return [
     heading(
       [titleOf(r), badge(["queued", "observed", "delivered"].find((name) => name === item?.outcome) ?? item?.state)],
-      r.partner ? h("span", "about", messageName({ ...r, document: r.document || encodeURIComponent(stored?.sourceName ?? "") })) : code(place),
+      r.partner ? h("span", "about", messageName({ ...r, sourceName: stored?.sourceName })) : code(place),
       stored && evidenceLink({ place, archive }),
     ),
     archiveNotices(explanation.skippedMonths),
@@ -68,7 +68,7 @@ function titleOf(r) {
 /** @param {Api["PlaceExplained"]} r */
 function advice({ advice: text, settled, status, reason, deadline: until }) {
   if (!text) return null;
-  const due = !settled && !isCutOff({ reason }) && until && h("div", {}, status === "INVALID" ? "Redrive by " : "Release by ", deadline(until));
+  const due = !settled && !isCutOff({ reason }) && !isUnsent({ reason }) && until && h("div", {}, status === "INVALID" ? "Redrive by " : "Release by ", deadline(until));
   const box = notice(settled ? "ok" : "info", h("p", {}, h("strong", {}, "Advice: "), text, settled && ` ${settled}`), due);
   box.classList.add("advice");
   return box;
@@ -116,6 +116,7 @@ async function neighbours(query, place) {
 function payload(me, r) {
   if (r.origin?.gate === "api") return card("Payload", empty("info", "No payload", "An API registration carries only a hash."));
   if (r.origin?.gate === "import") return card("Payload", empty("info", "No payload", "An import stores only a hash."));
+  if (isUnsent(r)) return card("Payload", empty("info", "No payload", "The file has not left the gateway's folder."));
   if (!me.roles.includes("payload")) return card("Payload", empty("lock", "The payload is hidden", "Reading it requires the role payload."));
   const show = () => later(diff(r.place, (r.sighting ?? r.registration)?.payloadSha256, r.sighting?.status === "DRIFT", isOtherDocument(r)).catch((error) => card("Payload", failure(error))));
   if (readsPayloads(me)) return show();
