@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,7 +78,7 @@ func (r *redriveCommand) run(c *cobra.Command, places []string) error {
 	for {
 		if q.Cursor, err = r.post(c, redriveCall(&q)); err != nil || q.Cursor == "" {
 			if err == nil && len(r.all.Items) == 0 {
-				err = checkReasonCode(c, r.code)
+				err = cmp.Or(checkReasonCode(c, r.code), r.p.checkTenant(c, r.tenant, ""))
 			}
 			return r.finish(c, err)
 		}
