@@ -1,7 +1,9 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"regexp/syntax"
 	"slices"
@@ -15,6 +17,14 @@ import (
 // explicitScheme is that of a sender's own key. Its text is one encoded part.
 const explicitScheme = "hdr"
 
+// ownShapes are those of the keys that no extractor makes. A file's rule is also chosen by its transfer ID.
+var ownShapes = map[string]string{
+	explicitScheme: `[^/:]+`,
+	ledger.Unkeyed: `[^/:]+`,
+	"file":         `[0-9a-f]+`,
+	"transfer":     `[^/]+`,
+}
+
 // keyShapes holds, for each scheme, an automaton of the keys that its extractor makes.
 type keyShapes struct {
 	schemes  []string
@@ -23,11 +33,8 @@ type keyShapes struct {
 
 func newKeyShapes() *keyShapes {
 	k := &keyShapes{}
-	for _, scheme := range append(msgkey.Names(), explicitScheme, SchemeInvoice, ledger.Unkeyed) {
-		shape := msgkey.Shape(scheme)
-		if scheme == explicitScheme || scheme == ledger.Unkeyed {
-			shape = `[^/:]+`
-		}
+	for _, scheme := range slices.Concat(msgkey.Names(), []string{SchemeInvoice}, slices.Sorted(maps.Keys(ownShapes))) {
+		shape := cmp.Or(ownShapes[scheme], msgkey.Shape(scheme))
 		if shape == "" {
 			continue // header and auto
 		}

@@ -24,6 +24,7 @@ func TestUnreachableRules(t *testing.T) {
 		"match=a:* key=edifact:A:/*":                       "write edifact:A/*",
 		"match=a:* key=edifact:A:14":                       "write edifact:A:14/*",
 		"match=a:* key=x12:ZZ:A/ZZ:B/17":                   "write x12:ZZ:A/ZZ:B/17*",
+		"match=a:* key=file:*.csv":                         "have other fields",
 		"match=a:* key=content:md5:*":                      "have other fields",
 		"match=a:* extractors=[content auto]":              "extractors[1]: \"auto\": is never reached",
 		"match=a:* extractors=[auto edifact]":              "auto has tried it",
@@ -42,6 +43,7 @@ func TestUnreachableRules(t *testing.T) {
 	}
 	require.Empty(t, newSet(t, true,
 		"match=c:* extractors=[edifact auto as4 content] aliases=[sbdh]", "match=a:* key=hl7:*~* mode=observe", "match=a:* key=hdr:a%3* payload=none",
+		"match=a:* key=file:* window=2d", "match=a:* key=transfer:* window=3d",
 		"match=a:? window=9d", "match=a:* key=*/HUB/* window=5d", "match=a:* window=5d", "match=a:as2 window=5d lenient=True").Unreachable())
 }
 
