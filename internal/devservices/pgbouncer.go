@@ -95,7 +95,7 @@ func (b *PgBouncer) file(port int, o PgBouncerOptions) string {
 		"auth_file = " + filepath.Join(b.folder, "users.txt"),
 		"pool_mode = " + o.PoolMode,
 		fmt.Sprintf("default_pool_size = %d", o.PoolSize),
-		"ignore_startup_parameters = default_transaction_isolation,synchronous_commit,lock_timeout,statement_timeout,search_path,jit,extra_float_digits",
+		"ignore_startup_parameters = default_transaction_isolation,default_transaction_read_only,synchronous_commit,lock_timeout,statement_timeout,search_path,jit,extra_float_digits",
 	}
 	return strings.Join(append(lines, o.Settings...), "\n") + "\n"
 }

@@ -3,7 +3,9 @@ package cold
 import (
 	"errors"
 	"fmt"
+	"regexp"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"dedupledger/ledger"
@@ -84,8 +86,24 @@ func LoginRefused(err error) string {
 	return ""
 }
 
+var errOwnFault = errors.New("ledger: this program cannot encode the statement or read its result; please report this fault")
+
+// pgx gives these errors no type.
+var misuseOfDriver = regexp.MustCompile(
+	`failed to encode args\[|mismatched param and argument count|expected \d+ arguments|number of field descriptions must equal`)
+
+// isOwnFault recognizes the errors that neither the server nor the network has caused. Any other error
+// without an SQLSTATE may have left a statement's outcome unknown, and so counts as an outage.
+func isOwnFault(err error) bool {
+	return errors.As(err, new(pgx.ScanArgError)) || misuseOfDriver.MatchString(fmt.Sprint(err))
+}
+
 func kind(err error) error {
 	code := sqlstate(err)
+	if code == "" && isOwnFault(err) {
+		return errOwnFault
+	}
+
 	switch code {
 	case codeClaimLost:
 		return ledger.ErrFenced

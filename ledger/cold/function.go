@@ -97,7 +97,7 @@ func (r *row) scan(dst ...any) {
 		}
 		field := r.result.FieldDescriptions[r.next]
 		if err := r.types.Scan(field.DataTypeOID, field.Format, r.result.Rows[0][r.next], into); err != nil {
-			r.err = fmt.Errorf("reading column %s: %w", field.Name, err)
+			r.err = pgx.ScanArgError{ColumnIndex: r.next, FieldName: field.Name, Err: err}
 		}
 		r.next++
 	}

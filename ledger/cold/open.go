@@ -182,7 +182,8 @@ func poolConfig(c Config) (*pgxpool.Config, error) {
 	conn.ConnectTimeout = c.ConnectTimeout
 	conn.DialFunc = migrations.AskTLS(dialer(c).DialContext)
 	if c.NoStatementCache {
-		conn.DefaultQueryExecMode = pgx.QueryExecModeExec
+		// It keeps nothing on the server, and still encodes each argument by the type that the server expects.
+		conn.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
 	}
 	maps.Copy(conn.RuntimeParams, runtimeParams(c))
 	config.BeforeConnect, config.PrepareConn = c.beforeConnect, notDropped

@@ -14,7 +14,7 @@ const probeName = "dedup-doctor"
 
 // Probe registers a new key and a repeat as the filter does, and again as the API does, in
 // a transaction that it rolls back. Its scopes and partition are random, so no
-// registration waits for their locks.
+// registration waits for their locks. It also tries the filter's look-up and the connection of searches.
 func Probe(ctx context.Context, c Config) error {
 	c.MaxConns = 2 // the transaction, and reads beside it
 	l, err := Open(ctx, c)
@@ -25,6 +25,10 @@ func Probe(ctx context.Context, c Config) error {
 	if err := l.countLineFields(ctx); err != nil { // sendLines cannot retry within a transaction
 		return err
 	}
+	if err := l.probeReads(ctx); err != nil {
+		return err
+	}
+
 	if l.pinned, err = l.pool.Acquire(ctx); err != nil {
 		return classify("connecting to PostgreSQL", err)
 	}
@@ -37,6 +41,18 @@ func Probe(ctx context.Context, c Config) error {
 		return err
 	}
 	return l.probeRequests(ctx)
+}
+
+func (l *Ledger) probeReads(ctx context.Context) error {
+	key := ledger.Key{Scope: probeName + ":" + probeName, Key: "hdr:probe"}
+	if _, err := l.SamePayload(ctx, []ledger.Registration{{Keys: []ledger.Key{key}, HashMode: ledger.HashRaw}}); err != nil {
+		return err
+	}
+
+	if _, err := l.search.Pool.Exec(ctx, "select from dedup_meta"); err != nil {
+		return classify("connecting for searches and the review queue", err)
+	}
+	return nil
 }
 
 func (l *Ledger) probeRecords(ctx context.Context) error {
