@@ -71,6 +71,11 @@ type Rejected struct {
 	Review      *Review   `json:"review,omitempty"` // nil if the rejection has no item of its own
 }
 
+// IsFirstVersion reports whether no version was delivered before this one, and nobody had to release it.
+func (r *Rejected) IsFirstVersion() bool {
+	return len(r.Earlier) == 0 && r.EqualBefore == 0 && !r.Released
+}
+
 // Review is what a rejection's review item shows of the delivered copy.
 type Review struct {
 	Epoch      int32     `json:"epoch"`

@@ -58,6 +58,24 @@ func (k *keptBatches) find(p topics.RecordAddress) *Record {
 	return nil
 }
 
+// search returns a copy of the first kept record of some topics that matches, or nil.
+func (k *keptBatches) search(in []string, matches func(*kgo.Record) bool) *Record {
+	if k == nil {
+		return nil
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, b := range slices.Backward(k.batches) {
+		if !slices.Contains(in, b.topic) {
+			continue
+		}
+		if i := slices.IndexFunc(b.records, matches); i >= 0 {
+			return b.info.copyOf(b.records[i])
+		}
+	}
+	return nil
+}
+
 // keep copies the first records of a batch, up to a quarter of the limit. At the limit it
 // drops the earlier batches.
 func (k *keptBatches) keep(b keptBatch) {

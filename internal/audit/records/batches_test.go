@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/internal/audit/records"
+	"dedupledger/ledger"
 )
 
 func TestKeepBatchesFetchesABatchOnce(t *testing.T) {
@@ -42,4 +43,32 @@ func TestKeepBatchesFetchesABatchOnce(t *testing.T) {
 
 	_, err := b.reader.Read(ctx, place("duplicates", 100))
 	require.ErrorAs(t, err, new(*records.AbsentError))
+}
+
+func TestNeighbouringOutputsAreFoundWithOneFetch(t *testing.T) {
+	t.Parallel()
+	b := searchSetup(t)
+	var arrivals []records.Arrival
+	for i := range int64(20) {
+		a := arrival(i, ledger.New)
+		a.OwnOutput = true
+		arrivals = append(arrivals, a)
+		b.produce(t, kgo.NoCompression(), output("clean.a", &a, "equal"))
+	}
+	var fetches atomic.Int64
+	b.fake.ControlKey(kmsg.Fetch.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		fetches.Add(1)
+		return nil, nil, false
+	})
+
+	searching, reading := records.KeepBatches(t.Context()), records.KeepBatches(t.Context())
+	for i, a := range arrivals {
+		at, err := b.find(searching, "equal", a)
+		require.NoError(t, err)
+		require.Equal(t, fmt.Sprint("clean.a/0/", i), at)
+
+		_, err = b.reader.Read(reading, place("clean.a", int64(i)))
+		require.NoError(t, err)
+	}
+	require.EqualValues(t, 2, fetches.Load(), "one for each operation")
 }

@@ -116,8 +116,14 @@ func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordA
 	return f.copyOf(recs[0]), nil
 }
 
-// fetchBatch requests one byte, so Kafka returns only the batch that contains the offset.
+// readAhead is what an operation that keeps batches fetches at once, because a batch often has one record.
+const readAhead = 64 << 10
+
+// fetchBatch requests one byte, so Kafka returns only the batch that contains the offset, unless it reads ahead.
 func (r *Reader) fetchBatch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) (*kmsg.FetchResponseTopicPartition, error) {
+	if keptIn(ctx) != nil {
+		return r.fetchUpTo(ctx, client, p, f, readAhead)
+	}
 	return r.fetchUpTo(ctx, client, p, f, 1)
 }
 
@@ -160,11 +166,14 @@ func (r *Reader) pick(client *kgo.Client, p topics.RecordAddress, f *partitionIn
 		unpack, _ := client.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // enforces the client's size limit
 		read, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 			KeepControlRecords: control, Offset: p.Offset, IsolationLevel: level, Topic: f.topic, Partition: p.Partition,
-		}, got, unpack, nil)
+		}, got, &limitedUnpacker{unpack, maxKeptBytes / 4}, nil)
 		for i, rec := range read.Records {
 			if rec.Offset == p.Offset {
 				return read.Records[i:], nil
 			}
+		}
+		if errors.Is(read.Err, errUnpacked) { // the record's batch is the first
+			return nil, nil
 		}
 		return nil, read.Err
 	}

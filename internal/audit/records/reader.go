@@ -88,10 +88,7 @@ func (r *Reader) Close() {
 // is an AbsentError or a DeniedError, or wraps ErrUnavailable.
 func (r *Reader) Read(ctx context.Context, p topics.RecordAddress) (*Record, error) {
 	if rec := keptIn(ctx).find(p); rec != nil {
-		if !needsTurn(rec) {
-			return rec, nil
-		}
-		return r.inTurn(ctx, func() (*Record, error) { return rec, nil })
+		return r.handOut(ctx, rec)
 	}
 	client, err := r.open()
 	if err != nil {
@@ -108,6 +105,14 @@ func (r *Reader) Read(ctx context.Context, p topics.RecordAddress) (*Record, err
 		err = r.cfg.Explain(err)
 	}
 	return nil, fmt.Errorf("reading %s: %w: %w", p, ErrUnavailable, err)
+}
+
+// handOut returns a kept record, after waiting for the turn if it is large.
+func (r *Reader) handOut(ctx context.Context, rec *Record) (*Record, error) {
+	if !needsTurn(rec) {
+		return rec, nil
+	}
+	return r.inTurn(ctx, func() (*Record, error) { return rec, nil })
 }
 
 // timed limits one Kafka request. The wait for a turn does not count.

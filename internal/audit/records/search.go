@@ -3,6 +3,8 @@ package records
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -56,6 +58,10 @@ func (r *Reader) FindPayload(ctx context.Context, sum [32]byte, arrivals []Arriv
 		return nil, err
 	}
 	s := &search{Reader: r, kafka: client, sum: sum, left: maxSearchBytes, metadata: map[string]*kmsg.MetadataResponseTopic{}}
+	if rec := s.amongKept(ctx, arrivals); rec != nil {
+		return r.handOut(ctx, rec)
+	}
+
 	var failure error // another topic may still have the payload
 	empty := make([]bool, len(arrivals))
 	for _, likely := range []bool{true, false} {
@@ -79,6 +85,23 @@ func (r *Reader) FindPayload(ctx context.Context, sum [32]byte, arrivals []Arriv
 		}
 	}
 	return nil, cmp.Or(failure, ErrNotKept)
+}
+
+// amongKept returns the first arrival's own output if an earlier read of the operation has fetched it, or nil.
+func (s *search) amongKept(ctx context.Context, arrivals []Arrival) *Record {
+	if len(arrivals) == 0 || !arrivals[0].OwnOutput {
+		return nil
+	}
+
+	p := &partitionSearch{search: s, want: &arrivals[0]}
+	sum := hex.EncodeToString(s.sum[:])
+	return keptIn(ctx).search(s.topicsOf(p.want), func(rec *kgo.Record) bool {
+		if named, _ := topics.Last(rec.Headers, topics.HeaderSHA256); string(named) != sum {
+			return false
+		}
+		out, err := topics.ReadOutput(rec)
+		return err == nil && p.isWanted(&out) && sha256.Sum256(rec.Value) == s.sum
+	})
 }
 
 // outputOf searches either the likely partitions of an arrival's output or all the others.

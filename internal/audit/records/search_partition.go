@@ -136,7 +136,7 @@ func (p *partitionSearch) readBatches(ctx context.Context, from int64) (read fet
 		return read, err
 	}
 	read.next = max(next, from+1)
-	for _, rec := range recs {
+	for i, rec := range recs {
 		p.left -= sizeOf(rec)
 		if read.oldest.IsZero() || rec.Timestamp.Before(read.oldest) {
 			read.oldest = rec.Timestamp
@@ -145,13 +145,10 @@ func (p *partitionSearch) readBatches(ctx context.Context, from int64) (read fet
 		if unreadable != nil {
 			continue
 		}
-		same := out.PayloadSHA256 == p.sum && out.Scope.Tenant == p.want.Scope.Tenant
-		if p.want.OwnOutput {
-			order, known := p.compare(&out)
-			same = same && known && order == 0
-		}
+		same := p.isWanted(&out)
 		if same && !out.Reference && sha256.Sum256(rec.Value) == p.sum {
 			p.found = p.info.copyOf(rec)
+			keptIn(ctx).keep(keptBatch{p.info.topic, p.info, recs[i:]})
 			return read, nil
 		}
 		if order, known := p.compare(&out); known && order != 0 && read.side != later {
@@ -161,6 +158,15 @@ func (p *partitionSearch) readBatches(ctx context.Context, from int64) (read fet
 		}
 	}
 	return read, err
+}
+
+// isWanted goes by an output's headers alone.
+func (p *partitionSearch) isWanted(out *topics.Output) bool {
+	if out.PayloadSHA256 != p.sum || out.Scope.Tenant != p.want.Scope.Tenant {
+		return false
+	}
+	order, known := p.compare(out)
+	return !p.want.OwnOutput || known && order == 0
 }
 
 // compare orders an output and the wanted one, if both are from one raw partition.
