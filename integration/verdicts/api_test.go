@@ -64,7 +64,7 @@ func TestCasesThroughTheAPI(t *testing.T) {
 // fitsRequests is false if a case needs what only a Kafka record has.
 func (c *verdictCase) fitsRequests() bool {
 	return !slices.ContainsFunc(c.sends, func(s send) bool {
-		return s.record.Key != nil || s.record.Value == nil || strings.Contains(s.text, "@time=") || container.Batch(s.record.Value).Messages > 1
+		return s.record.Key != nil || s.record.Value == nil || strings.Contains(s.text, "@time=") || container.Frozen().Batch(s.record.Value).Messages > 1
 	})
 }
 

@@ -21,12 +21,20 @@ import (
 	"dedupledger/topics"
 )
 
+// readerOf returns the reader of the flow that a held record came on.
+func (s *Service) readerOf(r *state.Resend) container.Reader {
+	if s.cfg.Planner == nil {
+		return container.Reader{}
+	}
+	return s.cfg.Planner.Rules.Reader(r.Account)
+}
+
 // checkBatch refuses the release of a batch that would deliver one of its documents again.
 func (s *Service) checkBatch(ctx context.Context, rec *kgo.Record, r *state.Resend) (deliveredAt time.Time, err error) {
 	if r.Kind != state.KindRelease || r.Again {
 		return time.Time{}, nil
 	}
-	batch := container.Batch(rec.Value)
+	batch := s.readerOf(r).Batch(rec.Value)
 	if batch.Messages < 2 {
 		return s.checkDocument(ctx, batch, r)
 	}
@@ -74,7 +82,7 @@ func (s *Service) sharedWithVersion(ctx context.Context, batch *split.Batch, r s
 		case err != nil:
 			return "", at, err
 		default:
-			if other := container.Batch(delivered.Value); batch.Messages+other.Messages > 2 && batch.Shares(other) {
+			if other := s.readerOf(&r).Batch(delivered.Value); batch.Messages+other.Messages > 2 && batch.Shares(other) {
 				return repeats, held.Compare.At, nil
 			}
 		}

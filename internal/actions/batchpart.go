@@ -8,7 +8,6 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
-	"dedupledger/internal/payload/container"
 )
 
 // checkPart refuses the release of a single document that went to clean within its original, a batch,
@@ -18,7 +17,8 @@ func (s *Service) checkPart(ctx context.Context, rec *kgo.Record, r state.Resend
 	if r.Kind != state.KindRelease || r.Again || r.Document == nil {
 		return deliveredAt, "", nil
 	}
-	single, document := container.Batch(rec.Value), *r.Document
+	reader := s.readerOf(&r)
+	single, document := reader.Batch(rec.Value), *r.Document
 	document.Mode, document.Canonical, document.Compared = "parts", r.SHA256, map[string]*bool{} // as in sharedWithVersion
 	for r.Document = &document; single.Messages == 1; {
 		held, err := s.cfg.Store.Held(ctx, &r, state.StepLook)
@@ -32,7 +32,7 @@ func (s *Service) checkPart(ctx context.Context, rec *kgo.Record, r state.Resend
 		} else if err != nil {
 			return deliveredAt, "", err
 		}
-		if batch := container.Batch(delivered.Value); batch.Messages == 1 && document.Kind != "" && !r.Reverts && single.Shares(batch) {
+		if batch := reader.Batch(delivered.Value); batch.Messages == 1 && document.Kind != "" && !r.Reverts && single.Shares(batch) {
 			return held.Compare.At, "envelope", refuse(client.CodeActionConflict, "this document went to clean at %s, and only its envelope or segment count differs; "+
 				"if the receiver rejected that copy, use release --again", held.Compare.At.UTC().Format(time.RFC3339))
 		} else if batch.Messages > 1 && single.Shares(batch) {

@@ -80,8 +80,7 @@ func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
 // open replaces a payload's value with its document, which is small enough to need no turn.
 func (s *server) open(ctx context.Context, b *explain.Payload) *diff.Document {
 	defer records.EndTurn(ctx)
-	document := s.avro(ctx).Open(b.Value)
-	document.Types = s.cfg.Flows.Set.Types(b.Scope)
+	document := s.avro(ctx).Open(s.cfg.Flows.Set.Reader(b.Scope), b.Value)
 	b.Value = nil
 	return document
 }

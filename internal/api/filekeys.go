@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -10,7 +9,6 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/audit/keysearch"
-	"dedupledger/topics/msgkey"
 )
 
 type fileKeysInput struct {
@@ -20,7 +18,8 @@ type fileKeysInput struct {
 func (s *server) fileKeysRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "fileKeys", Method: http.MethodPost, Path: "/v1/file-keys",
-		Summary: "List the hash and keys by which to search for a file", Description: "Send the file as the body. Nothing is stored or looked up.",
+		Summary:     "List the hash and keys by which to search for a file",
+		Description: "Send the file as the body. It is read with the document types of your tenants. Nothing is stored or looked up.",
 	}, auth.RoleRead, s.fileKeys, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
 	s.api.OpenAPI().Paths["/v1/file-keys"].Post.RequestBody.Required = false // an empty file has a hash
 }
@@ -32,9 +31,6 @@ func (s *server) fileKeys(ctx context.Context, in *fileKeysInput) (*output[clien
 	}
 	defer release()
 	const mostParts = 100
-	hashes, keys, parts := keysearch.PartsIn(in.RawBody, mostParts)
-	return &output[client.FileKeys]{client.FileKeys{
-		Parts: parts, PartHashes: hashes, PartKeys: keys,
-		SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(in.RawBody)), Keys: append([]string{}, keysearch.KeysIn(in.RawBody)...),
-	}}, nil
+	readers := s.cfg.Flows.Set.ReadersOf(in.RawBody, clientOf(ctx).Tenants)
+	return &output[client.FileKeys]{keysearch.File(readers, in.RawBody, mostParts)}, nil
 }

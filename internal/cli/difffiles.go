@@ -47,15 +47,15 @@ func (p *program) diffWithFile(c *cobra.Command, first, second string) (*client.
 	if err != nil {
 		return nil, err
 	}
+
+	reader := p.readersOf(original.value)[0]
 	if !namesFile(second) {
-		if original, err = original.partLike(resent); err != nil {
+		if original, err = original.partLike(reader, resent); err != nil {
 			return nil, err
 		}
 	}
 
-	before := diff.Avro(nil).Open(original.value)
-	before.Types = p.typesOfAllFlows()
-	r := diff.Compare(before, diff.Avro(nil).Open(resent.value))
+	r := diff.Compare(diff.Open(reader, original.value), diff.Open(reader, resent.value))
 	return &client.Diff{
 		Original: new(original.describe()), Copy: resent.describe(), Rows: append([]client.DiffRow{}, r.Rows...), Notes: r.Notes,
 		Changes: r.Changes, ChangeCount: r.ChangeCount, Summary: r.Summary(), BankAccount: r.Bank, Incomplete: r.Incomplete,
@@ -81,17 +81,17 @@ func (p *program) readSide(c *cobra.Command, arg string) (diffSide, error) {
 
 // partLike returns the part of a batch that has the record's document number. A file that is no
 // batch stays whole, and so does a batch beside another one.
-func (s diffSide) partLike(record diffSide) (diffSide, error) {
-	batch := container.Batch(s.value)
-	if batch.Len() < 2 || batch.Refused() != "" || container.Batch(record.value).Len() > 1 {
+func (s diffSide) partLike(reader container.Reader, record diffSide) (diffSide, error) {
+	batch := reader.Batch(s.value)
+	if batch.Len() < 2 || batch.Refused() != "" || reader.Batch(record.value).Len() > 1 {
 		return s, nil
 	}
 
-	keys := keysearch.KeysIn(record.value)
+	keys := keysearch.KeysIn(reader, record.value)
 	isRecords := func(key string) bool { return ledger.HasNumber(key) && slices.Contains(keys, key) }
 	var found []diffSide
 	for i := range batch.Len() {
-		if part := batch.Part(i); slices.ContainsFunc(keysearch.KeysIn(part), isRecords) {
+		if part := batch.Part(i); slices.ContainsFunc(keysearch.KeysIn(reader, part), isRecords) {
 			found = append(found, diffSide{files.Source{File: s.from, Part: i + 1, Parts: batch.Len()}.String(), part})
 		}
 	}

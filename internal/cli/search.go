@@ -14,7 +14,6 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/audit/keysearch"
-	"dedupledger/internal/payload/split"
 	"dedupledger/internal/rules"
 	"dedupledger/topics/msgkey"
 )
@@ -74,7 +73,7 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 	if f.archive {
 		where.Set("archive", "true")
 	}
-	queries, err := f.what(p, key)
+	queries, err := f.what(c, p, key)
 	if err != nil {
 		return err
 	}
@@ -140,7 +139,7 @@ func (f *searchFlags) where() (q url.Values, inFlow func(string) bool, err error
 }
 
 // what returns one query per key or hash.
-func (f *searchFlags) what(p *program, key string) ([]url.Values, error) {
+func (f *searchFlags) what(c *cobra.Command, p *program, key string) ([]url.Values, error) {
 	switch {
 	case f.open != "":
 		return []url.Values{{"state": {"open"}, "status": {strings.ToUpper(f.open)}}}, nil
@@ -151,22 +150,7 @@ func (f *searchFlags) what(p *program, key string) ([]url.Values, error) {
 	case key != "":
 		return f.byText(key), nil
 	}
-	value, err := p.read(f.file)
-	if err != nil {
-		return nil, err
-	}
-	queries := []url.Values{{"payloadSha256": {fmt.Sprintf("%x", msgkey.PayloadSHA256(value))}}}
-	hashes, keys, parts := keysearch.PartsIn(value, split.MaxParts)
-	if parts > 0 {
-		p.progress("searching for the file and its %d parts", parts)
-	}
-	for _, hash := range hashes {
-		queries = append(queries, url.Values{"payloadSha256": {hash}})
-	}
-	for _, key := range append(keysearch.KeysIn(value), keys...) {
-		queries = append(queries, url.Values{"key": {key}})
-	}
-	return queries, nil
+	return f.byFile(c, p)
 }
 
 // byText sends text in another encoding as a whole key, and as fields the way keys spell them.

@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/config"
-	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
+	"dedupledger/internal/rules"
 	"dedupledger/topics/msgkey"
 )
 
@@ -60,7 +60,7 @@ func (p *program) split(name, dir string, lenient bool) error {
 	if err != nil && !errors.Is(err, errTooLarge) {
 		return err
 	}
-	cut := container.Cut(value, nil, lenient, container.WithTypes(p.typesOfAllFlows()))
+	cut := p.readersOf(value)[0].Cut(value, nil, lenient)
 	batch := cut.Batch
 	if code := batch.Refused(); err != nil || code == split.CodeTooLarge || code == split.CodeTooManyParts {
 		return fmt.Errorf("%q exceeds the limit of %d parts or %d MiB in all; nothing was written", name, split.MaxParts, split.MaxBytes>>20)
@@ -98,13 +98,13 @@ func (p *program) split(name, dir string, lenient bool) error {
 	return err
 }
 
-// typesOfAllFlows returns nil without a valid configuration, which this command does not need.
-func (p *program) typesOfAllFlows() *doctype.Catalog {
+// readersOf is rules.Set.ReadersOf for the commands that also work without a valid configuration.
+func (p *program) readersOf(file []byte) []container.Reader {
 	explained, _, invalid := config.Explain(p.fileOrLocal(), p.environ)
 	if invalid != nil {
-		return nil
+		return []container.Reader{{}}
 	}
-	return explained.Set.Types("default:files")
+	return explained.Set.ReadersOf(file, rules.EveryTenant())
 }
 
 // whyWhole returns "" unless a file that may have several messages was not split.

@@ -87,6 +87,6 @@ func tryOptions(cfg *config.Config, topic string) (*try.Options, error) {
 	}
 	return &try.Options{
 		Topic: topic, Who: clients.Principal(cfg.Kafka), Client: append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-try")),
-		Rules: try.Rules{NewDecoder: func() try.Decoder { return e.Topic(topic) }, Decide: e.Decide},
+		Rules: try.Rules{NewDecoder: func() try.Decoder { return e.Topic(topic) }, Decide: e.Decide}, Flows: set,
 	}, nil
 }

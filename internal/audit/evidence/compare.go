@@ -23,8 +23,8 @@ type comparison struct {
 func (v *version) content(s *Source) (*diff.Document, string) {
 	if !v.read {
 		payload, why := s.Content(v.first)
-		v.document, v.why, v.read = s.Avro.Open(payload), why, true
-		v.document.Types = s.Rules.Types(v.first.Scope.String())
+		reader := s.Rules.Reader(v.first.Scope.String())
+		v.document, v.why, v.read = s.Avro.Open(reader, payload), why, true
 	}
 	return v.document, v.why
 }

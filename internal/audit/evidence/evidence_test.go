@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/diff"
 	"dedupledger/ledger"
 )
@@ -159,7 +160,7 @@ func TestParties(t *testing.T) {
 		"<Invoice><InvoiceLine><ID>1</ID></InvoiceLine></Invoice>":                                                    "[]",
 		"UNA": "[]", "ISA": "[]", "": "[]",
 	} {
-		require.Equal(t, want, fmt.Sprint(contentFacts(diff.Avro(nil).Open([]byte(payload)))), payload)
+		require.Equal(t, want, fmt.Sprint(contentFacts(diff.Open(container.Reader{}, []byte(payload)))), payload)
 	}
 }
 

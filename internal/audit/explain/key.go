@@ -72,7 +72,7 @@ func newKey(found msgkey.Found, code msgkey.Code, value []byte) *client.KeyRepor
 
 // interchanges lists the control numbers in a file, which may be packed.
 func interchanges(value []byte) []string {
-	return msgkey.Interchanges(container.Main(value, nil))
+	return msgkey.Interchanges(container.Reader{}.Main(value, nil)) // no declared type is an interchange
 }
 
 // isSeveral reports whether code means a file with several interchanges.

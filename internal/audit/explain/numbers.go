@@ -22,7 +22,8 @@ func Numbers(value []byte, header Headers) (fields string) {
 	if len(value) > maxWhole {
 		return addNumbers("", value)
 	}
-	for _, item := range container.Inspect(value, header, container.IsDocument).Items {
+	var reader container.Reader // every file counts, whatever its type
+	for _, item := range reader.Inspect(value, header).Items {
 		fields = addNumbers(fields, item.Content)
 	}
 	return fields

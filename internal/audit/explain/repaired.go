@@ -51,7 +51,7 @@ func (in *Inspector) shownKeys(ctx context.Context, x *ledger.Sighting) ([]ledge
 		rec.Value = diff.Complete(b.Value)
 		keys = in.Evaluator.Registration(rec, x.Origin).Keys
 	}
-	return keys, diff.Avro(nil).Open(b.Value), nil
+	return keys, diff.Open(in.Flows.Set.Reader(b.Scope), b.Value), nil
 }
 
 // asProduced returns the key and the producer's headers of a raw record or an output.
@@ -74,5 +74,5 @@ func (in *Inspector) covers(ctx context.Context, accepted *ledger.Event, x *ledg
 	}
 	defer records.EndTurn(ctx)
 	b, err := in.Retrieve(ctx, ArrivalOf(accepted), nil)
-	return err == nil && diff.Avro(nil).Open(b.Value).Covers(damaged), err
+	return err == nil && diff.Open(in.Flows.Set.Reader(b.Scope), b.Value).Covers(damaged), err
 }

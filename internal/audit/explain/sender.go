@@ -31,7 +31,7 @@ func Sender(value []byte, header Headers) string {
 			return review.Sender(found.Key)
 		}
 		if msgkey.Sniff(m.Value) != msgkey.FormatXML { // an SBDH names a sender itself
-			m.Value = container.Main(m.Value, header)
+			m.Value = container.Reader{}.Main(m.Value, header) // only built-in formats are read below
 		}
 	}
 	head := bytes.TrimLeft(m.Value[:min(len(m.Value), maxXMLHead)], "\ufeff \t\r\n")

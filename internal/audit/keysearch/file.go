@@ -2,19 +2,51 @@ package keysearch
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
+	"dedupledger/client"
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/container"
 	"dedupledger/topics/msgkey"
 )
 
+// File returns the hashes and keys that any of the readers finds in a file, and in its first parts.
+func File(readers []container.Reader, value []byte, maxParts int) client.FileKeys {
+	all := client.FileKeys{SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(value)), Keys: []string{}}
+	for _, reader := range readers {
+		own := client.FileKeys{Keys: KeysIn(reader, value)}
+		own.PartHashes, own.PartKeys, own.Parts = partsIn(reader, value, maxParts)
+		Merge(&all, &own)
+	}
+	return all
+}
+
+// Merge adds what another reading of the same file has found.
+func Merge(all, other *client.FileKeys) {
+	all.Parts = max(all.Parts, other.Parts)
+	all.Keys = appendNew(all.Keys, other.Keys)
+	all.PartHashes = appendNew(all.PartHashes, other.PartHashes)
+	all.PartKeys = appendNew(all.PartKeys, other.PartKeys)
+}
+
+func appendNew(all, more []string) []string {
+	known := slices.Sorted(slices.Values(all))
+	for _, text := range more {
+		if _, found := slices.BinarySearch(known, text); !found {
+			all = append(all, text)
+		}
+	}
+	return all
+}
+
 // KeysIn returns every key an extractor finds in value, in each key version and with each
 // choice of date.
-func KeysIn(value []byte) (keys []string) {
+func KeysIn(reader container.Reader, value []byte) (keys []string) {
 	m := msgkey.Message{Value: value}
-	outer := container.OpenOuter(&m)
+	outer := reader.OpenOuter(&m)
 	layers := [][]byte{m.Value}
-	for _, inner := range []*msgkey.Message{m.Enclosed, outer.Inspect(container.WithTypes(nil)).Document} {
+	for _, inner := range []*msgkey.Message{m.Enclosed, reader.InspectOuter(&outer).Document} {
 		if inner != nil && len(inner.Value) != len(layers[len(layers)-1]) {
 			layers = append(layers, inner.Value)
 		}
@@ -27,8 +59,12 @@ func KeysIn(value []byte) (keys []string) {
 			}
 		}
 	}
-	if d := container.ReadType(nil, layers[len(layers)-1]); d != nil && d.Type.Numbered() && !d.Several {
+	if d := reader.ReadType(layers[len(layers)-1]); d != nil && d.Type.Numbered() && !d.Several {
 		keys = append(keys, msgkey.CurrentVersion().Shorten(d.Key()))
+		d.DropYear()                                                                    // as under invoice_date: none
+		for _, class := range []string{doctype.Money, doctype.Versions, doctype.Once} { // a rule can move the type
+			keys = append(keys, msgkey.CurrentVersion().Shorten(cmp.Or(d.Identity(class).Key, d.Key())))
+		}
 	}
 
 	slices.Sort(keys)

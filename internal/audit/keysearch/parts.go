@@ -10,10 +10,10 @@ import (
 // Batches says what a search by number can miss.
 const Batches = "Of a dead letter or a batch that was not split, only the first document numbers are known."
 
-// PartsIn returns the hashes and keys of a batch's first parts, and the number of all. A hash finds
+// partsIn returns the hashes and keys of a batch's first parts, and the number of all. A hash finds
 // a part under any rules, and a key finds it after the file was saved again.
-func PartsIn(value []byte, limit int) (hashes, keys []string, parts int) {
-	batch := container.Batch(value)
+func partsIn(reader container.Reader, value []byte, limit int) (hashes, keys []string, parts int) {
+	batch := reader.Batch(value)
 	if batch.Len() > 0 && batch.Refused() != "" {
 		return nil, nil, 0
 	}
@@ -22,7 +22,7 @@ func PartsIn(value []byte, limit int) (hashes, keys []string, parts int) {
 		hashes, keys = append(hashes, fmt.Sprintf("%x", msgkey.PayloadSHA256(part))), append(keys, messageKey(part)...)
 	}
 	if batch.Len() == 0 {
-		keys = messageKey(container.Main(value, nil))
+		keys = messageKey(reader.Main(value, nil))
 	}
 	return hashes, keys, batch.Len()
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/payload/container"
 	"dedupledger/topics/msgkey"
 )
 
@@ -67,9 +68,9 @@ func TestLongKeys(t *testing.T) {
 
 func TestKeysInAFile(t *testing.T) {
 	t.Parallel()
-	keys := KeysIn([]byte("UNB+UNOC:3+A+B+261102:0930+7'UNH+1+INVOIC'BGM+380+R1'UNT+3+1'UNZ+1+7'"))
+	keys := KeysIn(container.Reader{}, []byte("UNB+UNOC:3+A+B+261102:0930+7'UNH+1+INVOIC'BGM+380+R1'UNT+3+1'UNZ+1+7'"))
 	require.Equal(t, []string{"document:A/B/INVOIC:380/R1//9", "edifact:A/B/7", "edifact:A/B/7/261102"}, keys)
-	keys = KeysIn([]byte(`<Faktura xmlns="http://crd.gov.pl/"><Podmiot1><DaneIdentyfikacyjne><NIP>1</NIP></DaneIdentyfikacyjne></Podmiot1>` +
+	keys = KeysIn(container.Reader{}, []byte(`<Faktura xmlns="http://crd.gov.pl/"><Podmiot1><DaneIdentyfikacyjne><NIP>1</NIP></DaneIdentyfikacyjne></Podmiot1>`+
 		`<Fa><P_1>2026-11-02</P_1><P_2>7</P_2><RodzajFaktury>VAT</RodzajFaktury></Fa></Faktura>`))
 	require.Equal(t, []string{"ksef:VAT/1/7/", "ksef:VAT/1/7/2026", "ksef:VAT/1/7/2026-11-02"}, keys)
 }

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
 	"dedupledger/internal/health"
-	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
@@ -39,6 +39,10 @@ func (p *checker) checkSplitStage(ctx context.Context) {
 	}
 	if !p.Config.SplitsAnyFlow() && !p.Drained {
 		p.found.add(Fail, areaSplit, "dedup init --split", "no flow has message_level: message, so the split stage passes every batch whole")
+	}
+	if p.ledger == uuid.Nil { // without its ID no offset counts as the stage's, and every file would seem to wait
+		p.found.add(Warn, areaSplit, "", "not checked: this requires both Kafka and the ledger")
+		return
 	}
 	stage, end, err := health.OpenSplitStage(p.Config, p.router)
 	if err != nil {
@@ -83,11 +87,12 @@ func (p *checker) checkBatches(ctx context.Context) {
 	input, _ := p.Config.Input()
 	warned := false
 	p.sampleRaw(ctx, func(rec *kgo.Record) {
-		if scope := string(input.Scope(rec)); !warned && rules.NewKeyer(set).ByEnvelopeAlone(scope, rec.Value) {
+		scope := string(input.Scope(rec))
+		if !warned && rules.NewKeyer(set).ByEnvelopeAlone(scope, rec.Value) {
 			warned = true
 			p.found.add(Warn, areaRules, rules.MoveToPreset, "%s: %s", scope, rules.EnvelopeAlone)
 		}
-		batch := container.Batch(rec.Value)
+		batch := set.Reader(scope).Batch(rec.Value)
 		if batch.Messages < 2 {
 			return
 		}

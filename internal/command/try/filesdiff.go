@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/internal/command/files"
-	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/diff"
+	"dedupledger/internal/rules"
 )
 
 // Payloads are not kept while files are judged. Those of changed documents are read again, in
@@ -46,9 +46,9 @@ func (o *FileOptions) compare(ctx context.Context, pairs []pair) error {
 			}
 			o.Progress("comparing changed documents", int64(done), int64(len(pairs)))
 			if done++; p.size() > smallPair {
-				p.compare(values, listed, o.Flow.Types())
+				p.compare(values, listed, o.Flow)
 			} else {
-				g.Go(func() error { p.compare(values, listed, o.Flow.Types()); return nil })
+				g.Go(func() error { p.compare(values, listed, o.Flow); return nil })
 			}
 		}
 		if _ = g.Wait(); ctx.Err() != nil {
@@ -91,7 +91,7 @@ func (o *FileOptions) reread(ctx context.Context, round []pair) map[files.Source
 	return values
 }
 
-func (p pair) compare(values map[files.Source][]byte, listed int, types *doctype.Catalog) {
+func (p pair) compare(values map[files.Source][]byte, listed int, flow *rules.Flow) {
 	var opened [2]*diff.Document
 	for i, d := range [...]*Document{p.original, p.changed} {
 		value := values[d.Source]
@@ -99,10 +99,9 @@ func (p pair) compare(values map[files.Source][]byte, listed int, types *doctype
 			p.changed.Summary = fileChanged
 			return
 		}
-		opened[i] = diff.Avro(nil).Open(value)
-		opened[i].Types = types
+		opened[i] = diff.Open(flow.Reader(), value)
 	}
 	r := diff.Compare(opened[0], opened[1])
 	*p.changed.Fields = Fields{slices.Clone(r.Changes[:min(listed, len(r.Changes))]), r.ChangeCount, r.Summary(), r.Bank}
-	p.changed.differsWidely = p.changed.looksUnrelated(types, opened[1])
+	p.changed.differsWidely = p.changed.looksUnrelated(flow.Types(), opened[1])
 }

@@ -47,7 +47,7 @@ func (o *FileOptions) cut(p piece, yield func(piece) bool) bool {
 		return yield(p)
 	}
 	if o.Stage == nil {
-		p.warning = p.StaysWhole()
+		p.warning = p.BatchWarning(o.Flow.Reader())
 		return yield(p)
 	}
 	for rec := range o.Stage.Preview(o.Scope, p.Value).Records() {

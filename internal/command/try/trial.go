@@ -54,7 +54,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		if err := t.room(i); err != nil {
 			return err
 		}
-		document, err := t.examine(ctx, rec)
+		document, err := t.examine(ctx, rec, t.judges[0].batch[i].Account)
 		if err != nil {
 			return err
 		}
@@ -87,14 +87,14 @@ func (t *trial) room(i int) error {
 }
 
 // examine returns the value of a sampled record, with Avro as JSON.
-func (t *trial) examine(ctx context.Context, rec *kgo.Record) ([]byte, error) {
+func (t *trial) examine(ctx context.Context, rec *kgo.Record, scope string) ([]byte, error) {
 	if t.sample.full() || rec.Value == nil {
 		return nil, nil
 	}
 	document, err := t.judges[0].decoders[0].Value(ctx, rec)
 	if err == nil {
 		t.sample.add(rec, document)
-		t.unsplit.add(document)
+		t.unsplit.add(t.o.Flows.Reader(scope), document)
 	}
 	return document, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/rules"
 	"dedupledger/topics/acl"
 )
 
@@ -36,6 +37,7 @@ type Options struct {
 	Limit   int64     // records, spread over the partitions; 0: all up to the present end
 	MaxKeys int       // shared by Rules and Against
 
+	Flows   *rules.Set // for their document types; may be nil
 	Rules   Rules
 	Against *Rules // compared with Rules, if set
 	// Suggest asks for fields that look like IDs even if most records have a key.

@@ -10,8 +10,8 @@ import (
 // unsplit counts the sampled records that hold several documents.
 type unsplit struct{ records, messages int }
 
-func (u *unsplit) add(value []byte) {
-	if n := container.Batch(value).Messages; n > 1 {
+func (u *unsplit) add(reader container.Reader, value []byte) {
+	if n := reader.Batch(value).Messages; n > 1 {
 		u.records, u.messages = u.records+1, u.messages+n
 	}
 }

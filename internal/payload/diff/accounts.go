@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base32"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/doctype"
+	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/edi"
 )
 
@@ -45,23 +47,27 @@ func AccountsHash(payload []byte, types *doctype.Catalog) string {
 		return ""
 	}
 
-	d := &Document{}
+	types = cmp.Or(types, container.Frozen().Types())
+	d := &Document{types: types}
 	if shorter, isEDI := withoutLineItems(payload); isEDI {
 		d.inner, d.why = readable(shorter)
 	} else {
-		d = Avro(nil).Open(payload)
+		d = openFrozen(types, payload)
 	}
-	d.Types = types
 
 	t := d.accountsTree()
 	if t == nil {
-		return Avro(nil).Open(payload).hashWhole().String()
+		return openFrozen(types, payload).hashWhole().String()
 	}
 	return d.hashAccounts(t).String()
 }
 
 // CheckAccounts returns the Bank of a comparison with an original of which only the AccountsHash is known.
 func (d *Document) CheckAccounts(stored string) string {
+	if d.frozen != nil {
+		return d.frozen.CheckAccounts(stored)
+	}
+
 	before, known := parseAccountsHash(stored)
 	if !known {
 		return client.BankUnchecked
@@ -97,7 +103,7 @@ func (d *Document) accountsTree() *tree {
 	if d.why != "" {
 		return nil
 	}
-	t := parseWith(d.inner, d.Types)
+	t := parseWith(d.inner, d.types)
 	if t == nil {
 		t = lineTree(format(d.inner))
 	}

@@ -53,14 +53,14 @@ func TestAHashOfAccountsAgreesWithAComparison(t *testing.T) {
 	} {
 		stored := accountsOfText(c.original)
 		require.Regexp(t, `^[a-z0-9.]{0,80}$`, stored, name)
-		require.Equal(t, c.want, Avro(nil).Open([]byte(c.resent)).CheckAccounts(stored), name)
+		require.Equal(t, c.want, opened([]byte(c.resent)).CheckAccounts(stored), name)
 		require.Equal(t, c.want, comparePayloads([]byte(c.original), []byte(c.resent)).Bank, name)
 	}
 
 	require.Empty(t, AccountsHash(nil, nil), "a file that could not be read")
 
 	later := "2" + strings.TrimPrefix(accountsOfText(invoice), accountsVersion)
-	require.Equal(t, client.BankUnchecked, Avro(nil).Open([]byte(invoice)).CheckAccounts(later))
+	require.Equal(t, client.BankUnchecked, opened([]byte(invoice)).CheckAccounts(later))
 }
 
 func TestAnEqualFileHasUnchangedAccountsWhateverItsFormat(t *testing.T) {
@@ -73,7 +73,7 @@ func TestAnEqualFileHasUnchangedAccountsWhateverItsFormat(t *testing.T) {
 			testwrap.Mail(1, "Pay elsewhere.", file): client.BankUnchecked,
 			testwrap.Invoice(1, oldIBAN):             client.BankUnchecked,
 		} {
-			require.Equal(t, want, Avro(nil).Open([]byte(resent)).CheckAccounts(accountsOfText(file)), resent)
+			require.Equal(t, want, opened([]byte(resent)).CheckAccounts(accountsOfText(file)), resent)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func TestLineItemsAddNothingToAHashOfAccounts(t *testing.T) {
 				parts = append(parts, segments[random.IntN(len(segments))])
 			}
 			text := strings.Join(parts, "")
-			require.Equal(t, client.BankUnchanged, Avro(nil).Open([]byte(text)).CheckAccounts(accountsOfText(text)), text)
+			require.Equal(t, client.BankUnchanged, opened([]byte(text)).CheckAccounts(accountsOfText(text)), text)
 		}
 	}
 }

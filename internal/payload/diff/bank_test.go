@@ -17,7 +17,7 @@ import (
 func TestUnchangedMeansThatTheAccountsWereRead(t *testing.T) {
 	t.Parallel()
 	payment := edited(x12, "REF*IA*V1~", "BPR*C*100*C*ACH*CTX*01*1*DA*2***01*3*DA*#~")
-	bank := func(a, b string) string { return Compare(Avro(nil).Open([]byte(a)), Avro(nil).Open([]byte(b))).Bank }
+	bank := func(a, b string) string { return Compare(opened([]byte(a)), opened([]byte(b))).Bank }
 	for template, want := range map[string]string{
 		"MAILBOX 7\r\n" + payment + "\x00\x00":                               client.BankChanged,
 		"Pay to account #\n" + x12:                                           client.BankChanged,
@@ -62,7 +62,7 @@ func TestEveryInterchangeWithAKeyHasFields(t *testing.T) {
 			for _, payload := range [][]byte{v.Payload, append([]byte("MAILBOX 7\r\n"), v.Payload...)} {
 				if found, code := chain.Extract(&msgkey.Message{Value: payload}); code == "" {
 					keyed++
-					fields := parse(Avro(nil).Open(payload).inner)
+					fields := parse(opened(payload).inner)
 					require.NotNil(t, fields, v.Name)
 					require.Contains(t, found.Key, strings.ToLower(string(fields.syntax))+":", v.Name)
 					require.Contains(t, found.FullKey(), "/"+msgkey.Interchanges(payload)[0], v.Name)

@@ -206,7 +206,7 @@ func (r *Result) addNewAccounts(known map[string]bool, c *companion) {
 // accountsInTexts returns the accounts of a document and its companions, as accountsIn spells them.
 func (d *Document) accountsInTexts() map[string]bool {
 	known := map[string]bool{}
-	if t := parseWith(d.inner, d.Types); t != nil {
+	if t := parseWith(d.inner, d.types); t != nil {
 		for value := range (step{node: &t.root}).addAccounts(map[string]bool{}) {
 			known[compact(value)] = true
 		}

@@ -1,18 +1,14 @@
 package diff
 
 import (
-	"cmp"
 	"strconv"
 	"strings"
-	"sync"
 
 	"dedupledger/internal/doctype"
 )
 
-var builtinTypes = sync.OnceValue(func() *doctype.Catalog { return doctype.NewCatalog(nil) })
-
 // declaredAccounts returns the fields that the document's type names as its accounts. text is what
-// the tree was parsed from. Without types, the built-in ones apply.
+// the tree was parsed from.
 func (t *tree) declaredAccounts(text string, types *doctype.Catalog) (all []*node) {
 	if t.syntax != asXML && t.syntax != asJSON {
 		return nil
@@ -22,7 +18,7 @@ func (t *tree) declaredAccounts(text string, types *doctype.Catalog) (all []*nod
 	if strings.HasPrefix(text, "<?xml") { // it is already decoded
 		_, text, _ = strings.Cut(text, "?>")
 	}
-	d := cmp.Or(types, builtinTypes()).Read([]byte(text))
+	d := types.Read([]byte(text))
 	if d == nil {
 		return nil
 	}

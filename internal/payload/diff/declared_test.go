@@ -7,7 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/doctype"
+	"dedupledger/internal/payload/container"
 	"dedupledger/internal/setting/yamlfile"
 )
 
@@ -27,9 +29,8 @@ func TestDeclaredAccountsComeFirst(t *testing.T) {
 			`<PaymentMethod><SEPADirectDebit><CreditorID>4001</CreditorID></SEPADirectDebit></PaymentMethod></Invoice>`,
 	} {
 		compare := func(changes ...string) Result {
-			resent := Avro(nil).Open([]byte(strings.NewReplacer(changes...).Replace(original)))
-			resent.Types = doctype.NewCatalog(types)
-			return Compare(Avro(nil).Open([]byte(original)), resent)
+			resent := Open(container.NewReader(0, doctype.NewCatalog(types)), []byte(strings.NewReplacer(changes...).Replace(original)))
+			return Compare(opened([]byte(original)), resent)
 		}
 		require.Equal(t, client.BankUnchanged, compare("119", "120").Bank, original)
 
@@ -37,4 +38,21 @@ func TestDeclaredAccountsComeFirst(t *testing.T) {
 		require.Equal(t, client.BankChanged, r.Bank, original)
 		require.Equal(t, "7002", r.Changes[0].New)
 	}
+}
+
+// Without its type, the larger file of this package counts as the main one.
+func TestACopyIsReadAsItsImportedOriginalWas(t *testing.T) {
+	var f yamlfile.File
+	declared := f.Top([]byte(`[{name: bill, root: Bill, class: money, number: /Bill/No, accounts: /Bill/To}]`))
+	types, problems := doctype.Compile(doctype.Parse(&f, declared))
+	require.Empty(t, problems)
+	reader := container.NewReader(0, doctype.NewCatalog(types))
+	zipped := func(n int, account string) []byte {
+		return []byte(testwrap.ZIP(n, "<Bill><No>1</No><To>"+account+"</To></Bill>", "<Hours>"+strings.Repeat("<H>8</H>", 99)+"</Hours>"))
+	}
+
+	stored := AccountsHash(zipped(1, "111"), reader.Types())
+	require.Equal(t, AccountsHash(zipped(1, "111"), nil), stored)
+	require.Equal(t, client.BankUnchanged, Open(reader, zipped(2, "111")).CheckAccounts(stored))
+	require.Equal(t, client.BankUnchecked, Open(reader, zipped(2, "222")).CheckAccounts(stored))
 }

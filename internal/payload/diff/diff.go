@@ -87,7 +87,7 @@ func compare(original, resent *Document) Result {
 	r := truncate(rows).
 		noting(original.packed || resent.packed, "Only the documents inside are shown, not PDF pages, signatures or compression.").
 		noting(unwrapped, "Only the documents inside the envelopes are compared.")
-	r.types = cmp.Or(resent.Types, original.Types)
+	r.types = resent.types
 	r.compareFields(original.inner, resent.inner)
 	if others := original.pdf.changesTo(resent.pdf); others != nil {
 		r.Changes, r.ChangeCount = append(r.Changes[:min(len(r.Changes), maxChanges-len(others))], others...), r.ChangeCount+len(others)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/payload/container"
 )
 
 func TestLines(t *testing.T) {
@@ -138,11 +139,11 @@ func TestCompareOpensContainers(t *testing.T) {
 	require.Contains(t, r.Notes[0], "not PDF pages")
 	require.Contains(t, comparePayloads([]byte("a"), packed("a")).Summary(), "only in their containers")
 	require.Contains(t, comparePayloads(packed("a"), packed(strings.Repeat("a", 2<<20))).Summary(), "too large")
-	require.Equal(t, []string{"a"}, Show(Avro(nil).Open(packed("a"))).Rows[0].Copy.Parts)
+	require.Equal(t, []string{"a"}, Show(opened(packed("a"))).Rows[0].Copy.Parts)
 }
 
 func comparePayloads(original, resent []byte) Result {
-	return Compare(Avro(nil).Open(original), Avro(nil).Open(resent))
+	return Compare(opened(original), opened(resent))
 }
 
 func gzipped(t *testing.T, text string) []byte {
@@ -153,3 +154,5 @@ func gzipped(t *testing.T, text string) []byte {
 	require.NoError(t, errors.Join(err, w.Close()))
 	return out.Bytes()
 }
+
+func opened(payload []byte) *Document { return Open(container.Reader{}, payload) }

@@ -18,11 +18,11 @@ import (
 // A nil Avro decodes nothing.
 type Avro func(payload []byte) []byte
 
-// Document is what a comparison needs of a payload. Its size is bounded by three times maxBytes, so the
+// Document is what a comparison needs of a payload. Its size is bounded by six times maxBytes, so the
 // payload can be freed before the next one is read.
 type Document struct {
-	// Types are those of its flow, and name further accounts. nil means the built-in ones.
-	Types *doctype.Catalog
+	types  *doctype.Catalog // of its reader; they name further accounts
+	frozen *Document        // a package as AccountsHash reads it, or nil
 
 	text         string
 	inner        string // the text without its envelopes
@@ -43,9 +43,25 @@ const maxWrapped = 8 << 20
 // indentation is the white space between XML tags. The mode body counts it, but it repairs nothing.
 var indentation = regexp.MustCompile(`>\s+<`)
 
-// Open decodes and unpacks a payload.
-func (a Avro) Open(payload []byte) *Document {
-	d, decoded := &Document{}, payload
+// Open unpacks a payload with the reader of its flow.
+func Open(reader container.Reader, payload []byte) *Document { return Avro(nil).Open(reader, payload) }
+
+// Open also decodes Avro.
+func (a Avro) Open(reader container.Reader, payload []byte) *Document {
+	d := a.open(reader, reader.Types(), payload)
+	if !d.avro && (d.envelopes != "" || container.Is(payload)) {
+		d.frozen = openFrozen(d.types, payload)
+	}
+	return d
+}
+
+// openFrozen chooses a package's main file as every release does, because stored hashes depend on that.
+func openFrozen(types *doctype.Catalog, payload []byte) *Document {
+	return Avro(nil).open(container.Frozen(), types, payload)
+}
+
+func (a Avro) open(reader container.Reader, types *doctype.Catalog, payload []byte) *Document {
+	d, decoded := &Document{types: types}, payload
 	if a != nil {
 		if text := a(payload); text != nil {
 			decoded, d.avro = text, true
@@ -55,14 +71,14 @@ func (a Avro) Open(payload []byte) *Document {
 	d.decoded = sha256.Sum256(decoded)
 
 	m := &msgkey.Message{Value: decoded}
-	outer := container.OpenOuter(m)
+	outer := reader.OpenOuter(m)
 	d.content = sha256.Sum256(m.Value)
 	if code := outer.Result().Code; code != "" {
 		d.why = closed(code)
 		return d
 	}
 
-	contents := outer.Inspect(container.WithTypes(nil))
+	contents := reader.InspectOuter(&outer)
 	sortItems(contents.Items)
 	main := &contents.Items[0]
 	d.companions = companionsOf(contents.Items[1:])

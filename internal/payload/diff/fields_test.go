@@ -138,7 +138,7 @@ func TestWrappedDocumentIsComparedWithItsBareCopy(t *testing.T) {
 
 func TestChangedPagesOfAPDFAreListed(t *testing.T) {
 	t.Parallel()
-	first, second := Avro(nil).Open([]byte(ubl)), Avro(nil).Open([]byte(ubl))
+	first, second := opened([]byte(ubl)), opened([]byte(ubl))
 	first.pdf, second.pdf = supplementsIn(&container.Item{Pages: []byte{1}}), supplementsIn(&container.Item{Pages: []byte{2}, Attachments: []byte{3}})
 	require.Regexp(t, `^PDF pages checksum \w+ → checksum \w+ \(and 1 more`, Compare(first, second).Summary())
 }
@@ -213,7 +213,7 @@ func FuzzCompare(f *testing.F) {
 	f.Fuzz(func(t *testing.T, original, resent string) {
 		r := comparePayloads([]byte(original), []byte(resent))
 		require.NotEmpty(t, r.Summary())
-		Avro(nil).Open(Complete([]byte(resent))).Covers(Avro(nil).Open([]byte(original)))
+		opened(Complete([]byte(resent))).Covers(opened([]byte(original)))
 		for _, c := range r.Changes {
 			require.Equal(t, c.String()+c.Where, Visible(c.String()+c.Where))
 		}

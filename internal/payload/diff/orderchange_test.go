@@ -16,7 +16,7 @@ func TestAnOrderChangeRemovesNoLine(t *testing.T) {
 	x12 := func(kind, body string) string {
 		return "ISA*00*          *00*          *ZZ*NORTHWIND      *ZZ*HUBONE         *261129*1402*U*00401*000000001*0*P*>~ST*" + kind + "*1~" + body + "SE*6*1~IEA*1*000000001~"
 	}
-	compared := func(a, b string) Result { return Compare(Avro(nil).Open([]byte(a)), Avro(nil).Open([]byte(b))) }
+	compared := func(a, b string) Result { return Compare(opened([]byte(a)), opened([]byte(b))) }
 	order, change := edifact("ORDERS", "BGM+220+7'LIN+1++A'QTY+21:5'LIN+2++B'QTY+21:6'"), edifact("ORDCHG", "BGM+230+7'LIN+2+3+B'QTY+21:9'")
 	for _, pair := range [][2]string{
 		{order, change},

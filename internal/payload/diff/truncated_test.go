@@ -30,7 +30,7 @@ func TestCompletedFileHasItsOwnKeyOrNone(t *testing.T) {
 
 func TestResendMustCoverEveryMessage(t *testing.T) {
 	t.Parallel()
-	open := func(text string) *Document { return Avro(nil).Open([]byte(text)) }
+	open := func(text string) *Document { return opened([]byte(text)) }
 	first, _, _ := strings.Cut(edifact, "UNZ")
 	require.True(t, open(edifact).Covers(open(first)))
 	unnumbered, _, _ := strings.Cut(first, "BGM")
