@@ -94,6 +94,7 @@ type RejectedRecord struct {
 // Repeat makes r the release that sends the rejected delivery again.
 func (d *RejectedRecord) Repeat(r *Resend) {
 	r.Repeats = d.ID
+	r.FirstVersion = d.Rejected.IsFirstVersion()
 	r.Scope = d.Scope
 	r.RowKey = d.Key
 	r.FirstSeenAt = d.FirstSeenAt
