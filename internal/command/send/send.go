@@ -179,7 +179,7 @@ func (s *sender) warnOfBatch(rec *files.Record) {
 	if s.claimed != "" || s.flow == nil || rec.Line > 0 || s.topic != s.route.Raw && s.flow.Splits() {
 		return
 	}
-	if w := rec.StaysWhole(); w != "" {
+	if w := rec.BatchWarning(s.flow.Reader()); w != "" {
 		s.report.Warnings = append(s.report.Warnings, w)
 	}
 }
