@@ -181,11 +181,12 @@ type Range struct {
 type Replay struct {
 	ID          string                 `json:"id"`
 	Fingerprint string                 `json:"fingerprint"` // of the selection as it was typed
-	Selection   client.ReplaySelection `json:"selection"`   // with absolute times
+	Selection   client.ReplaySelection `json:"selection"`   // with absolute times; see Selected
 	Actor       string                 `json:"actor"`
 	Reason      string                 `json:"reason"`
 	StartedAt   time.Time              `json:"startedAt"`
 	TopicID     uuid.UUID              `json:"topicId"`
+	RawTopics   []uuid.UUID            `json:"rawTopics,omitempty"` // of a replay from clean: the raw topics that feed it
 
 	Seq      int64               `json:"seq"` // committed transactions
 	Ranges   []Range             `json:"ranges"`
