@@ -1,6 +1,9 @@
 package msgkey
 
-import "bytes"
+import (
+	"bytes"
+	"encoding/base64"
+)
 
 // maxEncodedSOAP is the most octets of a SOAP part with a transfer encoding: it
 // is copied, and a few kilobytes are usual.
@@ -81,6 +84,13 @@ func (p part) decoded(limit int) (body []byte, ok bool) {
 	if !ok || len(p.body) > limit {
 		return nil, false
 	}
+	if p.encoding() == base64Encoding {
+		// This is faster, but only the stream accepts some padding inside the body.
+		if decoded, err := base64.StdEncoding.AppendDecode([]byte{}, p.body); err == nil {
+			return decoded, true
+		}
+	}
+
 	all := bytes.NewBuffer(make([]byte, 0, len(p.body)+bytes.MinRead))
 	_, err := all.ReadFrom(from)
 	return all.Bytes(), err == nil
