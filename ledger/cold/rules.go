@@ -27,6 +27,21 @@ func (l *Ledger) ActiveRules(ctx context.Context) (ledger.Rules, error) {
 	return r, nil
 }
 
+const sameRulesSQL = `select (fingerprint = $1 and rules_at = $2) is true from dedup_meta`
+
+// RereadRules is ActiveRules for a caller that has read them before. It spares their text while
+// they are still active.
+func (l *Ledger) RereadRules(ctx context.Context, known ledger.Rules) (ledger.Rules, error) {
+	var same bool
+	if err := l.pool.QueryRow(ctx, sameRulesSQL, known.Fingerprint, known.Since).Scan(&same); err != nil {
+		return ledger.Rules{}, l.failed(ctx, "reading the active rules", err)
+	}
+	if same {
+		return known, nil
+	}
+	return l.ActiveRules(ctx)
+}
+
 // QueryRules reads the active rules over a connection from Connect.
 func QueryRules(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) {
 	r, err := activeRules(ctx, conn)
