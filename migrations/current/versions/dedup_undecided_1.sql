@@ -1,7 +1,7 @@
 -- Which verdicts may still change?
 --
 -- Returns their indexes into p_verdicts. Every DRIFT is among them. A SEEN is if the consumer has rejected a
--- delivery of its row, or if it may be a change back to the first version.
+-- delivery of its row, if it may be a change back to the first version, or if that version was only observed.
 create or replace function dedup_undecided_1(
     p_lines dedup_line_2[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[],
     p_rejected_rows integer[], p_reverts boolean
@@ -17,6 +17,8 @@ begin
         )
         select v.ordinality from unnest(p_verdicts) with ordinality v
         where v.status = 'DRIFT' or v.status = 'SEEN' and case
+            when p_reverts and p_lines[v.line].observed_flows is not null and v.hit in (table changed_before)
+                 and dedup_first_only_observed_1(p_lines[v.line], p_verdicts[v.ordinality], p_stored[v.hit]) then true
             when v.hit = any(p_rejected_rows) then
                 not v.fresh or dedup_may_repeat_1(p_lines[v.line], p_verdicts[v.ordinality])
             when not p_reverts then false
