@@ -123,7 +123,7 @@ func TestImport(t *testing.T) {
 
 // TestImportByTheActiveRules: on an empty ledger the import's rules become the
 // active ones, as the filter's would. With others it is refused, and names the line;
-// also in the middle of a file, when others are made active.
+// also in the middle of a file, after an activation that it cannot follow.
 func TestImportByTheActiveRules(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:{as2,as4}", namespace: shared}`})
@@ -155,7 +155,7 @@ func TestImportByTheActiveRules(t *testing.T) {
 	_, err := io.WriteString(in, cacheHeader+chunk)
 	require.NoError(t, err)
 	b.awaitSQL(t, `select count(*) = 3 from dedup_action`)
-	other.command(t, nil, "config", "activate", "--reason", reason)
+	other.command(t, otherHeaderNames, "config", "activate", "--reason", reason)
 	for err == nil { // until it does not read any more
 		_, err = io.WriteString(in, chunk)
 	}

@@ -17,22 +17,24 @@ func TestADeletedRuleIsReportedWhileItIsActive(t *testing.T) {
 	require.Contains(t, b.try(t, env, "config", "flow", "acme:as2").stderr, "not the active ones")
 	b.start(t, 0, env...).term(t)
 
-	for _, flows := range []string{`- {match: "beta:*", lenient: true}`, ""} {
-		b.writeConfig(t, setup{Flows: flows})
-		flow := b.try(t, env, "config", "flow", "acme:as2")
-		require.Regexp(t, `mode +observe +\* +the active rules`, flow.stdout)
-		require.Contains(t, flow.stderr, "dedup config activate")
-		doctor := b.try(t, env, "doctor").stdout
-		require.Regexp(t, `warn +rules .*acme:\*.*mode observe\n.*dedup config activate`, doctor)
-		require.Regexp(t, `warn +rules +acme:\* .*only observed`, doctor)
-	}
+	b.writeConfig(t, setup{Flows: `- {match: "beta:*", lenient: true}`})
+	require.Regexp(t, `(?s)FAIL +rules .*warn +rules +acme:\* .*only observed`, b.try(t, env, "doctor").stdout)
+
+	b.writeConfig(t, setup{})
+	flow := b.try(t, env, "config", "flow", "acme:as2")
+	require.Regexp(t, `mode +observe +\* +the active rules`, flow.stdout)
+	require.Contains(t, flow.stderr, "dedup config activate")
+	doctor := b.try(t, env, "doctor").stdout
+	require.Regexp(t, `warn +rules .*acme:\*.*mode observe\n.*dedup config activate`, doctor)
+	require.Regexp(t, `warn +rules +acme:\* .*only observed`, doctor)
+
 	f := b.start(t, 0, env...)
 	f.awaitLog(t, "mode observe")
 	f.awaitMetric(t, "dedup_observe_rules", nil, func(n float64) bool { return n == 1 })
 
 	b.command(t, env, "config", "activate")
 	f.awaitMetric(t, "dedup_observe_rules", nil, func(n float64) bool { return n == 0 })
-	flow := b.try(t, env, "config", "flow", "acme:as2")
+	flow = b.try(t, env, "config", "flow", "acme:as2")
 	require.Regexp(t, `mode +enforce`, flow.stdout)
 	require.Empty(t, flow.stderr)
 	require.NotRegexp(t, `warn +rules`, b.try(t, env, "doctor").stdout)

@@ -54,8 +54,8 @@ func TestRedeliveryAcrossAChangeOfRules(t *testing.T) {
 	f.term(t)
 }
 
-// Every order is sent to all partitions at once and again later, while filters with two sets
-// of rules replace each other.
+// Every order is sent to all partitions at once and again later, while two sets of rules
+// replace each other under filters that were started with either.
 //
 //suite:full
 func TestRuleChangesUnderLoad(t *testing.T) {

@@ -20,10 +20,13 @@ func (b *bundle) withRules(t *testing.T, flows string) *bundle {
 	return &bundle{config: config, dir: b.dir, db: b.db, restricted: b.restricted}
 }
 
-// TestTwoSetsOfRules: a process with other rules than the active ones does not
-// filter, and says which rule and line. When they are made active the first stops
-// and the other takes over; what only the old chain finds was counted, and stays SEEN
-// with the same payload. Back again, the first goes on in the same process.
+// otherHeaderNames is a change that no running process can follow.
+var otherHeaderNames = []string{"DEDUP_TOPICS_HEADER_NAMES=dedup-key=X-Id"}
+
+// TestTwoSetsOfRules: a process with rules that were never active does not filter, and says which
+// rule and line. When they are made active both filter by them; what only the old chain finds was
+// counted, and stays SEEN with the same payload. A change of header names stops a filter, until the
+// first rules are active again.
 func TestTwoSetsOfRules(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2, Flows: `- {match: "acme:as2", extractors: [header, edifact]}`})
@@ -33,7 +36,7 @@ func TestTwoSetsOfRules(t *testing.T) {
 	b.awaitOutputs(t)
 
 	other := b.withRules(t, "  - {match: \"acme:as2\", extractors: [header, x12]}\n")
-	second := other.launch(t, 1)
+	second := other.launch(t, 1, "DEDUP_PROCESSOR_STATIC_MEMBERSHIP=false")
 	second.awaitReason(t, "flows[0] acme:as2 ("+other.config+":")
 	second.awaitReason(t, "extractors is header, x12 here and header, edifact in the active rules ("+b.config+":")
 	b.awaitSQL(t, `select count(*) > 0 from pg_stat_activity where datname = current_database() and application_name similar to 'dedup slot 0 schema [0-9]+ rules ' || $1`, active)
@@ -54,13 +57,17 @@ func TestTwoSetsOfRules(t *testing.T) {
 	require.Equal(t, "config.activate INC-7 2", ask[string](t, b, `select string_agg(concat_ws(' ', kind, reason, detail->>'lost'), ', ') from dedup_action`))
 
 	second.awaitReady(t)
-	first.awaitReason(t, "extractors is header, edifact here and header, x12 in the active rules")
-	second.awaitPartitions(t, 2)
+	require.Contains(t, other.try(t, nil, "doctor").stdout, "is active, and on 2 of 2 processes")
 	changed := order("acme:as2", "1", 6) // no key by the new chain
 	changed.Want = want{Code: "key.not_found"}
 	b.produce(t, changed, order("acme:as2", "2", 5), order("beta:as2", "1", 5))
 	b.check(t)
 	require.Equal(t, map[string]int{"NEW": 3, "SEEN": 2, "INVALID": 1}, b.statuses(t))
+
+	require.NotContains(t, first.child.Log(), "stopping the filter")
+	second.term(t)
+	require.Regexp(t, "topics.header_names.*restart", b.command(t, otherHeaderNames, "config", "activate"))
+	first.awaitReason(t, "header_names is none here")
 
 	b.command(t, nil, "config", "activate")
 	first.awaitReady(t)
@@ -69,7 +76,6 @@ func TestTwoSetsOfRules(t *testing.T) {
 	b.check(t)
 	require.Equal(t, map[string]int{"NEW": 4, "SEEN": 3, "INVALID": 1}, b.statuses(t))
 	first.term(t)
-	second.term(t)
 	b.checkStopped(t)
 }
 

@@ -19,6 +19,7 @@ type candidates struct {
 	keyChooser
 	lookups []ledger.Registration // what must be live with the same payload
 	of      []candidate           // parallel to lookups
+	earlier decoder               // of addEarlier
 }
 
 type candidate struct {
@@ -44,40 +45,35 @@ const (
 	byTransfer // only the row that knows a file's transport ID can tell that it is a retry
 )
 
-// addEarlier adds the registrations that replaced rules would have made of the items.
-func (c *candidates) addEarlier(ctx context.Context, items []item, rules topics.EarlierRules) error {
-	d := decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: c.current.maxRecord}
+// addEarlier adds the registrations that replaced rules would have made of an item.
+func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.EarlierRules) error {
+	d := &c.earlier
+	*d = decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: c.current.maxRecord, scopes: d.scopes, json: d.json}
 	if rules.Avro {
 		d.values = c.current.values
 	}
+	it.rulesChanged = true
 
-	for i := range items {
-		it := &items[i]
-		if !rules.Differ(it.reg.Account) {
-			continue
-		}
-		it.rulesChanged = true
+	var r ledger.Registration
+	keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, c.routes[it.rec.Topic])
+	if err != nil {
+		return err
+	}
+	r.RecordTime = it.reg.RecordTime
+	r.Observe = it.reg.Observe
+	it.keyGlobs = append(it.keyGlobs, keyed.KeyGlobs...) // for the older rules
 
-		var r ledger.Registration
-		keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, c.routes[it.rec.Topic])
-		if err != nil {
-			return err
-		}
-		r.RecordTime = it.reg.RecordTime
-		r.Observe = it.reg.Observe
+	wrong := rules.Wrong != nil && rules.Wrong(r.Account)
+	holdsAnyPayload := keyed.Previous != nil && (keyed.Previous.AnyIssuer || keyed.Previous.Fallback)
+	documentWithOneKey := len(keyed.Aliases) == 0 && isDocument(&r) && isDocument(it.reg)
 
-		wrong := rules.Wrong != nil && rules.Wrong(r.Account)
-		holdsAnyPayload := keyed.Previous != nil && (keyed.Previous.AnyIssuer || keyed.Previous.Fallback)
-		documentWithOneKey := len(keyed.Aliases) == 0 && isDocument(&r) && isDocument(it.reg)
-
-		// For such a document, rivalsOf asks about the payload once a row is found.
-		payloadAskedLater := holdsAnyPayload && documentWithOneKey && !wrong
-		if !payloadAskedLater {
-			c.add(ctx, it, &r, &keyed, wrong)
-		}
-		if holdsAnyPayload {
-			c.addAll(ctx, it, &r, keyed.Previous, rules.Input, wrong)
-		}
+	// For such a document, rivalsOf asks about the payload once a row is found.
+	payloadAskedLater := holdsAnyPayload && documentWithOneKey && !wrong
+	if !payloadAskedLater {
+		c.add(ctx, it, &r, &keyed, wrong)
+	}
+	if holdsAnyPayload {
+		c.addAll(ctx, it, &r, keyed.Previous, rules.Input, wrong)
 	}
 	return nil
 }
@@ -103,6 +99,7 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 		return
 	}
 	if covers(it.reg.Keys, keyed) && samePreset(it.reg, r) {
+		c.addOlderPackage(it, r)
 		return
 	}
 
@@ -131,6 +128,16 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 		identical.HashMode = ledger.HashRaw
 		c.addLookup(next, identical, byPayload)
 	}
+}
+
+// addOlderPackage lets a package meet an equal one that was hashed before key version 7.
+func (c *candidates) addOlderPackage(it *item, was *ledger.Registration) {
+	if was.HashMode != it.reg.HashMode || was.CanonicalSHA256 == it.reg.CanonicalSHA256 {
+		return
+	}
+	next := candidate{item: it, reg: *it.reg, observe: it.observe, noPayload: it.noPayload}
+	next.reg.CanonicalSHA256 = was.CanonicalSHA256
+	c.addLookup(next, next.reg, byPayload)
 }
 
 // needsOwnRow reports whether an imported document must be stored although the ledger may know its

@@ -27,6 +27,26 @@ type RuleHistory interface {
 	LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string
 }
 
+// ScopedHistory is an optional part of RuleHistory. With it, a record costs nothing for the
+// replaced rules of other scopes.
+type ScopedHistory interface {
+	// EarlierRulesOf returns those of EarlierRules that differ for a tenant:flow.
+	EarlierRulesOf(scope string) []*topics.EarlierRules
+}
+
+// earlierRulesOf returns a function that lists the replaced rules that may differ for a scope.
+func earlierRulesOf(history RuleHistory) func(scope string) []*topics.EarlierRules {
+	if scoped, ok := history.(ScopedHistory); ok {
+		return scoped.EarlierRulesOf
+	}
+
+	var all []*topics.EarlierRules
+	for _, rules := range history.EarlierRules() {
+		all = append(all, &rules)
+	}
+	return func(string) []*topics.EarlierRules { return all }
+}
+
 // ledgerScopeOf returns the ledger scope of an output's key. It guesses for those of older releases.
 func (e *env) ledgerScopeOf(o *topics.Output) string {
 	if o.LedgerScope != "" {
@@ -107,9 +127,16 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 	if !ok {
 		return c, nil
 	}
-	for _, rules := range history.EarlierRules() {
-		if err := c.addEarlier(ctx, items, rules); err != nil {
-			return nil, err
+	rulesOf := earlierRulesOf(history)
+	for i := range items {
+		it := &items[i]
+		for _, rules := range rulesOf(it.reg.Account) {
+			if !rules.Concern(it.keyGlobs) || !rules.Differ(it.reg.Account) {
+				continue
+			}
+			if err := c.addEarlier(ctx, it, rules); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return c, nil

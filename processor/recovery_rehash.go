@@ -73,7 +73,7 @@ func (h *rehasher) likeRow(ctx context.Context, to *ledger.RecoveredOutput, gues
 		return guess, nil
 	}
 	for _, rules := range slices.Concat([]topics.EarlierRules{{Keyer: h.decoder.keyer}}, history.EarlierRules()) {
-		if rules.Differ != nil && !rules.Differ(to.Account) {
+		if !rules.Concern(guess.KeyGlobs) || rules.Differ != nil && !rules.Differ(to.Account) {
 			continue
 		}
 		d := decoder{input: h.decoder.input, keyer: rules.Keyer}

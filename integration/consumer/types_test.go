@@ -40,7 +40,7 @@ func newTypesHub(t *testing.T, formats string, types ...string) *typesHub {
 	return h
 }
 
-// declare activates the types while the filter runs, and then replaces it.
+// declare activates the types. A filter that runs already must follow.
 func (h *typesHub) declare(types ...string) {
 	c := h.config()
 	c.Settings["formats"] = h.formats
@@ -49,10 +49,9 @@ func (h *typesHub) declare(types ...string) {
 	require.NoError(h.t, c.Write(h.program.Config))
 	h.t.Log(h.command("config", "activate", "--reason", "types"))
 
-	if h.filter != nil {
-		require.NoError(h.t, h.filter.Terminate(h.t.Context()))
+	if h.filter == nil {
+		h.start()
 	}
-	h.start()
 	require.NoError(h.t, h.filter.Ready(h.t.Context()))
 }
 

@@ -60,6 +60,10 @@ func (a *app) avroAsJSON(ctx context.Context, payload []byte) []byte {
 
 // decodeDocument is the API's decoder.
 func (a *app) decodeDocument(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
+	// Otherwise a copy could get its old key here after a filter has delivered it under the new one.
+	if err := a.followRules(ctx, a.Config.HTTP.CallTimeout); err != nil {
+		return ledger.Registration{}, err
+	}
 	return a.evaluator.Request(ctx, timedFinder{a}, scope, rec, o)
 }
 

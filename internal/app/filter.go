@@ -31,10 +31,9 @@ func (r registrar) Reject(ctx context.Context, claim ledger.FencingToken, reg *l
 // errDeactivated stops a processor whose key rules are no longer active.
 var errDeactivated = errors.New("other rules were made active")
 
-// filter runs a processor whenever this process's key rules are active. When other
-// rules are activated, it commits the current batch and leaves the group, so that an
-// updated process gets the partitions at once. It then waits, not ready, for its rules
-// to become active again.
+// filter runs a processor whenever this process can follow the active rules. When it cannot, it
+// commits the current batch and leaves the group, so that an updated process gets the partitions
+// at once. It then waits, not ready.
 func (a *app) filter(ctx context.Context, newProcessor func(prometheus.Registerer, <-chan struct{}) *processor.Processor) error {
 	for {
 		if err := a.awaitRules(ctx); err != nil {

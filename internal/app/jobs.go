@@ -102,6 +102,13 @@ func (a *app) watcher() *rollout.Watcher {
 	return w
 }
 
+// followRules switches to an activation that the watcher has not seen yet.
+func (a *app) followRules(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return a.watcher().CatchUp(ctx)
+}
+
 func (a *app) awaitRules(ctx context.Context) error {
 	return a.watcher().Await(ctx, "not "+a.activity(), func(mismatch string) { a.ready.SetWaiting("rules", mismatch) })
 }

@@ -50,7 +50,7 @@ type Activation struct {
 	// KeyVersion and WasKeyVersion are set if the ledger moves to another key version.
 	KeyVersion    int `json:"keyVersion,omitempty"`
 	WasKeyVersion int `json:"wasKeyVersion,omitempty"`
-	// Added is set if the change alters no key, so that running filters go on.
+	// Added is set if the change alters no key.
 	Added rules.Additions `json:"added,omitzero"`
 	// WrongKeys are the scopes whose replaced keys this activation declares wrong.
 	WrongKeys []string `json:"wrongKeys,omitempty"`
@@ -62,7 +62,12 @@ type Activation struct {
 	StillObserved []string `json:"stillObserved,omitempty"`
 	// AddedTypes are the new document types of a ledger that is in use.
 	AddedTypes []string `json:"addedTypes,omitempty"`
+	// KeyGlobs are the keys of the changed rules for single partners. Live keys are not counted by them.
+	KeyGlobs []string `json:"keyGlobs,omitempty"`
+	// Restart names the changed settings for which running processes stop until they are restarted.
+	Restart []string `json:"restartFor,omitempty"`
 
+	afterRestart                []string // what running processes go on without
 	dryRun, movesPreset, preset bool
 	formats                     string // what the activation says about that setting
 }
@@ -117,7 +122,8 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if c.usage, err = l.Usage(ctx); err != nil {
 		return nil, err
 	}
-	out.Added = c.keepAdded()
+	out.Added = c.added()
+	out.noteRollout(c)
 	out.Omitted = slices.DeleteFunc(slices.Sorted(slices.Values(c.usage.Topics)), ours.reads)
 	if c.set != nil {
 		out.Differences, _ = ours.differences(&active) // newChange has read them
@@ -172,12 +178,11 @@ func (a *Activation) store(ctx context.Context, l Adder, c *change, active *ledg
 
 // plan returns the rules to store, and notes which replaced rules the filter will look up.
 func (a *Activation) plan(c *change) (ledger.Rules, error) {
-	definition, err := c.stored()
+	stored, history, err := c.stored()
 	if err != nil {
 		return ledger.Rules{}, err
 	}
-	history := definition.History(c.usage.At)
-	if a.Replaced = distinct(history, c.ours.definition); a.Replaced > 0 {
+	if a.Replaced = c.next.CountDistinct(history); a.Replaced > 0 {
 		a.PreviousUntil = slices.MaxFunc(history, func(x, y rules.Replaced) int { return x.Until.Compare(y.Until) }).Until
 	}
 	a.preset = c.ours.definition.Preset().Hub
@@ -191,8 +196,7 @@ func (a *Activation) plan(c *change) (ledger.Rules, error) {
 		a.AddedTypes = c.ours.definition.TypesBeyond(c.was)
 	}
 	a.Warnings = slices.Concat(c.risks, c.resends, c.limits())
-	stored, err := encodeRules(definition)
-	return stored.rules(), err
+	return stored.rules(), nil
 }
 
 func (a *Activation) count(set, was *rules.Set, keys []ledger.LiveKeys) {
@@ -223,7 +227,8 @@ const shownGroups = 20
 // Print writes the result as text.
 func (a *Activation) Print(w io.Writer) error {
 	if a.Was == a.Fingerprint && len(a.WrongKeys) == 0 {
-		_, err := fmt.Fprintf(w, "the rules of this configuration (fingerprint %s) are the active ones\n", a.Fingerprint)
+		_, err := fmt.Fprintf(w, "the key rules of this configuration (fingerprint %s) are the active ones\n"+
+			"If you have changed only other settings, such as a window, restart the processes.\n", a.Fingerprint)
 		return err
 	}
 	t := table.New(w) // Flush returns any write error
@@ -232,6 +237,9 @@ func (a *Activation) Print(w io.Writer) error {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
 	_, _ = fmt.Fprintf(t, "%d live keys: %d will not be found by these rules, %d may get a different key\n", a.Live, a.Lost, a.Unsure)
+	if len(a.KeyGlobs) > 0 {
+		_, _ = fmt.Fprintf(t, "Messages that match %s may get a different key too; they are not counted.\n", someOf(a.KeyGlobs))
+	}
 	lookedUp := a.Replaced > 0 && len(a.Warnings) == 0
 	if lookedUp && len(a.Groups) > 0 {
 		_, _ = fmt.Fprintln(t, "The filter also looks them up under the replaced rules, so a resend with the same payload stays SEEN.")
@@ -253,16 +261,7 @@ func (a *Activation) Print(w io.Writer) error {
 	if len(a.Omitted) > 0 {
 		_, _ = fmt.Fprintf(t, "warning: this configuration will not filter %s; to keep a topic, list it in topics.scopes or match it with topics.raw\n", someOf(a.Omitted))
 	}
-	switch {
-	case a.dryRun:
-		_, _ = fmt.Fprintln(t, "dry run: nothing was changed")
-	case a.Was == a.Fingerprint:
-		_, _ = fmt.Fprintln(t, "active now; running filters follow at once")
-	case !a.Added.Empty():
-		_, _ = fmt.Fprintln(t, "active now; running filters go on, and filter any added topics once they are restarted with this configuration")
-	default:
-		_, _ = fmt.Fprintln(t, "active now; processes with other rules stop filtering within seconds, and processes with these rules start")
-	}
+	a.printRollout(t)
 	return t.Flush()
 }
 
@@ -279,7 +278,10 @@ func (a *Activation) printLookup(w io.Writer) {
 		if a.WasKeyVersion < int(msgkey.Version5) {
 			_, _ = fmt.Fprintln(w, version5)
 		}
-		_, _ = fmt.Fprintln(w, version6)
+		if a.WasKeyVersion < int(msgkey.Version6) {
+			_, _ = fmt.Fprintln(w, version6)
+		}
+		_, _ = fmt.Fprintln(w, version7)
 	}
 	if a.formats != "" {
 		_, _ = fmt.Fprintln(w, a.formats)

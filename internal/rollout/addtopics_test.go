@@ -73,11 +73,12 @@ func TestOldAndNewProcessesRunSideBySide(t *testing.T) {
 	require.True(t, all[1].filters(t))
 	require.Equal(t, all[1].Rules.Fingerprint, l.active.Fingerprint, "so release 0.3.0 runs with this configuration")
 
-	t.Log("after a rollback, another topic is added; then both, in either order")
-	all = append(all, l.process(t, listing("b")))
+	require.False(t, l.process(t, listing("b")).filters(t), "it would remove the first topic")
+
+	t.Log("another topic is added, in either order")
+	all = append(all, l.process(t, listing("a", "b")), l.process(t, listing("b", "a")))
 	require.True(t, all[2].filters(t))
 	settled := l.active
-	all = append(all, l.process(t, listing("a", "b")), l.process(t, listing("b", "a")))
 	for _, p := range all {
 		require.NoError(t, p.Check(t.Context()))
 		require.True(t, p.filters(t))
@@ -90,7 +91,7 @@ func TestALedgerOfKeyVersion3AddsTopicsAndKeepsItsVersion(t *testing.T) {
 	t.Parallel()
 	_, _, m := configured(t, listing())
 	l := ledgerWith(m.older[msgkey.Version3-msgkey.Version1].rules())
-	all := []*process{l.process(t, listing()), l.process(t, listing("a")), l.process(t, listing("b"))}
+	all := []*process{l.process(t, listing()), l.process(t, listing("a")), l.process(t, listing("a", "b"))}
 	for _, p := range all {
 		require.True(t, p.filters(t))
 	}
@@ -175,7 +176,8 @@ func TestAnActivationByHandThatAddsTopicsStopsNoFilter(t *testing.T) {
 	require.NoError(t, old.Check(t.Context()))
 	l.used = []string{"shop:c"}
 	l.mustActivate(t, listing("a", "b", "c"))
-	require.Error(t, old.Check(t.Context()), "this one changes keys")
+	require.NoError(t, old.Check(t.Context()))
+	require.Equal(t, "json:3", old.keyOf("c"))
 }
 
 func TestWrongKeysAreDeclaredInAllReplacedRules(t *testing.T) {

@@ -66,6 +66,16 @@ const version6 = `Under preset: hub, version 6 changes this:
 An invoice, payment or statement that was known only by its package's ID or Message-ID can pass once more, under another ID.
 To prevent that, import those files with dedup import --documents (docs/import.md).`
 
+const version7 = `Under preset: hub, version 7 changes this:
+  Several documents among other files are split. A file that is named after a document travels with it in a ZIP,
+  and any other is a record of its own, with the header split-beside. Redrive the dead letters split.attachments.
+  An XML invoice and its Factur-X PDF in one package are one document.
+  A copy with the same attachments or none is a resend. Of a mail's text, only a new bank account counts.
+  A pain file with new payment IDs and a regenerated NACHA file go to review.
+  tar, compressed AS2, a ZIP that starts with PK00, AppHdr and a PDF's XML under any name are opened.
+  IDoc invoices without DOCNUM are read, and FatturaPA lots are split.
+A reminder of an invoice that was mailed before this activation still goes to review.`
+
 // noteFormats tells a hub what formats: all does, when it is turned on or could be.
 func (a *Activation) noteFormats(c *change) {
 	was, is := c.was.Preset(), c.ours.definition.Preset()

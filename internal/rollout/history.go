@@ -2,9 +2,9 @@ package rollout
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/internal/rules"
@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxReplaced bounds the sets that are kept for one pattern, and so the extractions per record.
+	// maxReplaced bounds the sets that are kept for one pattern or partner, and so the extractions per record.
 	maxReplaced = 8
 	// maxStoredBytes keeps the activation's receipt within Kafka's default record size.
 	maxStoredBytes = 900 << 10
@@ -30,33 +30,50 @@ type change struct {
 	force bool
 	risks []string // accepted by force
 
+	next     rules.KeyRules   // what is stored, without the history
+	replaced []rules.Replaced // what the history gets, as far as its scopes have keys
+	restart  []string         // the changed settings that running processes cannot follow
+
 	usage   *ledger.Usage
-	added   rules.Additions // to be listed in the new rules
-	wrong   []string        // globs of the scopes whose old keys are wrong
-	resends []string        // warnings of resends that replaced keys do not hold
+	wrong   []string // globs of the scopes whose old keys are wrong
+	resends []string // warnings of resends that replaced keys do not hold
 
 	observedShared bool // as in rules.Replaced
 }
 
-// newChange reads the rules that are to be replaced.
+// newChange does the work that needs no lock, because filters wait while the rules are stored.
 func newChange(ours *KeyRules, active *ledger.Rules, force bool) (*change, error) {
-	c := &change{ours: ours, force: force}
+	c := &change{ours: ours, force: force, next: ours.definition.WithFile(ours.set)}
+	if err := c.readActive(active); err != nil || c.was == nil {
+		return c, err
+	}
+
+	c.replaced = c.was.ReplacedBy(ours.definition)
+	c.restart = ours.startSettings(c.was, ours.definition)
+	if len(c.restart) == 0 {
+		c.next = c.next.After(c.was)
+	}
+	return c, nil
+}
+
+// readActive reads the rules that are to be replaced.
+func (c *change) readActive(active *ledger.Rules) error {
 	switch {
 	case active.Empty:
-		return c, nil
+		return nil
 	case active.Text == nil: // the ledger is older than stored rules
-		c.was = ours.older[0].definition
-		return c, nil
+		c.was = c.ours.older[0].definition
+		return nil
 	}
 	was, err := rules.ParseKeyRules(active.Text)
 	if err == nil {
 		c.set, err = was.Rules()
 	}
 	if err != nil {
-		return c, c.risk(fmt.Sprintf("this release cannot read the active rules (%v), so resends of their keys can be NEW", err), "use the release that activated them")
+		return c.risk(fmt.Sprintf("this release cannot read the active rules (%v), so resends of their keys can be NEW", err), "use the release that activated them")
 	}
 	c.was = was
-	return c, nil
+	return nil
 }
 
 // risk refuses an activation that can let duplicates through, unless it is forced.
@@ -87,47 +104,49 @@ func (c *change) checkReleases(ctx context.Context, l Activator) error {
 	return c.risk(fmt.Sprintf("%d filter(s) of an older release would go on for two seconds, and can pass a duplicate then", n), "upgrade or stop them first")
 }
 
-// stored returns the new rules with their history.
-func (c *change) stored() (rules.KeyRules, error) {
+// stored returns the new rules as the ledger stores them, and their history.
+func (c *change) stored() (KeyRules, []rules.Replaced, error) {
 	if c.was == nil {
-		return c.ours.definition, nil
+		encoded, err := c.ours.with(c.next)
+		return encoded, nil, err
 	}
-	ours := c.ours.definition.WithAdded(c.added).WithUntypedUntil(c.was, c.lastExpiry())
+
+	next := c.next.WithUntypedUntil(c.was, c.lastExpiry())
 	history, err := c.bound(c.history())
-	for narrowed := false; err == nil; narrowed = true {
-		all := ours.WithHistory(history)
-		var text []byte
-		if text, err = json.Marshal(all); err != nil || len(history) == 0 || len(text) <= maxStoredBytes && (narrowed || len(history) <= maxReplaced) {
-			return all, err
+	for err == nil {
+		var encoded KeyRules
+		encoded, err = c.ours.with(next.WithHistory(history))
+		if err != nil || len(history) == 0 || len(encoded.text) <= maxStoredBytes {
+			return encoded, history, err
 		}
-		if narrowed {
-			oldest := &history[len(history)-1]
-			err = c.forget(oldest, fmt.Sprintf("%d KiB of key rules", maxStoredBytes>>10), oldest.Scopes)
-			history = history[:len(history)-1]
-		}
-		// Older releases apply a set to all scopes, so sets stay complete within their limits.
-		for i, r := range history {
-			history[i].Rules = r.Rules.For(r.Scopes...)
-		}
+
+		oldest := &history[len(history)-1]
+		err = c.forget(oldest, fmt.Sprintf("%d KiB of key rules", maxStoredBytes>>10), oldest.Scopes)
+		history = history[:len(history)-1]
 	}
-	return nil, err
+	return KeyRules{}, nil, err
 }
 
-// bound takes each pattern out of its oldest sets if it has too many. Other patterns keep theirs.
+// bound takes each pattern out of its oldest sets if it has too many. Other patterns keep theirs,
+// and the sets of each partner are counted apart.
 func (c *change) bound(history []rules.Replaced) ([]rules.Replaced, error) {
 	sets := map[string][]rules.Replaced{}
 	for i, r := range history {
 		var kept, lost []string
 		for _, p := range r.Scopes {
-			sets[p] = append(sets[p], rules.Replaced{Rules: r.Rules, Scopes: []string{p}})
-			if len(sets[p]) > maxReplaced && distinct(sets[p], c.ours.definition) > maxReplaced {
-				lost = append(lost, p)
+			one := r
+			one.Scopes = []string{p}
+			subject := strings.Join(slices.Concat(one.Scopes, r.Keys), " ")
+			sets[subject] = append(sets[subject], one)
+
+			if len(sets[subject]) > maxReplaced && c.next.CountDistinct(sets[subject]) > maxReplaced {
+				lost = append(lost, subject)
 			} else {
 				kept = append(kept, p)
 			}
 		}
 		if history[i].Scopes = kept; lost != nil {
-			if err := c.forget(&r, fmt.Sprintf("%d replaced sets of key rules for the same scopes", maxReplaced), lost); err != nil {
+			if err := c.forget(&r, fmt.Sprintf("%d replaced sets of key rules for the same match and key", maxReplaced), lost); err != nil {
 				return nil, err
 			}
 		}
@@ -146,32 +165,24 @@ func (c *change) lastExpiry() time.Time {
 
 // history returns the replaced rules after this change, newest first.
 func (c *change) history() []rules.Replaced {
-	history, changed := c.was.History(c.usage.At), c.was.Outdated(c.ours.definition)
-	if !c.usage.Incomplete {
-		changed = c.was.WithKeys(changed, c.usage.Scopes)
+	var history []rules.Replaced
+	for _, r := range c.replaced {
+		if !c.usage.Incomplete {
+			r.Scopes = c.was.WithKeys(r.Scopes, c.usage.Scopes)
+		}
+		r.At = c.usage.At
+		r.Until = c.lastExpiry()
+		r.ObservedShared = c.observedShared
+		if len(r.Scopes) > 0 {
+			history = append(history, r)
+		}
 	}
-	if len(changed) > 0 {
-		history = slices.Insert(history, 0, rules.Replaced{
-			Rules: c.was.WithAdded(rules.Additions{}).WithHistory(nil), Scopes: changed, ObservedShared: c.observedShared,
-			At: c.usage.At, Until: c.lastExpiry(),
-		})
-	}
+
+	history = append(history, c.was.History(c.usage.At)...)
 	for i := range history {
 		history[i] = history[i].WithWrong(c.wrong)
 	}
 	return history
-}
-
-// distinct counts the sets of rules that the filter looks up beside the active ones. Going
-// back to earlier rules adds none.
-func distinct(history []rules.Replaced, active rules.KeyRules) int {
-	sets := map[string]bool{}
-	for _, r := range history {
-		if was := r.Rules.For(r.Scopes...); len(was.Outdated(active.For(r.Scopes...))) > 0 {
-			sets[fmt.Sprint(was.Fingerprint(), r.Scopes)] = true
-		}
-	}
-	return len(sets)
 }
 
 // limits lists what the look-up of replaced keys does not cover in this change.
@@ -188,7 +199,7 @@ func (c *change) limits() (limits []string) {
 		limits = append(limits, "topics.scope_from changes: a record that gets another tenant is not looked up in its old one")
 	}
 	const moved = " changes: a record that gets another scope is not looked up in its old one"
-	if c.movesRecords() {
+	if c.ours.movesRecords(c.was, c.ours.definition) {
 		limits = append(limits, "topics.scopes"+moved)
 	}
 	if !slices.Equal(c.was.Outside(rules.TenantFromTopic), c.ours.definition.Outside(rules.TenantFromTopic)) {

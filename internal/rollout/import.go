@@ -13,8 +13,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// ImportGuard allows imports only while Rules are active, since the filter would never
-// match keys made by other rules. On an empty ledger it activates Rules, so that the
+// ImportGuard allows imports only while Rules can follow the active ones, since the filter would
+// never match keys made by other rules. On an empty ledger it activates Rules, so that the
 // imported keys have known rules.
 type ImportGuard struct {
 	importer.Ledger
@@ -59,14 +59,16 @@ func (r *ImportGuard) AdmitTenant(ctx context.Context, l Adder, tenant string, t
 	}
 	history, active := ours.History(now), r.Rules.followed.Load().Rules
 	lacking := slices.DeleteFunc(theirs.History(now), func(a rules.Replaced) bool {
-		return slices.ContainsFunc(history, func(b rules.Replaced) bool { return a.At.Equal(b.At) && slices.Equal(a.Scopes, b.Scopes) })
+		return slices.ContainsFunc(history, func(b rules.Replaced) bool {
+			return a.At.Equal(b.At) && slices.Equal(a.Scopes, b.Scopes) && slices.Equal(a.Keys, b.Keys)
+		})
 	})
 	if err := r.Check(ctx); err != nil || r.DryRun || len(lacking) == 0 {
 		return err
 	}
 	history = append(history, lacking...)
 	slices.SortStableFunc(history, func(a, b rules.Replaced) int { return b.At.Compare(a.At) })
-	c := &change{ours: &KeyRules{definition: ours, Fingerprint: active.Fingerprint}, was: ours.WithHistory(history), added: ours.Added()}
+	c := &change{ours: &KeyRules{definition: ours, Fingerprint: active.Fingerprint}, was: ours.WithHistory(history), next: ours}
 	out := &Activation{Fingerprint: active.Fingerprint, Was: active.Fingerprint}
 	return out.store(ctx, l, c, &active, actor, "the replaced rules of the imported tenant "+tenant)
 }
@@ -89,7 +91,7 @@ func (r *ImportGuard) adoptFormats(ctx context.Context, theirs rules.KeyRules) e
 	return nil
 }
 
-// Check fails unless Rules are active.
+// Check fails unless Rules can follow the active ones.
 func (r *ImportGuard) Check(ctx context.Context) error {
 	active, err := r.ActiveRules(ctx)
 	if err == nil && active.Empty {

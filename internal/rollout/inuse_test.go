@@ -32,6 +32,10 @@ func TestTheMetricAndTheLogFollowTheRulesInUse(t *testing.T) {
 
 	require.True(t, l.process(t, hubWith("{match: 'new:*', mode: observe}", kept)).filters(t))
 	require.Equal(t, 2, observed())
+	require.Empty(t, log.String(), "for a running process, that is routine")
+	restarted := l.process(t, hubWith(kept))
+	restarted.Log = p.Log
+	require.True(t, restarted.filters(t))
 	require.Regexp(t, `new:\*.*mode observe.*dedup config activate`, log.String())
 
 	require.True(t, l.process(t, hubWith("{match: 'new:*', mode: observe}", "{match: 'kept:*', mode: enforce}")).filters(t))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -26,34 +27,35 @@ type KeyRules struct {
 	older        []KeyRules // the same configuration from key version 1 on
 	knownFormats *KeyRules  // the same under formats: known, if the ledger decides that setting
 	followed     *atomic.Pointer[following]
-	checks       *checks
+	switching    *sync.Mutex // held while a Watcher changes followed
 }
 
 // NewKeyRules extracts the key rules from a configuration.
 func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
+	common := KeyRules{
+		rawPattern: c.Topics.Names.Raw,
+		set:        set,
+		followed:   new(atomic.Pointer[following]),
+		switching:  new(sync.Mutex),
+	}
+
 	var all []KeyRules
 	for v := msgkey.Version1; v <= msgkey.CurrentVersion(); v++ {
-		m, err := encodeRules(set.At(v).KeyRules(c.InputKeyRules()...))
+		common.older = all
+		m, err := common.with(set.At(v).KeyRules(c.InputKeyRules()...))
+		if err == nil && set.FollowsFormats() {
+			m.knownFormats = new(KeyRules)
+			*m.knownFormats, err = common.with(m.definition.WithFormats(rules.FormatsKnown))
+		}
 		if err != nil {
 			return KeyRules{}, err
 		}
 		all = append(all, m)
 	}
-	m := all[len(all)-1]
-	m.set, m.older, m.followed, m.checks = set, all[:len(all)-1], new(atomic.Pointer[following]), new(checks)
-	m.rawPattern = c.Topics.Names.Raw
-	m.followed.Store(&following{Rules: m.rules()})
-	if set.KnownFormats() == nil {
-		return m, nil
-	}
 
-	encoded, err := encodeRules(set.KnownFormats().KeyRules(c.InputKeyRules()...))
-	known := m
-	known.definition = encoded.definition
-	known.Fingerprint = encoded.Fingerprint
-	known.text = encoded.text
-	m.knownFormats = &known
-	return m, err
+	latest := all[len(all)-1]
+	latest.followed.Store(&following{Rules: latest.rules()})
+	return latest, nil
 }
 
 // withFormatsOf resolves formats: auto for a ledger in use. Its consumers may expect only known
@@ -65,14 +67,18 @@ func (m *KeyRules) withFormatsOf(theirs rules.KeyRules) *KeyRules {
 	return m.knownFormats
 }
 
-func encodeRules(definition rules.KeyRules) (KeyRules, error) {
-	m := KeyRules{definition: definition}
-	m.Fingerprint = m.definition.Fingerprint()
-	var err error
-	if m.text, err = json.Marshal(m.definition); err != nil {
-		return m, fmt.Errorf("encoding the key rules: %w", err)
+// with returns a copy that has another definition.
+func (m *KeyRules) with(definition rules.KeyRules) (KeyRules, error) {
+	text, err := json.Marshal(definition)
+	if err != nil {
+		return KeyRules{}, fmt.Errorf("encoding the key rules: %w", err)
 	}
-	return m, nil
+
+	next := *m
+	next.definition = definition
+	next.Fingerprint = definition.Fingerprint()
+	next.text = text
+	return next, nil
 }
 
 func (m *KeyRules) rules() ledger.Rules {
@@ -80,7 +86,7 @@ func (m *KeyRules) rules() ledger.Rules {
 }
 
 // Mismatch explains how m differs from the active rules, or returns "". An older key
-// version or an addition is no mismatch, because the process can follow it.
+// version or a later activation is no mismatch, because the process can follow it.
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	switch {
 	case m.matches(active):
@@ -117,6 +123,8 @@ func (m *KeyRules) advice(active *ledger.Rules) string {
 	switch {
 	case m.replacedBy(active):
 		return "The rules of this process were replaced: restart it with the new configuration"
+	case m.lostBy(active):
+		return "A restore has lost the last activation. If no filter repeats it, take the newest configuration, " + howToActivate
 	case m.mayAdd(active):
 		return "The first `dedup run` with this configuration activates it, unless the ledger already has records of the topics or scopes that it changes. In that case, " + howToActivate
 	}

@@ -23,9 +23,13 @@ func (m *KeyRules) RegisterMetric(reg prometheus.Registerer) {
 // maxWindows bounds the series of dedup_flow_window_seconds.
 const maxWindows = 100
 
-// RegisterWindows exports each rule's window. Of two rules with the same selector, the
+// RegisterWindows exports the window of each rule in use. Of two rules with the same selector, the
 // first wins.
 func RegisterWindows(reg prometheus.Registerer, set *rules.Set) {
+	reg.MustRegister(prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) { windowsOf(set).Collect(ch) }))
+}
+
+func windowsOf(set *rules.Set) prometheus.Collector {
 	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "dedup_flow_window_seconds", Help: "Window of a rule, by its match and key; the first 100 rules that set one.",
 	}, []string{"match", "key"})
@@ -38,7 +42,7 @@ func RegisterWindows(reg prometheus.Registerer, set *rules.Set) {
 		shown[of] = true
 		g.WithLabelValues(of[0], of[1]).Set(r.Window.Value.Seconds())
 	}
-	reg.MustRegister(g)
+	return g
 }
 
 // WarnObserving logs and counts the rules that are not enforced.

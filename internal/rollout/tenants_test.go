@@ -42,7 +42,7 @@ func TestRulesOfUnusedScopesActivateThemselves(t *testing.T) {
 	l.used = []string{"t0:as2"}
 	configs := []string{
 		hub("a"), hub("aa"), hub("ab"), // a tenant is added, and its rule corrected
-		strings.Replace(hub("a"), "t0:*", "{t0,t2}:*", 1), // another joins a rule in a file that lacks the first
+		strings.Replace(hub("ab"), "t0:*", "{t0,t2}:*", 1), // another joins a rule
 	}
 	for _, config := range configs {
 		require.True(t, l.process(t, config).filters(t), config)
@@ -114,7 +114,11 @@ func TestAnOutdatedFileUndoesNoActivationAfterARestore(t *testing.T) {
 	l.used = []string{"t0:as2"}
 	l.mustActivate(t, hub("b"))
 	l.used, l.restored = nil, true
-	require.False(t, l.process(t, hub("a")).filters(t))
+	settled := l.active
+	p := l.process(t, hub("a"))
+	require.True(t, p.filters(t))
+	require.Equal(t, settled, l.active)
+	require.Equal(t, []string{"json:2", "json:1"}, p.keysOf(t, "t0"))
 }
 
 func TestAChannelHasTheKeysOfItsTenantsDocuments(t *testing.T) {

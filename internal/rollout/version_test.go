@@ -35,6 +35,10 @@ func ledgerWith(active ledger.Rules) *memory {
 
 func (l *memory) ActiveRules(context.Context) (ledger.Rules, error) { return l.active, nil }
 
+func (l *memory) RereadRules(context.Context, ledger.Rules) (ledger.Rules, error) {
+	return l.active, nil
+}
+
 func (l *memory) LiveKeys(context.Context, func(time.Time)) ([]ledger.LiveKeys, error) {
 	return l.live, nil
 }

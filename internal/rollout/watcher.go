@@ -1,11 +1,10 @@
 package rollout
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"dedupledger/internal/rules"
@@ -16,10 +15,11 @@ import (
 // Store holds the ledger's active key rules.
 type Store interface {
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
+	RereadRules(ctx context.Context, known ledger.Rules) (ledger.Rules, error)
 	FirstRules(ctx context.Context, r ledger.Rules, lost bool) (ledger.Rules, error)
 }
 
-// Watcher compares this process's key rules with the active ones.
+// Watcher keeps a process on the active rules, and reports when it cannot follow them.
 type Watcher struct {
 	Store    Store
 	Rules    *KeyRules
@@ -33,93 +33,116 @@ type Watcher struct {
 	Adder Adder
 }
 
-// checks counts the calls of Check. Rules that a poll read before the latest call may be
-// those of a restored database, which the process must not go back to.
-type checks struct {
-	sync.Mutex
-	n atomic.Int64
+// reader reads the active rules.
+type reader func(context.Context) (ledger.Rules, error)
+
+// status is the active rules, and why this process cannot follow them, if so.
+type status struct {
+	ledger.Rules
+	mismatch string
 }
 
-// Check follows the active rules at once, and fails if they are not this process's.
+// Check follows the active rules at once, and fails if it cannot.
 func (w *Watcher) Check(ctx context.Context) error {
-	active, err := w.active(ctx)
-	if err != nil {
+	now, err := w.follow(ctx, w.active)
+	if err == nil && now.mismatch != "" {
+		return errors.New(now.mismatch)
+	}
+	return err
+}
+
+// CatchUp is Check if there was a new activation, and otherwise one small query. It is for work
+// that makes keys without a fencing token.
+func (w *Watcher) CatchUp(ctx context.Context) error {
+	known := w.Rules.followed.Load().Rules
+	active, err := w.Store.RereadRules(ctx, known)
+	if err != nil || !active.Since.After(known.Since) {
 		return err
 	}
-	w.Rules.checks.Lock()
-	defer w.Rules.checks.Unlock()
-	w.Rules.checks.n.Add(1)
-	if err := w.follow(&active); err != nil {
-		return err
-	}
-	if mismatch := w.Rules.Mismatch(&active); mismatch != "" {
-		return errors.New(mismatch)
-	}
-	return nil
+	return w.Check(ctx)
 }
 
 func (w *Watcher) active(ctx context.Context) (ledger.Rules, error) {
-	active, err := w.Store.ActiveRules(ctx)
+	known := w.Rules.followed.Load().Rules
+	active, err := w.Store.RereadRules(ctx, known)
 	if err == nil && active.Fingerprint == "" {
 		// PostgreSQL was restored to before the first start. The keys that will
 		// be recovered from the outputs were made by this process's rules.
-		return w.Store.FirstRules(ctx, w.Rules.followed.Load().Rules, true)
+		return w.Store.FirstRules(ctx, known, true)
 	}
 	return active, err
 }
 
 // poll reads the active rules and follows them. Before it accepts other rules than those
 // in use, it makes sure that they are not the result of a restore.
-func (w *Watcher) poll(ctx context.Context, read func(context.Context) (ledger.Rules, error)) (ledger.Rules, error) {
-	before := w.Rules.checks.n.Load()
-	active, err := read(ctx)
-	was := w.Rules.followed.Load()
-	changed := active.Fingerprint != was.Fingerprint || active.Since.Before(was.Since) // the same rules may have been active before
-	if err == nil && changed && w.Restore != nil && w.Restore(ctx) == nil {
-		active, err = read(ctx)
-	}
-	w.Rules.checks.Lock()
-	defer w.Rules.checks.Unlock()
-	if err == nil && w.Rules.checks.n.Load() == before {
-		err = w.follow(&active)
-	}
-	return active, err
+func (w *Watcher) poll(ctx context.Context, read reader) (status, error) {
+	return w.follow(ctx, func(ctx context.Context) (ledger.Rules, error) {
+		active, err := read(ctx)
+		was := w.Rules.followed.Load()
+		changed := active.Fingerprint != was.Fingerprint || active.Since.Before(was.Since) // the same rules may have been active before
+		if err == nil && changed && w.Restore != nil && w.Restore(ctx) == nil {
+			return read(ctx)
+		}
+		return active, err
+	})
 }
 
-func (w *Watcher) follow(active *ledger.Rules) error {
-	was := w.Rules.InUse()
-	if err := w.Rules.Follow(active, time.Now()); err != nil {
-		return err
+// follow switches to the rules that read returns. If another goroutine has followed other rules
+// meanwhile, either may be the newer ones, so it reads again.
+func (w *Watcher) follow(ctx context.Context, read reader) (status, error) {
+	for {
+		before := w.Rules.followed.Load()
+		active, err := read(ctx)
+		if err != nil {
+			return status{}, err
+		}
+
+		w.Rules.switching.Lock()
+		if now := w.Rules.followed.Load(); now == before || bytes.Equal(now.Text, active.Text) {
+			mismatch := w.switchTo(&active)
+			w.Rules.switching.Unlock()
+			return status{active, mismatch}, nil
+		}
+		w.Rules.switching.Unlock()
 	}
+}
+
+func (w *Watcher) switchTo(active *ledger.Rules) (mismatch string) {
+	was := w.Rules.followed.Load()
+	if err := w.Rules.Follow(active, time.Now()); err != nil {
+		return "this release cannot use the active rules: " + err.Error()
+	}
+
 	is, version := w.Rules.InUse(), int(w.Rules.set.Version())
+	starting := was.Since.IsZero()
 	switch {
-	case is == was:
+	case is == was.Fingerprint:
 	case w.Rules.Outdated(active):
 		w.Log.Warn("following the ledger's key version, which is not the latest; `dedup doctor` says what it lacks, "+
 			"and `dedup config activate` moves it", "key_version", version, "fingerprint", is)
-	case w.Rules.Lacking(active) != "":
+	case starting && w.Rules.Lacking(active) != "":
 		w.Log.Warn(w.Rules.Lacking(active), "fix", LackingRepair, "fingerprint", is)
 	default:
-		w.Log.Info("following the ledger's key version", "key_version", version, "fingerprint", is)
+		w.Log.Info("following the ledger's key version and rules", "key_version", version, "fingerprint", is)
 	}
-	return nil
+	return w.Rules.Mismatch(active)
 }
 
-// Await blocks until this process's rules are active; it activates them on an empty ledger,
+// Await blocks until this process can follow the active rules. It activates its own on an empty ledger,
 // or if they alter no key. It passes each change of the mismatch to changed ("" for none),
 // and logs it after the words in consequence.
 func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mismatch string)) error {
 	matches := w.comparer(consequence, changed)
 	added := w.adder()
 	for {
-		var active ledger.Rules
+		var active status
 		err := w.Retry(ctx, func(ctx context.Context) (err error) {
 			active, err = w.poll(ctx, func(ctx context.Context) (ledger.Rules, error) {
 				return w.Store.FirstRules(ctx, w.Rules.followed.Load().Rules, false)
 			})
 			return err
 		})
-		if err == nil && added(ctx, &active) {
+		if err == nil && added(ctx, &active.Rules) {
 			continue
 		}
 		if err != nil || matches(&active) {
@@ -136,7 +159,8 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 func (w *Watcher) adder() func(context.Context, *ledger.Rules) bool {
 	logged := ""
 	return func(ctx context.Context, active *ledger.Rules) bool {
-		if w.Adder == nil || w.Rules.matches(active) || w.Rules.replacedBy(active) || !w.Rules.mayAdd(active) {
+		outdated := w.Rules.replacedBy(active) || w.Rules.followed.Load().relation == earlierRules
+		if w.Adder == nil || outdated || !w.Rules.mayAdd(active) {
 			return false
 		}
 		var added rules.Additions
@@ -169,10 +193,10 @@ func (w *Watcher) Watch(ctx context.Context, consequence string, changed func(mi
 	}
 }
 
-func (w *Watcher) comparer(consequence string, changed func(string)) func(*ledger.Rules) (match bool) {
+func (w *Watcher) comparer(consequence string, changed func(string)) func(*status) (match bool) {
 	last := ""
-	return func(active *ledger.Rules) bool {
-		mismatch := w.Rules.Mismatch(active)
+	return func(active *status) bool {
+		mismatch := active.mismatch
 		if mismatch == last {
 			return mismatch == ""
 		}

@@ -28,7 +28,7 @@ func (c *checker) report(at setting.Place, name, value, why string) {
 
 // compile checks a rule as a whole and compiles its globs.
 func (c *checker) compile() compiled {
-	out := compiled{Rule: c.rule.withImplied(), match: c.matchGlob(), keyed: c.rule.Key.Set}
+	out := compiled{&checkedRule{Rule: c.rule.withImplied(), match: c.matchGlob(), keyed: c.rule.Key.Set}}
 	if out.keyed {
 		out.key = c.glob("key", c.rule.Key, keyOctets)
 		c.afterExtraction()

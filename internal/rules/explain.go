@@ -124,7 +124,8 @@ func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 // documentWindows describes documentWindow as rules, which precede the built-in ones. No glob can tell a document's class.
 func (f *Flow) documentWindows(key string) []*compiled {
 	rule := func(keys string, window time.Duration) *compiled {
-		return &compiled{Rule: Rule{Match: builtin("*:*"), Key: builtin(keys), Window: builtin(window)}, keyed: key == ""}
+		r := Rule{Match: builtin("*:*"), Key: builtin(keys), Window: builtin(window)}
+		return &compiled{&checkedRule{Rule: r, keyed: key == ""}}
 	}
 	if key == "" {
 		return []*compiled{rule("numbered invoices and payments", moneyWindow), rule("other numbered EDIFACT and X12", interchangeWindow)}

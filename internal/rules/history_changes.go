@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // AllScopes is the pattern of a change that reaches every scope.
@@ -36,6 +37,9 @@ func (m KeyRules) byPattern() map[string]KeyRules {
 
 // overlap reports whether a scope can match both patterns.
 func overlap(p, q string) bool {
+	if p == AllScopes || q == AllScopes {
+		return true
+	}
 	a, b := newAlternative(p), newAlternative(q)
 	return (strings.HasPrefix(a.prefix, b.prefix) || strings.HasPrefix(b.prefix, a.prefix)) && glob{a}.overlaps(glob{b})
 }
@@ -43,8 +47,12 @@ func overlap(p, q string) bool {
 // reaches reports whether a scope can match both the glob and one of the patterns.
 func reaches(match string, patterns []string) bool {
 	own, _ := expand(match) // checked when the rules were compiled
-	return slices.ContainsFunc(own, func(p string) bool {
-		return slices.ContainsFunc(patterns, func(q string) bool { return overlap(p, q) })
+	return anyOverlap(own, patterns)
+}
+
+func anyOverlap(these, those []string) bool {
+	return slices.ContainsFunc(these, func(p string) bool {
+		return slices.ContainsFunc(those, func(q string) bool { return overlap(p, q) })
 	})
 }
 
@@ -69,11 +77,15 @@ func (m KeyRules) Changed(o KeyRules) []string {
 			changed[r.Match] = true
 		}
 	}
+	edited := map[string]bool{}
+	for pattern := range ours {
+		edited[pattern] = !ours[pattern].equal(theirs[pattern])
+	}
 	// An insertion sort by the order of o meets each pair of rules that have changed places.
 	var patterns []string
 	var order []int
 	for _, r := range m.single() {
-		if !ours[r.Match].equal(theirs[r.Match]) {
+		if edited[r.Match] {
 			changed[r.Match] = true
 			continue
 		}
@@ -92,6 +104,61 @@ func (m KeyRules) Changed(o KeyRules) []string {
 		return []string{AllScopes}
 	}
 	return slices.Sorted(maps.Keys(changed))
+}
+
+// ReplacedBy returns m for each group of records that must still be looked up under it once next
+// is active: those of whole scopes, and those that match the key of a changed rule.
+func (m KeyRules) ReplacedBy(next KeyRules) (all []Replaced) {
+	was, is := m.singleKeys(), next.singleKeys()
+
+	from, _ := m.Version()
+	to, _ := next.Version()
+	if from == msgkey.Version6 && to == msgkey.Version7 {
+		was[0] = is[0]
+		all = append(all, Replaced{Rules: m, Scopes: []string{AllScopes}, Keys: []string{ChangedByVersion7}})
+	}
+
+	partners := Replaced{Rules: m}
+	changed := map[[2]string]bool{}
+	for _, r := range slices.Concat(was.only(is), is.only(was)) {
+		if r.Key != "" {
+			changed[[2]string{r.Match, r.Key}] = true
+			partners.Scopes = append(partners.Scopes, r.Match)
+			partners.Keys = append(partners.Keys, r.Key)
+		}
+	}
+
+	ofPartner := func(r KeyRule) bool { return changed[[2]string{r.Match, r.Key}] }
+	scopes := slices.DeleteFunc(was, ofPartner).outdated(slices.DeleteFunc(is, ofPartner))
+	if slices.Contains(scopes, AllScopes) {
+		return []Replaced{{Rules: m, Scopes: scopes}}
+	}
+	if len(scopes) > 0 {
+		all = append(all, Replaced{Rules: m, Scopes: scopes})
+	}
+	if len(changed) > 0 {
+		partners.Scopes = union(partners.Scopes, nil)
+		partners.Keys = union(partners.Keys, nil)
+		all = append(all, partners)
+	}
+	return all
+}
+
+// singleKeys returns a copy in which a rule with key is repeated for each alternative of its
+// globs. So a further partner in {a,b} changes nothing for the others.
+func (m KeyRules) singleKeys() (all KeyRules) {
+	for _, r := range m {
+		if r.Key == "" {
+			all = append(all, r)
+			continue
+		}
+
+		keys, _ := expand(r.Key) // checked when the rules were compiled
+		for _, r.Key = range union(keys, nil) {
+			all = append(all, KeyRules{r}.single()...)
+		}
+	}
+	return all
 }
 
 // WithKeys returns those of the patterns whose flows can have keys in one of the ledger scopes.

@@ -39,17 +39,8 @@ func TestDrawnChangesOfRules(t *testing.T) {
 		for _, scope := range []string{"a:x", "a:y", "b:x", "b:y", "c:y", "cc:x", "cc:yy", "d:z"} {
 			require.True(t, changed.match(scope) || slices.Equal(was.applying(scope), is.applying(scope)), "%s: %v, %v", scope, was, is)
 		}
-		added, only := is.Beyond(was)
-		if !only {
-			continue
-		}
-		active := is.WithAdded(added)
-		require.Empty(t, was.Extend(active).Changed(active), "the old file follows: %v, %v", was, is)
 
-		other := edit(was)
-		if more, only := other.Extend(active).Beyond(active); only {
-			active = other.Extend(active).WithAdded(added.With(more))
-			require.Empty(t, other.Extend(active).Changed(active), "a file matches what it has activated: %v, %v, %v", was, is, other)
-		}
+		stored := was.entries().diff(is.entries())
+		require.Equal(t, was, stored.apply(is.entries()).keyRules())
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/doctype"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -17,6 +16,9 @@ type followed struct {
 	set      *Set          // at the ledger's key version
 	replaced []replacedSet // newest first
 	earlier  []topics.EarlierRules
+	byScope  cache[[]*topics.EarlierRules] // those of earlier that differ for a scope
+
+	hasVersion3 bool // among the replaced sets
 }
 
 type replacedSet struct {
@@ -25,51 +27,77 @@ type replacedSet struct {
 	covers func(scope string) bool
 }
 
-// Follow switches the set to the key version of a ledger's active rules, and to the
+// Follow switches the set to the key version and formats of a ledger's active rules, and to the
 // replaced rules whose keys may be live at now.
 func (s *Set) Follow(active KeyRules, now time.Time) error {
-	inUse, err := s.withAddedScopes(active)
+	preset := s.preset
+	if s.FollowsFormats() && !active.Preset().AllFormats() {
+		preset.Formats = FormatsKnown
+	}
+	return s.follow(source{s.own, s.builtinRules, preset}, active, now)
+}
+
+func (s *Set) follow(today source, active KeyRules, now time.Time) error {
+	version, err := active.Version()
 	if err != nil {
 		return err
 	}
-	f, newer := &followed{set: inUse}, inUse
-	var distinct []string
-	var withTypes []*Set
-	for _, r := range active.History(now) {
-		reached := inUse.preset.withChannels(r.Scopes)
-		was := r.Rules.For(reached...)
-		fingerprint := was.Fingerprint()
-		set, input, err := s.withKeyRules(was, reached...)
-		if err != nil {
-			return fmt.Errorf("compiling the replaced key rules %s: %w", fingerprint, err)
-		}
-		wrong, err := MatchScopes(r.Wrong...)
-		if err != nil {
-			return fmt.Errorf("reading the wrong keys of the replaced rules %s: %w", fingerprint, err)
-		}
-		if set.preset.Hub || newer.preset.Hub {
-			set.active, set.observedShared = inUse, r.ObservedShared
-		}
-		for _, later := range f.replaced {
-			later.set.afterVersion3 = later.set.afterVersion3 || later.set.active != nil && set.version == msgkey.Version3
-		}
-		if len(set.preset.Types) > 0 {
-			withTypes = append(withTypes, set)
-		}
-		newer = set
-		covers, changed := globOf(reached).match, globOf(inUse.preset.withChannels(r.Rules.For(r.Scopes...).Outdated(active.For(r.Scopes...))))
-		f.replaced = append(f.replaced, replacedSet{set, r.At, globOf(r.Scopes).match})
-		if id := fmt.Sprint(fingerprint, r.Scopes); len(changed) > 0 && !slices.Contains(distinct, id) {
-			distinct = append(distinct, id)
-			f.earlier = append(f.earlier, topics.EarlierRules{
-				Input: input, Keyer: NewKeyer(set), Avro: r.Rules.Outside(Avro) != nil, Wrong: wrong,
-				Differ: func(scope string) bool { return covers(scope) && changed.match(scope) },
-			})
-		}
+	inUse, err := compileSet(today.own, today.builtinRules, version, today.preset)
+	if err != nil {
+		return err
 	}
 	inUse.recentTypes.Store(new(active.RecentTypes(now)))
-	inUse.formerTypes.Store(&withTypes)
+
+	f := &followed{set: inUse}
+	compiler, distinct := newHistoryCompiler(today, inUse), newDistinctSets(active)
+	for _, r := range active.History(now) {
+		if err := f.add(&r, compiler, distinct.add(&r)); err != nil {
+			return fmt.Errorf("compiling the key rules that were replaced at %s: %w", r.At.Format(time.RFC3339), err)
+		}
+	}
+	f.traceChangedKeys()
+
 	s.followed.Store(f)
+	return nil
+}
+
+// add appends the next older set. lookUp says whether records are looked up under it.
+func (f *followed) add(r *Replaced, compiler *historyCompiler, lookUp bool) error {
+	reached := f.set.preset.withChannels(r.Scopes)
+	set, input, err := compiler.compile(r.entries, reached)
+	if err != nil {
+		return err
+	}
+	wrong, err := MatchScopes(r.Wrong...)
+	if err != nil {
+		return err
+	}
+
+	newer := f.set
+	if len(f.replaced) > 0 {
+		newer = f.replaced[len(f.replaced)-1].set
+	}
+	if set.preset.Hub || newer.preset.Hub {
+		set.active = f.set
+		set.observedShared = r.ObservedShared
+	}
+	if set.version == msgkey.Version3 {
+		f.hasVersion3 = true
+		for _, later := range f.replaced {
+			later.set.afterVersion3 = later.set.active != nil
+		}
+	}
+
+	f.replaced = append(f.replaced, replacedSet{set, r.At, globOf(r.Scopes).match})
+	if len(set.types) > 0 && r.Keys == nil {
+		f.set.formerTypes = append(f.set.formerTypes, replacedSet{set, r.At, globOf(reached).match})
+	}
+	if lookUp {
+		f.earlier = append(f.earlier, topics.EarlierRules{
+			Input: input, Keyer: NewKeyer(set), Avro: r.entries.outside().Outside(Avro) != nil,
+			Differ: globOf(reached).match, KeyGlobs: r.Keys, Wrong: wrong,
+		})
+	}
 	return nil
 }
 
@@ -86,44 +114,6 @@ func (p Preset) withChannels(patterns []string) []string {
 		}
 	}
 	return all
-}
-
-// withKeyRules compiles a set that makes the keys of m, and takes windows and all other
-// settings from s. It serves only the scopes that match the patterns.
-func (s *Set) withKeyRules(m KeyRules, patterns ...string) (*Set, topics.Input, error) {
-	version, err := m.Version()
-	if err != nil {
-		return nil, topics.Input{}, err
-	}
-	input, err := m.input()
-	if err != nil {
-		return nil, topics.Input{}, err
-	}
-	all, err := m.read()
-	if err != nil {
-		return nil, topics.Input{}, err
-	}
-	for _, r := range s.At(version).Rules() {
-		if reaches(r.Match.Value, patterns) {
-			all = append(all, r.withoutKeySettings())
-		}
-	}
-
-	preset := m.Preset()
-	for i, stored := range preset.Types {
-		same := func(d doctype.Declaration) bool { return KeyRules{typeRule(d)}.equal(KeyRules{typeRule(stored)}) }
-		if at := slices.IndexFunc(s.preset.Types, same); at >= 0 {
-			preset.Types[i] = s.preset.Types[at] // with its accounts
-		}
-	}
-	set, err := compileSet(all, false, version, preset)
-	return set, input, err
-}
-
-func (r *Rule) withoutKeySettings() Rule {
-	texts := slices.DeleteFunc(r.Texts(), func(t Text) bool { return slices.Contains(keySettings(), t.Name) })
-	rest, _ := Read(r.Path, r.At, entriesOf(texts)) // Read takes what Texts writes
-	return rest
 }
 
 // Names of the settings outside flows that belong to the key rules.
@@ -169,6 +159,26 @@ func (k Keyer) EarlierRules() []topics.EarlierRules {
 	return nil
 }
 
+// EarlierRulesOf returns those of EarlierRules that differ for a tenant:flow. They are read-only.
+func (k Keyer) EarlierRulesOf(scope string) []*topics.EarlierRules {
+	f := k.set.followed.Load()
+	if f == nil || len(f.earlier) == 0 {
+		return nil
+	}
+
+	var text [longestScope]byte
+	return f.byScope.get(append(text[:0], scope...), f.differingFor)
+}
+
+func (f *followed) differingFor(scope string) (all []*topics.EarlierRules) {
+	for i := range f.earlier {
+		if f.earlier[i].Differ(scope) {
+			all = append(all, &f.earlier[i])
+		}
+	}
+	return all
+}
+
 // LedgerScopeAt guesses the ledger scope of an output that does not name it, from the rules that
 // were active when its key was first seen. A zero time means now.
 func (k Keyer) LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string {
@@ -192,12 +202,11 @@ func (k Keyer) setAt(s topics.Scope, firstSeen time.Time) *Set {
 
 // formerFlows returns the flow under each replaced set of rules that declares types.
 func (f *Flow) formerFlows() (all []*Flow) {
-	former := f.set.formerTypes.Load()
-	if former == nil {
-		return nil
-	}
-	for _, s := range *former {
-		if then, existed := s.flowOf([]byte(f.scope)); existed {
+	for _, former := range f.set.formerTypes {
+		if !former.covers(f.scope) {
+			continue
+		}
+		if then, existed := former.set.flowOf([]byte(f.scope)); existed {
 			all = append(all, then)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/docalias"
+	"dedupledger/internal/doctype"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -40,8 +41,11 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if was != nil && was.preset.Hub != s.preset.Hub {
 		return Found, "" // see keepHolding
 	}
+	if was != nil && flow.ownKeys && retyped(was.typesIn(scope), s.typesIn(scope), k.Scheme) {
+		return Unsure, doctype.Section + " has changed"
+	}
 	if flow.ownKeys && k.Scheme == docalias.FileScheme {
-		return Found, "" // no setting changes the hash of a file's contents
+		return Found, "" // no other setting changes the hash of a file's contents
 	}
 	if ledger.IsShared(k.Scope) && ledger.IsShared(flow.documents) && !ledger.HasNumber(k.Scheme) {
 		now.LedgerScope = k.Scope // see shareUnnumbered
@@ -70,6 +74,9 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if option := changed(before.with, flow.with, k.Scheme); option != "" {
 		return Unsure, option + " has changed"
 	}
+	if option := changedForDocuments(before, flow); option != "" && k.Scheme == msgkey.Document {
+		return Unsure, option + " has changed"
+	}
 	if alias {
 		return Found, "" // aliases do not depend on extractor order
 	}
@@ -80,6 +87,26 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 		}
 	}
 	return Found, ""
+}
+
+// typesIn returns the entries of a scope's declared types, without their match.
+func (s *Set) typesIn(scope string) (m KeyRules) {
+	for _, t := range s.types {
+		if anyOverlap(t.patterns, []string{scope}) {
+			r := typeRule(t.Declaration)
+			delete(r.Set, typePrefix+"match")
+			m = append(m, r)
+		}
+	}
+	return m
+}
+
+// retyped reports whether a change of a scope's types can alter keys of the scheme.
+func retyped(was, is KeyRules, scheme string) bool {
+	if was.equal(is) {
+		return false
+	}
+	return scheme == docalias.FileScheme || scheme == msgkey.Document && len(was.changedTypes(is)) > 0
 }
 
 // position returns the index of the scheme's extractor in chain, or -1.
@@ -119,6 +146,19 @@ func changed(was, is msgkey.Options, scheme string) string {
 		if option.applies && !option.equal {
 			return option.name
 		}
+	}
+	return ""
+}
+
+// changedForDocuments is changed for the keys of numbered documents.
+func changedForDocuments(was, is *Flow) string {
+	dropsYear := func(f *Flow) bool { return f.types != nil && f.with.InvoiceDate == msgkey.InvoiceNoDate }
+
+	switch {
+	case !sameClasses(was, is, docalias.Prefix):
+		return "document_classes"
+	case dropsYear(was) != dropsYear(is):
+		return "invoice_date"
 	}
 	return ""
 }

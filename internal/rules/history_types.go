@@ -15,11 +15,15 @@ const typePrefix = "type."
 
 // typeRule is a declaration's entry in the key rules. Accounts make no key, so they need no activation.
 func typeRule(d doctype.Declaration) KeyRule {
+	r := wholeType(d)
+	delete(r.Set, typePrefix+"accounts")
+	return r
+}
+
+func wholeType(d doctype.Declaration) KeyRule {
 	r := KeyRule{Path: doctype.Section + "." + d.Value("name"), At: d.At.String(), Set: map[string][]string{}}
 	for name, values := range d.Settings {
-		if name != "accounts" {
-			r.Set[typePrefix+name] = values
-		}
+		r.Set[typePrefix+name] = values
 	}
 	return r
 }
@@ -62,10 +66,10 @@ func (m KeyRules) typesOf(tenant string) (own KeyRules) {
 	return own
 }
 
-// Outdated returns the patterns of the scopes that must still be looked up under m once next is
+// outdated returns the patterns of the scopes that must still be looked up under m once next is
 // active. It is Changed without the types that next only adds: their files look for the keys that
 // they had without a type.
-func (m KeyRules) Outdated(next KeyRules) []string {
+func (m KeyRules) outdated(next KeyRules) []string {
 	all := union(m.withoutTypes().Changed(next.withoutTypes()), m.changedTypes(next))
 	if slices.Contains(all, AllScopes) {
 		return []string{AllScopes}

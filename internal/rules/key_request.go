@@ -49,10 +49,10 @@ func (k Keyer) Ask(s topics.Scope, key string) (asked Asked, code string) {
 		Key:    ledger.Key{Scope: d.LedgerScope, Key: flow.set.version.Shorten(full), Window: d.Window},
 		TTLMax: d.TTLMax, Entry: flow.Entry, Durability: flow.Durability, OnDrift: d.OnDrift,
 	}
-	asked.Shared = asked.Entry != EntryBoth && k.set.shared.has(asked.Key.Scope)
+	asked.Shared = asked.Entry != EntryBoth && flow.set.shared.has(asked.Key.Scope)
 	if asked.Entry != EntryAPI || asked.Shared { // possible when two rules combine
 		asked.Durability = DurabilityStrict
 	}
-	asked.Claimed = asked.Durability == DurabilityFast || k.set.claimed.has(asked.Key.Scope)
+	asked.Claimed = asked.Durability == DurabilityFast || flow.set.claimed.has(asked.Key.Scope)
 	return asked, ""
 }

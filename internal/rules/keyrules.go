@@ -26,6 +26,8 @@ func keySettings() []string {
 	}
 }
 
+func isKeySetting(t Text) bool { return slices.Contains(keySettings(), t.Name) }
+
 // KeyRules holds every setting that determines keys: the input settings, then each rule's,
 // in order. Processes with equal values extract equal keys. The ledger stores it as JSON,
 // so the encoding must not change.
@@ -39,14 +41,21 @@ type KeyRule struct {
 	Key   string `json:"key,omitempty"`
 	// Set has the settings by name, a list as its items.
 	Set map[string][]string `json:"set"`
-	// Replaced is set only in the key version's entry. Release 0.2.0 wrote PreviousUntil
-	// instead: the end of the same rules under version 1.
-	Replaced      []Replaced `json:"replaced,omitempty"`
-	PreviousUntil time.Time  `json:"previousUntil,omitzero"`
-	// Added is also set only there.
-	Added Additions `json:"added,omitzero"`
+	// Log is set only in the key version's entry.
+	Log
 	// UntypedUntil is set only in the entry of a type: when the last key from before it has expired.
 	UntypedUntil time.Time `json:"untypedUntil,omitzero"`
+}
+
+// Log is what activations store beside the key rules. It is no part of their fingerprint.
+type Log struct {
+	Replaced []Replaced `json:"replaced,omitempty"`
+	// Release 0.2.0 wrote PreviousUntil instead: the end of the same rules under version 1.
+	PreviousUntil time.Time `json:"previousUntil,omitzero"`
+
+	File *File `json:"file,omitempty"`
+	// Earlier has the fingerprints of the configurations that were active before, newest first.
+	Earlier []string `json:"earlier,omitempty"`
 }
 
 // KeyRules returns outside followed by the key-determining settings of each rule.
@@ -74,17 +83,26 @@ func (s *Set) KeyRules(outside ...KeyRule) KeyRules {
 	return m
 }
 
+// made returns the rule's entry in the key rules.
 func (r *Rule) made() KeyRule {
+	// Fingerprints from before these settings must stay valid.
+	later := []string{"document_classes", "xml_paths", "key_headers", "with_record_key", "invoice_date"}
+
+	return r.entry(func(t Text) bool {
+		isLaterDefault := slices.Contains(later, t.Name) && t.At == builtinPlace()
+		return isKeySetting(t) && !isLaterDefault
+	})
+}
+
+// entry returns the rule with the settings that keep selects.
+func (r *Rule) entry(keep func(Text) bool) KeyRule {
 	m := KeyRule{Path: r.Path, At: r.At.String(), Match: r.Match.Value, Key: r.Key.Value, Set: map[string][]string{}}
 	if m.Match == "" {
 		m.Match = "*:*" // the defaults
 	}
 	for _, t := range r.Texts() {
-		if !slices.Contains(keySettings(), t.Name) {
+		if t.Name == "match" || t.Name == "key" || !keep(t) {
 			continue
-		}
-		if slices.Contains([]string{"document_classes", "xml_paths", "key_headers", "with_record_key", "invoice_date"}, t.Name) && t.At == builtinPlace() {
-			continue // fingerprints from before these settings must stay valid
 		}
 		if m.Set[t.Name] = []string{t.Value}; t.Shape == setting.List {
 			m.Set[t.Name] = append([]string{}, t.Items...)

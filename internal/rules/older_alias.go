@@ -57,5 +57,5 @@ func addFormer(keyed *ledger.Keyed, read *reading) {
 // followsVersion3 reports whether rows of key version 3 may still be live.
 func (s *Set) followsVersion3() bool {
 	f := s.followed.Load()
-	return s.afterVersion3 || f != nil && slices.ContainsFunc(f.replaced, func(r replacedSet) bool { return r.set.version == msgkey.Version3 })
+	return s.afterVersion3 || f != nil && f.hasVersion3
 }

@@ -6,6 +6,10 @@ import "slices"
 // its glob, the record is read in the same way with and without that rule. So after such a rule
 // has changed, only the records that match it are looked up under the replaced rules.
 
+// ChangedByVersion7 stands among the key globs for the records that key version 7 may read
+// differently from version 6. It matches no key: such a record names it itself.
+const ChangedByVersion7 = "key version 7"
+
 // changedKeys indexes the key globs of the rules that activations have added, edited or removed.
 type changedKeys struct {
 	patterns []string
@@ -28,6 +32,31 @@ func newChangedKeys(patterns []string) *changedKeys {
 	}
 	c.prefixes, c.grams = newKeyIndex(c.globs)
 	return c
+}
+
+// traceChangedKeys makes every set report the changed globs that a record matches. Replaced sets
+// do so too, because a partner's rule may match only a key that today's rules no longer make.
+func (f *followed) traceChangedKeys() {
+	var patterns []string
+	for i := range f.earlier {
+		patterns = append(patterns, f.earlier[i].KeyGlobs...)
+	}
+	patterns = slices.DeleteFunc(patterns, func(p string) bool { return p == ChangedByVersion7 })
+	changed := newChangedKeys(union(patterns, nil))
+
+	sets := []*Set{f.set}
+	for _, r := range f.replaced {
+		sets = append(sets, r.set)
+	}
+
+	// A set skips the keys that none of its rules can need. It must not skip those of a removed rule.
+	movesTypes := slices.ContainsFunc(sets, func(s *Set) bool { return s.movesTypes })
+	keyedNamespaces := slices.ContainsFunc(sets, func(s *Set) bool { return s.keyedNamespaces })
+	for _, s := range sets {
+		s.changedKeys = changed
+		s.movesTypes = movesTypes
+		s.keyedNamespaces = keyedNamespaces
+	}
 }
 
 // keyTrace collects the changed globs that the keys of one record match. A nil trace collects nothing.

@@ -15,10 +15,17 @@ import (
 // linkUnsplit lets a file join the row that its interchange got before the flow was split,
 // whatever its payload. Otherwise a batch that returns with one correction would pass again.
 func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
-	for _, earlier := range k.EarlierRules() {
-		scope := of.String()
+	if keyed.Document.Kind != "" || len(k.EarlierRules()) == 0 {
+		return
+	}
+
+	scope := of.String()
+	for _, earlier := range k.EarlierRulesOf(scope) {
+		if !earlier.Concern(keyed.KeyGlobs) {
+			continue
+		}
 		before, ours := earlier.Keyer.(Keyer)
-		if keyed.Document.Kind != "" || !ours || !k.splits(scope) || before.splits(scope) || earlier.Wrong(scope) || !isStagedOrBatch(value, header) {
+		if !ours || !k.splits(scope) || before.splits(scope) || earlier.Wrong(scope) || !isStagedOrBatch(value, header) {
 			continue
 		}
 		old := before.set.key(of, value, header)

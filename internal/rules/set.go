@@ -26,7 +26,7 @@ type Set struct {
 	types       []scopedType
 	catalogs    cache[*doctype.Catalog]              // by the names of the types that apply
 	recentTypes atomic.Pointer[map[string]time.Time] // set by Follow
-	formerTypes atomic.Pointer[[]*Set]               // likewise: the replaced rules that declare types
+	formerTypes []replacedSet                        // likewise: the replaced rules that declare types
 	movesTypes  bool                                 // a rule has one in document_classes
 
 	version     msgkey.Version
@@ -43,6 +43,7 @@ type Set struct {
 
 	// These are set only by New.
 	own          []Rule
+	builtinRules bool
 	versions     []*Set // from version 1 up to this set
 	knownFormats *Set   // this set under formats: known, if the ledger decides that setting
 	followed     atomic.Pointer[followed]
@@ -51,7 +52,10 @@ type Set struct {
 	claimed namespaces // that a flow with durability: fast may feed
 }
 
-type compiled struct {
+// compiled is a pointer, so that replaced sets can share their rules.
+type compiled struct{ *checkedRule }
+
+type checkedRule struct {
 	Rule
 	match, key glob
 	keyed      bool // applies only to keys that key matches
@@ -83,6 +87,7 @@ func (p Preset) New(own []Rule, builtinRules bool) (*Set, error) {
 
 	latest := versions[len(versions)-1]
 	latest.own, latest.versions = own, versions
+	latest.builtinRules = builtinRules
 	if !p.AllFormats() || p.Formats == FormatsAll {
 		return latest, nil
 	}
@@ -93,16 +98,20 @@ func (p Preset) New(own []Rule, builtinRules bool) (*Set, error) {
 	return latest, err
 }
 
-func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set, error) {
+// under returns what a key version makes of the preset.
+func (p Preset) under(v msgkey.Version) Preset {
 	if !p.Hub {
-		p = Preset{}
-	} else if v < msgkey.Version6 {
+		return Preset{}
+	}
+	if v < msgkey.Version6 {
 		p.Formats = FormatsKnown
 	}
-	all := own
-	if builtinRules {
-		all = append(slices.Clip(all), p.apply(builtinOf(v))...)
-	}
+	return p
+}
+
+func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set, error) {
+	p = p.under(v)
+	all := source{own, builtinRules, p}.rules(v)
 	types, problems := compileTypes(p.Types)
 	s := &Set{version: v, preset: p, types: types}
 	for i := range all {
@@ -115,6 +124,13 @@ func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set
 	if len(problems) > 0 {
 		return nil, problems
 	}
+	s.shared, s.claimed = shared(s.rules), namespacesOf(s.rules, (*Rule).IsFast)
+	s.index()
+	return s, nil
+}
+
+// index completes a set whose rules are compiled, and ends them with the defaults.
+func (s *Set) index() {
 	keys := make([]glob, len(s.rules))
 	for i := range s.rules {
 		if keys[i] = s.rules[i].key; s.rules[i].Mode.Set && !s.rules[i].keyed {
@@ -124,13 +140,14 @@ func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set
 		s.keyedNamespaces = s.keyedNamespaces || s.rules[i].keyed && s.rules[i].Namespace.Set
 	}
 	s.keys, s.grams = newKeyIndex(keys)
-	s.shared, s.claimed = shared(s.rules), namespacesOf(s.rules, (*Rule).IsFast)
-	s.rules = append(s.rules, compiled{Rule: p.apply([]Rule{defaults(v)})[0]})
-	return s, nil
+
+	last := s.preset.apply([]Rule{defaults(s.version)})[0]
+	s.rules = append(s.rules, compiled{&checkedRule{Rule: last}})
 }
 
-// Rules are the rules in order of precedence, the built-in ones included.
+// Rules are the rules in use in order of precedence, the built-in ones included.
 func (s *Set) Rules() []Rule {
+	s = s.inUse()
 	out := make([]Rule, len(s.rules)-1)
 	for i := range out {
 		out[i] = s.rules[i].Rule
@@ -141,7 +158,7 @@ func (s *Set) Rules() []Rule {
 // Observing returns the rules in use with mode: observe, whose duplicates reach the clean topic.
 func (s *Set) Observing() (out []Rule) {
 	s = s.inUse()
-	decided := map[[2]string]bool{} // the file's rules follow their active forms
+	decided := map[[2]string]bool{} // an earlier rule with the same globs hides a later one
 	for i := range s.rules {
 		r, before := &s.rules[i].Rule, len(decided)
 		if !r.Mode.Set {
@@ -161,6 +178,7 @@ func (s *Set) Observing() (out []Rule) {
 // Windows returns the shortest and longest window that a record can get. The shortest leaves out
 // rules that also set the records' clock, because lag does not affect them.
 func (s *Set) Windows() (shortest, longest Setting[time.Duration]) {
+	s = s.inUse()
 	for i := range s.rules {
 		r := &s.rules[i]
 		if !r.Window.Set {

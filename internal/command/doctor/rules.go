@@ -19,11 +19,10 @@ type Rules struct {
 	Ours      string // fingerprint of the configuration
 	Active    string // "" where none is
 	Refused   string // why a process with this configuration does not filter, or ""
-	Lacking   string // active rules that the configuration lacks, in words
+	Lacking   string // how an outdated configuration differs from the active rules, in words
 	Empty     bool   // the ledger has no keys yet
 	Outdated  bool   // the ledger uses an older key version
 	Adds      bool   // the configuration alters no key, so its first filter activates it
-	Extended  bool   // topics or rules were added to the active rules
 	Version   int    // the ledger's key version
 	Processes map[string]int
 	Observing []string // rules that are not enforced, in words
@@ -84,17 +83,14 @@ func (r *Rules) Judge() (fs Findings) {
 			faults = "under the preset holds the repair of a malformed time, and passes claims and IDocs that are issued again"
 		} else if r.Version == int(msgkey.Version5) {
 			faults = "under the preset overlooks documents in AS4 packages and ZIP files, payment files and declared types"
+		} else if r.Version == int(msgkey.Version6) {
+			faults = "under the preset refuses packages of documents and other files, sends reminders to review, and passes regenerated payment files"
 		}
 		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/rule-changes.md#key-versions)",
 			"the ledger uses key version %d, which %s; version %d does not", r.Version, faults, msgkey.CurrentVersion())
 	}
 	for _, fingerprint := range slices.Sorted(maps.Keys(r.Processes)) {
-		switch {
-		case r.Active == "" || fingerprint == r.Active:
-		case r.Extended:
-			fs.add(Warn, areaRules, "restart them with the newest configuration",
-				"%s with other rules, fingerprint %s: filtering only if they merely lack added topics or rules", processes(r.Processes[fingerprint]), fingerprint)
-		default:
+		if r.Active != "" && fingerprint != r.Active {
 			fs.add(Warn, areaRules, "restart them with the configuration of the active rules, unless their rules are new and await activation",
 				"%s not filtering: other rules, fingerprint %s", processes(r.Processes[fingerprint]), fingerprint)
 		}

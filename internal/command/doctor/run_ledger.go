@@ -68,7 +68,7 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 		return err
 	}
 	stored, _ := rules.ParseKeyRules(active.Text) // Mismatch reports unreadable rules
-	r.Adds, r.Extended = ours.Adds(&active, usage), !stored.Added().Empty()
+	r.Adds = ours.Adds(&active, usage)
 	r.Lacking = ours.Lacking(&active)
 	if err := ours.Preview(&active); err != nil {
 		return err
@@ -82,11 +82,18 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 		r.Observing = append(r.Observing, strings.TrimSpace(rule.Match.Value+" "+rule.Key.Value)+" ("+rule.Mode.At.String()+")")
 	}
 	r.Outdated = r.Active != "" && (r.Refused == "" || r.Adds) && r.Version < int(msgkey.CurrentVersion())
-	if r.Refused == "" && r.Ours != r.Active {
-		// Connections are named after the configuration, but their processes follow the ledger.
-		r.Processes[r.Active] += r.Processes[r.Ours]
-		delete(r.Processes, r.Ours)
+
+	// Connections are named after their configuration, but the processes follow the ledger.
+	following := stored.Configurations()
+	if r.Refused == "" {
+		following = append(following, r.Ours)
 		r.Ours = r.Active
+	}
+	for _, fingerprint := range following {
+		if n := r.Processes[fingerprint]; n > 0 && fingerprint != r.Active {
+			r.Processes[r.Active] += n
+			delete(r.Processes, fingerprint)
+		}
 	}
 	return nil
 }

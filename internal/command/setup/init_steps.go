@@ -267,7 +267,7 @@ func (i *Init) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// An added topic changes the key rules. Activating them would stop the running filters,
+	// An added topic changes the key rules. Activating them can stop the running filters,
 	// so the operator chooses the moment.
 	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed)+len(i.addition.Scopes) > 0 || i.Split && (i.unsaved != nil || !i.addition.Empty())
 	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
@@ -282,7 +282,7 @@ func (i *Init) finish(ctx context.Context) error {
 		return err
 	}
 	if inactive >= 0 {
-		i.Note("activate the new rules, which stops running filters until you restart them:\n  dedup config activate%s", i.option)
+		i.Note("activate the new rules, which can stop running filters until you restart them:\n  dedup config activate%s", i.option)
 	}
 	i.describeSkip()
 	i.Progress("start the filter with: dedup run%s", i.option)
