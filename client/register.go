@@ -39,6 +39,19 @@ type Verdict struct {
 
 	Process   *bool     `json:"process,omitempty" doc:"of a document: the filter would pass it, because it is new or a new version. Go by this, not by status"`
 	VersionOf uuid.UUID `json:"versionOf,omitzero" format:"uuid" doc:"of a new version: the first version's id, as in the header dedup-version-of"`
+	Facts     Facts     `json:"facts,omitzero" doc:"of a document under the preset: what it is"`
+}
+
+// Facts say what a document is, like the headers dedup-format to dedup-member. An unknown fact is absent.
+type Facts struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Format   string `json:"format,omitempty" doc:"such as edifact, ubl or cii"`
+	Type     string `json:"type,omitempty" doc:"such as INVOIC, CreditNote or a declared type; percent-encoded"`
+	Partner  string `json:"partner,omitempty" doc:"as in the review queue"`
+	Number   string `json:"number,omitempty" doc:"the document's own number, percent-encoded"`
+	Wrappers string `json:"wrappers,omitempty" doc:"around the document, from the outside in and separated by commas"`
+	Member   string `json:"member,omitempty" doc:"the path of its file in those wrappers, percent-encoded"`
 }
 
 // BatchRequest is the body of POST /v1/check-and-register/batch.

@@ -63,7 +63,7 @@ type history struct {
 // process handles or dead-letters a record. After an error its offset must not be committed.
 // The end of ctx prevents further attempts, and the end of work cancels the running one.
 func (w *workers) process(ctx, work context.Context, record *kgo.Record) (result, error) {
-	m := &Message{ID: header(record, headerID), Record: record}
+	m := &Message{ID: header(record, headerID), Record: record, Facts: FactsOf(record)}
 	h := history{handler: failures{limit: w.config.MaxAttempts}, lost: failures{limit: max(maxLostConnections, w.config.MaxAttempts)}}
 	for {
 		start, handled, err := w.attempt(ctx, work, m)

@@ -27,6 +27,7 @@ const (
 type Message struct {
 	ID string
 	*kgo.Record
+	Facts Facts
 }
 
 // RunnerConfig configures a [Runner]. The first four fields are required.

@@ -84,6 +84,10 @@ type Registration struct {
 	// The row must then have come over a channel that is now in the record's own mode.
 	OtherMode bool
 	Document  Document
+	Facts     Facts // for the output's headers; they are not stored
+	// FormerKeys are those that an imported document's file had before it could be read. One without
+	// its Key stands for any transport ID of its ledger scope.
+	FormerKeys []Key
 }
 
 // Entry is the ledger row that a registration found or created.

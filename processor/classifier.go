@@ -120,6 +120,7 @@ func (cl *classifier) output(it *item) *kgo.Record {
 		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason,
 		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, Repeat: it.res.Repeat,
 		Omit: omits(it.verdict, it.res, it.noPayload, cl.cfg.PayloadCopies), Observed: it.observed(),
+		Facts: topics.FactsOf(it.reg),
 	}
 	if it.reg.Account != ledger.UnreadableScope {
 		f.Scope = it.reg.Account

@@ -196,6 +196,7 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 			keyed.Key.Key, keyed.Code = ledger.UnkeyedKey(o), ""
 		}
 		applyKeyed(r, &keyed, d.input, rec)
+		r.Facts = keyed.Facts
 	}
 	return keyed, err
 }

@@ -42,6 +42,16 @@ const (
 	HeaderTimestamp   = "dedup-timestamp"            // dead letters with another timestamp: the raw record's, in Unix milliseconds
 )
 
+// Headers that say what a record is; see FileFacts. Each is absent if the fact is unknown.
+const (
+	HeaderFormat   = "dedup-format"   // clean and duplicates under the preset hub: the format of the document inside all wrappers, such as edifact, ubl or cii
+	HeaderType     = "dedup-type"     // likewise: its type, such as INVOIC, 850, CreditNote or a declared name
+	HeaderPartner  = "dedup-partner"  // likewise: the sender that it names, or else that of its file, as dedup review prints it
+	HeaderNumber   = "dedup-number"   // likewise: its own number, never a control number
+	HeaderWrappers = "dedup-wrappers" // likewise: what surrounds it in this record's value, from the outside in and separated by commas
+	HeaderMember   = "dedup-member"   // likewise: the path of its file in those wrappers
+)
+
 // Values of HeaderPayload.
 const (
 	PayloadReference = "reference" // dead letter that could not carry the value

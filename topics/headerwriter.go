@@ -53,9 +53,10 @@ type headerWriter struct {
 // fixed is their size excluding keys, scope and reason.
 func (b *Builder) newHeaderWriter(in *kgo.Record, f *Decision, ours, fixed int) headerWriter {
 	size := fixed + len(f.Key) + len(f.Scope) + len(f.Reason) + aliasesLength(f) + matchedLength(f) + len(f.Envelope)
+	facts, factBytes := f.Facts.size()
 	w := headerWriter{
-		headers: b.arena.headers.take(countForeign(in.Headers) + ours),
-		buf:     b.arena.values.take(size),
+		headers: b.arena.headers.take(countForeign(in.Headers) + ours + facts),
+		buf:     b.arena.values.take(size + factBytes),
 	}
 	w.headers = appendForeign(w.headers, in.Headers)
 	return w

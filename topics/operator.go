@@ -63,6 +63,7 @@ func Released(held *kgo.Record, payload []byte, id uuid.UUID) *kgo.Record {
 	}
 	w.uuid(HeaderID, id)
 	w.text(HeaderStatus, StatusReleased)
+	w.facts(new(ReadFacts(held)))
 	return &kgo.Record{Key: held.Key, Value: payload, Headers: w.headers, Timestamp: held.Timestamp}
 }
 
@@ -89,9 +90,15 @@ func ReplayedRelease(in *kgo.Record, f *Decision, id uuid.UUID, replayID string,
 	return replayed(out, id, replayID, newID)
 }
 
+// ReplayedClean is like Replayed for a record of clean, whose dedup-id is id.
+func ReplayedClean(in *kgo.Record, id uuid.UUID, replayID string, newID bool) *kgo.Record {
+	headers := slices.DeleteFunc(slices.Clone(in.Headers), func(h kgo.RecordHeader) bool { return h.Key == HeaderReplayID })
+	return replayed(&kgo.Record{Key: in.Key, Value: in.Value, Headers: headers, Timestamp: in.Timestamp}, id, replayID, newID)
+}
+
 func replayed(out *kgo.Record, id uuid.UUID, replayID string, newID bool) *kgo.Record {
 	if newID {
-		n := slices.IndexFunc(out.Headers, func(h kgo.RecordHeader) bool { return h.Key == HeaderID })
+		n := slices.IndexFunc(out.Headers, func(h kgo.RecordHeader) bool { return strings.EqualFold(h.Key, HeaderID) })
 		out.Headers[n].Value = []byte(uuid.NewSHA1(id, []byte(replayID)).String())
 		SetVersionOf(out, id) // or the consumer would have the document twice
 	}

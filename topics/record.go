@@ -28,6 +28,7 @@ type Decision struct {
 	Repeat        int64        // for SEEN and DRIFT: the duplicate count, including this one
 	Omit          bool         // write the duplicate without its value
 	Observed      bool         // observe mode: send to clean whatever the verdict
+	Facts         FileFacts
 }
 
 // isLaterVersion reports whether the record is a correction with a key that names its document.
@@ -169,6 +170,7 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Verdict == ledger.Drift && f.Repeat > 0 { // recovery orders the versions by it
 		w.ifItFits(HeaderRetryCount, strconv.FormatInt(f.Repeat, 10), in.Headers)
 	}
+	w.facts(&f.Facts)
 	return b.record(in, b.clean, w.headers)
 }
 
@@ -216,6 +218,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 		w.without(PayloadOmitted, len(in.Value))
 	}
 	w.ifItFits(HeaderEnvelope, f.Envelope, in.Headers)
+	w.facts(&f.Facts)
 	out := b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	if f.Omit {
 		out.Value = nil

@@ -135,6 +135,12 @@ const maxOurHeaders = 1024
 // maxWithAliases is that of a record with aliases.
 const maxWithAliases = 1280
 
+// The headers that say what a record is have a bound of their own.
+const (
+	factHeaders = " dedup-format dedup-type dedup-partner dedup-number dedup-wrappers dedup-member "
+	maxFact     = 200
+)
+
 func headerFaults(o *Observation, out *Output, s *Sent) (faults []error) {
 	seen := map[string]bool{}
 	size := 0
@@ -142,14 +148,19 @@ func headerFaults(o *Observation, out *Output, s *Sent) (faults []error) {
 		if !isOurs(h.Key) {
 			continue
 		}
-		if !strings.Contains(allowed[out.Kind], " "+h.Key+" ") && (h.Key != "dedup-retry-count" || out.Status() != "DRIFT") {
+		isFact := out.Kind != DeadLetter && strings.Contains(factHeaders, " "+h.Key+" ")
+		if !isFact && !strings.Contains(allowed[out.Kind], " "+h.Key+" ") && (h.Key != "dedup-retry-count" || out.Status() != "DRIFT") {
 			faults = append(faults, fmt.Errorf("%s does not belong in %s", h.Key, out.Kind))
 		}
 		if seen[h.Key] {
 			faults = append(faults, fmt.Errorf("%s is there twice", h.Key))
 		}
 		seen[h.Key] = true
-		size += len(h.Key) + len(h.Value)
+		if !isFact {
+			size += len(h.Key) + len(h.Value)
+		} else if len(h.Value) == 0 || len(h.Value) > maxFact {
+			faults = append(faults, fmt.Errorf("%s has %d bytes", h.Key, len(h.Value)))
+		}
 	}
 	needs := required[out.Kind]
 	if out.Kind == Clean && out.Status() == "INVALID" { // only observed: it has no row, and may have no key

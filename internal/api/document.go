@@ -127,6 +127,9 @@ func deadLetter(code string) *Problem {
 // completeVerdict says what the filter would do with a document. The id of a first version is the
 // one that later versions name, also those that come through Kafka.
 func completeVerdict(v *client.Verdict, r *ledger.Request, result *ledger.RequestResult) {
+	f := topics.FactsOf(&r.Registration)
+	v.Facts = client.Facts{Format: f.Format, Type: f.Type, Partner: f.Partner, Number: f.Number, Wrappers: f.Wrappers, Member: f.Member}
+
 	version := ledger.IsCorrection(result.Verdict, result.Reason)
 	v.Process, v.ID = new(result.Verdict == ledger.New || version || r.Observe), result.Entry.FirstID()
 	if r.IsUnkeyed() {

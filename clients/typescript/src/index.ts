@@ -1,5 +1,6 @@
 export { DedupClient } from "./client.js";
 export { HandlerError, UnavailableError, unreadable } from "./deadletter.js";
+export { factsOf, type Facts } from "./facts.js";
 export { DedupError, type ClientOptions } from "./http.js";
 export { idempotencyKey, Inbox, type PurgeOptions } from "./inbox.js";
 export type { Counts, Handler, Message, RunnerOptions } from "./options.js";

@@ -1,5 +1,6 @@
 import type { ConfluentKafka } from "./confluent.js";
 import type { Delivery } from "./deadletter.js";
+import type { Facts } from "./facts.js";
 import { toName } from "./inbox.js";
 import type { KafkaJs } from "./kafkajs.js";
 import type { Connection, Pool } from "./transaction.js";
@@ -7,6 +8,8 @@ import type { Connection, Pool } from "./transaction.js";
 /** A record and its dedup-id. */
 export interface Message extends Delivery {
   id: string;
+  /** What the record is. The runner always sets it. */
+  facts?: Facts;
 }
 
 /** Writes a message's effect to `tx`. `signal` aborts when the attempt times out. */

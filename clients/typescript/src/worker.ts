@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { classify, origin, toDeadLetter, UnavailableError, type Delivery } from "./deadletter.js";
+import { factsOf } from "./facts.js";
 import { toName } from "./inbox.js";
 import { header, type Logger, type Producer } from "./kafka.js";
 import { Failures, Outage, type AttemptStart } from "./outage.js";
@@ -61,7 +62,8 @@ export class Worker<C extends Connection> {
     const timeout = new AbortController();
     const timer = setTimeout(() => timeout.abort(new DOMException("the attempt timed out", "TimeoutError")), timeoutMs);
     const start = this.#outage.start();
-    const outcome = await markAndHandle(pool, consumer, id, (tx) => this.handler(tx, { ...delivery, id }, timeout.signal), timeout.signal);
+    const message = { ...delivery, id, facts: factsOf(delivery) };
+    const outcome = await markAndHandle(pool, consumer, id, (tx) => this.handler(tx, message, timeout.signal), timeout.signal);
     clearTimeout(timer);
     if (typeof outcome !== "boolean") {
       this.#log.debug("inbox attempt failed", { origin: origin(delivery), error: String(outcome.error) });

@@ -6,9 +6,6 @@ import (
 	"dedupledger/internal/payload/container"
 )
 
-// StaysWhole is BatchWarning with the built-in types.
-func (r *Record) StaysWhole() string { return r.BatchWarning(container.Reader{}) }
-
 // BatchWarning returns a warning if a record that is not split has several messages, and otherwise "".
 func (r *Record) BatchWarning(reader container.Reader) string {
 	if n := reader.Batch(r.Value).Messages; n > 1 {

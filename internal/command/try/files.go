@@ -62,7 +62,8 @@ type Document struct {
 	Key     string `json:"key,omitempty"`
 	Number  string `json:"number,omitempty"`
 	// Original is the document that a resend repeats, or the last delivered version of a changed one.
-	Original *files.Source `json:"original,omitempty"`
+	Original *files.Source     `json:"original,omitempty"`
+	Facts    *topics.FileFacts `json:"facts,omitempty"` // as in the headers of its record
 	*Fields
 
 	size int
@@ -178,6 +179,9 @@ func (t *fileTrial) decide(d *Document, i int, rec *kgo.Record) {
 		return
 	}
 	d.Key, d.Number = r.Keys[0].Key, numberOf(r.Keys)
+	if facts := topics.FactsOf(r); facts != (topics.FileFacts{}) {
+		d.Facts = new(facts)
+	}
 	if found == nil {
 		t.first[t.judge.memory.row(t.judge.memory.rows-1)] = d
 		return
