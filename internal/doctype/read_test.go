@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
+	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/docalias"
 	"dedupledger/topics/msgkey"
 )
@@ -161,6 +162,8 @@ func FuzzRead(f *testing.F) {
 	for file := range readings() {
 		f.Add([]byte(file))
 	}
+	f.Add([]byte(testwrap.NACHA(1, 5)))
+	f.Add([]byte(testwrap.IDocInvoice("", "A")))
 
 	f.Fuzz(func(t *testing.T, file []byte) {
 		if text := string(file[:min(len(file), 50)]); text != "" {

@@ -11,6 +11,9 @@ import (
 // identifyType completes c if a declared or built-in type reads the unwrapped document. found and
 // code are the result of the flow's extractors.
 func (f *Flow) identifyType(document *msgkey.Message, found *msgkey.Found, code msgkey.Code, c *content) {
+	if c.damage == msgkey.IDocMissingNumber && f.with.Version >= msgkey.Version7 { // as key version 5 reads it in MIME
+		c.damage = ""
+	}
 	if f.types == nil || c.own.Key != "" || c.damage != "" || !f.allowsType(found, code) {
 		return
 	}

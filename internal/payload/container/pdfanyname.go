@@ -86,6 +86,9 @@ func (r Reader) moneyKey(xml []byte) string {
 	if code != "" {
 		return ""
 	}
+	if d := doctype.ReadIDoc(xml, found.FullKey()); d != nil {
+		return d.Key()
+	}
 	if id := documentFormats.Identify(m, &found); id.Money {
 		return id.Key
 	}

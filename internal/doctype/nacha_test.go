@@ -1,0 +1,84 @@
+package doctype
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/testwrap"
+	"dedupledger/topics/msgkey"
+)
+
+func TestNACHAIsReadHoweverItWasSaved(t *testing.T) {
+	t.Parallel()
+	identity := func(file string) msgkey.Identity {
+		d := NewCatalog(nil).Read([]byte(file))
+		require.NotNil(t, d, file)
+		require.Empty(t, d.Damage, file)
+		return d.Identity(Once)
+	}
+	file := strings.Replace(testwrap.NACHA(1, 5), "STAFF", "STÄFF", 1)
+	first := identity(file)
+
+	withLineEnd := func(end string) string { return strings.ReplaceAll(file, "\n", end) }
+	for _, saved := range []string{withLineEnd("\r\n") + "\x1A", withLineEnd("\r"), withLineEnd(""), "\uFEFF\n" + file, utf16(file)} {
+		require.Equal(t, first, identity(saved))
+	}
+
+	withoutFiller, _, _ := strings.Cut(file, "9999")
+	for _, unpadded := range []string{withoutFiller, strings.ReplaceAll(file, "  \n", "\n")} {
+		require.Equal(t, first.Key, identity(unpadded).Key)
+		require.NotEqual(t, first.Form, identity(unpadded).Form, "the repair of a refused file is no resend")
+	}
+}
+
+func TestACutOffNACHAFileIsDamaged(t *testing.T) {
+	t.Parallel()
+	file := testwrap.NACHA(1, 5)
+	c := NewCatalog(nil)
+	for end := 40; end < 4*(nachaRecord+1)+nachaControlEnd; end++ {
+		require.Equal(t, msgkey.NACHANoTrailer, c.Read([]byte(file[:end])).Damage, end)
+		require.Equal(t, msgkey.NACHANoTrailer, c.Read([]byte(file+file[:end])).Damage, end)
+	}
+}
+
+func TestOtherFilesThatStartWith101AreNoNACHA(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"101", "101;yarn;12\n102;dye;094101\n", "101 " + strings.Repeat("0", 90) + "\n"} {
+		require.Nil(t, NewCatalog(nil).Read([]byte(file)), file)
+	}
+
+	c := catalogOf(t, `[{name: own, starts_with: "101 ", class: once}, {name: stock, starts_with: "101;", class: state}]`)
+	require.Equal(t, "own", summary(c.Read([]byte(testwrap.NACHA(1, 5)))))
+	require.True(t, c.Named("own").TakesFrom(nachaFile, true))
+	require.False(t, c.Named("stock").TakesFrom(nachaFile, true))
+}
+
+func TestIsPayment(t *testing.T) {
+	t.Parallel()
+	pain := testwrap.Pain(1, "A")
+	order := testwrap.FlatIDocs("\n", 0)
+	for _, file := range []string{
+		pain, utf16(pain), testwrap.AppHdr(1, strings.Replace(pain, "pain.001", "pacs.008", 1)),
+		testwrap.NACHA(1, 5), strings.Replace(order, "ORDERS", "PAYEXT", 1),
+	} {
+		require.True(t, IsPayment([]byte(file)), file)
+	}
+	for _, file := range []string{"", "101;yarn;12", order, strings.Replace(pain, "pain.001", "pain.002", 1)} {
+		require.False(t, IsPayment([]byte(file)), file)
+	}
+}
+
+// Whatever follows the header, another creation time changes the key and keeps the body.
+func FuzzNACHA(f *testing.F) {
+	const header = 40
+	f.Add(testwrap.NACHA(1, 5)[header:])
+	f.Fuzz(func(t *testing.T, rest string) {
+		first := readNACHA([]byte(testwrap.NACHA(1, 5)[:header] + rest)).Identity(Once)
+		again := readNACHA([]byte(testwrap.NACHA(2, 5)[:header] + rest)).Identity(Once)
+		require.NotEqual(t, first.Key, again.Key)
+		require.NotEqual(t, first.Form, again.Form)
+		require.Equal(t, first.Body, again.Body)
+	})
+}
