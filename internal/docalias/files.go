@@ -1,6 +1,10 @@
 package docalias
 
-import "strings"
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+)
 
 // These start the key of a file that has no number of its own. A hash of its contents follows.
 const (
@@ -12,10 +16,17 @@ const (
 const (
 	UnknownFile = "file"      // only a person can tell, unless its transport ID is known
 	OnceFile    = "file.once" // a resend, unless it comes from another sender
+	CopyFile    = "file.copy" // a resend: the key is that of one delivered copy, and no other transmission has it
 )
 
 // IsFile reports whether a key is that of a file without a number.
 func IsFile(key string) bool { return strings.HasPrefix(key, FilePrefix) }
+
+// CopyKey returns the key of one transmission of the contents that have a key.
+func CopyKey(contents, flow, transmission string) string {
+	sum := sha256.Sum256([]byte(contents + " " + flow + " " + transmission))
+	return FilePrefix + hex.EncodeToString(sum[:])
+}
 
 // TransportSender returns the sender that a transport ID names, such as ACME of as2:ACME/4711.
 // The watcher's IDs name none.
