@@ -120,6 +120,7 @@ type RetryLoop struct {
 	Key             string  `json:"key"`
 	Flow            string  `json:"flow"`
 	SourceService   string  `json:"sourceService,omitempty" doc:"sender of the latest stored duplicate"`
+	Sender          string  `json:"sender,omitempty" doc:"of most copies, if the key names no partner"`
 	Repeats         int64   `json:"repeats" doc:"duplicates since firstSeenAt"`
 	Drifts          int64   `json:"drifts" doc:"duplicates with a different payload"`
 	FirstSeenAt     Time    `json:"firstSeenAt"`

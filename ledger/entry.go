@@ -80,6 +80,8 @@ type Registration struct {
 	// ByTransfer makes a lookup ask only whether a live file of the ledger scope has come under the
 	// record's transport ID, on its flow.
 	ByTransfer bool
+	// ByAnswer makes a lookup ask only whether the answer for its feed gives an empty file this reason code.
+	ByAnswer string
 	// OtherMode marks a lookup of an enforced channel among observed documents, or the reverse.
 	// The row must then have come over a channel that is now in the record's own mode.
 	OtherMode bool
@@ -123,7 +125,8 @@ type Advance struct {
 }
 
 // Chunk is what one registration statement takes: at most MaxKafkaChunk records in
-// poll order, and one Advance per raw partition among them.
+// poll order, and one Advance per raw partition among them. A ledger may call
+// [Registration.TakeCopyKey] on the files in it.
 type Chunk struct {
 	Gate          Ingress
 	Advances      []Advance
@@ -158,6 +161,7 @@ type Result struct {
 	// Drift is ReasonCorrection, ReasonRepeated, ReasonDropped, another reason that starts with "drift.", or "".
 	Drift string
 	Item  bool // a Kafka record that is DRIFT has a review item of its own
+	Held  bool // the answer for its feed holds an equal file
 }
 
 // Answer is the outcome of a Chunk. Results and Seqs are parallel to Registrations and

@@ -59,6 +59,8 @@ type Keyed struct {
 	// Previous has other keys, which the record takes if they are live: its sender's ID, the
 	// documents in its batch, or its keys under earlier rules. It may have a Previous of its own.
 	Previous *Keyed
+	// IfAnswered has the keys of an empty file's contents, should the answer for its feed deliver it.
+	IfAnswered *Keyed
 	// AnyPayload, AnyIssuer, OtherMode and Document are as in Registration.
 	AnyPayload, AnyIssuer, OtherMode bool
 	Document                         Document

@@ -20,6 +20,7 @@ const (
 type Resent struct {
 	Scope, Key     string // ledger scope and primary key of the row
 	Flow           string
+	Sender         string    // of most copies, if the key names none
 	First          time.Time // when the row was made
 	Sightings      int64     // stored duplicate events in the last hour
 	Oldest, Newest time.Time // the first and the last of these
@@ -41,6 +42,8 @@ type Watched struct {
 	First time.Time `json:"first"`
 	Since time.Time `json:"since,omitzero"` // when it was reported as a loop, or zero
 	Marks []Mark    `json:"marks,omitempty"`
+
+	Sender string `json:"sender,omitempty"` // as in Resent
 }
 
 // Looping is a key in a retry loop.
@@ -60,7 +63,7 @@ func JudgeLoops(now time.Time, threshold int64, watched []Watched, seen []Resent
 	}
 	for i := range seen {
 		r := &seen[i]
-		w := Watched{Scope: r.Scope, Key: r.Key, Flow: r.Flow, First: r.First}
+		w := Watched{Scope: r.Scope, Key: r.Key, Flow: r.Flow, First: r.First, Sender: r.Sender}
 		if was := before[[2]string{r.Scope, r.Key}]; was != nil {
 			w.Since = was.Since
 			if was.First.Equal(r.First) {

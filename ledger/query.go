@@ -94,6 +94,8 @@ type Found struct {
 	Envelope      string    // as in Document
 	SourceName    string    // Document.Name
 	Accounts      string    // as in Document
+	Sender, Feed  string    // as in Document
+	ByAnswer      bool      // the answer for its feed has delivered this equal or empty file
 	SourceService string
 	Flow          string // of the record; the ledger scope may be that of a namespace
 	Topic         string // last known name of the origin's topic, or ""

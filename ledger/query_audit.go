@@ -38,7 +38,7 @@ type Sighting struct {
 	SeenAt         time.Time
 	Scope          string // ledger scope; without a key, the record's scope or UnreadableScope
 	Key            string // "" where an INVALID had none
-	Sender         string // of an INVALID without a key, if it was readable
+	Sender         string // if its key names none: as in Document, or what a dead letter shows
 	Flow           string
 	Verdict        Verdict
 	State          string // of the review: open, released, dismissed, redriven; "" for a SEEN or a DRIFT with a known payload
@@ -68,6 +68,12 @@ type Sighting struct {
 	Repeats        *Rejection // set with AfterRejection, if this copy has the rejected version
 
 	CanonicalSHA256 [32]byte // of a DRIFT, unless its hash mode is raw
+
+	Kind, Feed string // as in Document
+
+	// With ReasonEqualFile, how the file compares with the first copy of its row:
+	OtherSender string // that copy's sender, if it is another
+	Changed     bool   // the file differs from it, and equals only a changed copy
 }
 
 // SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.
@@ -112,6 +118,7 @@ type Loop struct {
 	Scope, Key    string
 	Flow          string
 	SourceService string // of the latest sighting kept
+	Sender        string // of most copies, if the key names none
 	Repeats       int64  // of the row since FirstSeenAt, without new versions
 	Drifts        int64  // duplicates with a different payload
 	FirstSeenAt   time.Time

@@ -1,5 +1,7 @@
 package ledger
 
+import "dedupledger/internal/docalias"
+
 // Verdict is the ledger's decision on a record.
 type Verdict uint8
 
@@ -37,7 +39,7 @@ const (
 	ReasonOtherDocument = "drift.other_document" // DRIFT: another document has reused a control number or transport ID. It needs a review whatever on_drift says
 	ReasonOtherSyntax   = "drift.other_syntax"   // DRIFT: a delivered invoice has come again over the same amount, as CII in place of UBL or the reverse
 	ReasonSameBody      = "drift.same_body"      // DRIFT: a payment without a number, a stock adjustment, a call-off, a batch of claims or an IDoc has come again in another envelope. It needs a review whatever on_drift says
-	ReasonEqualFile     = "drift.equal_file"     // DRIFT: a file without a number equals an earlier one, and no transport ID shows that it is a resend. Each such copy needs a review of its own, whatever on_drift says
+	ReasonEqualFile     = "drift.equal_file"     // DRIFT: a file without a number equals an earlier one, and no transport ID shows that it is a resend. It needs a review whatever on_drift says, until its feed has an answer
 )
 
 // Reason codes of a DRIFT that opens no review item. They replace any other reason.
@@ -53,6 +55,12 @@ func IsCorrection(v Verdict, reason string) bool { return v == Drift && reason =
 // JudgeResult returns the verdict for a registration's result.
 func JudgeResult(r *Registration, res *Result) (v Verdict, reason string) {
 	v, reason = Judge(r, &res.Entry)
+	if v == New && r.Document.Kind == docalias.CopyFile {
+		return New, ReasonFeedCounts
+	}
+	if res.Held {
+		return Seen, ReasonFeedRepeats
+	}
 	if v != New && res.Drift != "" {
 		return Drift, res.Drift
 	}

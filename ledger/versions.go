@@ -28,7 +28,7 @@ func IsShared(scope string) bool {
 }
 
 // Document describes a record whose primary key is its document's number, as under preset: hub.
-// Any other record has at most Number, File, Name and Accounts.
+// Any other record has at most Number, File, Name, Accounts, Sender, Feed and State.
 type Document struct {
 	Kind     string // what it does to the document, such as "change"
 	Envelope string // the key of the transmission, or ""; it is stored for searches
@@ -37,6 +37,10 @@ type Document struct {
 	Observed string // the tenant's channels in observe mode, separated by spaces; it is not stored
 	Name     string // the file name and Message-ID of this copy, as fields of a key; for people and searches
 	Accounts string // of an imported document: a hash of its bank accounts, which no verdict reads
+
+	Sender string // who sent a record whose key names no partner, as a field of a key
+	Feed   string // the ID that a file without a number shares with those of its sender, name and beginning
+	State  bool   // its type says that the file reports a state; it is not stored
 }
 
 // NamesEnvelope reports whether a key names a transmission, as dedup_envelope_1 does. A

@@ -18,7 +18,7 @@ const onlineIndexes = `array[to_regclass('dedup_ledger_payload_head'), 'dedup_le
 	'dedup_sighting_version', 'dedup_sighting_waiting', 'dedup_sighting_waiting_hash',
 	'dedup_sighting_origin', 'dedup_sighting_window', 'dedup_sighting_window_hash', to_regclass('dedup_sighting_any_key'),
 	to_regclass('dedup_ledger_envelope'), to_regclass('dedup_sighting_envelope'), to_regclass('dedup_ledger_file'), to_regclass('dedup_sighting_file'),
-	to_regclass('dedup_sighting_named')]`
+	to_regclass('dedup_sighting_named'), to_regclass('dedup_ledger_feed'), to_regclass('dedup_sighting_feed')]`
 
 // Each month that lacks its part of an online index, with that part's name and definition.
 // Release 0.2.0 may have left a part of the first index under that name. dedup_hour has no months, so its index has no parent.

@@ -21,6 +21,7 @@ type item struct {
 	noPayload bool // the flow omits the payload of duplicates
 
 	previous     *ledger.Keyed // see keyChooser
+	ifAnswered   *ledger.Keyed // likewise, of an empty file
 	keyGlobs     []string      // as in ledger.Keyed
 	rekeyed      bool          // it has got such keys
 	rulesChanged bool          // its flow has replaced rules

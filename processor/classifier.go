@@ -74,7 +74,7 @@ func decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string)
 	if r.IsTombstone() {
 		return ledger.New, r.Reason
 	}
-	if r.IsHeldTombstone() {
+	if r.IsHeldTombstone() || r.IsHeldEmptyFile() {
 		return ledger.Seen, r.Reason
 	}
 	if len(r.Keys) == 0 {
@@ -117,7 +117,7 @@ func (cl *classifier) outputs(b *batch) []*kgo.Record {
 
 func (cl *classifier) output(it *item) *kgo.Record {
 	f := topics.Decision{
-		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason,
+		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason, Feed: it.reg.Document.Feed,
 		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, Repeat: it.res.Repeat,
 		Omit: omits(it.verdict, it.res, it.noPayload, cl.cfg.PayloadCopies), Observed: it.observed(),
 		Facts: topics.FactsOf(it.reg),

@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -43,6 +44,7 @@ const (
 	byDocument
 	byPayload
 	byTransfer // only the row that knows a file's transport ID can tell that it is a retry
+	byAnswer
 )
 
 // addEarlier adds the registrations that replaced rules would have made of an item.
@@ -106,6 +108,10 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 	if needsOwnRow(it.reg, keyed) {
 		return
 	}
+
+	// Today's rules say what the file is, whichever row it meets.
+	r.Document.Sender = cmp.Or(it.reg.Document.Sender, r.Document.Sender)
+	r.Document.Feed = it.reg.Document.Feed
 
 	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
 	next := candidate{item: it, reg: *r, observe: keyed.Observe, noPayload: keyed.NoPayload}
@@ -195,6 +201,8 @@ func (c *candidates) addSoundKeys(next candidate, sound []ledger.Key, keyed *led
 	}
 
 	switch {
+	case next.item.reg.Document.State && docalias.IsFile(keyed.Key.Key) && !keyed.Document.State:
+		// Equal contents mean nothing for a state, so only its retry belongs to the row from before its type.
 	case keyed.Fallback || keyed.AnyIssuer:
 		for n, k := range sound {
 			if keyed.AnyIssuer && namesDocument(k) {

@@ -145,6 +145,7 @@ type decoder struct {
 func (d *decoder) decodeItem(ctx context.Context, it *item, route *topics.Route, room []ledger.Key) error {
 	keyed, err := d.decode(ctx, it.reg, it.rec, it.reg.Origin, route)
 	it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
+	it.ifAnswered = keyed.IfAnswered
 	it.keyGlobs = keyed.KeyGlobs
 	if err == nil && it.reg.Reason == "" {
 		it.reg.Keys = appendKeys(room, keyed.Key, keyed.Aliases)
@@ -197,6 +198,9 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 		}
 		applyKeyed(r, &keyed, d.input, rec)
 		r.Facts = keyed.Facts
+	}
+	if r.Document.Sender == "" {
+		r.Document.Sender = namedSender(d.input, rec, keyed.Key.Key)
 	}
 	return keyed, err
 }

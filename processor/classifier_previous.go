@@ -121,6 +121,9 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 	for i := range items {
 		it := &items[i]
 		c.addAll(ctx, it, it.reg, it.previous, k.current.input, false)
+		if it.ifAnswered != nil {
+			c.addAnswers(it)
+		}
 	}
 
 	history, ok := k.current.keyer.(RuleHistory)

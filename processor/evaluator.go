@@ -74,6 +74,7 @@ func (a *Evaluator) Request(ctx context.Context, previous PayloadFinder, scope t
 	t := TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: a.Values, maxRecord: a.MaxRecord}, &topics.Route{Scope: scope}}
 	// A record without an ID gets a key from its address, so the attempt must stand for one.
 	address := ledger.Origin{Topic: ledger.TopicID(uuid.NewSHA1(uuid.Nil, []byte(o.Client+"/"+o.Attempt)))}
+	address.Client, address.Attempt = o.Client, o.Attempt // for the key of an empty file
 	regs, err := t.Registrations(ctx, previous, []*kgo.Record{rec}, []ledger.Origin{address})
 	r := regs[0]
 	r.Origin, r.RecordClock, r.Attempt = o, false, ""

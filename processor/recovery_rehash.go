@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // DatedKeyer is a Keyer that hashes the copies of older rows as it did then.
@@ -37,12 +38,31 @@ type rehasher struct {
 	err     error // the first one fails the recovery
 }
 
+// read restores what only an output's payload tells.
+func (h *rehasher) read(ctx context.Context, to *ledger.RecoveredOutput, out *kgo.Record, o *topics.Output) {
+	isEmpty := o.Reason == string(msgkey.EmptyPayload) || o.Reason == ledger.ReasonFeedRepeats && o.Key == ""
+	switch {
+	case (o.Verdict == ledger.New || o.Verdict == ledger.Drift) && o.Key != "":
+		h.fill(ctx, to, out, o.Scope)
+	case docalias.IsFile(o.Key), isEmpty: // their events have no hash
+		file := *to
+		h.fill(ctx, &file, out, o.Scope)
+		to.Document.Sender = file.Document.Sender
+		to.Document.Feed = file.Document.Feed
+	}
+
+	if o.Reason == ledger.ReasonFeedCounts {
+		to.Document.Kind = docalias.CopyFile
+	}
+}
+
 // fill sets the canonical hash of an output. Outputs keep the raw record's key, value and headers.
 func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kgo.Record, scope topics.Scope) {
 	if h.err != nil {
 		return
 	}
-	if ledger.IsShared(to.Key.Scope) || docalias.IsFile(to.Key.Key) { // the filter's dedup-key must not count as the sender's
+	isFile := docalias.IsFile(to.Key.Key) || to.Reason == ledger.Unkeyed
+	if ledger.IsShared(to.Key.Scope) || isFile { // the filter's dedup-key must not count as the sender's
 		out = &kgo.Record{Topic: out.Topic, Key: out.Key, Value: out.Value, Headers: topics.InputHeaders(out)}
 	}
 
@@ -53,6 +73,9 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	var keyed ledger.Keyed
 	keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
 	h.decoder.keyer = now
+	if keyed.IfAnswered != nil {
+		keyed = *keyed.IfAnswered
+	}
 
 	// An imported row can be dated before the preset, and older rules see only the ID of a package.
 	mayBeNewer := ledger.IsShared(to.Key.Scope) || ledger.NamesEnvelope(keyed.Key.Key) && !slices.Contains(keyed.Aliases, to.Key.Key)
@@ -64,6 +87,8 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	}
 	to.HashMode, to.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256
 	to.Document = ledger.Document{Kind: keyed.Document.Kind, Number: keyed.Document.Number, Envelope: cmp.Or(to.Document.Envelope, keyed.Document.Envelope)}
+	to.Document.Sender = keyed.Document.Sender
+	to.Document.Feed = keyed.Document.Feed
 }
 
 // likeRow hashes a version as its stored row is hashed. The time of an imported row does not tell its key version.

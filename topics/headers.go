@@ -32,6 +32,7 @@ const (
 	HeaderSHA256      = "dedup-payload-sha256"       // all outputs: SHA-256 of the raw value, in lower-case hex
 	HeaderRetryCount  = "dedup-retry-count"          // duplicates; DRIFT in clean, if it fits: the number of duplicates so far, including this one
 	HeaderReason      = "dedup-reason"               // dead-letter; other outputs if they have one: a reason code, never free text
+	HeaderFeed        = "dedup-feed"                 // files that an answer has delivered or held: the ID of their feed, as dedup feeds lists it
 	HeaderMatched     = "dedup-matched"              // duplicates matched by an alias; in clean, corrections and observed copies: the key that matched
 	HeaderAliases     = "dedup-aliases"              // clean; duplicates if they fit: the record's other keys, separated by spaces
 	HeaderEnvelope    = "dedup-envelope"             // numbered documents under the preset hub, in clean and duplicates, if it fits: the key of the transmission, with its control number

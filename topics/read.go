@@ -40,6 +40,7 @@ type Output struct {
 	Matched       string   // the key that matched, if an alias was involved
 	Envelope      string   // as in ledger.Document; may be omitted
 	LedgerScope   string   // "" unless the output names it
+	Feed          string   // "" unless an answer has decided the record
 	Reason        string
 	PayloadSHA256 [32]byte
 	FirstSeenAt   time.Time // of the row, UTC; zero for INVALID
@@ -67,6 +68,7 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 		Origin:        r.address(HeaderOrigin),
 		TopicID:       ledger.TopicID(r.uuid(HeaderTopicID, false)),
 		Reason:        r.reason(),
+		Feed:          r.feed(),
 		PayloadSHA256: r.hash(HeaderSHA256),
 		SourceService: SourceService(rec.Headers),
 		Bytes:         int64(len(rec.Value)),
@@ -84,7 +86,8 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 		r.readInvalid(&o)
 	case o.Verdict == ledger.New && o.Reason == ledger.ReasonTombstone:
 		o.Scope, o.ID = r.scope(), r.id(true)
-	case o.Verdict == ledger.Seen && o.Reason == ledger.ReasonHeldTombstone:
+	case o.Verdict == ledger.Seen && o.Reason == ledger.ReasonHeldTombstone,
+		o.Verdict == ledger.Seen && o.Reason == ledger.ReasonFeedRepeats && r.last(HeaderKey) == "":
 		o.Scope, o.ID = r.scope(), r.id(false)
 	default:
 		r.readJudged(&o)
@@ -271,6 +274,15 @@ func (r *headerReader) reason() string {
 		return ""
 	}
 	return reason
+}
+
+func (r *headerReader) feed() string {
+	id := r.last(HeaderFeed)
+	if len(id) > maxReason || strings.Trim(id, "0123456789abcdef") != "" {
+		r.fail(HeaderFeed, "the ID of a feed")
+		return ""
+	}
+	return id
 }
 
 // size parses the payload size. Outputs of version 0.1 have none.

@@ -21,6 +21,7 @@ type Decision struct {
 	Matched       string        // as ledger.Result
 	Envelope      string        // as in ledger.Document
 	Namespace     string        // of the row, if the record's flow and key do not tell it
+	Feed          string        // as in ledger.Document
 	Verdict       ledger.Verdict
 	Reason        string // reason code, or ""
 	PayloadSHA256 [32]byte
@@ -41,6 +42,25 @@ func (f *Decision) isLaterVersion() bool {
 		return repeated != f.Origin.ID()
 	}
 	return ledger.NamesDocument(f.Key) || slices.ContainsFunc(f.Aliases, func(k ledger.Key) bool { return ledger.NamesDocument(k.Key) })
+}
+
+// hasRow is false for a dead letter, a tombstone and a held empty file.
+func (f *Decision) hasRow() bool {
+	switch f.Reason {
+	case ledger.ReasonTombstone, ledger.ReasonHeldTombstone:
+		return false
+	case ledger.ReasonFeedRepeats:
+		return f.Key != ""
+	}
+	return f.Verdict != ledger.Invalid
+}
+
+// answeredFeed returns the value of HeaderFeed, or "".
+func (f *Decision) answeredFeed() string {
+	if f.Reason == ledger.ReasonFeedCounts || f.Reason == ledger.ReasonFeedRepeats {
+		return f.Feed
+	}
+	return ""
 }
 
 // Builder builds the output records of one raw topic. Outputs share the input's
@@ -155,7 +175,7 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	}
 	w.text(HeaderStatus, f.Verdict.String())
 	w.address(HeaderOrigin, own, f.Origin)
-	if f.Verdict != ledger.Invalid && f.Reason != ledger.ReasonTombstone && f.Reason != ledger.ReasonHeldTombstone {
+	if f.hasRow() {
 		w.window(&f.Entry, &b.cleanWindow)
 	}
 	if timed > 0 {
@@ -163,6 +183,7 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	}
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.optional(HeaderReason, f.Reason)
+	w.optional(HeaderFeed, f.answeredFeed())
 	w.optional(HeaderMatched, f.Matched)
 	w.optional(HeaderNamespace, f.Namespace)
 	w.aliases(f.Aliases)
@@ -177,7 +198,7 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 // Duplicate builds the audit copy of a duplicate, with details of the first
 // record. With Omit it has no value and carries HeaderPayload.
 func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
-	if f.Reason == ledger.ReasonHeldTombstone { // it has no key, and so no first record
+	if f.Verdict == ledger.Seen && !f.hasRow() { // it has no key, and so no first record
 		return b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), b.rowlessHeaders(in, f, ledger.Seen).headers)
 	}
 	own, first := in.Topic, ""
@@ -209,6 +230,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.number(HeaderRetryCount, f.Repeat)
 	w.optional(HeaderReason, f.Reason)
+	w.optional(HeaderFeed, f.answeredFeed())
 	w.optional(HeaderMatched, f.Matched)
 	w.optional(HeaderNamespace, f.Namespace)
 	if aliasesLength(f) <= room-len(own)-len(first) {
@@ -282,6 +304,7 @@ func (b *Builder) rowlessHeaders(in *kgo.Record, f *Decision, v ledger.Verdict) 
 	w.uuid(HeaderTopicID, uuid.UUID(f.Origin.Topic))
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.text(HeaderReason, f.Reason)
+	w.optional(HeaderFeed, f.answeredFeed())
 	return w
 }
 

@@ -48,10 +48,23 @@ func cleanText(s string, limit int) string {
 	return string(out)
 }
 
-// SourceName returns ledger.Document.Name, or "". Beside the filter's own headers it reads those
-// of Camel, NiFi, Kafka Connect and Bento.
+// FileName returns the name of a record's file, or nil. Beside the filter's own headers it reads those
+// of Camel, NiFi, Kafka Connect and Bento. header is as in msgkey.Message.
+func FileName(header func(name string, back int) ([]byte, bool)) (file []byte) {
+	names := [...]string{HeaderFileName, msgkey.HeaderSFTPFilename, msgkey.HeaderOFTP2DSN, "CamelFileName", "filename", "file.name", "sftp_path"}
+	for i := 0; i < len(names) && len(file) == 0 && header != nil; i++ {
+		file, _ = header(names[i], 0)
+	}
+	return bytes.TrimSpace(file)
+}
+
+// SourceName returns ledger.Document.Name, or "".
 func (in Input) SourceName(headers []kgo.RecordHeader) string {
-	file := in.firstOf(headers, HeaderFileName, msgkey.HeaderSFTPFilename, msgkey.HeaderOFTP2DSN, "CamelFileName", "filename", "file.name", "sftp_path")
+	if len(headers) == 0 {
+		return ""
+	}
+
+	file := FileName(func(name string, back int) ([]byte, bool) { return in.Nth(headers, name, back) })
 	if open := bytes.LastIndexByte(file, '<'); open >= 0 && bytes.HasSuffix(file, []byte(">")) && (open == 0 || file[open-1] == '/') && bytes.Contains(file[open:], []byte("@")) {
 		file = slices.Concat(file[:open], file[open+1:len(file)-1]) // named after a Message-ID, which is searched without brackets
 	}

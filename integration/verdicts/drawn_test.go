@@ -79,7 +79,7 @@ func (c *verdictCase) drawRelease(t *testing.T, random *rand.Rand, after int) {
 	t.Helper()
 	for _, i := range random.Perm(after + 1) {
 		if strings.HasSuffix(c.sends[i].want, opensReview) {
-			c.sends[after].releases = append(c.sends[after].releases, release{of: i})
+			c.sends[after].releases = append(c.sends[after].releases, release{verb: "release", of: i})
 			c.takeResults(t)
 			return
 		}

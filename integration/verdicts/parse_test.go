@@ -43,9 +43,9 @@ type send struct {
 	releases []release // that follow it
 }
 
-// release is a release, or a rejection.
+// release is what a clerk or a consumer does about a record.
 type release struct {
-	rejects  bool
+	verb     string
 	of       int // the index of the record
 	want     string
 	underHub string
@@ -53,7 +53,7 @@ type release struct {
 
 var (
 	sendLine    = regexp.MustCompile("^(send +(`[^`]*`|[^` ]+)(.*?)) +-> +((?:NEW|SEEN|DRIFT|INVALID)(?: [^ +]+)?(?: \\+review| version-of=\\d+)?)$")
-	releaseLine = regexp.MustCompile(`^re(?:lease|ject) +(\d+) +-> +(sent(?: version-of=\d+)?|refused \w+|done|repeated)$`)
+	releaseLine = regexp.MustCompile(`^\w+ +(\d+) +-> +(sent(?: version-of=\d+)?|refused \w+|done|repeated)$`)
 	placeholder = regexp.MustCompile(`\$\{(\w+)=([^}]*)\}`)
 )
 
@@ -73,7 +73,7 @@ func parseCases(text string) (cases []verdictCase, err error) {
 			cases[len(cases)-1].hub = true
 		case word == "hub" && len(cases[len(cases)-1].sends) > 0:
 			cases[len(cases)-1].differ(strings.TrimLeft(rest, " ->"))
-		case word == "release", word == "reject":
+		case slices.Contains([]string{"release", "bulk", "reject", "counts", "repeats", "forget"}, word):
 			err = cases[len(cases)-1].addRelease(line)
 		default:
 			err = cases[len(cases)-1].add(line, flow)
@@ -121,12 +121,12 @@ func (c *verdictCase) addRelease(line string) error {
 		return errors.New("no such record so far")
 	}
 	last := &c.sends[len(c.sends)-1]
-	last.releases = append(last.releases, release{rejects: strings.HasPrefix(line, "reject"), of: n - 1, want: parts[2]})
+	last.releases = append(last.releases, release{verb: strings.Fields(line)[0], of: n - 1, want: parts[2]})
 	return nil
 }
 
 func (x release) line(result string) string {
-	return fmt.Sprintf("\n%s %d -> %s", map[bool]string{false: "release", true: "reject"}[x.rejects], x.of+1, result)
+	return fmt.Sprintf("\n%s %d -> %s", x.verb, x.of+1, result)
 }
 
 // differ gives the last line another result under the preset.

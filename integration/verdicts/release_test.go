@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -18,12 +19,49 @@ import (
 // releaseAfter takes the steps of the releases that follow the ith record. A redelivery does not repeat them.
 func (r *run) releaseAfter(i int) {
 	for _, x := range r.sends[i].releases[len(r.released[i]):] {
-		act := r.release
-		if x.rejects {
-			act = r.reject
-		}
-		r.released[i] = append(r.released[i], act(x.of))
+		r.released[i] = append(r.released[i], r.act(x))
 	}
+}
+
+func (r *run) act(x release) string {
+	switch x.verb {
+	case "release":
+		return r.release(x.of)
+	case "bulk":
+		return r.releaseWithOthers(x.of)
+	case "reject":
+		return r.reject(x.of)
+	case "forget":
+		return r.answer(x.of, review.NoAnswer)
+	}
+	return r.answer(x.of, x.verb)
+}
+
+// answer decides about the feed of the ith record, which has a review item.
+func (r *run) answer(i int, answer string) string {
+	o := r.regs[i].Origin
+	place := ledger.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}
+	at, err := postgres.At(r.t.Context(), &ledger.AtQuery{Tenants: everyone{}, Place: place})
+	require.NoError(r.t, err)
+	require.Len(r.t, at.Sightings, 1)
+
+	x := &at.Sightings[0]
+	if review.WhyNoAnswer(x) != "" {
+		return "refused answer"
+	}
+	a := &review.Answer{Feed: x.Feed, Scope: r.regs[i].Account, Answer: answer, Actor: "clerk", Reason: "asked"}
+	require.NoError(r.t, cold.FeedStore{Ledger: postgres}.Answer(r.t.Context(), a, x.Scope))
+	return "done"
+}
+
+// releaseWithOthers is one step of a bulk release, which leaves out what its dry run warns of.
+func (r *run) releaseWithOthers(i int) string {
+	held, err := cold.ActionStore{Ledger: postgres}.Held(r.t.Context(), r.releaseOf(i), state.StepLook)
+	require.NoError(r.t, err)
+	if held.Caution != "" {
+		return "refused " + held.Caution
+	}
+	return r.release(i)
 }
 
 // reject gives back the last delivery of the ith record, by the headers of its clean record.
@@ -61,6 +99,7 @@ func (r *run) release(i int) string {
 	require.Empty(r.t, held.How, "nothing has arrived since the request")
 	request.RegisteredAt, request.VersionOf, r.ids[request.ID] = held.RegisteredAt, held.VersionOf, i
 	request.Follows = held.Follows
+	request.TakeOwnWindow()
 	require.NoError(r.t, pool.QueryRow(ctx, `select clock_timestamp()`).Scan(&request.SentAt))
 	_, err = actions.Apply(ctx, &state.Receipts{Resends: []state.Resend{*request}})
 	require.NoError(r.t, err)
@@ -80,12 +119,14 @@ func (r *run) releaseOf(i int) *state.Resend {
 	for _, k := range reg.Keys {
 		d.Keys = append(d.Keys, k.Key)
 	}
-	return &state.Resend{
+	request := &state.Resend{
 		ID: uuid.New(), Kind: state.KindRelease, Actor: "clerk", Reason: "checked", SHA256: hex.EncodeToString(reg.PayloadSHA256[:]),
 		Raw: state.Address{Topic: r.topic.String(), Partition: reg.Origin.Partition, Offset: reg.Origin.Offset}, RawTopicID: uuid.UUID(r.topic),
 		Scope: key.Scope, Key: key.Key, Matched: res.Matched, HeldKeys: append([]string{res.Matched}, d.Keys[1:]...), FirstSeenAt: res.Entry.FirstSeenAt, Document: d,
-		EqualFile: res.Drift == ledger.ReasonEqualFile, SameBody: res.Drift == ledger.ReasonSameBody,
+		EqualFile: res.Drift == ledger.ReasonEqualFile || res.Held, SameBody: res.Drift == ledger.ReasonSameBody, Account: reg.Account,
 	}
+	request.DescribeFile(*reg)
+	return request
 }
 
 // versionOf writes the header dedup-version-of as the number of the record that went to clean with that ID.

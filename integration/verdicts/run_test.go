@@ -19,6 +19,7 @@ import (
 	"dedupledger/internal/changes"
 	"dedupledger/internal/command/try"
 	"dedupledger/internal/config"
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"
@@ -124,7 +125,7 @@ func (r *run) compile(flow string) (config.Config, *rules.Set) {
 func (r *run) chooseKeys(from, to int) {
 	previous, _ := r.store.(ledger.PayloadFinder)
 	for i := from; i < to; i++ {
-		if reg := &r.regs[i]; len(reg.Keys) > 0 && !changes.Concerns(reg) {
+		if reg := &r.regs[i]; len(reg.Keys) > 0 && !changes.Concerns(reg) || reg.Document.Feed != "" {
 			var err error
 			*reg, err = r.flowOf(i).Choose(r.t.Context(), previous, r.sends[i].record, reg.Origin)
 			require.NoError(r.t, err)
@@ -185,6 +186,7 @@ func (r *run) learn(lost *run, from, to int) {
 	outputs := map[int32][]ledger.RecoveredOutput{}
 	for i := from; i < to; i++ {
 		r.results[i] = lost.results[i]
+		r.takeAnsweredKey(i, &lost.regs[i])
 		if e := &r.results[i].Entry; e.Origin.Client == ledger.ReleaseClient { // this run's release has made that row
 			const made = `select first_seen_at from dedup_ledger where scope = $1 and key = $2 and origin_client = 'release'`
 			require.NoError(r.t, pool.QueryRow(r.t.Context(), made, r.regs[i].Keys[0].Scope, e.Key).Scan(&e.FirstSeenAt))
@@ -204,6 +206,22 @@ func (r *run) learn(lost *run, from, to int) {
 	}
 }
 
+// takeAnsweredKey gives the ith record the key and reason that its output had in another run.
+func (r *run) takeAnsweredKey(i int, was *ledger.Registration) {
+	reg := &r.regs[i]
+	if was.Document.Kind != docalias.CopyFile && !was.IsHeldEmptyFile() {
+		return
+	}
+
+	reg.Reason = was.Reason
+	reg.HashMode, reg.CanonicalSHA256 = was.HashMode, was.CanonicalSHA256
+	reg.Document.Kind = was.Document.Kind
+	reg.Keys = slices.Clone(was.Keys)
+	for n := range reg.Keys {
+		reg.Keys[n].Scope = strings.Replace(reg.Keys[n].Scope, ledger.Tenant(was.Account), r.topic.String(), 1)
+	}
+}
+
 // output is what recovery reads from the output of the ith record.
 func (r *run) output(i int) ledger.RecoveredOutput {
 	reg, res := &r.regs[i], &r.results[i]
@@ -213,6 +231,7 @@ func (r *run) output(i int) ledger.RecoveredOutput {
 	}
 	o.Verdict, o.Reason = r.flowOf(i).Decide(reg, res)
 	o.Observed = reg.Observe && o.Verdict != ledger.New && !ledger.IsCorrection(o.Verdict, o.Reason)
+	o.Document.Sender, o.Document.Feed = reg.Document.Sender, reg.Document.Feed
 	if o.Document.Envelope = reg.Document.Envelope; o.Verdict != ledger.Seen {
 		o.HashMode, o.CanonicalSHA256, o.Document = reg.HashMode, reg.CanonicalSHA256, reg.Document
 	}

@@ -72,7 +72,7 @@ func (s *Service) identify(h *held, r *state.Resend) {
 	if h.Kind == topics.KindDuplicates {
 		r.Original, r.FirstSeenAt, r.ExpiresAt = h.original(r.Scope), h.out.FirstSeenAt, h.out.ExpiresAt
 		r.Matched, r.Reverts = h.out.Matched, h.out.Reason == ledger.ReasonReverted
-		r.EqualFile = h.out.Reason == ledger.ReasonEqualFile
+		r.EqualFile = h.out.Reason == ledger.ReasonEqualFile || h.out.Reason == ledger.ReasonFeedRepeats
 		r.SameBody = h.out.Reason == ledger.ReasonSameBody
 		r.HeldKeys = append([]string{h.out.Matched}, h.out.Aliases...)
 		if h.out.Reason != ledger.ReasonOtherDocument && (ledger.IsDocumentKey(r.Key) || slices.ContainsFunc(r.HeldKeys, ledger.IsDocumentKey)) {
@@ -89,6 +89,9 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 		}
 	} else if s.identify(h, r); h.Kind != heldIn(r.Kind, r.AsIs) {
 		return nil, refuse(client.CodeActionConflict, "the record is in %s: release takes duplicates and rejected deliveries, redrive and release --as-is take dead letters, and replay takes what was NEW", h.Kind)
+	}
+	if r.EqualFile && r.Key == "" {
+		return nil, refuse(client.CodeActionConflict, "the answer for its feed holds this empty file, and there is nothing to deliver")
 	}
 	if erased, err := s.cfg.Store.Erasures(ctx); err != nil {
 		return nil, err
@@ -116,7 +119,7 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	}
 	if raw == nil {
 		raw = new(*h.Record.Record)
-		if docalias.IsFile(r.Key) || ledger.IsShared(r.Scope) && !ledger.HasNumber(r.Key) {
+		if docalias.IsFile(r.Key) || h.out.Reason == ledger.Unkeyed || ledger.IsShared(r.Scope) && !ledger.HasNumber(r.Key) {
 			raw.Headers = topics.InputHeaders(raw) // the filter's dedup-key must not count as the sender's
 		}
 	}
@@ -161,12 +164,15 @@ func (s *Service) redriven(ctx context.Context, h *held, raw *kgo.Record, r *sta
 	}
 	setHeader(rec, topics.HeaderAction, state.KindRedrive+"/"+topics.RecordAddress(r.Raw).String())
 	reg, err := s.decodeFirst(ctx, rec, r)
+	if err == nil && len(reg.Keys) == 0 && reg.Document.Feed != "" && s.cfg.Choose != nil { // an answer may deliver an empty file
+		reg, err = s.cfg.Choose(ctx, s.cfg.Planner.Ledger, rec, ledger.Origin{})
+	}
 	switch {
 	case err != nil:
 		return nil, err
 	case reg.Reason == topics.CodeRegistryUnavailable:
 		return nil, errNoSchema()
-	case reg.IsTombstone():
+	case reg.IsTombstone(), reg.IsHeldEmptyFile():
 		return rec, nil
 	case len(reg.Keys) == 0:
 		return nil, refuse(client.CodeActionConflict, "the record is still INVALID under the current rules: %s", reg.Reason)

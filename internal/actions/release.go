@@ -77,15 +77,23 @@ func (s *Service) addDocument(ctx context.Context, payload *kgo.Record, r *state
 		r.Document.Canonical = hex.EncodeToString(reg.CanonicalSHA256[:])
 		r.Document.Compared, r.Document.Revised = map[string]*bool{}, reg.HashRevised
 	}
+
+	reg.RecordTime = topics.RecordTime(payload)
+	r.DescribeFile(reg)
 	return nil
 }
 
-// cautions puts the results of dedup_caution_1 into words.
+// Caution puts a result of dedup_caution_1 or dedup_copy_caution_1 into words.
+func Caution(code string) string { return cautions[code] }
+
 var cautions = map[string]string{
 	"sequence": "the receiver would get this change after a later one, or without its order",
 	"changed":  "it differs from the version that was rejected",
 	"released": "it was released, or had needed a release, before it was rejected",
 	"replaced": "the receiver has a later version",
+
+	client.CautionFollowed:  "its feed has delivered a later file",
+	client.CautionEqualCopy: "a later, equal copy stands for it",
 }
 
 // consult refuses r if its item has changed, or if it would deliver a payload a second time or an outdated one.
@@ -96,7 +104,7 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 	}
 	r.RowKey, r.RegisteredAt, r.VersionOf = held.RowKey, held.RegisteredAt.UTC(), held.VersionOf
 	r.Follows = held.Follows
-	r.Caution = cautions[held.Caution]
+	r.Caution = held.Caution
 	if r.ExpectState != "" && r.ExpectState != cmp.Or(held.State, client.StateNone) {
 		return held.DeliveredAt, Stale(held.State, held.By)
 	}

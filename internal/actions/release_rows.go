@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 )
 
@@ -24,6 +25,7 @@ func (s *Service) findRows(ctx context.Context, rec kgo.Record, r *state.Resend,
 	for _, row := range append([]ledger.Registration{own}, rows.live...) {  // a live row knows its hash better
 		switch {
 		case row.Document.Kind == "":
+		case row.Keys[0].Key != r.Key && docalias.IsFile(r.Key) && row.Document.Kind == docalias.UnknownFile: // its contents, of which it is one copy
 		case row.Keys[0].Scope != r.Scope || row.Keys[0].Key != r.Key:
 			elsewhere = append(elsewhere, state.Row{Scope: row.Keys[0].Scope, Key: row.Keys[0].Key})
 		case reg.Document.Kind != "", ledger.IsShared(r.Scope), unopened:

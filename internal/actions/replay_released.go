@@ -40,7 +40,7 @@ func (all releases) of(at topics.RecordAddress, reg *ledger.Registration) []*sta
 
 // releaseDecision returns what a released record's headers said, or nil if its window is unknown.
 func (j *judge) releaseDecision(ctx context.Context, reg *ledger.Registration, r *state.Resend) (d *topics.Decision, err error) {
-	v := state.Verdict{Account: reg.Account, Key: r.Key, FirstSeenAt: r.FirstSeenAt, ExpiresAt: r.ExpiresAt, VersionOf: r.VersionOf}
+	v := state.Verdict{Account: reg.Account, Key: r.CleanKey(), FirstSeenAt: r.FirstSeenAt, ExpiresAt: r.ExpiresAt, VersionOf: r.VersionOf}
 	if v.FirstSeenAt.IsZero() {
 		v.FirstSeenAt, v.ExpiresAt, err = j.cfg.Store.ReleaseWindow(ctx, j.replay.TopicID, r)
 	}

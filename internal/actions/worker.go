@@ -145,6 +145,7 @@ func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uui
 		var parts iter.Seq[*kgo.Record]
 		if err == nil {
 			topics.SetVersionOf(rec, r.VersionOf)
+			nameOwnRow(rec, r)
 			parts, err = p.partsOf(ctx, rec, r)
 		}
 		if err == nil {

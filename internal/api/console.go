@@ -23,6 +23,7 @@ type Console struct {
 	Archived      func(context.Context) ([]client.ArchivedMonth, error)
 	KeptApart     func(context.Context, *rules.Set, ledger.Tenants) ([]client.Finding, error)
 	Reviews       Reviews
+	Feeds         Feeds
 	Trail         func(context.Context, []ledger.Event) (*review.Trail, error)               // optional
 	Deadlines     func(context.Context, []ledger.Sighting) (map[int]*client.Deadline, error) // optional
 	LoopThreshold int64

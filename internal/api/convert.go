@@ -58,7 +58,7 @@ func (s *server) registrationOf(f *ledger.Found) client.Registration {
 		ClosedAt: optional(f.ClosedAt), ClosedBy: f.ClosedBy, RetryCount: f.RetryCount, DriftCount: f.DriftCount,
 		SourceService: f.SourceService, Origin: originOf(&f.Origin, f.Topic), Place: placeOf(&f.Origin, f.Topic, f.NameReused),
 		Forwarded: string(f.Forwarded), RecordTime: optional(f.RecordTime), Rejected: f.Rejected, SourceName: review.SourceName(f.SourceName),
-		Rejection: rejectionOf(f.Rejection),
+		Rejection: rejectionOf(f.Rejection), Sender: review.SourceName(f.Sender), Feed: f.Feed,
 	}
 	if f.HashMode != ledger.HashRaw {
 		r.CanonicalSHA256 = hex.EncodeToString(f.CanonicalSHA256[:])
@@ -75,6 +75,7 @@ func sightingOf(x *ledger.Sighting) client.Sighting {
 		RecordTime: optional(x.RecordTime), Outcome: x.Outcome(), Aliases: x.Aliases, Envelope: x.Envelope, DeliveredAt: optional(x.DeliveredAt()),
 		Result: ledger.OutcomeOf(x.Verdict, x.Reason).String(), Rejected: x.Rejected, AfterRejection: x.AfterRejection, SourceName: review.SourceName(x.SourceName),
 		Rejection: rejectionOf(x.Rejection), Repeats: rejectionOf(x.Repeats),
+		Sender: review.SourceName(x.Sender), Feed: x.Feed, OtherSender: review.SourceName(x.OtherSender),
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/google/uuid"
@@ -39,7 +40,7 @@ func (s *server) readRequest(ctx context.Context, in *registerInput) (request, *
 		it.attempt = o.attemptOr(it.attempt, in.Attempt)
 		return s.buildRequest(c, it, o)
 	}
-	o.allowOnly("scope", "document", "headers", "sourceService", "attempt", "fresh")
+	o.allowOnly("scope", "document", "headers", "sender", "sourceService", "attempt", "fresh")
 	it := item{scope: o.scope(), key: "unknown", source: o.name("sourceService", client.CodeSourceService, maxSource), fresh: o.boolean("fresh")}
 	it.attempt = o.attemptOr(o.name("attempt", client.CodeAttempt, maxAttempt), in.Attempt)
 	rec := o.record()
@@ -53,7 +54,7 @@ func (s *server) readRequest(ctx context.Context, in *registerInput) (request, *
 	return q, problem
 }
 
-// record returns the members document and headers as the filter would get them.
+// record returns the members document, headers and sender as the filter would get them.
 func (o *object) record() *kgo.Record {
 	text, _ := o.text("document")
 	value, err := base64.StdEncoding.DecodeString(text)
@@ -68,6 +69,9 @@ func (o *object) record() *kgo.Record {
 			rec.Headers = append(rec.Headers, kgo.RecordHeader{Key: name, Value: []byte(text)})
 		}
 		o.code, o.fieldErrors = cmp.Or(o.code, headers.code), append(o.fieldErrors, headers.fieldErrors...)
+	}
+	if sender := o.optional("sender", 200); sender != "" {
+		rec.Headers = append(rec.Headers, kgo.RecordHeader{Key: topics.HeaderSender, Value: []byte(sender)})
 	}
 	return rec
 }
@@ -88,7 +92,7 @@ func (s *server) decode(ctx context.Context, scope topics.Scope, rec *kgo.Record
 		s.log.ErrorContext(ctx, "A document's key could not be determined", "request_id", requestInfoOf(ctx).id, "error", err)
 		return r, newProblem(client.CodeLedgerUnavailable, "PostgreSQL or the Schema Registry did not answer. Nothing was registered. Retry with the same attempt.")
 	}
-	if len(r.Keys) == 0 {
+	if len(r.Keys) == 0 && !r.IsHeldEmptyFile() {
 		problem = deadLetter(r.Reason)
 	}
 	return r, problem
@@ -124,6 +128,15 @@ func deadLetter(code string) *Problem {
 	return problem
 }
 
+// heldEmptyFile is the verdict on an empty file that the answer for its feed holds. Nothing is registered.
+func heldEmptyFile(r *ledger.Request) client.Verdict {
+	now := client.Time(time.Now())
+	return client.Verdict{
+		Status: client.StatusSeen, Reason: r.Reason, Process: new(r.Observe), Scope: r.Account,
+		FirstSeenAt: now, ExpiresAt: now, AnsweredBy: answeredCold,
+	}
+}
+
 // completeVerdict says what the filter would do with a document. The id of a first version is the
 // one that later versions name, also those that come through Kafka.
 func completeVerdict(v *client.Verdict, r *ledger.Request, result *ledger.RequestResult) {
@@ -132,6 +145,9 @@ func completeVerdict(v *client.Verdict, r *ledger.Request, result *ledger.Reques
 
 	version := ledger.IsCorrection(result.Verdict, result.Reason)
 	v.Process, v.ID = new(result.Verdict == ledger.New || version || r.Observe), result.Entry.FirstID()
+	if r.CopyKey() != "" && result.Matched == "" { // it may have taken the key of a delivered copy
+		v.Key = result.Entry.Key
+	}
 	if r.IsUnkeyed() {
 		v.Reason = ledger.Unkeyed
 	}

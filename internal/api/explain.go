@@ -121,6 +121,9 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*output[cl
 		return nil, problem
 	}
 	out := &output[client.Explanation]{client.Explanation{Scope: report.Scope, Key: report.Key, Items: []client.Sentence{}, Complete: true, Place: s.describeRecord(in.Place, report)}}
+	if err := s.nameAnswer(ctx, report, out.Body.Place); err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
 	if x := report.Sighting; x != nil && x.Action != 0 {
 		if a, err := ask.Action(ctx, clientOf(ctx), x.Action); err == nil {
 			out.Body.Place.Decision = explain.Decision(a)
@@ -155,7 +158,7 @@ func (s *server) describeRecord(place string, q *explain.Report) *client.RecordE
 	}
 	if q.Row != nil {
 		r := s.registrationOf(q.Row)
-		out.Registration, out.Partner, out.Document = &r, review.Partner(q.Key, q.Row.Flow), review.Document(q.Key)
+		out.Registration, out.Partner, out.Document = &r, review.PartnerOrSender(q.Key, q.Row.Sender, q.Row.Flow), review.Document(q.Key)
 	}
 	if q.Sighting != nil {
 		x := sightingOf(q.Sighting)

@@ -42,6 +42,9 @@ func (s *server) register(ctx context.Context, in *registerInput) (*registerOutp
 	if problem != nil {
 		return nil, problem
 	}
+	if q.call.IsHeldEmptyFile() {
+		return &registerOutput{Body: heldEmptyFile(&q.call)}, nil
+	}
 	outcome := s.call(ctx, []request{q})[0]
 	if outcome.Problem != nil {
 		return nil, outcome.Problem

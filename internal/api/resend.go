@@ -195,7 +195,8 @@ func resendResult(it *actions.Item) client.ResendResult {
 	r := client.ResendResult{State: client.StateRedriven, Action: idText(it.Action), Scope: it.Scope, Key: it.Key, To: it.To.Topic, Verdict: it.Verdict, Repeated: it.Repeated}
 	if it.Kind == state.KindRelease {
 		r.State, r.DedupID = client.StateReleased, it.ID.String()
-		r.Caution = it.Caution
+		r.Caution = actions.Caution(it.Caution)
+		r.CautionCode = it.Caution
 	}
 	if it.State == state.Sent {
 		r.To = topics.RecordAddress(it.To).String()

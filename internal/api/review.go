@@ -28,16 +28,18 @@ type Reviews interface {
 type PartnerInput struct {
 	TenantInput
 	Flow    string `query:"flow" maxLength:"40" doc:"only this flow, without its tenant"`
-	Partner string `query:"partner" maxLength:"200" example:"4098765000014:14" doc:"a key's sender field, or flow/NAME"`
+	Partner string `query:"partner" maxLength:"200" example:"4098765000014:14" doc:"a key's sender field, a file's sender, or flow/NAME"`
 	SpanInput
 }
 
 // ReviewInput selects review items.
 type ReviewInput struct {
 	PartnerInput
-	Status string `query:"status" enum:"DRIFT,INVALID" doc:"only items with this verdict; default: both"`
-	Reason string `query:"reason" maxLength:"64" doc:"a reason code, or changed for a DRIFT without one"`
-	Key    string `query:"key" maxLength:"200" doc:"only the copies with this key"`
+	Status  string `query:"status" enum:"DRIFT,INVALID" doc:"only items with this verdict; default: both"`
+	Reason  string `query:"reason" maxLength:"64" doc:"a reason code, or changed for a DRIFT without one"`
+	Key     string `query:"key" maxLength:"200" doc:"only the copies with this key"`
+	Feed    string `query:"feed" pattern:"^[0-9a-f]{16}$" doc:"only this feed's equal or empty files"`
+	Section string `query:"section" enum:"changes,others,feeds" doc:"only changed copies, only the equal or empty files of feeds, or only the others"`
 }
 
 type reviewInput struct {
@@ -59,10 +61,11 @@ func (s *server) reviewRoutes() {
 		OperationID: "reviewCounts", Method: http.MethodGet, Path: "/v1/review/counts", Summary: "Count open items, by partner and by reason",
 	}, auth.RoleRead, s.reviewCounts, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	s.dismissMatchingRoute()
+	s.feedRoutes()
 }
 
 func (in *PartnerInput) filter(c *auth.Client) (f review.Filter, problem *Problem) {
-	f = review.Filter{Flow: in.Flow, Partner: in.Partner}
+	f = review.Filter{Flow: in.Flow, Partner: review.TypedPartner(in.Partner)}
 	if f.Tenants, problem = in.tenants(c); problem == nil {
 		f.Span, problem = in.span()
 	}
@@ -77,6 +80,8 @@ func (in *ReviewInput) filter(c *auth.Client) (review.Filter, *Problem) {
 	f, problem := in.PartnerInput.filter(c)
 	f.Verdict, f.Reason = verdictNamed(in.Status), in.Reason
 	f.Key = in.Key
+	f.Feed = in.Feed
+	f.Section = in.Section
 	return f, problem
 }
 
@@ -93,6 +98,10 @@ func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*output[
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
+	return s.itemsPage(ctx, a)
+}
+
+func (s *server) itemsPage(ctx context.Context, a *ledger.Sightings) (*output[client.ReviewPage], error) {
 	deadlines, err := s.deadlines(ctx, a.Items...)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
@@ -109,7 +118,9 @@ func summaryOf(x *ledger.Sighting) string {
 	switch {
 	case x.Rejection != nil:
 		return "Rejected by " + x.Rejection.By.Actor + ": " + x.Rejected
-	case x.Verdict == ledger.Seen:
+	case x.OtherSender != "":
+		return "Equals a file of another sender, " + review.SourceName(x.OtherSender)
+	case x.Verdict == ledger.Seen && x.Reason != ledger.ReasonFeedRepeats:
 		return "Resend with the same content"
 	case x.Reason == ledger.ReasonRejected && x.Repeats == nil:
 		return "A changed copy, and the receiver has rejected every other version"
@@ -135,6 +146,7 @@ func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*outp
 	}
 	return &output[client.ReviewCounts]{client.ReviewCounts{
 		Drifts: c.Drifts, DeadLetters: c.DeadLetters, Gaps: c.Gaps, Capped: c.Capped, Until: client.Time(c.Until), Forbidden: forbidden,
+		Feeds: c.Feeds, FeedItems: c.FeedItems,
 		PartnerCount: c.PartnerCount, Partners: groupsOf(c.Partners), Reasons: groupsOf(c.Reasons),
 	}}, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
@@ -120,7 +121,7 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	for i := range a.Items {
 		l := &a.Items[i]
 		out.Body.Groups = append(out.Body.Groups, client.RetryLoop{
-			Scope: l.Scope, Key: l.Key, Flow: l.Flow, SourceService: l.SourceService, Repeats: l.Repeats, Drifts: l.Drifts,
+			Scope: l.Scope, Key: l.Key, Flow: l.Flow, SourceService: l.SourceService, Sender: review.SourceName(l.Sender), Repeats: l.Repeats, Drifts: l.Drifts,
 			FirstSeenAt: client.Time(l.FirstSeenAt), LastSeenAt: client.Time(l.LastSeenAt), IntervalSeconds: l.Interval().Seconds(), Open: l.Open,
 		})
 	}

@@ -23,6 +23,7 @@ func (a *app) consoleSources() api.Console {
 	in := &health.Installation{Positions: a.cold.PartitionStates, Invalid: a.mostlyInvalid, Group: a.Config.Kafka.Group, LedgerID: a.cold.ID()}
 	c := api.Console{
 		Totals: a.cold.Totals, Reviews: cold.ReviewStore{Ledger: a.cold}, LoopThreshold: int64(a.Config.Sightings.LoopThreshold), Archived: a.archivedMonths,
+		Feeds: cold.FeedStore{Ledger: a.cold},
 		Trail: cold.ReviewStore{Ledger: a.cold}.Trail, KeptApart: a.keptApart,
 		Status: func(ctx context.Context) *client.Findings {
 			return health.Merge(in.Status(ctx), a.ready.Findings(a.reg))

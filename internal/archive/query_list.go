@@ -124,7 +124,7 @@ func registrationSearch(q *ledger.RegistrationsQuery) *search {
 	}
 	s.match = func(r *record) bool {
 		return (r.inScope(q.Scope) || q.Pattern != nil && q.Flow != "" && r.is("flow", q.Flow)) &&
-			(matches(r.text(s.column)) || r.bytes(s.also) != nil && matches(r.text(s.also)) || s.pattern != "" && (matches(r.text("own_number")) || matches(r.text("source_name"))))
+			(matches(r.text(s.column)) || r.bytes(s.also) != nil && matches(r.text(s.also)) || s.pattern != "" && (matches(r.text("own_number")) || matches(r.text("source_name")) || matches(r.text("sent_by"))))
 	}
 	return s
 }

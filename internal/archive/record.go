@@ -7,6 +7,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 )
 
@@ -66,6 +67,9 @@ func (r *record) found() *ledger.Found {
 	f.FirstSeenAt, f.ExpiresAt, f.WindowEnd = r.time("first_seen_at"), r.time("expires_at"), r.time("window_end")
 	f.Envelope, f.SourceName = r.text("envelope"), r.text("source_name")
 	f.Accounts = r.text("accounts_hash")
+	f.Sender = r.text("sent_by")
+	f.Feed = r.text("feed")
+	f.ByAnswer = r.is("document_kind", docalias.CopyFile) && r.text("origin_client") != ledger.ReleaseClient
 	f.RetryCount, f.DriftCount = r.value("retry_count").Int64(), r.value("drift_count").Int64()
 	copy(f.PayloadSHA256[:], r.bytes("payload_sha256"))
 	copy(f.CanonicalSHA256[:], r.bytes("canonical_sha256"))
@@ -80,6 +84,9 @@ func (r *record) sighting() *ledger.Sighting {
 	}
 	s.Aliases, s.Envelope, s.SourceName, s.DeliveredAs = r.text("aliases"), r.text("envelope"), r.text("source_name"), r.text("delivered_as")
 	s.Accounts = r.text("accounts_hash")
+	s.Sender = cmp.Or(r.text("sender"), r.text("sent_by"))
+	s.Feed = r.text("feed")
+	s.Kind = r.text("document_kind")
 	copy(s.CanonicalSHA256[:], r.bytes("canonical_sha256"))
 	if s.DeliveredAs == ledger.DeliveredObserved {
 		s.State = "" // it never had a review item

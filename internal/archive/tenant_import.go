@@ -46,6 +46,12 @@ with positions as (
     insert into dedup_resend (id, queued_at, state, reviewed, doc)
     select id, queued_at, 'sent', true, case when state = 'sent' then doc else doc || jsonb_build_object('sentAt', queued_at) end
     from json_populate_recordset(null::dedup_resend, $1::json->'releases') on conflict do nothing
+), answers as (
+    insert into dedup_action (at, actor, kind, scope, key, place, reason, detail)
+    select at, actor, kind, scope, key, place, reason, jsonb_build_object('outcome', 'done', 'feed', feed, 'moved', true)
+    from json_to_recordset($1::json->'answers')
+         a (id uuid, at timestamptz, actor text, kind text, scope text, key text, place text, reason text, feed jsonb)
+    where kind = 'feed.answer' and not exists (select from dedup_decision d where d.id = a.id and d.doc is not null)
 ), rejections as (
     insert into dedup_action (at, actor, kind, scope, key, place, reason, detail)
     select at, actor, kind, scope, key, place, reason, detail || '{"moved": true}' from json_populate_recordset(null::dedup_action, $1::json->'rejections') a

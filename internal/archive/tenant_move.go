@@ -43,6 +43,7 @@ select (select rules from dedup_meta), json_build_object(
     'scopes', array(select s from scopes s), 'positions', array(select p from positions p),
     'gaps', array(select to_jsonb(g) - 'note' from dedup_gap g where topic_id in (select topic_id from positions)),
     'rejections', array(select a from dedup_action a join scopes s on s.scope = a.scope where a.kind = 'reject' and a.detail ? 'rejected'),
+    'answers', array(select a.doc from (select doc, doc->>'scope' collate "C" as scope from dedup_decision where kind = 'feed.answer') a where %[1]s),
     'releases', array(select r from dedup_resend r join scopes s on s.scope = r.doc->>'scope'
                       where r.doc->>'kind' = 'release' and r.state <> 'failed' and r.queued_at > now() - make_interval(secs => (select max(max_window) from scopes)))),
     to_json(array(

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
@@ -95,7 +96,7 @@ func cell(raw json.RawMessage, column string) string {
 	case column == "tenant":
 		return ledger.Tenant(member(raw, "scope"))
 	case column == "partner":
-		return review.Sender(member(raw, "key"))
+		return cmp.Or(review.Sender(member(raw, "key")), member(raw, "sender"))
 	}
 	return text
 }

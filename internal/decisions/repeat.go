@@ -216,6 +216,8 @@ func valid(d *state.Decision) bool {
 		return d.Place == "" && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970
 	case state.KindReject:
 		return len(d.Place) <= 300 && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970 && d.Rejected.Valid()
+	case state.KindAnswer:
+		return len(d.Place) <= 300 && d.Scope != "" && d.Key != "" && d.Reason != ""
 	case state.KindDismiss:
 		return utf8.RuneCountInString(d.Place) <= 300 && d.Dismissed.Valid()
 	case state.KindErase, state.KindReinstate:

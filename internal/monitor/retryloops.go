@@ -138,7 +138,7 @@ func (o *RetryLoops) check(ctx context.Context) error {
 func (o *RetryLoops) logStarted(loops []ledger.Looping, storms []ledger.FlowHours, fresh []string) {
 	loops = slices.DeleteFunc(slices.Clone(loops), func(l ledger.Looping) bool { return !l.Fresh })
 	for _, l := range loops[:min(len(loops), maxLoopLine)] {
-		o.log.Warn("a partner resends in a loop", "scope", l.Scope, "flow", l.Flow, "partner", msgkey.Sender(l.Key),
+		o.log.Warn("a partner resends in a loop", "scope", l.Scope, "flow", l.Flow, "partner", cmp.Or(l.Sender, msgkey.Sender(l.Key)),
 			"repeats_in_an_hour", l.Repeats, "interval", l.Interval.Round(time.Second).String())
 	}
 	if more := len(loops) - maxLoopLine; more > 0 {
@@ -159,7 +159,7 @@ func (o *RetryLoops) logEnded(seen *ledger.LoopMonitorState, watched []ledger.Wa
 	}
 	for _, w := range seen.Watched {
 		if !w.Since.IsZero() && !now[[2]string{w.Scope, w.Key}] {
-			o.log.Info("a retry loop has ended", "scope", w.Scope, "flow", w.Flow, "partner", msgkey.Sender(w.Key), "since", w.Since)
+			o.log.Info("a retry loop has ended", "scope", w.Scope, "flow", w.Flow, "partner", cmp.Or(w.Sender, msgkey.Sender(w.Key)), "since", w.Since)
 		}
 	}
 	for _, account := range seen.Storms {

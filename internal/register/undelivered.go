@@ -64,6 +64,13 @@ func (u *Undelivered) add(ctx context.Context, r *ledger.Request) {
 		return
 	}
 	key := r.Keys[0]
+	u.addKey(ctx, r, key)
+	if key.Key = r.CopyKey(); key.Key != "" { // an answer may have delivered it as a copy
+		u.addKey(ctx, r, key)
+	}
+}
+
+func (u *Undelivered) addKey(ctx context.Context, r *ledger.Request, key ledger.Key) {
 	id := (&ledger.Entry{Scope: key.Scope, Key: key.Key, Origin: r.Origin}).ID(u.ledgerID)
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -36,6 +36,7 @@ var advices = []struct {
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Ask the partner which version counts. Release it if a change or a cancellation was taken back, and dismiss it if it is a late resend."}},
 	{codes(ledger.ReasonRejected), Advice{"A version that the receiver has rejected", "Release it if the cause of the rejection is fixed. First check that the receiver has no later version, which it would replace."}},
 	{codes(ledger.ReasonCorrection), Advice{"A new version of the document, or a rejected one again", "It was delivered, and needs no decision."}},
+	{codes(ledger.ReasonFeedRepeats), Advice{"Held by the answer for its feed", "It needs no decision."}},
 	{codes(ledger.ReasonRepeated), Advice{"A resend of an earlier version", "It needs no decision."}},
 	{codes(`drift\..*`), Advice{"Same number, different content", "The flow's rule has decided it."}},
 	{codes(`scope\.malformed`), Advice{"The message names no valid tenant and flow", "Correct the producer's record key and resend them. If the topic has only one flow, name it in topics.scopes and redrive these."}},

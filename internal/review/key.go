@@ -48,8 +48,21 @@ func Partner(key, flow string) string {
 	return FlowPartner + flow
 }
 
-// PartnerOf also knows the sender of a dead letter that has no key.
-func PartnerOf(x *ledger.Sighting) string { return cmp.Or(x.Sender, Partner(x.Key, x.Flow)) }
+// PartnerOrSender is Partner for a message whose sender may be known beside its key.
+func PartnerOrSender(key, sender, flow string) string {
+	return cmp.Or(Sender(key), sender, Partner(key, flow))
+}
+
+// PartnerOf returns the partner of a held copy.
+func PartnerOf(x *ledger.Sighting) string { return PartnerOrSender(x.Key, x.Sender, x.Flow) }
+
+// TypedPartner returns a partner as the ledger stores it, also if a person has typed it as it is shown: Müller GmbH.
+func TypedPartner(text string) string {
+	if _, err := url.PathUnescape(text); strings.HasPrefix(text, FlowPartner) || err == nil && strings.ContainsAny(text, "%~") {
+		return text
+	}
+	return cmp.Or(docalias.Field(strings.Split(text, ":")...), text)
+}
 
 // Document returns a key's document or control number. For a key without such a field it
 // returns everything after the scheme.
@@ -72,7 +85,7 @@ func DocumentOf(x *ledger.Sighting) string {
 			return Document(key)
 		}
 	}
-	if docalias.IsFile(x.Key) && x.SourceName != "" { // a hash means nothing to a person
+	if (docalias.IsFile(x.Key) || x.Feed != "") && x.SourceName != "" { // a hash means nothing to a person
 		name, _, _ := strings.Cut(strings.TrimLeft(x.SourceName, "/"), "/")
 		return name
 	}

@@ -28,7 +28,7 @@ var ErrTooManyPeriods = errors.New("the range has more than 2000 periods; use lo
 type Filter struct {
 	Tenants               ledger.Tenants
 	Flow, Partner, Reason string
-	Key                   string // only for review items
+	Key, Feed, Section    string // only for review items
 	Verdict               ledger.Verdict
 	ledger.Span
 }
@@ -50,7 +50,8 @@ type Group struct {
 // Counts are the open items that match a filter.
 type Counts struct {
 	Drifts, DeadLetters, Gaps int64
-	Capped                    bool // at MaxCounted
+	Feeds, FeedItems          int64 // of the section SectionFeeds
+	Capped                    bool  // at MaxCounted
 	Until                     time.Time
 	PartnerCount              int64
 	Partners, Reasons         []Group // the largest first

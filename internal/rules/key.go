@@ -100,6 +100,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	}
 
 	keyed := flow.keyContent(read, m, &found, code, &c)
+	flow.addFeed(&keyed, value, m, &c)
 	if c.opened.Several {
 		keyed = flow.keyPackage(keyed, &found, &c)
 		flow.lookUpUntypedPackage(&keyed, &c.opened, value, header)

@@ -47,6 +47,11 @@ from (select s.scope::text, k.* from dedup_scope s, lateral (
       union
       select r.doc->>'scope', r.doc->>'rowKey', (r.doc->>'firstSeenAt')::timestamptz
       from dedup_resend r where r.id = $3 and split_part(r.doc->>'scope', ':', 1) = $1 and r.doc ? 'repeats'
+      union -- a released equal file, by the address of its raw record
+      select r.doc->>'scope', r.doc->>'rowKey', (r.doc->>'registeredAt')::timestamptz
+      from dedup_event_at_1($4, $5, $6) e, dedup_resend r
+      where r.doc->>'sha256' = encode(e.payload_sha256, 'hex') and (r.doc#>>'{raw,offset}')::bigint = e.origin_offset
+        and split_part(r.doc->>'scope', ':', 1) = $1 and r.doc ? 'equalFile' and r.doc ? 'registeredAt'
       order by 3 desc limit 20) m` + deliveriesOfRows + `
 where v.gate = 1
 order by m.first desc, v.how = 'release' desc, v.at desc`
@@ -148,7 +153,7 @@ func (s ActionStore) MayGiveBack(ctx context.Context) error {
 }
 
 func (s ActionStore) findDelivery(ctx context.Context, r *state.Rejection) (*delivery, error) {
-	rows, _ := s.pool.Query(ctx, deliveriesSQL, r.Tenant, r.Key, r.ID) // CollectRows returns the error
+	rows, _ := s.pool.Query(ctx, deliveriesSQL, r.Tenant, r.Key, r.ID, uuid.UUID(r.Raw.Topic), r.Raw.Partition, r.Raw.Offset) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, scanDelivery)
 	switch at := slices.IndexFunc(all, func(d delivery) bool { return d.matches(r) }); {
 	case err != nil:

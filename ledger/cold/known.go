@@ -1,6 +1,9 @@
 package cold
 
-import "dedupledger/ledger"
+import (
+	"dedupledger/internal/docalias"
+	"dedupledger/ledger"
+)
 
 // retried is a dedup_retry_1: the original result of a retried attempt.
 type retried struct {
@@ -35,6 +38,9 @@ func (n *known) fillResults(k *chunk, open []int, called []ledger.RequestResult)
 	for i, line := range n.line {
 		result := n.retries[i].result
 		result.Entry.Scope = k.Registrations[line-1].Keys[0].Scope
+		if result.Verdict == ledger.New && k.Registrations[line-1].Document.Kind == docalias.CopyFile {
+			result.Reason = ledger.ReasonFeedCounts
+		}
 		called[open[line-1]] = result
 	}
 }

@@ -54,6 +54,9 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.text(k.onDrift(i))
 
 	c.optional(document.Accounts)
+	c.optional(document.Sender)
+	c.optional(document.Feed)
+	c.optional(k.copyKey(ref))
 
 	c.padTo(k.lineFields)
 	c.end()
@@ -108,12 +111,21 @@ func (k *chunk) documentOf(ref keyRef) ledger.Document {
 	case r.IsTombstone(), r.IsHeldTombstone():
 		return ledger.Document{}
 	case !k.keyed(ref.of):
-		return ledger.Document{Number: r.Document.Number, File: r.Document.File, Name: r.Document.Name}
+		d := &r.Document
+		return ledger.Document{Number: d.Number, File: d.File, Name: d.Name, Sender: d.Sender, Feed: d.Feed}
 	case ref.key > 0:
 		return ledger.Document{Kind: r.Document.Kind}
 	default:
 		return r.Document
 	}
+}
+
+// copyKey returns the key that the ledger may give a file in place of its own, or "".
+func (k *chunk) copyKey(ref keyRef) string {
+	if ref.key > 0 || !k.keyed(ref.of) || k.Gate == ledger.IngressImport {
+		return ""
+	}
+	return k.Registrations[ref.of].CopyKey()
 }
 
 // offsetOf returns a record's offset. API requests use their index instead, to order

@@ -74,7 +74,7 @@ const (
 const resentSQL = `
 with frequent as (select x.hash from (select ` + keyHashSQL + ` as hash from ` + hoursEventsSQL + ` order by 1) x group by 1 having count(*) >= $3)
 select d.scope, coalesce(d.row_key, d.key), (array_agg(d.flow order by d.seen_at desc))[1], max(d.row_first_seen_at),
-       count(*) filter (where ` + query.Held + `), min(d.seen_at), max(d.seen_at)
+       count(*) filter (where ` + query.Held + `), min(d.seen_at), max(d.seen_at), coalesce(` + query.UsualSenderSQL + `, '')
 from ` + hoursEventsSQL + ` and exists (select from frequent)
   and ((` + keyHashSQL + `) in (select hash from frequent)) is true
 group by 1, 2 having count(*) >= $3
@@ -96,7 +96,7 @@ func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched
 	var all []ledger.Resent
 	var r ledger.Resent
 	known := map[[2]string]bool{}
-	if _, err := pgx.ForEachRow(rows, []any{&r.Scope, &r.Key, &r.Flow, &r.First, &r.Sightings, &r.Oldest, &r.Newest}, func() error {
+	if _, err := pgx.ForEachRow(rows, []any{&r.Scope, &r.Key, &r.Flow, &r.First, &r.Sightings, &r.Oldest, &r.Newest, &r.Sender}, func() error {
 		known[[2]string{r.Scope, r.Key}] = true
 		all = append(all, r)
 		return nil
@@ -106,7 +106,7 @@ func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched
 	for i := range watched {
 		w := &watched[i]
 		if !known[[2]string{w.Scope, w.Key}] {
-			all = append(all, ledger.Resent{Scope: w.Scope, Key: w.Key, Flow: w.Flow, First: w.First})
+			all = append(all, ledger.Resent{Scope: w.Scope, Key: w.Key, Flow: w.Flow, First: w.First, Sender: w.Sender})
 		}
 	}
 	return l.resentRows(ctx, all)

@@ -31,6 +31,9 @@ func isPlain(calls []ledger.Request) bool {
 	if len(c.Keys) == 1 && docalias.IsFile(c.Keys[0].Key) { // its transport ID may be known
 		return false
 	}
+	if c.Document.Sender != "" || c.Document.Feed != "" { // only the chunk function stores them
+		return false
+	}
 	return len(c.Keys) == 1 && c.Origin.Gate == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.LockWait == 0 &&
 		(c.ByDocument || c.Entry != "both" && !c.Shared)
 }

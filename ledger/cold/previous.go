@@ -2,6 +2,7 @@ package cold
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +25,11 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 		return nil, err
 	}
 	byTransfer, err := l.lookUpTransfers(ctx, regs)
-	return append(byKey, byTransfer...), err
+	if err != nil {
+		return nil, err
+	}
+	byAnswer, err := l.lookUpAnswers(ctx, regs)
+	return slices.Concat(byKey, byTransfer, byAnswer), err
 }
 
 func (l *Ledger) lookUpTransfers(ctx context.Context, regs []ledger.Registration) ([]int, error) {
@@ -64,7 +69,7 @@ func (l *Ledger) lookUpKeys(ctx context.Context, regs []ledger.Registration) ([]
 	)
 	for i := range regs {
 		r := &regs[i]
-		if r.ByTransfer {
+		if r.ByTransfer || r.ByAnswer != "" {
 			continue
 		}
 		asked, channels := r.Keys, ""

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgtype"
 
@@ -72,7 +73,7 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 
 // documentText is what dedup_document_1 reads. No key has a bar.
 func documentText(d ledger.Document) string {
-	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number + "|" + d.File + "|" + d.Observed + "|" + d.Name
+	return strings.Join([]string{"", d.Kind, d.Envelope, d.Number, d.File, d.Observed, d.Name, d.Sender, d.Feed}, "|")
 }
 
 func addCanonical(p *params, recovered []ledger.RecoveredOutput) {

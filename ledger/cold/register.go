@@ -18,7 +18,7 @@ const (
 // record_send gives the bytes that PostgreSQL would send anyway. Left to itself, it keeps
 // 1 KB per field until the whole array is sent, which is 10 MB for a chunk of duplicates.
 const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
-	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed_1(v.reason) or v.reason like 'drift.%' then v.reason end, v.status = 'ITEM'))
+	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed_1(v.reason) or v.reason like any('{drift.%,feed.%}') then v.reason end, v.status = 'ITEM'))
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
@@ -31,8 +31,9 @@ var register = newBulkFunction("dedup_register_8", registerAnswer+", dedup_serve
 // Refused records (Result.Refused) are counted as INVALID in the same call.
 func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
 	refused := make(refusals, len(c.Registrations))
-	// Each round refuses at least one record more; in practice there are two.
-	for range len(c.Registrations) + 1 {
+	var orphans []int32
+	// Each round refuses a record, or gives a file its copy's key; in practice there are two.
+	for range 2*len(c.Registrations) + 1 {
 		k, err := layOut(c, refused)
 		if err != nil {
 			return nil, fmt.Errorf("encoding a chunk: %w", err)
@@ -45,7 +46,16 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 			return nil, err
 		}
 
+		orphans = append(orphans, a.orphans...)
+		if a.rekeys() {
+			for _, m := range a.matches {
+				c.Registrations[m.line-1].TakeCopyKey(m.matched)
+			}
+			continue
+		}
+
 		if len(a.refusedScopes) == 0 && len(a.refusedLines) == 0 {
+			a.orphans = orphans
 			out, again := a.results(k)
 			out.Server = a.server
 			if err := l.number(ctx, again); err != nil {
@@ -101,6 +111,9 @@ func (a *answer) read(r *row) {
 	a.rows = scanComposites(r, readStored)
 }
 
+// rekeys reports whether nothing was registered, because the files in matches need other keys.
+func (a *answer) rekeys() bool { return len(a.refusedLines) > 0 && len(a.matches) > 0 }
+
 // match is a valid record that inserted no row.
 type match struct {
 	line    int32
@@ -114,6 +127,15 @@ type match struct {
 
 func (m *match) read(f *fields) {
 	*m = match{line: f.int32(), head: f.int32(), hit: f.int32(), counted: f.bool(), matched: f.text(), drift: f.text(), item: f.bool()}
+}
+
+func (m *match) fill(res *ledger.Result) {
+	res.Matched = m.matched
+	res.Item = m.item
+	res.Held = m.drift == ledger.ReasonFeedRepeats
+	if !res.Held {
+		res.Drift = m.drift
+	}
 }
 
 // readStored reads a dedup_row_1, which lacks the scope.
@@ -156,7 +178,7 @@ func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 		case repeat < len(a.matches) && a.matches[repeat].line == line:
 			row := a.row(k, i, repeat, rows, out.Results)
 			n := numbered{&k.Registrations[i], &out.Results[i]}
-			n.res.Matched, n.res.Drift, n.res.Item = a.matches[repeat].matched, a.matches[repeat].drift, a.matches[repeat].item
+			a.matches[repeat].fill(n.res)
 			switch {
 			case fresh.add(n, row, a.matches[repeat].counted):
 			case n.res.Repeat > 0:

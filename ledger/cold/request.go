@@ -42,9 +42,10 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 		}
 	}
 	out := &ledger.Response{Called: make([]ledger.RequestResult, len(calls))}
+	calls = slices.Clone(calls) // a file may take another key
 	open, twins := distinct(calls)
 	registered := false
-	for rounds := len(calls) + 1; len(open) > 0; rounds-- {
+	for rounds := 2*len(calls) + 1; len(open) > 0; rounds-- {
 		if rounds == 0 {
 			return nil, fmt.Errorf("registering requests: %w: requests still rejected at the retry limit", ledger.ErrUnavailable)
 		}
@@ -169,6 +170,11 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	case len(known.line) > 0:
 		known.fillResults(k, open, out.Called)
 		return without(open, func(j int) bool { return slices.Contains(known.line, int32(j+1)) }), nil //nolint:gosec // at most MaxChunk
+	case a.rekeys():
+		for _, m := range a.matches {
+			calls[open[m.line-1]].TakeCopyKey(m.matched)
+		}
+		return open, nil
 	case len(a.refusedScopes) > 0:
 		codes := k.wasRefused(a.refusedScopes, nil)
 		for j, i := range open {

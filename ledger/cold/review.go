@@ -51,7 +51,7 @@ const actionOfSQL = `((select by_item from ids) ->> concat_ws(' ', d.scope, d.ke
 const sparedSQL = `($6::text is null and d.reason is not distinct from '` + ledger.ReasonOtherDocument + `')`
 
 // dismissedSQL tests the event d against the filter of a dismissal.
-var dismissedSQL = query.MatchesFilter + ` and ` + query.HasKey("$11")
+var dismissedSQL = query.MatchesFilter + ` and ` + query.IsItem("$11")
 
 // One statement, so that no lock waits on the client. Each item gets its own audit event, which
 // its key's history shows. $8: limit; $9, $10: actor and reason.
@@ -101,13 +101,13 @@ func (s ReviewStore) Dismiss(ctx context.Context, d *review.Dismissal) (*review.
 	}
 	done := &review.Dismissed{}
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		err := conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why, query.OrNull(d.Filter.Key))...).Scan(&done.Count, &done.More, &done.Queued, &done.OtherDocuments)
+		err := conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why, query.ItemArg(&d.Filter))...).Scan(&done.Count, &done.More, &done.Queued, &done.OtherDocuments)
 		if err != nil || done.More {
 			return err
 		}
 
 		var dismissed, queued int64
-		err = conn.QueryRow(sent, dismissRejectionsSQL, append(args, review.MaxDismissed-done.Count, d.Actor, d.Why, query.OrNull(d.Filter.Key))...).Scan(&dismissed, &queued)
+		err = conn.QueryRow(sent, dismissRejectionsSQL, append(args, review.MaxDismissed-done.Count, d.Actor, d.Why, query.ItemArg(&d.Filter))...).Scan(&dismissed, &queued)
 		done.Count += dismissed
 		done.Queued += queued
 		if done.Count == review.MaxDismissed {

@@ -30,10 +30,13 @@ func (all refCopies) equalFile(reg *ledger.Registration) bool {
 		return !slices.ContainsFunc(all.transmissions(), func(c *refCopy) bool { return c.sameTransfer(reg) })
 	}
 
-	sender := docalias.TransportSender(reg.Document.Envelope)
-	sameSender := func(c *refCopy) bool { return docalias.TransportSender(c.Document.Envelope) == sender }
-	bothNamed := sender != "" && docalias.TransportSender(all[0].Document.Envelope) != ""
-	return bothNamed && !slices.ContainsFunc(all.transmissions(), sameSender)
+	sender := docalias.SenderOn(reg.Account, reg.Document.Sender, reg.Document.Envelope)
+	sameSender := func(c *refCopy) bool { return c.sender().ID() == sender.ID() }
+	return sender.Differs(all[0].sender()) && !slices.ContainsFunc(all.transmissions(), sameSender)
+}
+
+func (c *refCopy) sender() docalias.Sender {
+	return docalias.SenderOn(c.Account, c.Document.Sender, c.Document.Envelope)
 }
 
 // transferOf names a file's transport ID within its ledger scope and flow.

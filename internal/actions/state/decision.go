@@ -14,6 +14,7 @@ const (
 	KindActivate  = "config.activate"
 	KindReject    = "reject"
 	KindDismiss   = "dismiss"
+	KindAnswer    = "feed.answer"
 	KindErase     = "tenant.erase"
 	KindReinstate = "tenant.reinstate"
 )
@@ -39,6 +40,8 @@ type Decision struct {
 	Rejected *Rejected `json:"rejected,omitempty"` // a delivery of that row
 
 	Dismissed *Dismissed `json:"dismissed,omitempty"`
+
+	Feed *Feed `json:"feed,omitempty"` // of an answer
 
 	Foreign bool `json:"foreign,omitempty"` // made in a ledger that the group used before this one
 }

@@ -83,6 +83,8 @@ type Review struct {
 	ExpiresAt  time.Time `json:"expiresAt,omitzero"` // the end of its window
 	Name       string    `json:"name,omitempty"`
 	Envelope   string    `json:"envelope,omitempty"`
+	Sender     string    `json:"sender,omitempty"`
+	Feed       string    `json:"feed,omitempty"`
 }
 
 // RejectedRecord is the rejection of a Kafka record.

@@ -72,7 +72,7 @@ type Resend struct {
 
 	Account string `json:"account,omitempty"` // tenant:flow; 0.5.0 did not write it
 
-	// EqualFile says that the copy was held as ledger.ReasonEqualFile. Its release is a message of its
+	// EqualFile says that the copy was held as an equal file. Its release is a message of its
 	// own, for which no equal delivery stands in.
 	EqualFile bool `json:"equalFile,omitempty"`
 
@@ -84,7 +84,7 @@ type Resend struct {
 	// Repeats is the ID of the rejection whose delivery this release sends again. Held is then in clean.
 	Repeats uuid.UUID `json:"repeats,omitzero"`
 	Replay  string    `json:"replay,omitempty"` // the ID of the replay that has sent it, if one has
-	Caution string    `json:"-"`                // as client.ResendResult.Caution
+	Caution string    `json:"-"`                // as client.ResendResult.CautionCode
 
 	FirstVersion bool `json:"-"` // it repeats the rejected first version of its message, so nothing in it has changed
 
@@ -106,6 +106,13 @@ type Document struct {
 	Envelope  string   `json:"envelope,omitempty"`
 	Elsewhere []Row    `json:"elsewhere,omitempty"` // its keys under other rules
 	Observed  []string `json:"observed,omitempty"`  // the channels in observe mode, unless its own is
+
+	// As in ledger.Document. Only a file without a number has more than Sender.
+	Sender     string    `json:"sender,omitempty"`
+	Feed       string    `json:"feed,omitempty"`
+	Name       string    `json:"name,omitempty"`
+	State      bool      `json:"state,omitempty"`
+	RecordTime time.Time `json:"recordTime,omitzero"`
 
 	// Compared says, by their SHA-256, whether delivered payloads equal this one under these rules.
 	// An entry is nil if the payload is unreadable. Without the map, only stored hashes count.

@@ -63,12 +63,14 @@ func (in *Inspector) loadHistory(ctx context.Context, q *inspection) (err error)
 // or else the live row. Recorded refusals are kept.
 func (in *Inspector) reevaluate(q *inspection) {
 	t := &Evaluation{Registration: q.reg, ByCopy: q.raw != nil && q.raw.TopicID == (ledger.TopicID{})}
+	q.takeRecordedCopyKey()
 	res := ledger.Result{}
 	if row := q.comparedRow(); row != nil {
 		res.Entry, t.Against = row.Entry, true
 	}
 	if q.Sighting != nil {
 		res.Matched, res.Drift = q.Sighting.Matched, recordedDrift(q.Sighting, q.reg, &res.Entry)
+		res.Held = q.Sighting.Reason == ledger.ReasonFeedRepeats
 		if q.followsRejection() {
 			res.Drift = q.Sighting.Reason
 		}

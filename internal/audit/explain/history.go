@@ -101,7 +101,7 @@ func Next(events []ledger.Event, now time.Time) string {
 	}
 	if docalias.IsFile(last.Key) {
 		return "Until " + formatTime(endOf(last)) + ", an equal file under a known transport ID is a resend. " +
-			"Any other equal file goes to review, unless its type decides." + awaited(deliveries(events, last.FirstSeenAt))
+			"Any other equal file goes to review, unless its type or the answer for its feed decides." + awaited(deliveries(events, last.FirstSeenAt))
 	}
 	return "The next copy is compared with " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(endOf(last)) +
 		": SEEN with the same payload, DRIFT with another." + awaited(deliveries(events, last.FirstSeenAt)) + changeBack(events, last)
@@ -158,6 +158,10 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 
 // whyNew explains a NEW from the previous registration.
 func whyNew(row *ledger.Found, before []ledger.Event) string {
+	if row.ByAnswer {
+		return "it is empty or equals an earlier file, but " + byAnswer(row.Feed, client.AnswerCounts)
+	}
+
 	scope := review.Channel(row.Scope, "")
 	for _, e := range slices.Backward(before) {
 		switch last := e.Row; {
@@ -190,6 +194,9 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	from := origin(&x.Origin, x.Topic, x.NameReused)
 	if x.Verdict == ledger.Invalid {
 		return lead(x.Verdict, x.Reason) + "INVALID " + x.Reason + ": " + from + " was not accepted" + ending(x)
+	}
+	if review.IsEmptyFile(x) {
+		return lead(x.Verdict, x.Reason) + "SEEN: " + from + " is an empty file" + ending(x)
 	}
 	text := x.Verdict.String() + ": " + from + " is a duplicate of "
 	switch {

@@ -80,8 +80,16 @@ func (in *Inspector) findByRaw(ctx context.Context, q *inspection, rec *records.
 		// Earlier rules may have found a key, so scan around the record's timestamp.
 		q.span = ledger.Span{Since: rec.Timestamp.Add(-time.Hour), Until: rec.Timestamp.Add(7 * 24 * time.Hour)}
 	}
-	if err := in.findRecorded(ctx, q, place, reg.Keys); err != nil || in.Previous == nil || len(reg.Keys) == 0 {
+	if err := in.findRecorded(ctx, q, place, reg.Keys); err != nil {
 		return err
+	}
+	if q.key() == "" && (reg.CopyKey() != "" || reg.Document.Feed != "") { // the registration may have given it a copy's key
+		if err := in.findCopy(ctx, q, place); err != nil {
+			return err
+		}
+	}
+	if in.Previous == nil || len(reg.Keys) == 0 && reg.Document.Feed == "" {
+		return nil
 	}
 	reg, err = in.Evaluator.Choose(ctx, asRecorded{in, q, place}, rec.Record, rec.Origin())
 	return err
@@ -109,7 +117,7 @@ func (a asRecorded) SamePayload(ctx context.Context, lookups []ledger.Registrati
 	recorded := func(k ledger.Key) bool { return a.q.key() == "" || k.Scope == scope && k.Key == a.q.key() }
 	live, err := a.Previous.SamePayload(ctx, lookups)
 	for i, k := range keys {
-		if recorded(k) && (slices.Contains(live, i) || lookups[i].AnyPayload && !recorded(a.q.reg.Keys[0])) {
+		if recorded(k) && (slices.Contains(live, i) || lookups[i].AnyPayload && len(a.q.reg.Keys) > 0 && !recorded(a.q.reg.Keys[0])) {
 			found = append(found, i)
 		}
 	}

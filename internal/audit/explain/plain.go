@@ -22,6 +22,8 @@ func Fate(x *ledger.Sighting) string {
 		return GivenBack(x.Rejection)
 	case outcome == client.OutcomeCorrection:
 		return "It needs no review. " + Delivery(x.Forwarded)
+	case outcome == client.OutcomeDuplicate && x.Reason == ledger.ReasonFeedRepeats:
+		return "It was not passed on, because " + byAnswer(x.Feed, client.AnswerRepeats) + "."
 	case outcome == client.OutcomeDuplicate && x.Reason == ledger.ReasonRepeated:
 		return "An earlier copy has the same content, so this one needs no decision."
 	case outcome == client.OutcomeDuplicate && x.Verdict == ledger.Drift:
@@ -96,16 +98,20 @@ func (p *Report) Summary() string {
 		return ""
 	case x == nil && p.Row.Rejection != nil:
 		return "It was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + GivenBack(p.Row.Rejection)
+	case x == nil && p.Row.ByAnswer:
+		return "It is empty or equals an earlier file, but " + byAnswer(p.Row.Feed, client.AnswerCounts) + ". It was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
 	case x == nil && p.Row.Origin.Gate == ledger.IngressKafka:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded) + onlyObserved(p.Row)
 	case x == nil:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
+	case review.IsEmptyFile(x):
+		return "The file is empty. " + Fate(x)
 	case x.Origin.Client == ledger.RejectedImport:
 		return "Another system received this document, and it was imported. " + Fate(x)
 	case docalias.IsFile(x.Key) && x.Reason == ledger.ReasonOtherDocument:
 		return strings.TrimSpace("A file with the same transport ID, but other content, was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
 	case docalias.IsFile(x.Key) && (x.Verdict == ledger.Seen || x.Reason == ledger.ReasonEqualFile):
-		return strings.TrimSpace("A file with the same content was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
+		return strings.TrimSpace(equalFile(x) + " " + Fate(x))
 	case x.Reason == ledger.ReasonOtherDocument:
 		return strings.TrimSpace("This is no resend: it has its own document number, but the control number or transport ID of a document that was accepted on " +
 			plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
@@ -140,6 +146,9 @@ func ByReason(x *ledger.Sighting) NextStep {
 	if docalias.IsFile(x.Key) && x.Reason == ledger.ReasonOtherDocument {
 		return NextStep{Advice: "Compare the two files. If the earlier one is an upload that had stalled, have the receiver discard it, and then release this one. " +
 			"If this is another file, release it, or the receiver never gets it."}
+	}
+	if x.OtherSender != "" {
+		return NextStep{Advice: "The receiver has this content only from another sender, so this is no resend. Release it, unless the two are one partner or the file holds no business."}
 	}
 	return NextStep{Advice: strings.ReplaceAll(review.Advise(cmp.Or(x.Reason, review.Changed)).Action, " these", " this one")} // the advice is for a group
 }

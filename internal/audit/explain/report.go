@@ -47,6 +47,8 @@ func (p *Report) Verdict() (ledger.Verdict, string) {
 	switch {
 	case p.Sighting != nil:
 		return p.Sighting.Verdict, p.Sighting.Reason
+	case p.Row != nil && p.Row.ByAnswer:
+		return ledger.New, ledger.ReasonFeedCounts
 	case p.Row != nil:
 		return ledger.New, ""
 	}

@@ -9,7 +9,9 @@ import (
 
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/payload/feed"
 	"dedupledger/internal/review"
+	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
 
@@ -39,10 +41,16 @@ func Sender(value []byte, header Headers) string {
 	if bytes.HasPrefix(head, []byte("<")) {
 		field = xmlSender(head)
 	}
+	if named, given := header(topics.HeaderSender, 0); given && len(named) > 0 && field == nil {
+		return "" // ledger.Document.Sender has it
+	}
 	for _, name := range []string{msgkey.HeaderAS2From, msgkey.HeaderSFTPAccount, msgkey.HeaderClientID} {
 		if text, given := header(name, 0); given && field == nil {
 			field = msgkey.Field{strings.Trim(string(text), `" `)}
 		}
+	}
+	if field == nil {
+		return feed.MailSender(value)
 	}
 	if sender := strings.TrimPrefix(msgkey.Encode("", field), ":"); len(sender) <= maxSender && !strings.Contains(sender, "~") {
 		return sender

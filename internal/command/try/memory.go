@@ -29,7 +29,6 @@ type row struct {
 	mode                   uint16 // index in memory.modes
 	onlyChanges, cancelled bool   // what the delivered versions have done to the document
 	unreleased             bool   // they are a blanket order and changes
-	namesSender            bool   // the first copy is a file whose transport ID does
 	kind, envelope         uint32 // short digests of the first one's ledger.Document
 	primary                uint32 // the primary key's short digest, which tells it from the aliases
 	partition              int32  // of the last delivered version
@@ -43,12 +42,13 @@ const pageRows = 1 << 14
 // no key expires, because a first run filters the records within moments.
 type memory struct {
 	seeds     [2]maphash.Seed
-	keys      map[digest]uint32   // primary keys and aliases, with the number of their first row; and versions
-	windows   map[digest][]uint32 // all rows of a key that has several, by the end of their windows
-	later     int                 // how many of those are not a key's first
-	items     map[digest]uint64   // versions that have a review item, with its raw hash
-	issuers   map[digest]issuers  // by the alias without one
-	transfers map[digest]*row     // by the transport IDs of files
+	keys      map[digest]uint32        // primary keys and aliases, with the number of their first row; and versions
+	windows   map[digest][]uint32      // all rows of a key that has several, by the end of their windows
+	later     int                      // how many of those are not a key's first
+	items     map[digest]uint64        // versions that have a review item, with its raw hash
+	issuers   map[digest]issuers       // by the alias without one
+	transfers map[digest]*row          // by the transport IDs of files
+	senders   map[*row]docalias.Sender // of the first copies of files of the class once
 	pages     [][]row
 	rows      uint32
 	modes     []string
@@ -57,8 +57,8 @@ type memory struct {
 
 func newMemory() *memory {
 	return &memory{
-		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()},
-		keys:  map[digest]uint32{}, windows: map[digest][]uint32{}, items: map[digest]uint64{}, issuers: map[digest]issuers{},
+		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, senders: map[*row]docalias.Sender{},
+		keys: map[digest]uint32{}, windows: map[digest][]uint32{}, items: map[digest]uint64{}, issuers: map[digest]issuers{},
 		transfers: map[digest]*row{},
 	}
 }
@@ -140,7 +140,7 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 	made.mode = uint16(mode) //nolint:gosec // at most one mode per rule
 	made.kind, made.envelope, made.onlyChanges = m.shortText(r.Document.Kind), m.shortText(r.Document.Envelope), r.Document.Kind == docalias.Change
 	made.unreleased = docalias.PrecedesRelease(r.Document.Kind)
-	made.namesSender = docalias.TransportSender(r.Document.Envelope) != ""
+	m.noteFirstSender(made, r)
 	m.noteTransfer(made, r)
 	m.rewrapped(made, r)
 	made.start = rules.WindowOf(r, m.now).Start.UnixMilli()

@@ -28,8 +28,15 @@ func (m *memory) noteTransfer(of *row, r *ledger.Registration) {
 		m.transfers[m.digest(&ledger.Key{Key: transferOf(r)})] = of
 	}
 	m.note(version{of: of, envelope: transferOf(r)})
-	if sender := docalias.TransportSender(r.Document.Envelope); sender != "" {
-		m.note(version{of: of, envelope: sender})
+}
+
+func senderOf(r *ledger.Registration) docalias.Sender {
+	return docalias.SenderOn(r.Account, r.Document.Sender, r.Document.Envelope)
+}
+
+func (m *memory) noteFirstSender(made *row, r *ledger.Registration) {
+	if r.Document.Kind == docalias.OnceFile {
+		m.senders[made] = senderOf(r)
 	}
 }
 
@@ -42,8 +49,9 @@ func (m *memory) equalFile(of *row, r *ledger.Registration) bool {
 
 	resend := known(transferOf(r))
 	if r.Document.Kind == docalias.OnceFile {
-		sender := docalias.TransportSender(r.Document.Envelope)
-		resend = sender == "" || !of.namesSender || known(sender)
+		sender := senderOf(r)
+		resend = !sender.Differs(m.senders[of]) || known(sender.ID())
+		m.note(version{of: of, envelope: sender.ID()})
 	}
 	m.noteTransfer(of, r)
 

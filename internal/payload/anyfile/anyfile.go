@@ -43,6 +43,9 @@ func Sum(files [][]byte) ([sha256.Size]byte, msgkey.Code) {
 	return sha256.Sum256(all), ""
 }
 
+// EmptySum stands for the contents of an empty file, which Sum refuses.
+func EmptySum() [sha256.Size]byte { return sumOfBytes(nil) }
+
 func sumOf(file []byte) (sum [sha256.Size]byte, code msgkey.Code) {
 	m := &msgkey.Message{Value: file}
 	format := msgkey.Sniff(file)

@@ -10,6 +10,7 @@ declare
     v_again  boolean[]; -- per visit; see dedup_file_resent_1
     v_first  boolean[]; -- per visit: no earlier line has met the row with the same hash
     v_review boolean;
+    v_reason text;
     verdict  dedup_verdict_1;
     this     dedup_line_2;
 begin
@@ -17,10 +18,11 @@ begin
     from (select v.ordinality as n,
                  v.line = min(v.line) over (partition by v.head, l.canonical) as first,
                  v.line > min(v.line) over (partition by v.head, case
-                     when l.kind = 'file.once' then dedup_transport_sender_1(l.envelope)
+                     when l.kind = 'file.once'
+                     then dedup_sender_id_1(split_part(l.account, ':', 2), l.sent_by, l.envelope)
                      else l.account || ' ' || l.envelope end) as again
           from unnest(p_verdicts) with ordinality v, lateral (select (p_lines[v.line]).*) l
-          where dedup_is_file_1(l.kind) and v.status in ('SEEN', 'DRIFT') and v.row_key is null) x;
+          where l.kind in ('file', 'file.once') and v.status in ('SEEN', 'DRIFT') and v.row_key is null) x;
 
     for i in 1 .. coalesce(cardinality(v_visit), 0) loop
         verdict := p_verdicts[v_visit[i]];
@@ -29,10 +31,14 @@ begin
 
         v_review := null;
         if not verdict.fresh then -- a redelivery keeps its verdict
-            select e.reason is not distinct from 'drift.equal_file' into v_review
+            select e.reason is not distinct from 'drift.equal_file', e.reason into v_review, v_reason
             from dedup_event_of_1(
                 this.scope, this.key, this.payload, this.topic, this.partition, this.epoch, this."offset") e
             where e.row_first_seen_at = verdict.row_first and e.row_key is null;
+
+            if v_reason = 'feed.repeats' then
+                p_verdicts[v_visit[i]].reason := v_reason;
+            end if;
         end if;
 
         -- The same attachment with a new mail text is a changed copy, which has its item already.

@@ -1,7 +1,7 @@
 -- Says whether a file that equals the first copy of its row is known to be a resend.
 --
---   An unknown file is one if its transport ID is that of the first copy, or of a copy that went to review or clean.
---   A file of the class once is one unless it names another sender than those do.
+--   An unknown file is one if its transport ID is that of the first copy, or of a copy that was no resend.
+--   A file of the class once is one unless it has another sender than those.
 --
 --   p_row, p_head  the stored row, or else the chunk's line that makes it
 --   p_again        an earlier line of the chunk has met the row with the same ID, or for once the same sender
@@ -11,26 +11,30 @@ create or replace function dedup_file_resent_1(
 language plpgsql volatile
 as $$
 declare
-    v_flow       constant text := split_part(p_line.account, ':', 2);
-    v_sender     constant text := dedup_transport_sender_1(p_line.envelope);
-    v_first_id   text := p_head.envelope;
-    v_first_flow text := split_part(p_head.account, ':', 2);
+    v_flow         constant text := split_part(p_line.account, ':', 2);
+    v_first_id     text := p_head.envelope;
+    v_first_flow   text := split_part(p_head.account, ':', 2);
+    v_first_sender text := p_head.sent_by;
 begin
-    if p_line.envelope is null then
-        return p_line.kind = 'file.once';
+    if p_line.envelope is null and p_line.kind = 'file' then
+        return false;
     elsif p_again then
         return true;
     end if;
 
     if p_row.key is not null then
-        select d.envelope, d.flow into v_first_id, v_first_flow
+        select d.envelope, d.flow, d.sent_by into v_first_id, v_first_flow, v_first_sender
         from dedup_ledger d where d.ctid = p_row.place and d.first_seen_at = p_row.first_seen_at;
     end if;
 
     if p_line.kind = 'file.once' then
-        return (v_sender <> dedup_transport_sender_1(v_first_id)) is not true or exists (
+        return not dedup_other_sender_1(
+            v_flow, p_line.sent_by, p_line.envelope, v_first_flow, v_first_sender, v_first_id
+        ) or exists (
             select from dedup_row_events_1(p_line.scope, p_line.key, p_row.first_seen_at) e
-            where e.reason = 'drift.equal_file' and dedup_transport_sender_1((e.event).envelope) = v_sender);
+            where e.reason = 'drift.equal_file'
+              and dedup_sender_id_1((e.event).flow, (e.event).sent_by, (e.event).envelope)
+                  = dedup_sender_id_1(v_flow, p_line.sent_by, p_line.envelope));
     end if;
 
     return (v_first_id = p_line.envelope and v_first_flow = v_flow) is true or exists (
@@ -38,7 +42,8 @@ begin
             array[p_line.envelope], p_row.first_seen_at - interval '1 hour', p_at + interval '1 hour') t
         where (t.scope, t.flow, t.key) = (p_line.scope, v_flow, p_line.key)
           and (t.row_key, t.row_first) = (p_line.key, p_row.first_seen_at)
-          and (t.reason in ('drift.equal_file', 'drift.rejected', 'correction') or t.reason like 'hash.%')
+          and (t.reason in ('drift.equal_file', 'drift.rejected', 'correction', 'feed.repeats')
+               or t.reason like 'hash.%')
           -- The item of an API request cannot be released, so it does not stand in for a Kafka record.
           and (t.gate = dedup_gate_kafka_1() or t.gate = p_gate or t.reason = 'correction'));
 end

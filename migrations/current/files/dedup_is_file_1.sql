@@ -2,5 +2,5 @@
 create or replace function dedup_is_file_1(p_kind text) returns boolean
 language sql immutable
 as $$
-    select coalesce(p_kind in ('file', 'file.once'), false)
+    select coalesce(p_kind in ('file', 'file.once', 'file.copy'), false)
 $$;

@@ -66,7 +66,7 @@ begin
         elsif v_match.hit > 0 then
             v_own := v_match;
         else
-            if v_by_id[v_id].hit is null then
+            if v_by_id[v_id].hit is null or this.kind = 'file.copy' then -- whose contents are not new
                 v_taker[this.head] := coalesce(v_taker[this.head], this.line);
             end if;
             v_own := row(this.line, v_taker[this.head], 0, null);

@@ -1,5 +1,5 @@
 -- Returns the event of a raw record, if it has one. A null p_epoch matches any. The planner inlines it.
--- Without p_key it finds only review items.
+-- Without p_key it finds only review items, and the events without a key.
 create or replace function dedup_event_of_1(
     p_scope text, p_key text, p_payload bytea, p_topic uuid, p_partition integer, p_epoch integer, p_offset bigint
 ) returns table (
@@ -14,6 +14,7 @@ as $$
           where uuid_hash_extended(s.origin_topic, s.origin_partition) / 2 + s.origin_offset = uuid_hash_extended(p_topic, p_partition) / 2 + p_offset
           offset 0) e
     where (e.origin_offset, e.origin_partition, e.origin_topic, e.origin_epoch) = (p_offset, p_partition, p_topic, coalesce(p_epoch, e.origin_epoch))
-      and case when p_key is null then e.state is not null else e.scope = p_scope and e.key = p_key end
+      and case when p_key is null then e.state is not null or e.key is null
+               else e.scope = p_scope and e.key = p_key end
     limit 1
 $$;

@@ -34,7 +34,12 @@ begin
         select q.id from dedup_releases_1(p_scope, p_key, p_first) q
         union all
         select q.id from original d, dedup_resend q
+        where d.origin_client = 'release' and q.doc->>'kind' = 'release' and q.state = 'queued'
+          and d.document_kind = 'file.copy' and (q.doc->>'scope', q.doc->>'rowKey') = (p_scope, p_key)
+        union all -- the receipt of an equal file names its own row; any other names the row that held it
+        select q.id from original d, dedup_resend q
         where d.origin_client = 'release' and q.doc->>'kind' = 'release' and q.state <> 'failed'
+          and d.document_kind is distinct from 'file.copy'
           and q.doc->>'sha256' = encode(d.payload_sha256, 'hex')
           and d.origin_attempt = right(
               concat_ws('/', q.doc#>>'{raw,topic}', q.doc#>>'{raw,partition}', q.doc#>>'{raw,offset}'), 200)
@@ -76,7 +81,7 @@ begin
                (r.doc->>'key') || array(select jsonb_array_elements_text(r.doc#>'{document,keys}')),
                null, r.doc#>>'{document,envelope}', null,
                r.doc, r.state = 'queued',
-               not r.doc ? 'versionOf'
+               not r.doc ? 'versionOf' and r.doc#>>'{document,kind}' is distinct from 'file.copy'
                    and (r.doc ? 'equalFile' or (r.doc->>'registeredAt')::timestamptz <> p_first) is true
         from dedup_resend r
         where r.id = any(array(table release_ids))

@@ -57,13 +57,16 @@ begin
     perform dedup_lock_scopes_1(
         dedup_gate_any_1(), array[v_scope], null, array[(p_doc#>>'{document,seconds}')::integer]); -- notes the window
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_client, origin_attempt,
-                              scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, flow, closed_at, closed_by, document_kind, envelope)
+                              scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, flow, closed_at, closed_by, document_kind, envelope,
+                              sent_by, feed, source_name, record_time)
     select dedup_digest_1(v_scope, k), p_at, p_at,
            p_at + make_interval(secs => (p_doc#>>'{document,seconds}')::integer),
            dedup_gate_import_1(), 'release', v_raw,
            v_scope, k, nullif(v_free[1], k), decode(p_doc->>'sha256', 'hex'), decode(p_doc#>>'{document,canonical}', 'hex'),
            p_doc#>>'{document,mode}', p_doc#>>'{document,flow}', v_ended, case when v_ended is not null then 'reopened' end,
-           p_doc#>>'{document,kind}', case when k = v_free[1] then p_doc#>>'{document,envelope}' end
+           p_doc#>>'{document,kind}', case when k = v_free[1] then p_doc#>>'{document,envelope}' end,
+           p_doc#>>'{document,sender}', p_doc#>>'{document,feed}', p_doc#>>'{document,name}',
+           (p_doc#>>'{document,recordTime}')::timestamptz
     from unnest(v_free) k;
     return p_at;
 end

@@ -54,6 +54,17 @@ begin
         v_held := v_held || jsonb_build_object('caution', dedup_caution_1(p_doc, v_row_key));
     end if;
     if p_doc ? 'equalFile' then -- a message of its own, whatever else was delivered
+        if p_step = 'look' then
+            v_held := v_held || jsonb_build_object('caution', dedup_copy_caution_1(p_doc, e.place, e.seen_at));
+        end if;
+        if p_doc#>>'{document,kind}' is distinct from 'file.copy' then -- older releases give it no key
+            return v_held;
+        end if;
+
+        v_held := v_held || jsonb_build_object('rowKey', p_doc#>'{document,keys,0}');
+        if p_step = 'send' and coalesce(p_doc->>'expectState' = coalesce(e.state, 'none'), true) then
+            v_held := v_held || jsonb_build_object('registeredAt', dedup_release_keys_1(p_doc, clock_timestamp()));
+        end if;
         return v_held;
     end if;
 

@@ -33,7 +33,7 @@ begin
     if new.kind = 'tenant.erase' and new.detail->>'state' = 'done' and not dedup_reinstated_1(new.place, new.at) then
         -- These receipts name the tenant's keys, and its erasure makes them needless.
         update dedup_decision d set doc = null, written_to = '', item_state = null
-        where d.kind in ('reopen', 'reject', 'dismiss')
+        where d.kind in ('feed.answer', 'reopen', 'reject', 'dismiss')
           and split_part(d.doc->>'scope', ':', 1) = new.place and (d.doc->>'at')::timestamptz <= new.at;
     end if;
     return null;

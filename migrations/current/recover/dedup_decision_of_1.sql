@@ -20,6 +20,9 @@ as $$
            when p.kind = 'dismiss' and p.detail ?| '{origin,rejection}' then
                jsonb_build_object('reason', p.reason, 'scope', p.scope, 'key', p.key, 'place', p.place,
                                   'dismissed', p.detail)
+           when p.kind = 'feed.answer' and p.detail->>'outcome' = 'done' then
+               jsonb_build_object('reason', p.reason, 'scope', p.scope, 'key', p.key, 'place', p.place,
+                                  'feed', p.detail->'feed')
            when p.kind = 'config.activate' then
                (select jsonb_build_object('reason', p.reason, 'place', p.place, 'rules', m.rules)
                 from dedup_meta m where m.fingerprint = p.place)

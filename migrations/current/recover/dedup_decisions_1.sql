@@ -67,6 +67,7 @@ begin
         values (v_at, v_doc->>'actor', v_doc->>'kind', v_doc->>'scope', v_doc->>'key', v_doc->>'place',
                 coalesce(v_doc->>'reason', 'repeated from its receipt'),
                 jsonb_strip_nulls(jsonb_build_object('outcome', 'done', 'fromReceipt', true, 'firstSeenAt', v_doc->'firstSeenAt',
+                    'feed', v_doc->'feed',
                     'expiresAt', v_doc->'expiresAt', 'rejected', v_doc->'rejected', 'state', case when v_doc->>'kind' = 'tenant.erase' then 'done' end))
                     || coalesce(v_doc->'dismissed', '{}'));
 

@@ -1,4 +1,4 @@
--- Returns a field of ledger.Document, or null, from the text 'PREFIX|kind|envelope|number|file|observed|name'.
+-- Returns a field of ledger.Document, or null, from 'PREFIX|kind|envelope|number|file|observed|name|sender|feed'.
 -- The entry points dedup_learn_7 and dedup_reject_3 take that text, and dedup_line_1 has it as its reason.
 -- The planner inlines it.
 create or replace function dedup_document_1(p_reason text, p_field text) returns text
@@ -11,5 +11,7 @@ as $$
         when 'file' then 5
         when 'observed' then 6
         when 'name' then 7
+        when 'sender' then 8
+        when 'feed' then 9
     end), '')
 $$;

@@ -144,7 +144,8 @@ begin
                 v_output.observed, 1);
         end if;
 
-        continue when v_output.status = 'NEW' or v_output.status = 'SEEN' and v_output.key is null;
+        continue when v_output.status = 'NEW' or v_output.status = 'SEEN' and v_output.key is null
+            and v_output.reason is distinct from 'feed.repeats';
         if not v_counted or v_output.status = 'DRIFT' and v_output.reason = 'correction' then
             perform dedup_learn_event_2(v_now, p_keep, v_output, v_counted, l_document[v_output.line]);
         end if;

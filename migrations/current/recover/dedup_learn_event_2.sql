@@ -15,7 +15,7 @@ declare
     ordinal       bigint := 0;
     needs_event   boolean;
 begin
-    if o.status <> 'INVALID' then
+    if o.status <> 'INVALID' and o.key is not null then
         select * into message_key, ordinal from dedup_learn_duplicate_1(p_now, o, p_counted);
     end if;
 
@@ -42,6 +42,7 @@ begin
 
     needs_event := ordinal <= p_keep
         or is_correction
+        or o.reason is not distinct from 'feed.repeats'
         or is_drift and dedup_own_item_1(o.reason)
         or is_drift and o.observed is true and o.reason is distinct from 'drift.repeated';
     if not needs_event and is_drift and dedup_reviewed_1(o.reason) then -- a payload's first copy
@@ -63,7 +64,8 @@ begin
         aliases,
         document_kind, envelope,
         own_number, file_hash,
-        source_name, sender)
+        source_name, sender,
+        sent_by, feed)
     values (
         p_now, o.first_seen_at, nullif(message_key, o.key), o.matched, o.status, o.reason,
         case when o.status = 'SEEN' then null when o.observed then 'released' else 'open' end,
@@ -74,7 +76,8 @@ begin
         case when is_drift then nullif(array_to_string(o.aliases, ' '), '') end,
         dedup_document_1(p_document, 'kind'), dedup_document_1(p_document, 'envelope'),
         dedup_document_1(p_document, 'number'), decode(dedup_document_1(p_document, 'file'), 'hex'),
-        dedup_document_1(p_document, 'name'), case when o.key is null then encode(o.canonical, 'escape') end);
+        dedup_document_1(p_document, 'name'), case when o.key is null then encode(o.canonical, 'escape') end,
+        dedup_document_1(p_document, 'sender'), dedup_document_1(p_document, 'feed'));
 
     -- If a rejection had made this copy a review item, open that again while the consumer wants the version.
     perform dedup_offer_copy_1(o.scope, message_key, o.first_seen_at, r.facts)

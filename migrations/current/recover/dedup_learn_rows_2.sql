@@ -52,7 +52,9 @@ begin
             document_kind,
             envelope,
             file_hash,
-            source_name)
+            source_name,
+            sent_by,
+            feed)
         values (
             digests[n], o.scope, keys[n], case when not is_primary then o.key end,
             o.first_seen_at, o.expires_at, o.record_time, o.window_end,
@@ -64,7 +66,9 @@ begin
             dedup_document_1(p_document, 'kind'),
             case when is_primary then dedup_document_1(p_document, 'envelope') end,
             case when is_primary then decode(dedup_document_1(p_document, 'file'), 'hex') end,
-            case when is_primary then dedup_document_1(p_document, 'name') end);
+            case when is_primary then dedup_document_1(p_document, 'name') end,
+            case when is_primary then dedup_document_1(p_document, 'sender') end,
+            case when is_primary then dedup_document_1(p_document, 'feed') end);
     end loop;
 
     return true;

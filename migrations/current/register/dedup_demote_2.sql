@@ -35,13 +35,13 @@ begin
             status, reason, state,
             origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
             scope, key, payload_sha256, source_service, flow, record_time,
-            document_kind, envelope, own_number, file_hash, source_name)
+            document_kind, envelope, own_number, file_hash, source_name, sent_by, feed)
         values (
             p_at, v.row_first, v.row_key, v.matched,
             v.status, v.reason, case when v.status = 'DRIFT' then 'open' end,
             dedup_gate_kafka_1(), l.topic, l.partition, l.epoch, l."offset",
             l.scope, l.key, l.payload, l.source, split_part(l.account, ':', 2), l.record_time,
-            l.kind, l.envelope, l.number, decode(l.file, 'hex'), l.source_name);
+            l.kind, l.envelope, l.number, decode(l.file, 'hex'), l.source_name, l.sent_by, l.feed);
 
         perform dedup_account_1(l.account, date_trunc('hour', v_own.first_seen_at, 'UTC'), 'NEW', -1, -l.bytes);
         perform dedup_account_1(l.account, v_hour, v.status, 1, l.bytes);

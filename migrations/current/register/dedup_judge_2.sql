@@ -1,5 +1,5 @@
 -- Gives each match its verdict, as ledger.JudgeResult does. It reads no table.
--- A Kafka tombstone gets none, so it is counted as NEW; a held one is SEEN without a row.
+-- A Kafka tombstone gets none, so it is counted as NEW; a held one is SEEN without a row, like a held empty file.
 -- For p_firsts, see dedup_record_windows_1.
 create or replace function dedup_judge_2(
     p_gate smallint, p_at timestamptz, p_firsts timestamptz[], p_lines dedup_line_2[], p_redelivered boolean[],
@@ -37,7 +37,7 @@ begin
         end if;
 
         v_status := case
-            when m.head is null and l.reason = 'tombstone.held' then 'SEEN'
+            when m.head is null and l.reason in ('tombstone.held', 'feed.repeats') then 'SEEN'
             when m.head is null then 'INVALID'
             when (r."offset", r.epoch, r.partition, r.topic, r.gate, r.client, r.attempt) is not distinct from
                  (l."offset", l.epoch, l.partition, l.topic, p_gate, l.client, l.attempt) then 'NEW'
@@ -46,7 +46,7 @@ begin
             else 'SEEN' end;
 
         v_reason := case
-            when v_status = 'INVALID' then l.reason
+            when v_status = 'INVALID' or l.reason = 'feed.repeats' then l.reason
             when v_status = 'NEW' then null
             when v_status = 'DRIFT' and l.mode <> r.mode then 'hash.not_comparable'
             when v_status = 'DRIFT' and l.mode <> 'raw' then 'hash.' || l.mode

@@ -19,7 +19,8 @@
 --   seqs              new sequence number per partition
 --   refused_scopes    scopes that belong to the other ingress
 --   refused_lines     lines that an output topic rejected earlier. After either refusal nothing is registered:
---                     the caller marks those records INVALID and calls again.
+--                     the caller marks those records INVALID and calls again. If verdicts come with them, the
+--                     lines are files, which get the keys in those instead; see dedup_match_copies_1.
 --   orphans           lines that closed a row whose record lies in a gap
 --   verdicts          in line order. A line without one was inserted and is NEW. See also dedup_mark_items_1.
 --   stored            the rows that the verdicts refer to
@@ -58,6 +59,7 @@ declare
     v_aliases     boolean;        -- several keys may lead to one row
     v_files       boolean;        -- a line is a file without a number
     v_matches     dedup_match_1[];
+    v_rekeyed     dedup_verdict_1[];
     v_moved       dedup_left_2[];
 begin
     -- 1. Lock.
@@ -127,13 +129,25 @@ begin
     -- 3. Compare it with that row.
     verdicts := dedup_judge_2(p_gate, at, firsts, p_lines, v_redelivered, stored, v_matches);
 
+    if v_files then
+        v_rekeyed := dedup_match_copies_1(at, p_lines, v_redelivered, verdicts);
+    end if;
+
     -- 4. Decide what becomes of changed payloads, and of equal files.
-    if cardinality(verdicts) > 0 then
+    if cardinality(verdicts) > 0 and v_rekeyed is null then
         verdicts := dedup_on_drift_4(p_gate, p_lines, stored, verdicts, (from_kafka and p_reverts) or p_documents);
     end if;
 
-    if v_files and cardinality(verdicts) > 0 then
+    if v_files and cardinality(verdicts) > 0 and v_rekeyed is null then
         verdicts := dedup_equal_files_1(p_gate, at, p_lines, stored, verdicts);
+        select * into verdicts, v_rekeyed from dedup_apply_answers_1(at, p_lines, stored, verdicts);
+    end if;
+
+    if v_rekeyed is not null then
+        refused_lines := array(select v.line from unnest(v_rekeyed) v);
+        verdicts := v_rekeyed;
+        stored := null;
+        return;
     end if;
 
     -- 5. Store. A redelivered record may have to correct what was stored for it before.

@@ -119,10 +119,11 @@ begin
             perform dedup_month_1(v_at);
         end if;
         insert into dedup_sighting (seen_at, row_first_seen_at, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
-                                    scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, source_name)
+                                    scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, source_name,
+                                    sent_by)
         values (v_at, null, p_offset, p_partition, p_epoch, dedup_gate_kafka_1(), p_topic,
                 coalesce(p_scope, p_account), p_key, 'INVALID', 'open', split_part(p_reason, '|', 1), p_payload, p_source, split_part(p_account, ':', 2), p_time,
-                dedup_document_1(p_reason, 'name'));
+                dedup_document_1(p_reason, 'name'), dedup_document_1(p_reason, 'sender'));
     end if;
     if v_was is not null then
         perform dedup_account_1(p_account, v_hour, 'INVALID', 1, p_bytes);

@@ -1,6 +1,6 @@
 -- Adds duplicates to the counters of stored rows, and inserts the events of duplicates and
 -- INVALID records. A row keeps p_keep events, and after that one per DRIFT payload that
--- needs review or goes to clean.
+-- needs review or goes to clean, and one for each file that an answer holds.
 --
 -- An observed DRIFT or INVALID record needs no review, so its event is closed from the start.
 create or replace function dedup_store_duplicates_3(
@@ -64,7 +64,7 @@ begin
                coalesce(p_stored[x.hit].retry_count, 0)
                    + row_number() over (partition by x.head order by x.line rows unbounded preceding) as ordinal
         from unnest(p_verdicts) x
-        where x.adds or x.status = 'INVALID'
+        where x.adds or x.status = 'INVALID' or x.reason = 'feed.repeats'
     )
     insert into dedup_sighting (
         seen_at, row_first_seen_at, row_key, matched, status, reason,
@@ -74,7 +74,7 @@ begin
         scope, key, payload_sha256, source_service, flow, record_time,
         canonical_sha256, hash_mode,
         aliases,
-        document_kind, envelope, own_number, file_hash, source_name, sender)
+        document_kind, envelope, own_number, file_hash, source_name, sender, sent_by, feed)
     select
         p_at, v.row_first, v.row_key, v.matched, v.status, v.reason,
         case when v.status = 'SEEN' then null when v.observed then 'released' else 'open' end,
@@ -83,12 +83,12 @@ begin
         coalesce(l.scope, l.account), l.key, l.payload, l.source, split_part(l.account, ':', 2), l.record_time,
         case when v.status = 'DRIFT' then l.canonical end, case when v.status = 'DRIFT' then l.mode end,
         case when v.status = 'DRIFT' then v_aliases[v.line] end,
-        l.kind, l.envelope, l.number, decode(l.file, 'hex'), l.source_name, l.sender
+        l.kind, l.envelope, l.number, decode(l.file, 'hex'), l.source_name, l.sender, l.sent_by, l.feed
     from numbered v, lateral (select (p_lines[v.line]).*) l
     where v.fresh
       and (v.ordinal <= p_keep
            or v.status = 'INVALID'
-           or v.reason = 'correction' or dedup_own_item_1(v.reason)
+           or v.reason in ('correction', 'feed.repeats') or dedup_own_item_1(v.reason)
            or v.line = any(v_review)
            or v.observed and v.status = 'DRIFT' and v.reason is distinct from 'drift.repeated');
 end

@@ -31,13 +31,13 @@ begin
                 origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
                 scope, key, payload_sha256, source_service, flow, record_time,
                 canonical_sha256, hash_mode, aliases,
-                document_kind, envelope, own_number, file_hash, source_name)
+                document_kind, envelope, own_number, file_hash, source_name, sent_by, feed)
             values (
                 p_at, v.row_first, v.row_key, v.matched, v.status, v.reason,
                 dedup_gate_kafka_1(), l.topic, l.partition, l.epoch, l."offset",
                 l.scope, l.key, l.payload, l.source, split_part(l.account, ':', 2), l.record_time,
                 l.canonical, l.mode, v_aliases[v.line],
-                l.kind, l.envelope, l.number, decode(l.file, 'hex'), l.source_name);
+                l.kind, l.envelope, l.number, decode(l.file, 'hex'), l.source_name, l.sent_by, l.feed);
 
             -- The hour in which it was counted as held is unknown.
             perform dedup_count_outcome_1(l.account, v_hour, 'DRIFT', 'drift.repeated', l.observed, -1);

@@ -1,15 +1,39 @@
--- May a copy be the resend of a rejected delivery? An unknown file is that only under the same transport ID.
--- Otherwise Tuesday's equal order would pass in place of Monday's rejected one, and close its item.
+-- May a copy be the resend of a rejected delivery? A file without a number is that under the same transport ID, or
+-- if it is uploaded again. Another sender's equal file is not, nor is the retry of a copy that came earlier.
 create or replace function dedup_may_repeat_1(p_line dedup_line_2, p_verdict dedup_verdict_1) returns boolean
 language plpgsql stable
 as $$
+declare
+    v_key    constant text := dedup_row_key_1(p_line, p_verdict);
+    v_flow   constant text := split_part(p_line.account, ':', 2);
+    original dedup_ledger;
 begin
-    if p_line.kind is distinct from 'file' then
+    if (p_line.kind in ('file', 'file.once')) is not true then
         return true;
     end if;
 
-    return exists (
-        select from dedup_versions_1(p_line.scope, dedup_row_key_1(p_line, p_verdict), p_verdict.row_first) v
-        where v.rejected and v.envelope = p_line.envelope and v.flow = split_part(p_line.account, ':', 2));
+    perform from dedup_versions_1(p_line.scope, v_key, p_verdict.row_first) v
+    where v.rejected and v.envelope = p_line.envelope and v.flow = v_flow;
+    if found then
+        return true;
+    end if;
+
+    select d.* into original from dedup_ledger d
+    where d.ctid = any(dedup_places_1(p_line.scope, v_key, p_verdict.row_first, null))
+      and d.first_seen_at = p_verdict.row_first;
+    if p_line.kind = 'file.once' then
+        return not dedup_other_sender_1(
+            v_flow, p_line.sent_by, p_line.envelope, original.flow, original.sent_by, original.envelope);
+    end if;
+
+    -- Two names on two flows may be one partner, but only a person knows.
+    if dedup_sender_1(p_line.sent_by, p_line.envelope) <> dedup_sender_1(original.sent_by, original.envelope) then
+        return false;
+    end if;
+
+    return not exists (
+        select from dedup_transfers_1(
+            array[p_line.envelope], p_verdict.row_first - interval '1 hour', now() + interval '1 hour') t
+        where (t.scope, t.flow, t.key, t.row_key) = (p_line.scope, v_flow, p_line.key, v_key));
 end
 $$;

@@ -25,6 +25,8 @@ begin
     item.record_time := v_review->>'recordTime';
     item.envelope := v_review->>'envelope';
     item.source_name := v_review->>'name';
+    item.sent_by := v_review->>'sender';
+    item.feed := v_review->>'feed';
 
     if v_facts ? 'topic' then
         item.origin_gate := public.dedup_gate_kafka_1();

@@ -8,6 +8,7 @@ as $$
 declare
     sent record;
     own  record;
+    held record;
 begin
     select v.* into sent from dedup_versions_1(p_scope, p_key, p_first) v where v.delivery = p_delivery;
 
@@ -16,6 +17,10 @@ begin
     from dedup_event_sent_1(sent.release) e, dedup_sighting s
     where s.ctid = e.place and s.seen_at = e.seen_at;
 
+    select d.expires_at, d.sent_by, d.feed into held from dedup_ledger d
+    where d.ctid = any(dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first
+    order by d.expires_at limit 1;
+
     return coalesce(
         (select d.doc#>'{rejected,review}' from dedup_decision d where d.id = (sent.release->>'repeats')::uuid),
         jsonb_build_object(
@@ -23,8 +28,8 @@ begin
             'recordTime', coalesce(sent.record_time, own.record_time),
             'name', coalesce(sent.source_name, own.source_name),
             'envelope', sent.envelope,
-            'expiresAt', (
-                select min(d.expires_at) from dedup_ledger d
-                where d.ctid = any(dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first)));
+            'sender', held.sent_by,
+            'feed', held.feed,
+            'expiresAt', held.expires_at));
 end
 $$;

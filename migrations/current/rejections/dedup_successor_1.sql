@@ -37,9 +37,6 @@ begin
                dedup_replaces_1(v.how, v.kind, own.kind) as replaces
         from own, versions v
         where v.delivery <> own.delivery and not v.other_message
-          -- An unknown file under another transport ID repeats another delivery, unless it has got a type since.
-          and (own.kind = 'file' and v.how = 'correction' and v.envelope <> own.envelope
-               and v.kind is distinct from 'file.once') is not true
     ), judged as (
         select o.sent_at, case
             when o.release->>'repeats' = p_rejection->>'id' then 'repeated'

@@ -51,7 +51,7 @@ begin
         ), delivered as (
             select l.* from unnest(p_lines) l
             where (l.payload in (select unnest(v_hashes)) or l.canonical in (select unnest(v_hashes)))
-              and l.scope is not null
+              and l.scope is not null and l.kind is distinct from 'file.copy'
               and (l.observed or (l.line in (table held)) is not true)
             offset 0
         )

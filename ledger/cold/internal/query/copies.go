@@ -57,8 +57,10 @@ const copiesByPatternSQL = sightingColumns + ` from (select d.* from (select d.*
     union all select d.* from dedup_sighting d where d.row_key is not null and d.status = 'SEEN'` + partOfKey + `
     union all select d.* from dedup_sighting d where d.state is not null and d.status = 'INVALID' and d.seen_at >= $1 and d.seen_at < $2
         and (d.key <> all($16) and ` + keyHasPart + ` or d.key is null and d.own_number ~ $23)
-    offset 0) d where (d.source_name ~ $23) is not true
+    offset 0) d where (d.source_name ~ $23 or d.feed is not null and d.sent_by ~ $23) is not true
     union all select d.* from dedup_sighting d where d.seen_at >= $1 and d.seen_at < $2 and d.source_name like $21 and d.source_name ~ $23
+    union all select d.* from dedup_sighting d where d.seen_at >= $1 and d.seen_at < $2 and d.feed is not null
+        and d.sent_by like $21 and d.sent_by ~ $23 and (d.source_name ~ $23) is not true
     offset 0) d` + andOfOriginals + `) d` + copiesWhere
 
 const (

@@ -19,7 +19,8 @@ const maxLoops = 5000
 var loopCandidatesSQL = `
 select c.scope, c.key, c.first, e.*
 from (` + frequentRowsSQL + `) c
-cross join lateral (select min(d.flow), count(*) filter (where ` + Held + `), min(d.seen_at), max(d.seen_at) from ` + rowEventsSQL + ` having count(*) >= $14) e
+cross join lateral (select min(d.flow), count(*) filter (where ` + Held + `), min(d.seen_at), max(d.seen_at), coalesce(` + UsualSenderSQL + `, '')
+    from ` + rowEventsSQL + ` having count(*) >= $14) e
 order by 5 desc limit $15`
 
 // For the rows that have more duplicates than events: how many more, and between which times.
@@ -42,6 +43,7 @@ cross join lateral (
 // candidate is a row that may be in a loop.
 type candidate struct {
 	scope, key, flow string
+	sender           string    // if the key names none
 	first            time.Time // of the row
 	stored           int64     // events in the range, without new versions
 	oldest, newest   time.Time // of those
@@ -102,7 +104,7 @@ func (p *partnerSums) candidates(ctx context.Context, s snapshot, args []any, le
 		return nil, err
 	}
 	return collect(ctx, s, func(r pgx.CollectableRow) (c candidate, err error) {
-		err = r.Scan(&c.scope, &c.key, &c.first, &c.flow, &c.stored, &c.oldest, &c.newest)
+		err = r.Scan(&c.scope, &c.key, &c.first, &c.flow, &c.stored, &c.oldest, &c.newest, &c.sender)
 		return c, err
 	}, loopCandidatesSQL, slices.Concat(args, frequent, []any{least, maxLoops})...)
 }
@@ -121,15 +123,15 @@ func (p *partnerSums) withWatched(ctx context.Context, s snapshot, all []candida
 	}
 	for _, w := range state.Watched {
 		if !known[ledger.Key{Scope: w.Scope, Key: w.Key}] && Authorize(p.q.Tenants, w.Scope) == nil && (p.q.Flow == "" || p.q.Flow == w.Flow) {
-			all = append(all, candidate{scope: w.Scope, key: w.Key, flow: w.Flow, first: w.First})
+			all = append(all, candidate{scope: w.Scope, key: w.Key, flow: w.Flow, sender: w.Sender, first: w.First})
 		}
 	}
 	return all, nil
 }
 
 func (p *partnerSums) addLoop(c *candidate) {
-	partner := review.Partner(c.key, c.flow)
-	if p.q.Partner != "" && p.q.Partner != partner {
+	partner := review.PartnerOrSender(c.key, c.sender, c.flow)
+	if !slices.Contains([]string{"", partner, review.Partner(c.key, c.flow)}, p.q.Partner) {
 		return
 	}
 	u, end := &c.rest, p.bounds[len(p.bounds)-1]

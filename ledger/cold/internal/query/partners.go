@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -119,7 +120,7 @@ func (p *partnerSums) count(ctx context.Context, s snapshot, keep int) (summed [
 		return nil, err
 	}
 	c := unsummed(span)
-	if f.Verdict == 0 && f.Reason == "" { // the sums cannot be filtered by these
+	if f.Verdict == 0 && f.Reason == "" && !strings.HasPrefix(f.Partner, review.FlowPartner) { // the sums cannot be filtered by these
 		if c, err = coverageOf(ctx, s, span, hourly); err != nil {
 			return nil, err
 		}

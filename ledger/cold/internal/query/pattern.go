@@ -26,7 +26,8 @@ const inScope3 = `(d.scope = $3 or d.flow = split_part($3, ':', 2)
 // matches tests the cheapest condition first. $13: whole keys; $14, $15: LIKE and ILIKE
 // patterns; $16: regular expression, null for any key.
 const matches = ` and ($16::text is null or d.key like $14 and d.key ilike $15 and d.key ~ $16 or d.key = any($13::text[])
-  or d.envelope like $14 and d.envelope ilike $15 and d.envelope ~ $16 or d.source_name like $14 and d.source_name ~ $16)`
+  or d.envelope like $14 and d.envelope ilike $15 and d.envelope ~ $16 or d.source_name like $14 and d.source_name ~ $16
+  or d.sent_by like $14 and d.sent_by ~ $16)`
 
 // A sequential scan uses a ring buffer, so it does not evict the pages that registration needs.
 const allowScanSQL = `select set_config('enable_seqscan', 'on', true)`

@@ -45,7 +45,8 @@ order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10`
 
 // A month without the index is scanned once. $17 rejects most rows before the other tests.
 const scannedSQL = rowColumns + `
-from (select * from dedup_ledger d where $17::text is null or strpos(d.key, $17) > 0 or strpos(d.envelope, $17) > 0 or strpos(d.source_name, $17) > 0) d` + scannedWhere
+from (select * from dedup_ledger d where $17::text is null or strpos(d.key, $17) > 0 or strpos(d.envelope, $17) > 0 or strpos(d.source_name, $17) > 0
+      or strpos(d.sent_by, $17) > 0) d` + scannedWhere
 
 const scannedWhere = `
 where d.scope = any($1::text[]) and ($2::text[] is null or d.key >= $2[1] and d.key < ($3::text[])[cardinality($2)]

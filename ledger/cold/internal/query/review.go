@@ -13,13 +13,23 @@ import (
 )
 
 // PartnerSQL is review.PartnerOf for the event d.
-var PartnerSQL = fmt.Sprintf(`coalesce(nullif(case
-    when split_part(d.key, ':', 1) in ('%s') and strpos(d.key, '/') > 0 then substr(split_part(d.key, '/', 1), strpos(d.key, ':') + 1)
-    when split_part(d.key, ':', 1) in ('%s') and d.key like '%%/%%/%%' then split_part(d.key, '/', 2) end, ''), %s, '%s' || d.flow)`,
-	strings.Join(review.SchemesWithSender(1), "', '"), strings.Join(review.SchemesWithSender(2), "', '"), senderSQL, review.FlowPartner)
+var PartnerSQL = `coalesce(` + keysPartnerSQL + `, ` + SenderSQL + `, ` + flowPartnerSQL + `)`
 
-// senderSQL is the sender of an event d whose key names none: a dead letter, or a file with a transport ID.
-const senderSQL = `coalesce(d.sender, case when starts_with(d.key, 'file:') then substring(d.envelope from '^[^:]*:([^/]+)/') end)`
+const flowPartnerSQL = `'` + review.FlowPartner + `' || d.flow`
+
+// isPartnerSQL tests the event d against $7. flow/NAME also selects the files whose sender only a header names.
+var isPartnerSQL = `(` + PartnerSQL + ` = $7 or d.sent_by is not null and ` + flowPartnerSQL + ` = $7
+    and coalesce(` + keysPartnerSQL + `, d.sender, ` + transportSenderSQL + `) is null)`
+
+var keysPartnerSQL = fmt.Sprintf(`nullif(case
+    when split_part(d.key, ':', 1) in ('%s') and strpos(d.key, '/') > 0 then substr(split_part(d.key, '/', 1), strpos(d.key, ':') + 1)
+    when split_part(d.key, ':', 1) in ('%s') and d.key like '%%/%%/%%' then split_part(d.key, '/', 2) end, '')`,
+	strings.Join(review.SchemesWithSender(1), "', '"), strings.Join(review.SchemesWithSender(2), "', '"))
+
+// SenderSQL is the sender of an event d whose key names none. Older releases stored only a file's transport ID.
+const SenderSQL = `coalesce(d.sender, d.sent_by, ` + transportSenderSQL + `)`
+
+const transportSenderSQL = `case when starts_with(d.key, 'file:') then substring(d.envelope from '^[^:]*:([^/]+)/') end`
 
 // Release 0.3.0 computed the hash body/1 differently, so against its rows a difference shows no change.
 const (
@@ -41,11 +51,16 @@ func ofTenants(parameter string) string {
 // MatchesFilter tests the event d against the first seven parameters, from FilterArgs.
 var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ` + ofTenants("$3") + `
   and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
-  and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + PartnerSQL + ` = $7)`
+  and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + isPartnerSQL + `)`
 
-// HasKey tests the event d against a parameter with the Key of a filter, where null is any.
-func HasKey(parameter string) string {
-	return strings.ReplaceAll(`($::text is null or d.key = $)`, "$", parameter)
+// ItemArg returns the fields of a filter that only review items have.
+func ItemArg(f *review.Filter) []string { return []string{f.Key, f.Feed, f.Section} }
+
+// IsItem tests the event d against a parameter from ItemArg.
+func IsItem(parameter string) string {
+	const test = `($[1] = '' or d.key = $[1]) and ($[2] = '' or d.feed = $[2] and ` + feedItemSQL + `)
+  and ($[3] = '' or ` + sectionSQL + ` = $[3])`
+	return strings.ReplaceAll(test, "$", "("+parameter+"::text[])")
 }
 
 // Compiling an aggregate takes longer than running it, and its groups should fit in memory.
@@ -53,7 +68,7 @@ const groupingSQL = `select set_config('jit', 'off', true), set_config('work_mem
 
 // filtered runs do in a snapshot, after checking the filter.
 func (r *Reader) filtered(ctx context.Context, attempt string, f *review.Filter, do func(context.Context, snapshot) error) error {
-	if err := Authorize(f.Tenants, "", f.Flow, f.Partner, f.Reason, f.Key); err != nil {
+	if err := Authorize(f.Tenants, "", f.Flow, f.Partner, f.Reason, f.Key, f.Feed, f.Section); err != nil {
 		return err
 	}
 	return r.read(ctx, r.Timeout, attempt, func(ctx context.Context, s snapshot) error {
@@ -107,14 +122,14 @@ func itemsSQL(q *review.ItemsQuery) string {
 		beyond, order = "<", "desc"
 	}
 	return sightingColumns + `
-from ` + from + ` and ` + MatchesFilter + ` and ` + HasKey("$12") + `
+from ` + from + ` and ` + MatchesFilter + ` and ` + IsItem("$12") + `
   and ($8::timestamptz is null or d.seen_at ` + beyond + `= $8 and (d.seen_at, d.scope, ` + tie + `) ` + beyond + ` ($8, $9, $10))
 order by d.seen_at ` + order + `, d.scope ` + order + `, ` + tie + ` ` + order + ` limit $11`
 }
 
 // ReviewItems lists the events that match a filter.
 func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger.Sightings, error) {
-	g, err := newPager(q.Page, 2, "review", q.Flow, q.Partner, q.Reason+q.Key, q.Verdict, q.Newest, q.Closed)
+	g, err := newPager(q.Page, 2, "review", q.Flow, q.Partner, q.Reason+strings.Join(ItemArg(&q.Filter), ""), q.Verdict, q.Newest, q.Closed)
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +151,7 @@ func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger
 		if g.begun {
 			at = micro(g.At)
 		}
-		rows, err := collect(ctx, s, readSeen, itemsSQL(q), append(args, at, g.key(0), g.key(1), g.limit+1, OrNull(q.Key))...)
+		rows, err := collect(ctx, s, readSeen, itemsSQL(q), append(args, at, g.key(0), g.key(1), g.limit+1, ItemArg(&q.Filter))...)
 		if err != nil {
 			return err
 		}

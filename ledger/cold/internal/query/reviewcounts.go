@@ -14,11 +14,14 @@ import (
 
 // $8: how many items to count.
 var (
-	openItemsSQL = ` from ` + Queue("$3") + ` d where d.state = 'open' and ` + MatchesFilter + ` and ` + HasKey("$9") + ` limit $8`
-	countsSQL    = `select count(*) filter (where x.status <> 'INVALID'), count(*) filter (where x.status = 'INVALID') from (select d.status` + openItemsSQL + `) x`
+	openItemsSQL = ` from ` + Queue("$3") + ` d where d.state = 'open' and ` + MatchesFilter + ` and ` + IsItem("$9") + ` limit $8`
+	countsSQL    = `select count(*) filter (where x.status <> 'INVALID'), count(*) filter (where x.status = 'INVALID'), count(distinct x.feed), count(x.feed)
+from (select d.status, ` + itemsFeedSQL + ` as feed` + openItemsSQL + `) x`
 	// PostgreSQL sends these rows in a quarter of the time that it needs to group them by PartnerSQL.
-	groupedItemsSQL = `select d.status, ` + reasonSQL + `, d.scope, d.flow, d.key, ` + senderSQL + openItemsSQL
+	groupedItemsSQL = `select d.status, ` + reasonSQL + `, d.scope, d.flow, d.key, ` + SenderSQL + `, ` + itemsFeedSQL + openItemsSQL
 )
+
+const itemsFeedSQL = `case when ` + feedItemSQL + ` then d.feed end`
 
 const openGapsSQL = `select count(*) from dedup_gap where acknowledged_at is null and kind not in ('skip', 'retired')`
 
@@ -42,10 +45,10 @@ func (r *Reader) ReviewCounts(ctx context.Context, f *review.Filter, groups bool
 		if err != nil {
 			return err
 		}
-		if args = append(args, review.MaxCounted, OrNull(f.Key)); groups {
+		if args = append(args, review.MaxCounted, ItemArg(f)); groups {
 			err = countGroups(ctx, s, c, args)
 		} else {
-			err = s.tx.QueryRow(ctx, countsSQL, args...).Scan(&c.Drifts, &c.DeadLetters)
+			err = s.tx.QueryRow(ctx, countsSQL, args...).Scan(&c.Drifts, &c.DeadLetters, &c.Feeds, &c.FeedItems)
 		}
 		if err != nil {
 			return err
@@ -65,6 +68,7 @@ func countGroups(ctx context.Context, s snapshot, c *review.Counts, args []any) 
 	}
 	defer items.Close()
 	counts := map[counted]*counted{}
+	feeds := map[string]bool{}
 	var rows []*counted
 	for items.Next() {
 		// All columns are text, and Scan is slower.
@@ -73,6 +77,10 @@ func countGroups(ctx context.Context, s snapshot, c *review.Counts, args []any) 
 			c.DeadLetters++
 		} else {
 			c.Drifts++
+		}
+		if v[6] != nil {
+			feeds[string(v[6])] = true
+			c.FeedItems++
 		}
 		tenant, _, _ := bytes.Cut(v[2], []byte(":"))
 		partner := review.PartnerOf(&ledger.Sighting{Flow: string(v[3]), Key: string(v[4]), Sender: string(v[5])})
@@ -83,6 +91,7 @@ func countGroups(ctx context.Context, s snapshot, c *review.Counts, args []any) 
 		}
 		row.Count++
 	}
+	c.Feeds = int64(len(feeds))
 	c.Reasons, c.Partners = grouped(rows, true), grouped(rows, false)
 	c.PartnerCount, c.Partners = int64(len(c.Partners)), c.Partners[:min(len(c.Partners), review.MaxGroups)]
 	return items.Err()

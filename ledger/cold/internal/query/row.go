@@ -23,7 +23,8 @@ const originColumns = `d.origin_gate, d.origin_topic, coalesce(d.origin_partitio
 const rowColumns = `
 select d.scope, d.key, d.first_seen_at, d.last_seen_at, d.expires_at, d.closed_at, coalesce(d.closed_by, ''), d.retry_count, d.drift_count,
        d.payload_sha256, d.canonical_sha256, d.hash_mode, coalesce(d.source_service, ''), d.flow, coalesce(d.alias_of, ''), d.record_time, d.window_end,
-       coalesce(d.envelope, ''), coalesce(d.source_name, ''), coalesce(d.accounts_hash, ''), ` + originColumns + `, ` + tie
+       coalesce(d.envelope, ''), coalesce(d.source_name, ''), coalesce(d.accounts_hash, ''),
+       coalesce(d.sent_by, ` + transportSenderSQL + `, ''), coalesce(d.feed, ''), ` + byAnswerSQL + `, ` + originColumns + `, ` + tie
 
 // found is a row with its tie-breaker.
 type found struct {
@@ -38,7 +39,7 @@ func readFound(r pgx.CollectableRow) (f found, err error) {
 	err = r.Scan(append(append([]any{
 		&f.Scope, &f.Key, &f.FirstSeenAt, &f.LastSeenAt, &f.ExpiresAt, &closed, &f.ClosedBy, &f.RetryCount, &f.DriftCount,
 		&payload, &canonical, &f.HashMode, &f.SourceService, &f.Flow, &f.AliasOf, &stamped, &end,
-		&f.Envelope, &f.SourceName, &f.Accounts,
+		&f.Envelope, &f.SourceName, &f.Accounts, &f.Sender, &f.Feed, &f.ByAnswer,
 	}, o.into()...), &f.tie)...)
 	if err != nil {
 		return f, fmt.Errorf("reading a row: %w", err)

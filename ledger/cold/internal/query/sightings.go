@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -17,8 +18,8 @@ const sightingColumns = `
 select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(` + shownState + `, ''), coalesce(d.action, 0), coalesce(d.reason, ''), d.payload_sha256,
        coalesce(d.source_service, ''), case when d.row_first_seen_at is not null then coalesce(d.row_key, d.key, '') else '' end,
        d.row_first_seen_at, coalesce(d.matched, ''), d.record_time, coalesce(d.aliases, ''), coalesce(d.delivered_as, ''),
-       coalesce(` + senderSQL + `, ''), coalesce(d.envelope, ''), coalesce(d.source_name, ''), coalesce(d.accounts_hash, ''),
-       d.canonical_sha256, ` + originColumns + `, ` + tie
+       coalesce(` + SenderSQL + `, ''), coalesce(d.envelope, ''), coalesce(d.source_name, ''), coalesce(d.accounts_hash, ''),
+       d.canonical_sha256, coalesce(d.document_kind, ''), coalesce(d.feed, ''), ` + originColumns + `, ` + tie
 
 // seen is an event with its tie-breaker.
 type seen struct {
@@ -26,16 +27,19 @@ type seen struct {
 	tie string
 }
 
-func readSeen(r pgx.CollectableRow) (s seen, err error) {
+func readSeen(r pgx.CollectableRow) (seen, error) { return scanSeen(r) }
+
+// scanSeen reads sightingColumns, and then more.
+func scanSeen(r pgx.CollectableRow, more ...any) (s seen, err error) {
 	var o originRead
 	var status string
 	var payload, canonical []byte
 	var first, stamped *time.Time
-	err = r.Scan(append(append([]any{
+	err = r.Scan(slices.Concat([]any{
 		&s.SeenAt, &s.Scope, &s.Key, &s.Flow, &status, &s.State, &s.Action, &s.Reason, &payload,
 		&s.SourceService, &s.RowKey, &first, &s.Matched, &stamped, &s.Aliases, &s.DeliveredAs, &s.Sender,
-		&s.Envelope, &s.SourceName, &s.Accounts, &canonical,
-	}, o.into()...), &s.tie)...)
+		&s.Envelope, &s.SourceName, &s.Accounts, &canonical, &s.Kind, &s.Feed,
+	}, o.into(), []any{&s.tie}, more)...)
 	if err != nil {
 		return s, fmt.Errorf("reading a sighting: %w", err)
 	}
@@ -179,6 +183,9 @@ func (s sources) describe(ctx context.Context, q snapshot, events []*ledger.Sigh
 		}
 	}
 	if err := markResent(ctx, q, events); err != nil {
+		return err
+	}
+	if err := markEqualFiles(ctx, q, events); err != nil {
 		return err
 	}
 	return markRejected(ctx, q, nil, events)

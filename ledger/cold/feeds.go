@@ -1,0 +1,98 @@
+package cold
+
+import (
+	"context"
+	"encoding/json"
+
+	"dedupledger/internal/actions/state"
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+)
+
+// FeedStore keeps the answers for feeds.
+type FeedStore struct{ Ledger *Ledger }
+
+// Waiting lists the newest open item of each feed.
+func (s FeedStore) Waiting(ctx context.Context, q *review.ItemsQuery) (*review.WaitingFeeds, error) {
+	return s.Ledger.search.WaitingFeeds(ctx, q)
+}
+
+// Answers lists the answers in force.
+func (s FeedStore) Answers(ctx context.Context, q *review.AnswersQuery) (*review.Answers, error) {
+	if q.Feed != "" { // a decision may follow, and a replica can lag
+		return s.Ledger.primary.Answers(ctx, q)
+	}
+	return s.Ledger.search.Answers(ctx, q)
+}
+
+// Files returns a feed's newest files.
+func (s FeedStore) Files(ctx context.Context, tenants ledger.Tenants, feed string) (*review.FeedFiles, error) {
+	return s.Ledger.search.FeedFiles(ctx, tenants, feed)
+}
+
+// The trigger dedup_decided makes the audit event a decision, which verdicts read. The scope lock waits for
+// a chunk that has read no answer, so the items that it opens are there to be dismissed.
+const answerSQL = `
+insert into dedup_action (actor, kind, scope, key, place, reason, detail)
+select $1, '` + state.KindAnswer + `', $2, 'feed:' || $3, $4, $5, jsonb_build_object('outcome', 'done', 'feed', $6::text::jsonb)
+from (select count(*) from (select from dedup_scope s where s.scope = $7 for no key update) s) locked
+returning at`
+
+// Answer stores an answer, or forgets one, and sets its time. ledgerScope is that of the feed's items, if it is known.
+func (s FeedStore) Answer(ctx context.Context, a *review.Answer, ledgerScope string) error {
+	feed, err := json.Marshal(state.Feed{Sender: a.Sender, Name: a.Name, Empty: a.Empty})
+	if err != nil {
+		return err
+	}
+
+	ctx = context.WithoutCancel(ctx) // the outcome of a cancelled commit is unknown
+	return s.Ledger.ask(ctx, "storing an answer", &a.At, answerSQL, a.Actor, a.Scope, a.Feed, a.Answer, a.Reason, string(feed), ledgerScope)
+}
+
+// A feed's waiting contents, and whether the first copy of each is another sender's or differs.
+const waitingContentsSQL = `
+select coalesce(s.key, ''), count(*), bool_or(exists (
+    select from dedup_ledger d
+    where d.ctid = any(dedup_places_1(s.scope, s.key, s.row_first_seen_at, null)) and d.first_seen_at = s.row_first_seen_at
+      and (dedup_other_sender_1(s.flow, s.sent_by, s.envelope, d.flow, d.sent_by, d.envelope)
+           or d.canonical_sha256 <> s.canonical_sha256)))
+from dedup_sighting s
+where s.feed = $1 and s.state = 'open' and s.reason in ('` + ledger.ReasonEqualFile + `', 'empty_payload')
+group by 1`
+
+// WaitingContents counts a feed's open items by their key.
+func (s FeedStore) WaitingContents(ctx context.Context, feed string) (all []review.Contents, err error) {
+	const sql = `select json_agg(json_build_object('key', c.key, 'items', c.items, 'doubtful', c.doubtful))
+from (` + waitingContentsSQL + `) c (key, items, doubtful)`
+	err = ActionStore{s.Ledger}.read(ctx, "counting a feed's items", sql, []any{feed}, &all)
+	return all, err
+}
+
+// lookUpAnswers is SamePayload for the registrations with ByAnswer.
+func (l *Ledger) lookUpAnswers(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+	var indexes []int
+	var answers, accounts, feeds, scopes, keys, topics []string
+	var partitions []int32
+	var offsets []int64
+	for i := range regs {
+		r := &regs[i]
+		if r.ByAnswer == "" {
+			continue
+		}
+		indexes = append(indexes, i)
+		answers = append(answers, r.ByAnswer)
+		accounts = append(accounts, r.Account)
+		feeds = append(feeds, r.Document.Feed)
+		scopes = append(scopes, r.Keys[0].Scope)
+		keys = append(keys, r.Keys[0].Key)
+		topics = append(topics, r.Origin.Topic.String())
+		partitions = append(partitions, r.Origin.Partition)
+		offsets = append(offsets, r.Origin.Offset)
+	}
+	if len(indexes) == 0 {
+		return nil, nil
+	}
+
+	const sql = `select * from dedup_look_up_answers_1($1, $2, $3, $4, $5, $6, $7::text[]::uuid[], $8, $9)`
+	return column[int](ctx, l, "looking up answers", sql, indexes, answers, accounts, feeds, scopes, keys, topics, partitions, offsets)
+}

@@ -1,0 +1,188 @@
+package query
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+)
+
+// feedItemSQL is true if the event d is an equal or empty file of a feed.
+const feedItemSQL = `(d.feed is not null and d.reason in ('` + ledger.ReasonEqualFile + `', 'empty_payload'))`
+
+// sectionSQL names the section of the item d. The item of a rejected delivery has no hash mode.
+const sectionSQL = `case when ` + feedItemSQL + ` then '` + review.SectionFeeds + `'
+    when d.status = 'INVALID' or d.reason = '` + ledger.ReasonEqualFile + `'
+         or d.reason = '` + ledger.ReasonRejected + `' and d.hash_mode is null then '` + review.SectionOthers + `'
+    else '` + review.SectionChanges + `' end`
+
+// $8: ItemArg; $9, $10: the tenant and feed of the cursor; $11: limit. The item of an API request cannot be
+// released, so that of a Kafka record stands for its feed. A recovery gives all its events one time.
+var waitingFeedsSQL = sightingColumns + `, d.copies
+from (select distinct on (split_part(d.scope, ':', 1), d.feed) d.*,
+             count(*) over (partition by split_part(d.scope, ':', 1), d.feed) as copies
+      from dedup_sighting d
+      where d.state = 'open' and ` + feedItemSQL + ` is true and ` + MatchesFilter + ` and ` + IsItem("$8") + `
+        and (split_part(d.scope, ':', 1), d.feed) > ($9, $10)
+      order by split_part(d.scope, ':', 1), d.feed, d.origin_gate, d.seen_at desc, d.origin_offset desc
+      limit $11) d`
+
+// WaitingFeeds lists the newest open item of each feed, by tenant and feed.
+func (r *Reader) WaitingFeeds(ctx context.Context, q *review.ItemsQuery) (*review.WaitingFeeds, error) {
+	g, err := newPager(q.Page, 2, "waiting feeds", q.Flow, q.Partner, q.Reason, q.Verdict, ItemArg(&q.Filter))
+	if err != nil {
+		return nil, err
+	}
+
+	page := &review.WaitingFeeds{Copies: map[string]int64{}}
+	read := func(row pgx.CollectableRow) (seen, error) {
+		var copies int64
+		x, err := scanSeen(row, &copies)
+		page.Copies[x.Feed] = copies
+		return x, err
+	}
+	return page, r.filtered(ctx, "listing feeds", &q.Filter, func(ctx context.Context, s snapshot) error {
+		g.span(q.Span, s.now, 0)
+		args, err := filterArgs(ctx, s, &q.Filter, micro(g.Since), micro(g.Till))
+		if err == nil {
+			err = skipSettledMonths(ctx, s, &q.Filter, args)
+		}
+		if err != nil {
+			return err
+		}
+
+		rows, err := collect(ctx, s, read, waitingFeedsSQL, append(args, ItemArg(&q.Filter), g.key(0), g.key(1), g.limit+1)...)
+		if err != nil {
+			return err
+		}
+		rows, page.Next = cut(g, rows, func(last *seen) string { return g.next(last.SeenAt, ledger.Tenant(last.Scope), last.Feed) })
+		page.Items, err = finishSeen(ctx, s, rows)
+		return err
+	})
+}
+
+// $1: tenants, $2: flow, $3: feed, each null for any; $4, $5: the scope and feed of the cursor; $6: limit.
+// The columns are the fields of review.Answer.
+const answersSQL = `
+select a.feed, a.scope, coalesce(a.doc#>>'{feed,sender}', ''), coalesce(a.doc#>>'{feed,name}', ''),
+       a.doc#>>'{feed,empty}' is not null, a.doc->>'place', a.doc->>'actor', a.doc->>'reason', a.at,
+       case a.doc->>'place'
+           when 'counts' then (select count(*) from dedup_ledger d
+                               where d.feed = a.feed and d.first_seen_at >= a.at and ` + byAnswerSQL + `)
+           else (select count(*) from dedup_sighting d
+                 where d.feed = a.feed and d.seen_at >= a.at and d.reason = '` + ledger.ReasonFeedRepeats + `') end
+from (select a.* from (
+          select distinct on (1, 2) r.doc->>'scope' as scope, substr(r.doc->>'key', 6) as feed,
+                 (r.doc->>'at')::timestamptz as at, r.doc
+          from dedup_decision r
+          where r.doc->>'key' like 'feed:%' and r.kind = 'feed.answer'
+            and ($1::text[] is null or split_part(r.doc->>'scope', ':', 1) = any($1))
+            and ($2::text is null or split_part(r.doc->>'scope', ':', 2) = $2)
+            and ($3::text is null or r.doc->>'key' = 'feed:' || $3)
+          order by 1, 2, 3 desc) a
+      where a.doc->>'place' <> '` + review.NoAnswer + `' and (a.scope, a.feed) > ($4, $5)
+      order by a.scope, a.feed limit $6) a`
+
+// byAnswerSQL is true if an answer has delivered the row d. The other copies with a row are releases.
+const byAnswerSQL = `(d.document_kind is not distinct from 'file.copy' and d.origin_gate <> 3)`
+
+// Answers lists the answers in force.
+func (r *Reader) Answers(ctx context.Context, q *review.AnswersQuery) (*review.Answers, error) {
+	g, err := newPager(q.Page, 2, "answers", q.Flow, q.Feed)
+	if err != nil {
+		return nil, err
+	}
+
+	page := &review.Answers{}
+	filter := &review.Filter{Tenants: q.Tenants, Flow: q.Flow, Feed: q.Feed}
+	return page, r.filtered(ctx, "listing answers", filter, func(ctx context.Context, s snapshot) error {
+		names, err := tenantNames(ctx, s, q.Tenants)
+		if err != nil {
+			return err
+		}
+
+		rows, err := collect(ctx, s, pgx.RowToStructByPos[review.Answer], answersSQL,
+			names, OrNull(q.Flow), OrNull(q.Feed), g.key(0), g.key(1), g.limit+1)
+		page.Items, page.Next = cut(g, rows, func(last *review.Answer) string { return g.next(last.At, last.Scope, last.Feed) })
+		return err
+	})
+}
+
+// $1: feed; $2: tenants, null is all; $3: limit. A released copy is shown by its event, and a retry not at all.
+const (
+	ofFeedSQL = ` d.feed = $1 and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) `
+
+	feedRowsSQL = rowColumns + ` from dedup_ledger d
+where` + ofFeedSQL + `and (d.origin_gate, d.origin_client) is distinct from (3, '` + ledger.ReleaseClient + `')
+order by d.first_seen_at desc, d.origin_offset desc limit $3`
+
+	feedEventsSQL = sightingColumns + ` from dedup_sighting d
+where` + ofFeedSQL + `and (d.status <> 'SEEN' or d.reason = '` + ledger.ReasonFeedRepeats + `')
+order by d.seen_at desc, d.origin_offset desc limit $3`
+)
+
+// FeedFiles returns a feed's newest files.
+func (r *Reader) FeedFiles(ctx context.Context, tenants ledger.Tenants, feed string) (*review.FeedFiles, error) {
+	files := &review.FeedFiles{}
+	filter := &review.Filter{Tenants: tenants, Feed: feed}
+	return files, r.filtered(ctx, "listing a feed's files", filter, func(ctx context.Context, s snapshot) error {
+		names, err := tenantNames(ctx, s, tenants)
+		if err != nil {
+			return err
+		}
+
+		var found ledger.At
+		err = readAt(ctx, s, &found, feedRowsSQL, nil, feedEventsSQL, []any{feed, names, review.RecentFiles})
+		files.Delivered = found.Rows
+		files.Others = found.Sightings
+		return err
+	})
+}
+
+// The first copy of each equal file: its sender if that is another, and its hash.
+const firstCopiesSQL = `
+select x.i - 1, coalesce(d.canonical_sha256, d.payload_sha256),
+       case when dedup_other_sender_1(x.flow, nullif(x.sender, ''), x.id, d.flow, d.sent_by, d.envelope)
+            then dedup_sender_1(d.sent_by, d.envelope) else '' end
+from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $6::text[]) with ordinality
+     x (scope, key, first, flow, sender, id, i),
+     lateral (select d.* from dedup_ledger d
+              where d.ctid = any(dedup_places_1(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first limit 1) d`
+
+// markEqualFiles compares the equal files among some events with their first copies.
+func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
+	var files []*ledger.Sighting
+	var scopes, keys, flows, senders, ids []string
+	var firsts []time.Time
+	for _, x := range events {
+		if x.Reason != ledger.ReasonEqualFile {
+			continue
+		}
+		files = append(files, x)
+		scopes = append(scopes, x.Scope)
+		keys = append(keys, x.RowKey)
+		firsts = append(firsts, x.RowFirstSeenAt)
+		flows = append(flows, x.Flow)
+		senders = append(senders, x.Sender)
+		ids = append(ids, x.Envelope)
+	}
+	if len(files) == 0 {
+		return nil
+	}
+
+	type firstCopy struct {
+		Of          int
+		Hash        []byte
+		OtherSender string
+	}
+	copies, err := collect(ctx, q, pgx.RowToStructByPos[firstCopy], firstCopiesSQL, scopes, keys, firsts, flows, senders, ids)
+	for _, first := range copies {
+		x := files[first.Of]
+		x.OtherSender = first.OtherSender
+		x.Changed = x.CanonicalSHA256 != [32]byte{} && string(x.CanonicalSHA256[:]) != string(first.Hash)
+	}
+	return err
+}

@@ -1,0 +1,48 @@
+package ledger
+
+import (
+	"cmp"
+	"strings"
+
+	"dedupledger/internal/docalias"
+)
+
+// Reason codes of the equal or empty files that the answer for their feed has decided.
+const (
+	ReasonFeedCounts  = "feed.counts"  // NEW: an equal or empty file, of a feed for which a person has answered "Each one counts"
+	ReasonFeedRepeats = "feed.repeats" // SEEN: an equal or empty file, of a feed for which a person has answered "They are repeats"
+)
+
+// IsHeldEmptyFile reports whether the record is an empty file that an answer holds. It has no key.
+func (r *Registration) IsHeldEmptyFile() bool {
+	return len(r.Keys) == 0 && r.Reason == ReasonFeedRepeats
+}
+
+// CopyKey returns the key that a file without a number gets if it is delivered although it equals an earlier
+// one. Its resends have the same. Any other record has none, and neither has a file that reports a state.
+func (r *Registration) CopyKey() string {
+	d := &r.Document
+	if len(r.Keys) == 0 || d.State || d.Kind != docalias.UnknownFile && d.Kind != docalias.OnceFile {
+		return ""
+	}
+
+	_, flow, _ := strings.Cut(r.Account, ":")
+	contents := r.Keys[0].Key
+	switch {
+	case d.Kind == docalias.OnceFile:
+		return docalias.CopyKey(contents, "", docalias.SenderOn(r.Account, d.Sender, d.Envelope).ID())
+	case d.Envelope != "":
+		return docalias.CopyKey(contents, flow, d.Envelope)
+	case r.Origin.Attempt != "":
+		return docalias.CopyKey(contents, flow, r.Origin.Client+"/"+r.Origin.Attempt)
+	}
+	return docalias.CopyKey(contents, flow, cmp.Or(r.Attempt, r.Origin.ID().String()))
+}
+
+// TakeCopyKey gives a file the key of a delivered copy, in place of that of its contents.
+func (r *Registration) TakeCopyKey(key string) {
+	own := r.Keys[0]
+	own.Key = key
+	r.Keys = []Key{own}
+	r.Document.Kind = docalias.CopyFile
+}

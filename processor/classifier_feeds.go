@@ -1,0 +1,46 @@
+package processor
+
+import (
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/docalias"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// namedSender returns the producer's dedup-sender as ledger.Document.Sender, unless the record's key names a partner.
+func namedSender(input topics.Input, rec *kgo.Record, key string) string {
+	name, _ := input.Header(rec.Headers, topics.HeaderSender)
+	if len(name) == 0 || namesPartner(key) {
+		return ""
+	}
+	return docalias.SenderField(name)
+}
+
+var keyLayouts = msgkey.Layouts()
+
+func namesPartner(key string) bool {
+	scheme, fields, _ := strings.Cut(key, ":")
+	return keyLayouts[scheme].Sender > 0 && strings.IndexByte(fields, '/') > 0
+}
+
+// addAnswers adds what an empty file becomes under either answer for its feed. The registration decides about
+// an equal file instead, because that depends on the records before it.
+func (c *candidates) addAnswers(it *item) {
+	delivered := candidate{item: it, reg: *it.reg, observe: it.ifAnswered.Observe}
+	applyKeyed(&delivered.reg, it.ifAnswered, c.current.input, it.rec)
+	delivered.reg.Keys = []ledger.Key{it.ifAnswered.Key}
+	delivered.reg.TakeCopyKey(delivered.reg.CopyKey())
+
+	held := candidate{item: it, reg: *it.reg, observe: it.observe}
+	held.reg.Reason = ledger.ReasonFeedRepeats
+
+	lookup := delivered.reg
+	lookup.ByAnswer = ledger.ReasonFeedCounts
+	c.addLookup(delivered, lookup, byAnswer)
+	lookup.ByAnswer = ledger.ReasonFeedRepeats
+	c.addLookup(held, lookup, byAnswer)
+}
