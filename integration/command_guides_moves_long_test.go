@@ -22,7 +22,7 @@ func observeFirst(term *terminal) {
 	term.await("exit 0", "dedup doctor --drained -c observe.yaml ; echo exit $?")
 	term.delivered("clean.edi", 2)
 	term.says("1-invoice.edi", "dedup explain INV-41")
-	term.followAll("dedup report", "dedup doctor", "kafka-consumer-groups", "dedup config activate", "dedup run")
+	term.followAll("dedup report", "dedup doctor", "kafka-consumer-groups", "dedup config activate")
 
 	term.says("SEEN", "dedup send new.edi --scope acme:as2")
 	term.says("only observed", "dedup explain INV-44")

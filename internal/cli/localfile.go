@@ -139,6 +139,7 @@ func (p *program) warnOfUnusedRules(ctx context.Context, server *apiClient) {
 		return // --server names an installation that the file is not for
 	}
 	if expected.Set(app.SettingFlows, app.FlowsDigest(cfg)); differs() {
-		p.note("warning: the rules in ./%s are not in force: the server was started without that file, or before it changed; %s", localFile, useLocalFile)
+		p.note("warning: the rules in ./%s are not in force, unless you have activated them: "+
+			"the server was started without that file, or before it changed; %s", localFile, useLocalFile)
 	}
 }
