@@ -105,7 +105,8 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 		return
 	}
 
-	if needsOwnRow(it.reg, keyed) {
+	if needsOwnKey(it.reg, keyed) {
+		it.reg.FormerKeys = append(it.reg.FormerKeys, keyed.Key)
 		return
 	}
 
@@ -146,9 +147,9 @@ func (c *candidates) addOlderPackage(it *item, was *ledger.Registration) {
 	c.addLookup(next, next.reg, byPayload)
 }
 
-// needsOwnRow reports whether an imported document must be stored although the ledger may know its
-// file. A row that was made before the document could be read holds back none of its other copies.
-func needsOwnRow(own *ledger.Registration, earlier *ledger.Keyed) bool {
+// needsOwnKey reports whether an imported document keeps its key although the ledger may know its
+// file. The import gives that key to the file's row, which would otherwise hold back no other copy.
+func needsOwnKey(own *ledger.Registration, earlier *ledger.Keyed) bool {
 	if own.Origin.Gate != ledger.IngressImport || !isDocument(own) || hasKey(own.Keys, earlier.Key.Key) {
 		return false
 	}

@@ -191,6 +191,7 @@ func (c *candidate) beats(best *candidate) bool {
 // apply replaces the registration of the candidate's item.
 func (c *candidate) apply() {
 	it := c.item
+	c.reg.Facts = it.reg.Facts // replaced rules may know less
 	*it.reg = c.reg
 	it.reg.Observe = c.observe
 	it.observe = c.observe
