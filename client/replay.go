@@ -12,14 +12,16 @@ const (
 
 // ReplaySelection says which records a replay sends, and where. It has either Since or Offsets.
 type ReplaySelection struct {
-	Topic   string   `json:"topic" example:"raw-ingest.as2" doc:"a raw topic"`
+	Topic   string   `json:"topic" example:"raw-ingest.as2" doc:"a raw or clean topic"`
 	Since   string   `json:"since,omitempty" nullable:"true" format:"date-time" doc:"first record timestamp"`
 	Until   string   `json:"until,omitempty" nullable:"true" format:"date-time" doc:"exclusive; default: the end of the topic at the first start"`
 	Offsets []string `json:"offsets,omitempty" nullable:"true" pattern:"^[0-9]{1,9}:[0-9]{1,18}-[0-9]{1,18}$" doc:"instead of times: PARTITION:FIRST-LAST, inclusive, one per partition"`
 	Tenant  string   `json:"tenant,omitempty" nullable:"true" doc:"a tenant or a glob"`
 	Flow    string   `json:"flow,omitempty" nullable:"true" doc:"a flow or a glob"`
 	Key     string   `json:"key,omitempty" nullable:"true" doc:"only the records with this message key"`
-	ToTopic string   `json:"toTopic,omitempty" nullable:"true" doc:"default: the raw topic's clean topic"`
+	Partner string   `json:"partner,omitempty" nullable:"true" doc:"only this partner, as in the review queue"`
+	Type    string   `json:"type,omitempty" nullable:"true" doc:"only this type, as in the header dedup-type"`
+	ToTopic string   `json:"toTopic,omitempty" nullable:"true" doc:"default: the clean topic"`
 	NewID   bool     `json:"newId,omitempty" nullable:"true" doc:"give each record a new dedup-id, so that consumers process it again"`
 	Again   bool     `json:"again,omitempty" nullable:"true" doc:"with newId: also send a version whose successor is not in the replay"`
 }
@@ -41,7 +43,7 @@ type ReplayCounts struct {
 	Seen     int64 `json:"seen"`
 	Drift    int64 `json:"drift"`
 	Invalid  int64 `json:"invalid"`
-	Unjudged int64 `json:"unjudged" doc:"not sent, because the ledger has no verdict for them"`
+	Unjudged int64 `json:"unjudged" doc:"not sent, because the ledger has no verdict for them, or their partner or type is unknown"`
 	Released int64 `json:"released" required:"false" doc:"released duplicates and corrections, which are sent too; also counted in seen or drift"`
 	Outdated int64 `json:"outdated,omitempty" required:"false" doc:"not sent, because with a new dedup-id they would undo a later version"`
 	Rejected int64 `json:"rejected,omitempty" required:"false" doc:"not sent, because the consumer has rejected them"`

@@ -40,7 +40,7 @@ func (s *Service) StartReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 	if err != nil {
 		event.Detail = map[string]any{"outcome": client.ReplayFailed, "error": err.Error()}
 	} else {
-		event.Place, event.Detail = r.Selection.Topic, map[string]any{"outcome": "started", "id": r.ID, "selection": r.Selection}
+		event.Place, event.Detail = r.Selection.Topic, map[string]any{"outcome": "started", "id": r.ID, "selection": r.Selected()}
 		s.wake()
 	}
 	_, auditErr := s.cfg.Store.Record(ctx, ledger.Key{}, event)
@@ -67,8 +67,9 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 		return nil, err
 	}
 	r := &state.ReplayStatus{Replay: state.Replay{
-		ID: id, Fingerprint: q.Fingerprint, Selection: q.Selection, Actor: q.Actor, Reason: q.Reason, StartedAt: time.Now().UTC(),
+		ID: id, Fingerprint: q.Fingerprint, Actor: q.Actor, Reason: q.Reason, StartedAt: time.Now().UTC(),
 	}}
+	r.Select(q.Selection)
 	if len(snap.Replays) > 0 {
 		if r, err = sameReplay(snap, &r.Replay); err == nil {
 			err = s.sameTopic(ctx, &r.Replay)
@@ -94,8 +95,8 @@ func sameReplay(snap *state.Snapshot, want *state.Replay) (*state.ReplayStatus, 
 		return nil, refuse(client.CodeNotFound, "PostgreSQL has lost replay %s; start it again", want.ID)
 	}
 	r := &snap.Replays[0]
-	if r.Fingerprint != want.Fingerprint && Fingerprint(&r.Selection) != want.Fingerprint {
-		first, _ := json.Marshal(r.Selection) // only strings and a boolean
+	if r.Fingerprint != want.Fingerprint && Fingerprint(r.Selected()) != want.Fingerprint {
+		first, _ := json.Marshal(r.Selected()) // only strings and a boolean
 		return nil, refuse(client.CodeActionConflict, "replay %s was started with other arguments: %s; repeat those or choose another ID", r.ID, first)
 	}
 	return r, nil
@@ -228,7 +229,7 @@ const AwaitsFilter = "Waiting for a filter (`dedup run`) to take up this replay.
 // View converts a stored replay to its API form.
 func View(r *state.ReplayStatus) *client.Replay {
 	v := &client.Replay{
-		ID: r.ID, ReplaySelection: r.Selection, State: r.State, Actor: r.Actor, Reason: r.Reason,
+		ID: r.ID, ReplaySelection: *r.Selected(), State: r.State, Actor: r.Actor, Reason: r.Reason,
 		StartedAt: client.Time(r.StartedAt), Counts: r.Counts, Notes: r.Notes, Error: r.Error,
 	}
 	switch idle := r.State == client.ReplayRunning && !r.Leased; {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -64,7 +65,7 @@ func (s *Service) noteDeletedSince(ctx context.Context, r *state.Replay, sel *se
 		if log.From == 0 || i >= len(r.Ranges) || r.Ranges[i].From > log.From+1 { // the log may start with a marker
 			continue
 		}
-		last, err := s.cfg.Store.LastRegistered(ctx, ledger.Partition{Topic: ledger.TopicID(r.TopicID), Partition: log.Partition}, log.From)
+		last, err := s.lastDeleted(ctx, r, sel, log)
 		switch {
 		case err != nil:
 			return err
@@ -76,4 +77,22 @@ func (s *Service) noteDeletedSince(ctx context.Context, r *state.Replay, sel *se
 		}
 	}
 	return nil
+}
+
+// lastDeleted returns the time of the last record before a log's start, or zero. The ledger knows no
+// offsets of clean, so there the start of the retention period stands in, if the range begins earlier.
+func (s *Service) lastDeleted(ctx context.Context, r *state.Replay, sel *selection, log state.Range) (time.Time, error) {
+	if !sel.fromClean {
+		return s.cfg.Store.LastRegistered(ctx, ledger.Partition{Topic: ledger.TopicID(r.TopicID), Partition: log.Partition}, log.From)
+	}
+
+	configs, err := s.settings(ctx, log.Topic)
+	for _, c := range configs {
+		retention, _ := strconv.ParseInt(c.MaybeValue(), 10, 64)
+		oldest := time.UnixMilli(time.Now().UnixMilli() - retention)
+		if c.Key == "retention.ms" && retention > 0 && sel.since.Before(oldest) {
+			return oldest, nil
+		}
+	}
+	return time.Time{}, err
 }

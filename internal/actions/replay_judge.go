@@ -27,7 +27,7 @@ type judge struct {
 	*Service
 	replay   *state.Replay
 	sel      *selection
-	decoder  Decoder
+	source   replaySource
 	released releases
 	rejected map[topics.RecordAddress]rejections // of the current poll
 	erased   state.Erasures
@@ -51,12 +51,12 @@ type decoded struct {
 // takeAll processes the rest of the range. It decodes each poll while PostgreSQL looks up the one before.
 func (j *judge) takeAll(ctx context.Context) error {
 	scanning, stop := context.WithCancel(ctx)
-	polls, scanned, topic := make(chan decoded), slices.Clone(j.replay.Ranges), ledger.TopicID(j.replay.TopicID)
+	polls, scanned := make(chan decoded), slices.Clone(j.replay.Ranges)
 	var scanner errgroup.Group
 	scanner.Go(func() error {
 		defer close(polls)
 		return j.scan(scanning, scanned, scanBatch, func(recs []*kgo.Record) error {
-			recs, regs, err := j.decode(topic, recs)
+			recs, regs, err := j.decode(recs)
 			if err != nil {
 				return err
 			}
@@ -87,8 +87,10 @@ func (j *judge) take(ctx context.Context, recs []*kgo.Record, regs []ledger.Regi
 	if err != nil {
 		return err
 	}
-	if err := j.loadRejections(ctx, recs); err != nil {
-		return err
+	if len(recs) > 0 {
+		if j.rejected, err = j.source.rejectionsOf(ctx, recs); err != nil {
+			return err
+		}
 	}
 	undone, err := j.wouldUndo(ctx, recs, regs, verdicts)
 	if err != nil {
@@ -127,16 +129,14 @@ func (j *judge) flush() error {
 
 // decode drops the records of other times and scopes. An unreadable scope may have been
 // readable under earlier settings, so the ledger decides about those.
-func (j *judge) decode(topic ledger.TopicID, recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Registration, err error) {
+func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Registration, err error) {
 	kept, regs = recs[:0], make([]ledger.Registration, 0, len(recs))
 	for _, rec := range recs {
 		if !j.sel.covers(rec.Timestamp) {
 			continue
 		}
-		reg := j.decoder(rec, ledger.Origin{
-			Gate: ledger.IngressKafka, Topic: topic, Partition: rec.Partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
-		})
-		if reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
+		reg, counts := j.source.register(rec)
+		if !counts || reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
 			continue
 		}
 		if reg.Reason == topics.CodeRegistryUnavailable {
@@ -153,12 +153,8 @@ func (j *judge) verdicts(ctx context.Context, recs []*kgo.Record, regs []ledger.
 	if len(recs) == 0 {
 		return nil, nil
 	}
-	since := slices.MinFunc(recs, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) }).Timestamp.Add(-time.Hour)
-	if since.Unix() < 0 || since.After(time.Now()) {
-		since = time.Unix(0, 0)
-	}
 	for end := time.Now().Add(filterPatience); ; {
-		verdicts, err := j.cfg.Store.Verdicts(ctx, regs, since)
+		verdicts, err := j.source.lookUp(ctx, recs, regs)
 		n := slices.IndexFunc(verdicts, func(v state.Verdict) bool { return v.Uncommitted })
 		if err != nil || n < 0 {
 			return verdicts, err
@@ -183,13 +179,15 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 			reg.Account = released[0].Scope
 		}
 	}
-	hasKey := j.sel.key == "" || v.Key == j.sel.key || slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return k.Key == j.sel.key })
-	if !hasKey || !j.sel.scope(reg.Account) {
+	if !j.sel.hasKey(reg, v.Key) || !j.sel.scope(reg.Account) {
 		return nil
 	}
-	if (!passed || reg.IsTombstone()) && j.erased.Cover(reg.Account, time.Time{}, rec.Timestamp) {
-		if note := "records from before the erasure of " + ledger.Tenant(reg.Account) + " were left out"; !slices.Contains(j.replay.Notes, note) {
-			j.replay.Notes = append(j.replay.Notes, note)
+	if (!passed || reg.IsTombstone()) && j.isErased(rec, reg, v) {
+		return nil
+	}
+	if has, known := j.sel.hasFacts(reg); !has {
+		if !known && (passed || len(released) > 0 || v.Verdict == 0) {
+			j.unjudged("the partner or type of %s is unknown, because its flow lacks the preset", rec)
 		}
 		return nil
 	}
@@ -206,10 +204,29 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 	case v.Verdict == 0 && len(released) == 0:
 		j.unjudged("the ledger has no verdict for %s", rec)
 	case passed && j.to.target != nil:
-		j.send(reg.Account, rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
+		out, err := j.source.output(ctx, rec, reg, v, nil)
+		if err != nil {
+			return err
+		}
+		j.send(reg.Account, rec, out)
 	}
 	j.count(v, passed)
 	return j.addReleases(ctx, rec, reg, released)
+}
+
+// isErased also notes the erasure that covers a record.
+func (j *judge) isErased(rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) bool {
+	var firstSeen time.Time
+	if j.sel.fromClean {
+		firstSeen = v.FirstSeenAt
+	}
+	if !j.erased.Cover(reg.Account, firstSeen, rec.Timestamp) {
+		return false
+	}
+	if note := "records from before the erasure of " + ledger.Tenant(reg.Account) + " were left out"; !slices.Contains(j.replay.Notes, note) {
+		j.replay.Notes = append(j.replay.Notes, note)
+	}
+	return true
 }
 
 // count counts a record by its verdict. passed says that the filter's own delivery of it is sent.
@@ -233,14 +250,14 @@ func (j *judge) count(v *state.Verdict, passed bool) {
 func (j *judge) addReleases(ctx context.Context, rec *kgo.Record, reg *ledger.Registration, released []*state.Resend) error {
 	counts := &j.replay.Counts
 	for _, r := range released {
-		switch d, err := j.releaseDecision(ctx, reg, r); {
+		switch out, err := j.source.output(ctx, rec, reg, nil, r); {
 		case err != nil:
 			return err
-		case d == nil:
+		case out == nil:
 			j.unjudged("%s was released, but the ledger no longer has its window", rec)
 		default:
 			if counts.Released++; j.to.target != nil {
-				j.send(reg.Account, rec, topics.ReplayedRelease(rec, d, r.ID, j.replay.ID, j.replay.Selection.NewID))
+				j.send(reg.Account, rec, out)
 			}
 		}
 	}
@@ -264,6 +281,7 @@ func decision(reg *ledger.Registration, v *state.Verdict) *topics.Decision {
 	d := &topics.Decision{
 		Origin: reg.Origin, Scope: v.Account, Key: v.Key, Verdict: ledger.New, PayloadSHA256: reg.PayloadSHA256,
 		Entry: ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt, FactID: v.VersionOf, RepeatedID: v.RepeatedID},
+		Facts: topics.FactsOf(reg),
 	}
 	if reg.IsTombstone() && v.Key == "" {
 		d.Reason = reg.Reason

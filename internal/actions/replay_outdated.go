@@ -26,6 +26,9 @@ func (j *judge) wouldUndo(ctx context.Context, recs []*kgo.Record, regs []ledger
 	var indexes []int
 	var asked []state.Delivered
 	for i, rec := range recs {
+		if has, _ := j.sel.hasFacts(&regs[i]); !has {
+			continue
+		}
 		if d, is := j.delivered(rec, &regs[i], &verdicts[i]); is && !slices.ContainsFunc(d.Keys, docalias.IsFile) { // a file has no versions
 			indexes, asked = append(indexes, i), append(asked, d)
 		}
@@ -35,7 +38,15 @@ func (j *judge) wouldUndo(ctx context.Context, recs []*kgo.Record, regs []ledger
 	}
 	versions, err := j.cfg.Store.LastVersions(ctx, asked)
 	for n, last := range versions {
-		if i := indexes[n]; last != nil && last.SHA256 != hex.EncodeToString(regs[i].PayloadSHA256[:]) && !j.sendsAfter(last, recs[i]) {
+		i := indexes[n]
+		if last == nil || last.SHA256 == hex.EncodeToString(regs[i].PayloadSHA256[:]) {
+			continue
+		}
+		follows, err := j.source.sendsAfter(ctx, last, recs[i])
+		if err != nil {
+			return nil, err
+		}
+		if !follows {
 			undone[i] = last
 		}
 	}
@@ -60,13 +71,6 @@ func (j *judge) delivered(rec *kgo.Record, reg *ledger.Registration, v *state.Ve
 		return state.Delivered{Scope: r.Document.Scope, Keys: r.Document.Keys, FirstSeenAt: r.RegisteredAt}, true
 	}
 	return state.Delivered{Scope: r.Scope, Keys: []string{cmp.Or(r.RowKey, r.Key)}, FirstSeenAt: r.FirstSeenAt}, true
-}
-
-// sendsAfter reports whether this replay sends v after rec, to the same partition.
-func (j *judge) sendsAfter(v *state.Version, rec *kgo.Record) bool {
-	return v.Raw.Topic == rec.Topic && v.Raw.Partition == rec.Partition && v.Raw.Offset > rec.Offset &&
-		slices.ContainsFunc(j.replay.Ranges, func(r state.Range) bool { return r.Partition == v.Raw.Partition && v.Raw.Offset < r.To }) &&
-		j.sel.covers(v.RecordTime) && j.sel.scope(v.Account) && (j.sel.key == "" || slices.Contains(v.Keys, j.sel.key))
 }
 
 func (j *judge) outdated(rec *kgo.Record, later *state.Version) {

@@ -1,12 +1,12 @@
 package actions
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions/state"
@@ -43,41 +43,37 @@ func (r repeat) sent() *state.Resend {
 	return r.resend
 }
 
-// loadRejections looks up those of one poll's records.
-func (j *judge) loadRejections(ctx context.Context, recs []*kgo.Record) error {
-	j.rejected = map[topics.RecordAddress]rejections{}
-	if len(recs) == 0 {
-		return nil
-	}
-
-	byOffset := func(a, b *kgo.Record) int { return cmp.Compare(a.Offset, b.Offset) }
-	all, err := j.cfg.Store.RejectedRecords(ctx, j.replay.TopicID, slices.MinFunc(recs, byOffset).Offset, slices.MaxFunc(recs, byOffset).Offset)
+// loadRejections returns at least those of some offsets of a raw topic, by raw address.
+func (j *judge) loadRejections(ctx context.Context, id uuid.UUID, name string, offsets []int64) (map[topics.RecordAddress]rejections, error) {
+	found := map[topics.RecordAddress]rejections{}
+	all, err := j.cfg.Store.RejectedRecords(ctx, id, slices.Min(offsets), slices.Max(offsets))
 	for i := range all {
-		at := topics.RecordAddress{Topic: recs[0].Topic, Partition: all[i].Rejected.Partition, Offset: all[i].Rejected.Offset}
-		j.rejected[at] = append(j.rejected[at], &all[i])
+		at := topics.RecordAddress{Topic: name, Partition: all[i].Rejected.Partition, Offset: all[i].Rejected.Offset}
+		found[at] = append(found[at], &all[i])
 	}
-	return err
+	return found, err
 }
 
 // addRejected handles a record of which the consumer has rejected every delivery.
 func (j *judge) addRejected(ctx context.Context, rec *kgo.Record, reg *ledger.Registration, v *state.Verdict, last *state.RejectedRecord) error {
+	raw := j.source.asRaw(rec)
+	if repeated, err := j.source.sendsAfter(ctx, &state.Version{Raw: state.Address(addressOf(raw))}, rec); repeated || err != nil {
+		return err // in clean, its repetition is a record of its own
+	}
+
 	selection := &j.replay.Selection
 	if !selection.NewID {
 		j.leaveOut(rec, "a consumer would skip its dedup-id")
 		return nil
 	}
 
-	out := topics.Replayed(rec, decision(reg, v), j.replay.ID, true)
-	if last.Release != nil {
-		d, err := j.releaseDecision(ctx, reg, last.Release)
-		if d == nil {
-			j.unjudged("%s was released, but the ledger no longer has its window", rec)
-			return err
-		}
-		out = topics.ReplayedRelease(rec, d, last.Release.ID, j.replay.ID, true)
+	out, err := j.source.output(ctx, rec, reg, v, last.Release)
+	if out == nil {
+		j.unjudged("%s was released, but the ledger no longer has its window", rec)
+		return err
 	}
 
-	r, held, err := j.repeatOf(ctx, rec, out, last)
+	r, held, err := j.repeatOf(ctx, raw, out, last)
 	switch {
 	case err != nil:
 		return err

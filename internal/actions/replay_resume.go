@@ -15,7 +15,7 @@ import (
 func (s *Service) Resume(ctx context.Context, q *ReplayRequest) error {
 	r, err := s.storedReplay(ctx, q.ID)
 	if err == nil {
-		q.Selection, q.Fingerprint, q.Rate = r.Selection, r.Fingerprint, cmp.Or(q.Rate, r.Rate)
+		q.Selection, q.Fingerprint, q.Rate = *r.Selected(), r.Fingerprint, cmp.Or(q.Rate, r.Rate)
 	}
 	return err
 }
@@ -31,7 +31,7 @@ func (s *Service) defaultID(ctx context.Context, q *ReplayRequest, sel *selectio
 		}
 		r := &snap.Replays[0]
 		started := r.StartedAt.UTC().Format(time.RFC3339)
-		moved := Fingerprint(&r.Selection) != Fingerprint(&q.Selection) // by a time such as 1h
+		moved := Fingerprint(r.Selected()) != Fingerprint(&q.Selection) // by a time such as 1h
 		switch again := r.Reason == q.Reason; {
 		case r.Finished && !again:
 		case r.Finished && moved && sel.since.After(r.StartedAt):

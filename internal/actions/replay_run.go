@@ -67,7 +67,7 @@ type step struct {
 
 // resume continues from the last receipt. It judges one batch while it commits the one before.
 func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progress func(*client.Replay)) error {
-	sel, err := parseSelection(&started.Selection, s.cfg.Router)
+	sel, err := parseSelection(started.Selected(), s.cfg.Router)
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (s *Service) CountReplay(ctx context.Context, r *state.ReplayStatus, progre
 // read turns the rest of the range into steps of about batch records. Without a target
 // it only counts.
 func (s *Service) read(ctx context.Context, r state.Replay, released releases, to *target, emit func(step) error, batch int) error {
-	sel, err := parseSelection(&r.Selection, s.cfg.Router)
+	sel, err := parseSelection(r.Selected(), s.cfg.Router)
 	if err != nil {
 		return err
 	}
@@ -212,8 +212,13 @@ func (s *Service) read(ctx context.Context, r state.Replay, released releases, t
 		return err
 	}
 	j := &judge{
-		Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), released: released, erased: erased,
+		Service: s, replay: &r, sel: sel, released: released, erased: erased,
 		to: way, emit: emit, batch: batch, emitted: time.Now(), accounts: map[string]int64{},
+	}
+	if !sel.fromClean {
+		j.source = &rawSource{judge: j, topic: id, decoder: s.cfg.Decoder(topic)}
+	} else if j.source, err = newCleanSource(ctx, j); err != nil {
+		return err
 	}
 	if err := j.takeAll(ctx); err != nil {
 		return err

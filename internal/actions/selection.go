@@ -12,6 +12,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/rules"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
@@ -19,6 +20,7 @@ import (
 var (
 	replayID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 	topicName    = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+	factText     = regexp.MustCompile(`^[!-~]{0,200}$`)
 	offsetsRange = regexp.MustCompile(`^(\d{1,9}):(\d{1,18})-(\d{1,18})$`)
 )
 
@@ -28,6 +30,9 @@ type selection struct {
 	offsets      []state.Range
 	scope        func(string) bool
 	key          string
+	partner      string
+	kind         string // the type
+	fromClean    bool
 	to           string
 }
 
@@ -42,15 +47,25 @@ func Fingerprint(s *client.ReplaySelection) string {
 	if s.Again {
 		fields = append(fields, "again")
 	}
+	if s.Partner != "" || s.Type != "" {
+		fields = append(fields, s.Partner, s.Type)
+	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", fields)))
 }
 
-func parseSelection(in *client.ReplaySelection, router *topics.Router) (*selection, error) {
-	route, err := router.Route(in.Topic)
-	if err != nil || !topicName.MatchString(in.Topic) {
-		return nil, invalid("%.300q is not a raw topic: its name must match %s", in.Topic, router.Pattern())
+func parseSelection(in *client.ReplaySelection, router *topics.Router) (s *selection, err error) {
+	s = &selection{partner: in.Partner, kind: in.Type, scope: func(string) bool { return true }}
+	switch route, notRaw := router.Route(in.Topic); {
+	case notRaw == nil && topicName.MatchString(in.Topic):
+		s.to = cmp.Or(in.ToTopic, route.Clean)
+	case router.Kind(in.Topic) == topics.KindClean:
+		s.to, s.fromClean = cmp.Or(in.ToTopic, in.Topic), true
+	default:
+		return nil, invalid("%.300q is not a raw topic, whose name must match %s, nor a clean topic", in.Topic, router.Pattern())
 	}
-	s := &selection{to: cmp.Or(in.ToTopic, route.Clean), scope: func(string) bool { return true }}
+	if !factText.MatchString(in.Partner) || !factText.MatchString(in.Type) {
+		return nil, invalid("write the partner and the type as their headers do: up to 200 characters, with %%20 for a space and %%C3%%BC for ü")
+	}
 	if kind := router.Kind(s.to); !topicName.MatchString(s.to) || s.to == router.Operator() || kind != topics.KindClean && kind != topics.KindNone {
 		return nil, invalid("cannot replay to %.300q: choose a clean topic or one that the filter does not use", s.to)
 	}
@@ -106,6 +121,11 @@ func (s *selection) parseOffsets(in *client.ReplaySelection) error {
 		s.offsets = append(s.offsets, r)
 	}
 	return nil
+}
+
+// hasKey tests a record's keys, and the one under which it was delivered.
+func (s *selection) hasKey(reg *ledger.Registration, delivered string) bool {
+	return s.key == "" || s.key == delivered || slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return k.Key == s.key })
 }
 
 func (s *selection) covers(t time.Time) bool {

@@ -142,11 +142,12 @@ func (s *server) runReplay(ctx context.Context, q *actions.ReplayRequest) (*outp
 func (o *object) replay(c *auth.Client) *actions.ReplayRequest {
 	const limit = 300
 	q := &actions.ReplayRequest{
-		Operator: o.operator(c, "id", "topic", "since", "until", "offsets", "tenant", "flow", "key", "toTopic", "newId", "again", "rate"),
+		Operator: o.operator(c, "id", "topic", "since", "until", "offsets", "tenant", "flow", "key", "partner", "type", "toTopic", "newId", "again", "rate"),
 		ID:       o.optional("id", limit), Background: true,
 		Selection: client.ReplaySelection{
 			Topic: o.optional("topic", limit), Since: o.optional("since", limit), Until: o.optional("until", limit),
 			Tenant: o.optional("tenant", limit), Flow: o.optional("flow", limit), Key: o.optional("key", msgkey.MaxExplicit),
+			Partner: o.optional("partner", limit), Type: o.optional("type", limit),
 			ToTopic: o.optional("toTopic", limit), NewID: o.boolean("newId"), Again: o.boolean("again"),
 		},
 	}

@@ -39,25 +39,28 @@ type replayCommand struct {
 func newReplay(p *program) *cobra.Command {
 	r := &replayCommand{p: p}
 	c := &cobra.Command{
-		Use:   "replay (--topic RAW (--since TIME | --offsets RANGE) | --id ID | --list) --reason WHY",
-		Short: "send what was NEW or released in a range of a raw topic again",
+		Use:   "replay (--topic TOPIC (--since TIME | --offsets RANGE) | --id ID | --list) --reason WHY",
+		Short: "send what was NEW or released in a range of a raw or clean topic again",
 		Long: "Sends each selected record once per --id. The range is fixed at the first start, and the same command\n" +
 			"or --id with --reason resumes after a crash, Ctrl-C or --cancel. The exit code is 1 unless every record\n" +
 			"was judged and the replay is done. Needs the filter's configuration and Kafka ACLs.",
 		Example: "  dedup replay --topic raw-ingest.as2 --since 2026-11-28 --until 2026-11-29 --tenant acme --dry-run\n" +
+			"  dedup replay --topic clean.as2 --since 30d --partner ALPHA:14 --type INVOIC --new-id --reason 'wrong mapping'\n" +
 			"  dedup replay --topic raw-ingest.as2 --offsets 3:100-250 --id INC-91 --reason 'clean was deleted'",
 		Annotations: map[string]string{heading: underAct, opens: opensAll},
 		Args:        arguments(cobra.NoArgs),
 		RunE:        func(c *cobra.Command, _ []string) error { return r.run(c) },
 	}
 	f, s := c.Flags(), &r.q.Selection
-	f.StringVar(&s.Topic, "topic", "", "the `RAW` topic")
+	f.StringVar(&s.Topic, "topic", "", "the raw or clean `TOPIC` to read")
 	r.span.add(c)
 	f.Lookup("since").Usage = sinceUsage
 	f.StringSliceVar(&s.Offsets, "offsets", nil, "`RANGE` as PARTITION:FIRST-LAST, inclusive; one per partition")
 	f.StringVar(&s.Tenant, "tenant", "", "only this `TENANT` or glob")
 	f.StringVar(&s.Flow, "flow", "", "only this `FLOW` or glob")
 	f.StringVar(&s.Key, "key", "", "only this message `KEY`")
+	f.StringVar(&s.Partner, "partner", "", "only this `PARTNER`, as in dedup review and the header dedup-partner")
+	f.StringVar(&s.Type, "type", "", "only this `TYPE`, as in the header dedup-type, such as INVOIC")
 	f.StringVar(&s.ToTopic, "to-topic", "", "send to this `TOPIC` instead of clean")
 	f.BoolVar(&s.NewID, "new-id", false, "give each record a new dedup-id, so that consumers process it again")
 	f.BoolVar(&s.Again, "again", false, "with --new-id, also send a version whose successor is not in the replay")
@@ -72,7 +75,7 @@ func newReplay(p *program) *cobra.Command {
 
 func (r *replayCommand) parse(c *cobra.Command) (err error) {
 	s := &r.q.Selection
-	selects := slices.ContainsFunc([]string{"topic", "since", "until", "offsets", "tenant", "flow", "key", "to-topic", "new-id", "again"}, c.Flags().Changed)
+	selects := slices.ContainsFunc([]string{"topic", "since", "until", "offsets", "tenant", "flow", "key", "partner", "type", "to-topic", "new-id", "again"}, c.Flags().Changed)
 	r.resume = r.q.ID != "" && !selects && !r.cancel
 	switch {
 	case r.list && (selects || r.cancel || r.q.ID != ""):
@@ -82,7 +85,7 @@ func (r *replayCommand) parse(c *cobra.Command) (err error) {
 	case r.cancel && r.q.ID == "":
 		return usage(c, errors.New("--cancel needs --id"))
 	case !r.cancel && !r.resume && s.Topic == "":
-		return usage(c, errors.New("--topic is missing: name a raw topic, or resume a replay with --id and --reason"))
+		return usage(c, errors.New("--topic is missing: name a raw or clean topic, or resume a replay with --id and --reason"))
 	case r.rate != "":
 		if r.q.Rate, err = setting.ParseRate(r.rate); err != nil {
 			return usage(c, fmt.Errorf("--rate %q: %w", r.rate, err))
@@ -142,6 +145,10 @@ func (r *replayCommand) run(c *cobra.Command) error {
 		return fmt.Errorf("%d rejected records were not sent; dedup review --reason-code drift.rejected lists those that still wait", v.Counts.Rejected)
 	case actions.PartlyExpired(v):
 		return errors.New("retention has deleted part of the range, so those records were not sent")
+	case v.Counts == client.ReplayCounts{} && v.Partner+v.Type != "":
+		return errors.New("no record in the range matches the selection; spell --partner and --type as dedup topics tail prints them")
+	case v.Counts == client.ReplayCounts{} && v.Tenant+v.Flow+v.Key == "":
+		return errors.New("the range has only the copies of earlier replays, or the records of erased tenants")
 	case v.Counts == client.ReplayCounts{} && v.Key == "":
 		return errors.New("no record in the range matches --tenant and --flow")
 	case v.Counts == client.ReplayCounts{}:

@@ -7,9 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/review"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
@@ -22,7 +25,7 @@ func (p *page) listReplays(s *Source) {
 		r := &s.Trail.Replays[i]
 		for _, c := range p.Copies {
 			a := explain.ArrivalOf(c.event)
-			if !isReplayable(c.event, r.StartedAt) || !hasRead(r, a.Origin) || !selects(&r.Selection, a, keysOf(s, c.event)) {
+			if !isReplayable(c.event, r.StartedAt) || !hasRead(r, c.event, a.Origin) || !selects(r.Selected(), a, keysOf(s, c.event)) {
 				continue
 			}
 			d := decision{at: r.StartedAt, Actor: "an operator", What: fmt.Sprintf("Replay: deliver copy %d again", c.Number)}
@@ -35,6 +38,7 @@ func (p *page) listReplays(s *Source) {
 			if r.Selection.Since != "" && a.RecordTime.IsZero() {
 				d.What += ", if it was received in the replayed period"
 			}
+			d.What += conditionsOf(r)
 			if r.Counts.Outdated > 0 {
 				d.What += ", unless that would have undone a later version"
 			}
@@ -54,7 +58,22 @@ func isReplayable(e *ledger.Event, started time.Time) bool {
 	return outcome == client.OutcomeCorrection || outcome == client.OutcomeReleased && e.Sighting.DeliveredAt().Before(started)
 }
 
-func hasRead(r *state.Replay, o ledger.Origin) bool {
+// conditionsOf words the parts of a selection that the ledger cannot test.
+func conditionsOf(r *state.Replay) (text string) {
+	in := r.Selected()
+	if in.Partner != "" || in.Type != "" {
+		text += ", if it has the selected partner and type"
+	}
+	if len(r.RawTopics) > 0 && (len(in.Offsets) > 0 || !r.Finished) {
+		text += ", if it lay in the replayed part of the clean topic"
+	}
+	return text
+}
+
+func hasRead(r *state.Replay, e *ledger.Event, o ledger.Origin) bool {
+	if slices.Contains(r.RawTopics, uuid.UUID(o.Topic)) { // it has read clean
+		return e.At.Before(r.StartedAt)
+	}
 	return o.Gate == ledger.IngressKafka && o.Topic == ledger.TopicID(r.TopicID) &&
 		slices.ContainsFunc(r.Ranges, func(g state.Range) bool { return g.Partition == o.Partition && g.From <= o.Offset && o.Offset < g.Next })
 }
@@ -71,6 +90,9 @@ func selects(in *client.ReplaySelection, a *explain.Arrival, keys []string) bool
 		return false
 	}
 	if matches, err := rules.ScopeGlob(cmp.Or(in.Tenant, "*") + ":" + cmp.Or(in.Flow, "*")); err == nil && !matches(a.Scope.String()) {
+		return false
+	}
+	if sender := review.Sender(keys[0]); in.Partner != "" && ledger.HasNumber(keys[0]) && sender != "" && sender != in.Partner {
 		return false
 	}
 	if a.RecordTime.IsZero() {

@@ -52,6 +52,7 @@ func TestOnlyReplaysThatSentTheCopyAreListed(t *testing.T) {
 		"not read so far": {func(r *state.Replay) { r.Ranges[0].Next = 5 }, false},
 		"other partition": {func(r *state.Replay) { r.Ranges[0].Partition = 1 }, false},
 		"other topic":     {func(r *state.Replay) { r.TopicID[0] = 1 }, false},
+		"from clean":      {func(r *state.Replay) { r.Ranges, r.RawTopics = nil, append(r.RawTopics, r.TopicID) }, true},
 		"other key":       {func(r *state.Replay) { r.Selection.Key = "2" }, false},
 		"other flow":      {func(r *state.Replay) { r.Selection.Flow = "as4" }, false},
 		"earlier period":  {func(r *state.Replay) { r.Selection.Until = "2026-11-02T08:00:00Z" }, false},

@@ -87,6 +87,7 @@ func (m *mover) checkReceipts(ctx context.Context, inClean, inRaw offsets) (repl
 		}
 		_ = json.Unmarshal(rec.Value, &receipt) // anything else is not a receipt
 		if r := receipt.Replay; r != nil && (r.Selection.ToTopic == "" || r.Selection.ToTopic == m.clean) {
+			replayed = replayed || len(r.RawTopics) > 0 // a replay from clean has no raw offsets
 			replayed = replayed || slices.ContainsFunc(r.Ranges, func(g state.Range) bool { return g.From < inRaw[partition{g.Topic, g.Partition}] })
 		}
 		r := receipt.Resend

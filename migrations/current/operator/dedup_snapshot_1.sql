@@ -34,7 +34,8 @@ begin
     if p_query ? 'from' then
         v_ids := v_ids || array(
             select q.id from dedup_resend q
-            where q.state = 'sent' and q.doc->>'kind' = 'release' and q.doc#>>'{raw,topic}' = p_query->>'from');
+            where q.state = 'sent' and q.doc->>'kind' = 'release'
+              and p_query->>'from' in (q.doc#>>'{raw,topic}', q.doc#>>'{to,topic}'));
     end if;
 
     if v_ids <> '{}' then

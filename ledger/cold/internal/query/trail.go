@@ -37,7 +37,10 @@ cross join lateral (
 order by o.n`
 
 // The table has a row per replay.
-const replaysSQL = `select r.doc from dedup_replay r where (r.doc->>'topicId')::uuid = any($1::uuid[]) order by (r.doc->>'startedAt')::timestamptz`
+const replaysSQL = `
+select r.doc from dedup_replay r
+where (r.doc->>'topicId')::uuid = any($1::uuid[]) or r.doc->'rawTopics' ?| $1::uuid[]::text[]
+order by (r.doc->>'startedAt')::timestamptz`
 
 // A failed action closes no item, so only its address ties it to a copy: that of the raw record, or
 // of the output that a later action sent. $1, $2: the copies' scopes and keys; $3: raw addresses; $4: hashes.

@@ -1,0 +1,58 @@
+package actions
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/docalias"
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+// withFacts completes an output of an older release, by reading its value under today's rules.
+func (s *Service) withFacts(out *kgo.Record, rawTopic string) *kgo.Record {
+	if topics.ReadFacts(out) == (topics.FileFacts{}) {
+		reg := s.cfg.Decoder(rawTopic)(asProduced(out), ledger.Origin{})
+		facts := topics.FactsOf(&reg)
+		facts.AddTo(out)
+	}
+	return out
+}
+
+// asProduced returns an output without the filter's headers, whose dedup-key must not count as the sender's.
+func asProduced(out *kgo.Record) *kgo.Record {
+	raw := *out
+	raw.Headers = topics.InputHeaders(out)
+	scope, _ := topics.Last(out.Headers, topics.HeaderScope)
+	setHeader(&raw, topics.HeaderScope, string(scope))
+	return &raw
+}
+
+// hasFacts reports whether a record has the selected partner and type. known is false if that
+// cannot be told, as in a flow without the preset.
+func (s *selection) hasFacts(reg *ledger.Registration) (has, known bool) {
+	if s.partner == "" && s.kind == "" {
+		return true, true
+	}
+
+	var key string
+	if len(reg.Keys) > 0 {
+		key = reg.Keys[0].Key
+	}
+	facts := topics.FactsOf(reg)
+	described := facts.Format != "" || facts.Wrappers != "" || docalias.IsFile(key)
+
+	_, flow, _ := strings.Cut(reg.Account, ":")
+	sender := review.Sender(key)
+	partner := cmp.Or(facts.Partner, review.Partner(key, flow))
+	if s.partner != "" && s.partner != partner && s.partner != sender {
+		return false, described || sender != "" || facts.Partner != ""
+	}
+	if s.kind != "" && !strings.EqualFold(s.kind, facts.Type) {
+		return false, described
+	}
+	return true, true
+}
