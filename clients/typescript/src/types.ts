@@ -1,3 +1,5 @@
+import type { Facts } from "./facts.js";
+
 /** Optional fields of a registration. */
 export interface CheckOptions {
   /** An ID that survives redelivery. The default is random and protects only the retries within one call. */
@@ -43,6 +45,8 @@ export interface Verdict extends Entry {
 export interface DocumentOptions extends Pick<CheckOptions, "attempt" | "sourceService"> {
   /** The headers that its Kafka record would have, such as dedup-key. */
   headers?: Record<string, string>;
+  /** The partner that sent it, for a file that names none. It changes no key. */
+  sender?: string;
 }
 
 export interface DocumentVerdict extends Verdict {
@@ -50,6 +54,8 @@ export interface DocumentVerdict extends Verdict {
   process: boolean;
   /** Of a new version: the first version's `id`. */
   versionOf?: string;
+  /** What the document is. */
+  facts?: Facts;
 }
 
 export type LookupResult =
