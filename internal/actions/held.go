@@ -126,7 +126,7 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	if err := s.addDocument(ctx, raw, r); err != nil {
 		return nil, err
 	}
-	return topics.Released(h.Record.Record, raw.Value, r.ID), nil
+	return s.withFacts(topics.Released(h.Record.Record, raw.Value, r.ID), r.Raw.Topic), nil
 }
 
 // rawOf returns the raw record of a held copy, or nil if it is gone. It also names the raw

@@ -67,6 +67,7 @@ func TestHeadersPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(generatedHead("Record headers", "the comments of their constants") +
 		"The filter copies no header that starts with `dedup-`, in upper or lower case, to its outputs, and adds its own. They are UTF-8 and total under 1 KiB, or 1.25 KiB with aliases. " +
+		"Beside that, each of the six that [say what a record is](../routing.md) has up to 200 characters. " +
 		"[Write to a raw topic](../ingest.md#headers) lists the transports' headers. " +
 		"An output lacks its value in [a retry loop](../topics.md#payloads-in-duplicates), under `payload: none`, or if dead-letter cannot take it.\n\n| Header | Where | Value |\n| --- | --- | --- |\n")
 	for _, c := range constantsOf(t, "Header", nil, "topics/headers.go", "topics/operator.go", "topics/unsent.go", "internal/payload/split/source.go") {
