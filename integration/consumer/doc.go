@@ -6,8 +6,8 @@
 // The other campaigns check that each record has one output, which a wrong SEEN also has. Here
 // partners send documents with repairs, corrections and changes back, and a connector sends
 // changes of rows and restarts. The consumers parse payloads themselves and share no code with
-// the filter. The lives_ files draw a hub's imports, rule changes, releases, rejections, kills and
-// restores between the copies.
+// the filter. The lives_ files draw a hub's imports, rule changes, releases, answers, rejections,
+// kills and restores between the copies.
 //
 //	go test ./integration/consumer -seed 100 -seeds 500
 //	go test ./integration/consumer -run ItsLife -seeds 200

@@ -87,6 +87,18 @@ func (h *lifeHub) startRound(round int) {
 	h.start()
 }
 
+// releaseEach releases the open items by their addresses. A filter would send only one of the equal copies.
+func (h *lifeHub) releaseEach() {
+	args := []string{"release", "--reason", "daily orders", "--server", h.filter.URL}
+	h.readItems()
+	for _, a := range h.sent {
+		if a.open {
+			args = append(args, fmt.Sprintf("%s/0/%d", a.Topic, a.Offset))
+		}
+	}
+	h.command(args...)
+}
+
 // If the clerk releases every item, the consumer gets each transmission exactly once. Nearly all
 // have one content, so that its row has more duplicates than it keeps events.
 func TestEachTransmissionOfAnUnknownFileArrivesOnce(t *testing.T) {
@@ -125,7 +137,7 @@ func TestEachTransmissionOfAnUnknownFileArrivesOnce(t *testing.T) {
 		require.NoError(t, h.filter.Ready(t.Context()))
 
 		if round != 1 { // those items must survive the restore
-			h.command("release", "--reason-code", "drift.equal_file", "--reason", "daily orders", "--server", h.filter.URL)
+			h.releaseEach()
 			transmissions := map[transmission]bool{}
 			for _, x := range sent {
 				transmissions[x] = true

@@ -14,6 +14,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
@@ -44,6 +45,11 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/review":                    {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/review/counts":             {"?tenant=beta", "", client.CodeScopeForbidden},
 		"POST /v1/review/dismiss":           {"", `{"tenant":"beta","until":"2026-11-29T14:02:11Z","reason":"x"}`, client.CodeScopeForbidden},
+		"GET /v1/review/feeds":              {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/feeds":                     {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/feeds/files":               {"?feed=5d41402abc4b2a76", "", client.CodeNotFound},
+		"POST /v1/feeds/answer":             {"", `{"place":"duplicates/0/1","answer":"counts","reason":"x"}`, client.CodeNotFound},
+		"POST /v1/feeds/forget":             {"", `{"feed":"5d41402abc4b2a76","reason":"x"}`, client.CodeNotFound},
 		"GET /v1/partners":                  {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/partners/messages":         {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/flows/warnings":            {"?tenant=beta", "", client.CodeScopeForbidden},
@@ -64,6 +70,26 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		// A release needs Kafka: TestActionsAfterRetention tries another tenant's places.
 		"POST /v1/release": {"", `{"places":["duplicates/0/1"],"reason":"x"}`, client.CodeActionUnavailable},
 	}
+}
+
+// betasFeeds has one answer, which is beta's.
+type betasFeeds struct{ Feeds }
+
+func (betasFeeds) Answers(_ context.Context, q *review.AnswersQuery) (*review.Answers, error) {
+	if !q.Tenants.MayTenant("beta") {
+		return &review.Answers{}, nil
+	}
+	return &review.Answers{Items: []review.Answer{{Feed: "5d41402abc4b2a76", Scope: "beta:as4"}}}, nil
+}
+
+func (betasFeeds) Answer(context.Context, *review.Answer, string) error { return nil }
+
+func (betasFeeds) Files(context.Context, ledger.Tenants, string) (*review.FeedFiles, error) {
+	return &review.FeedFiles{}, nil
+}
+
+func (betasFeeds) Waiting(context.Context, *review.ItemsQuery) (*review.WaitingFeeds, error) {
+	return &review.WaitingFeeds{}, nil
 }
 
 // operations are the endpoints as the document has them.
@@ -93,6 +119,7 @@ func TestTenantsAreApart(t *testing.T) {
 		c.Reopen = func(context.Context, *ledger.Reopening) (*ledger.Reopened, error) { return nil, ledger.ErrNotFound }
 		c.Auth.(fakeAuth)["acme"] = auth.Client{Name: "acme", Tenants: bound(t, "acme"), Roles: auth.Roles()}
 		c.Console = Console{Totals: c.Ask.Hours, Reviews: &fakeReviews{}, Status: func(context.Context) *client.Findings { return &client.Findings{} }}
+		c.Console.Feeds = betasFeeds{}
 		c.Console.Archived = func(context.Context) ([]client.ArchivedMonth, error) { return nil, nil }
 		c.Auth.(fakeAuth)["idle"] = auth.Client{Name: "idle", Tenants: bound(t, "*")}
 	})

@@ -1,0 +1,218 @@
+package consumer
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/client"
+	"dedupledger/internal/devservices"
+)
+
+// The outcomes of a feed's file, as its status and reason.
+const (
+	firstCopy  = "NEW "
+	counted    = "NEW feed.counts"
+	retried    = "SEEN "
+	repeated   = "SEEN feed.repeats"
+	asksEqual  = "DRIFT drift.equal_file"
+	asksEmpty  = "INVALID empty_payload"
+	comesAgain = "DRIFT correction"
+)
+
+// shop is a sender with one feed. It is a model of what its clerk and its consumer expect.
+type shop struct {
+	tenant, name string
+	empty        bool // its files are
+	random       *rand.Rand
+	known        map[string]bool // the contents that its tenant has had
+
+	files    []*upload
+	feed     string
+	answer   string
+	decided  int64   // by that answer
+	rejected *upload // and not uploaded again
+}
+
+// upload is one transmission.
+type upload struct {
+	contents, id string
+	outcome      string
+	output       map[string]string
+	open         bool
+}
+
+// draw returns the next record, which may be a retry, and its outcome.
+func (s *shop) draw() (*upload, *kgo.Record) {
+	u := &upload{id: fmt.Sprint(s.name, len(s.files))}
+	switch {
+	case s.empty:
+		u.outcome = s.byAnswer(asksEmpty, true)
+	case len(s.files) > 0 && s.random.IntN(4) == 0:
+		earlier := s.files[s.random.IntN(len(s.files))]
+		u = &upload{contents: earlier.contents, id: earlier.id, outcome: retried}
+		if s.rejected != nil && s.rejected.id == u.id {
+			u.outcome, s.rejected = comesAgain, nil
+		}
+	default:
+		u.contents = fmt.Sprintf("item;stock\nA1;%d\n", s.random.IntN(3))
+		u.outcome = s.outcomeOf(u.contents)
+	}
+
+	u.open = u.outcome == asksEqual || u.outcome == asksEmpty
+	s.files = append(s.files, u)
+	return u, fileRecord(s.tenant, s.name, u.id, u.contents)
+}
+
+func (s *shop) outcomeOf(contents string) string {
+	if s.rejected != nil && s.rejected.contents == contents {
+		s.rejected = nil
+		return comesAgain
+	}
+	if !s.known[contents] {
+		s.known[contents] = true
+		return firstCopy
+	}
+	return s.byAnswer(asksEqual, slices.ContainsFunc(s.files, func(u *upload) bool { return u.contents == contents }))
+}
+
+func (s *shop) byAnswer(asks string, equalsOwn bool) string {
+	switch {
+	case s.answer == client.AnswerCounts:
+		s.decided++
+		return counted
+	case s.answer == client.AnswerRepeats && equalsOwn:
+		s.decided++
+		return repeated
+	}
+	return asks
+}
+
+// last returns the newest file with one of the outcomes, or nil.
+func (s *shop) last(outcomes ...string) *upload {
+	for _, u := range slices.Backward(s.files) {
+		if slices.Contains(outcomes, u.outcome) {
+			return u
+		}
+	}
+	return nil
+}
+
+// Shops upload the same few lists, while a clerk answers, changes answers and releases, and the consumer rejects.
+func TestAnswersHoldThroughKillsAndRestores(t *testing.T) {
+	t.Parallel()
+	h := newFeedHub(t)
+	var shops []*shop
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		random, known := rand.New(rand.NewPCG(seed, 9)), map[string]bool{}
+		for _, name := range []string{"north", "south", "trigger"} {
+			shops = append(shops, &shop{tenant: fmt.Sprint("t", seed), name: name, empty: name == "trigger", random: random, known: known})
+		}
+	}
+
+	var backup *devservices.Database
+	for round := range 6 {
+		h.uploadRound(shops, round%3 == 1)
+		h.checkAnswers(shops, round < 4)
+		h.clerkRound(shops)
+
+		if round == 0 || round == 3 {
+			require.NoError(t, h.filter.Terminate(t.Context()))
+			if backup == nil {
+				backup = h.copyOf(h.db, h.db.Name+"_backup")
+			} else {
+				h.restore(backup)
+			}
+			h.run()
+		}
+	}
+}
+
+func (h *feedHub) uploadRound(shops []*shop, kill bool) {
+	var uploads []*upload
+	var records []*kgo.Record
+	for range 6 {
+		for _, s := range shops {
+			u, rec := s.draw()
+			uploads, records = append(uploads, u), append(records, rec)
+		}
+	}
+	h.produceRecords(records...)
+
+	outputs := h.next(1)
+	if kill {
+		require.NoError(h.t, h.filter.Kill())
+		h.run()
+	}
+	for _, out := range append(outputs, h.next(len(records)-1)...) {
+		u := uploads[h.sourceOf(out).Offset-records[0].Offset]
+		require.Nil(h.t, u.output, "a second output")
+		u.output = headersOf(out)
+		require.Equal(h.t, u.outcome, outcomeOf(u.output), "%s %s %q", out.Key, u.id, u.contents)
+		require.Equal(h.t, slices.Contains([]string{firstCopy, counted, comesAgain}, u.outcome), out.Topic == h.id.Clean("edi"))
+	}
+}
+
+// checkAnswers compares the list of answers. A recovered event has the time of its recovery, so after a restore
+// an answer also counts what an earlier one has held.
+func (h *feedHub) checkAnswers(shops []*shop, exact bool) {
+	for _, s := range shops {
+		if s.feed == "" {
+			continue
+		}
+		feed, err := h.api.Feed(h.t.Context(), s.feed)
+		require.NoError(h.t, err)
+		require.Equal(h.t, s.answer != "", feed.Answer != nil)
+		if feed.Answer == nil {
+			continue
+		}
+
+		require.Equal(h.t, []string{s.answer, s.name}, []string{feed.Answer.Answer, feed.Answer.Sender})
+		require.GreaterOrEqual(h.t, feed.Answer.Decided, s.decided)
+		require.True(h.t, !exact || feed.Answer.Decided == s.decided, "%d decided, want %d", feed.Answer.Decided, s.decided)
+	}
+}
+
+func (h *feedHub) clerkRound(shops []*shop) {
+	var released []string
+	for _, s := range shops {
+		asked, delivered := s.last(asksEqual, asksEmpty), s.last(firstCopy, counted)
+		switch choice := s.random.IntN(6); {
+		case asked == nil:
+		case choice < 3:
+			h.answerFor(s, asked, []string{client.AnswerCounts, client.AnswerRepeats}[s.random.IntN(2)])
+		case choice == 3 && s.answer != "":
+			_, err := h.api.ForgetAnswer(h.t.Context(), &client.ForgetRequest{Feed: s.feed, Reason: "unsure"})
+			require.NoError(h.t, err)
+			s.answer = ""
+		case asked.open && !s.empty:
+			asked.open = false
+			released = append(released, asked.output["dedup-origin"])
+		}
+
+		if delivered != nil && s.rejected == nil && !s.empty && s.random.IntN(3) == 0 && !h.reject(delivered.output).Repeated {
+			s.rejected = delivered
+		}
+	}
+
+	for some := range slices.Chunk(released, 50) {
+		h.command(append([]string{"release", "--reason", "checked", "--server", h.filter.URL}, some...)...)
+		for _, out := range h.next(len(some)) {
+			require.Contains(h.t, some, headersOf(out)["dedup-origin"])
+		}
+	}
+}
+
+func (h *feedHub) answerFor(s *shop, asked *upload, answer string) {
+	done := h.answer(asked.output, answer)
+	require.Equal(h.t, s.answer, done.Before)
+	if answer != s.answer {
+		s.decided = 0
+	}
+	s.feed, s.answer = done.Feed, answer
+	asked.open = asked.open && answer == client.AnswerCounts
+}
