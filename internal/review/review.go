@@ -29,6 +29,7 @@ type Filter struct {
 	Tenants               ledger.Tenants
 	Flow, Partner, Reason string
 	Key, Feed, Section    string // only for review items
+	Type                  string // likewise
 	Verdict               ledger.Verdict
 	ledger.Span
 }
