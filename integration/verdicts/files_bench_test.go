@@ -11,9 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/client"
 	"dedupledger/internal/config"
+	"dedupledger/internal/review"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
 	"dedupledger/processor"
 )
 
@@ -22,6 +25,7 @@ type uploads struct {
 	decoder *processor.Evaluator
 	advance ledger.Advance
 	offset  int64
+	feed    string
 	spent   time.Duration // on keys and in PostgreSQL
 }
 
@@ -62,6 +66,7 @@ func (u *uploads) register(b *testing.B, equal bool) {
 			value = fmt.Append(value, u.offset+int64(i))
 		}
 		records[i] = &kgo.Record{Topic: rawTopic, Value: value, Headers: []kgo.RecordHeader{{Key: "dedup-transfer-id", Value: []byte(rand.Text())}}}
+		records[i].Headers = append(records[i].Headers, kgo.RecordHeader{Key: "dedup-sender", Value: []byte("north")})
 	}
 
 	began := time.Now()
@@ -73,11 +78,22 @@ func (u *uploads) register(b *testing.B, equal bool) {
 		chunk.Registrations = append(chunk.Registrations, reg)
 		u.advance.NewD = origin.Next()
 		u.offset++
+		u.feed = reg.Document.Feed
 	}
 	chunk.Advances = []ledger.Advance{u.advance}
 	_, err := postgres.Register(b.Context(), chunk)
 	require.NoError(b, err)
 	u.spent += time.Since(began)
+}
+
+// answer decides about the tenant's feed, after some files that do not count.
+func (u *uploads) answer(b *testing.B, answer string) {
+	b.Helper()
+	u.register(b, false)
+	u.spent = 0
+
+	a := &review.Answer{Feed: u.feed, Scope: u.advance.Partition.Topic.String() + ":sftp", Answer: answer, Actor: "clerk", Reason: "asked"}
+	require.NoError(b, cold.FeedStore{Ledger: postgres}.Answer(b.Context(), a, ""))
 }
 
 // BenchmarkUnknownFiles leaves out Kafka and Redis, which cost the same either way.
@@ -91,17 +107,20 @@ func BenchmarkUnknownFiles(b *testing.B) {
 		b.ReportMetric(unknown.spent.Seconds()/content.spent.Seconds(), "ratio")
 	})
 
-	b.Run("ten times the equal copies", func(b *testing.B) {
-		var few, many time.Duration
-		for b.Loop() {
-			loop := newUploads(b)
-			for n := range 20 {
-				if loop.register(b, true); n == 1 {
-					few += loop.spent
+	for _, answer := range []string{review.NoAnswer, client.AnswerCounts, client.AnswerRepeats} {
+		b.Run("ten times the equal copies, answer "+answer, func(b *testing.B) {
+			var few, many time.Duration
+			for b.Loop() {
+				loop := newUploads(b)
+				loop.answer(b, answer)
+				for n := range 10 {
+					if loop.register(b, true); n == 0 {
+						few += loop.spent
+					}
 				}
+				many += loop.spent
 			}
-			many += loop.spent
-		}
-		b.ReportMetric(many.Seconds()/few.Seconds(), "ratio")
-	})
+			b.ReportMetric(many.Seconds()/few.Seconds(), "ratio")
+		})
+	}
 }
