@@ -49,9 +49,6 @@ var bankElements = strings.Fields("6 7 8 9 12 13 14 15")
 // payeeName matches those of the fields that name a party rather than its account.
 var payeeName = regexp.MustCompile(`^(Payee(Trade)?Party|(Ultmt)?Cdtr|Contact|Podmiot3|NAD\+.*|` + partyPrefix + `.*)$`)
 
-// accountInText finds a number that a note calls an account.
-var accountInText = regexp.MustCompile(`(?i)(?:\b(?:account|acct|a/c|routing|aba|sort code|remit to|kto|compte|conto|cuenta)\b|konto|rekening|giro\b)\D{0,16}(\d[\d -]{4,30}\d)`)
-
 // standard matches the XML formats whose fields for accounts are all listed above.
 var standard = regexp.MustCompile(`urn:oasis:names:specification:ubl|urn:un:unece:uncefact|urn:iso:std:iso:20022|crd\.gov\.pl|[<:](FatturaElettronica|cXML|Finvoice|EDI_DC40)\b`)
 
@@ -109,14 +106,6 @@ func (s step) addAccounts(all map[string]bool) map[string]bool {
 // belongs to what precedes it. A message, a party or an element takes its meaning along.
 func (s step) movesAccount() bool {
 	return !s.isGroup() && !strings.HasPrefix(s.name, "NAD") && len(s.addAccounts(map[string]bool{})) > 0
-}
-
-func accountsIn(text string) []string {
-	all := ibans(text)
-	for _, match := range accountInText.FindAllStringSubmatch(text, -1) {
-		all = append(all, compact(match[1]))
-	}
-	return all
 }
 
 // compact undoes the ways to write one account.
