@@ -95,12 +95,24 @@ func (all refCopies) rewrapped(reg *ledger.Registration) bool {
 	return slices.ContainsFunc(all, func(c *refCopy) bool { return c.delivered && bare(&c.Registration) == bare(reg) })
 }
 
+// covers reports whether reg adds nothing to the package that was delivered last.
+func (all refCopies) covers(reg *ledger.Registration) bool {
+	for _, c := range slices.Backward(all) {
+		if c.delivered && c.drift != ledger.ReasonRepeated {
+			return docalias.Covers(c.CanonicalSHA256, reg.CanonicalSHA256)
+		}
+	}
+	return false
+}
+
 // treatment returns the on_drift that applies to a duplicate, and the reason that its review item would have.
 func (all refCopies) treatment(reg *ledger.Registration, by string) (on ledger.OnDrift, difference string) {
 	otherNumber := slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k.Key != by })
 	switch other := all.otherDocument(reg, by); {
 	case strings.HasPrefix(by, docalias.BodyPrefix):
 		return ledger.DriftReview, ledger.ReasonSameBody
+	case other && reg.Document.Kind != "" && docalias.IsSecondForm(by):
+		return ledger.DriftReview, ""
 	case other && (otherNumber || docalias.IsFile(by)), reg.OnDrift == ledger.DriftReport && reg.HashMode == all[0].HashMode:
 		return ledger.DriftReview, ledger.ReasonOtherDocument
 	case other, reg.OnDrift == ledger.DriftReport:
@@ -124,7 +136,8 @@ func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) s
 
 	on, difference := all.treatment(reg, by)
 	kafka := reg.Origin.Gate == ledger.IngressKafka
-	if since := all.reverted(reg, by); kafka && since != nil {
+	covered := reg.Document.Kind != "" && !all.otherDocument(reg, by) && all.covers(reg)
+	if since := all.reverted(reg, by); kafka && since != nil && !covered {
 		sameEnvelope := func(c *refCopy) bool { return c.equals(reg) && c.Document.Envelope == reg.Document.Envelope }
 		if on == ledger.DriftPass && reg.Document.Kind != "" && slices.ContainsFunc(all, sameEnvelope) {
 			on = ledger.DriftReview
@@ -134,7 +147,7 @@ func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) s
 	switch {
 	case all[0].equals(reg):
 		return ""
-	case all.delivered(reg):
+	case all.delivered(reg), covered:
 		return ledger.ReasonRepeated
 	case on == ledger.DriftReview && slices.ContainsFunc(all, func(c *refCopy) bool { return c.item && c.PayloadSHA256 == reg.PayloadSHA256 }):
 		return difference

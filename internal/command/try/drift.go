@@ -114,6 +114,14 @@ func (m *memory) rewrapped(of *row, r *ledger.Registration) bool {
 	return !sameWrapping
 }
 
+// noteStanding keeps what dedup_standing_hashes_1 returns. A bare document covers no other copy.
+func (m *memory) noteStanding(of *row, r *ledger.Registration) {
+	delete(m.standing, of)
+	if r.Document.Kind != "" && docalias.MayBePackage(r.CanonicalSHA256) {
+		m.standing[of] = r.CanonicalSHA256
+	}
+}
+
 // expects is dedup_follows_1.
 func (m *memory) expects(of *row, kind string) bool {
 	return docalias.IsOriginal(kind) && of.onlyChanges || kind == docalias.Release && of.unreleased ||
@@ -135,7 +143,8 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 	}
 
 	verdict, reason := ledger.Judge(r, &j.result.Entry)
-	reverts := m.reverts(found, r, nth)
+	covered := nth == 0 && docalias.Covers(m.standing[found], r.CanonicalSHA256)
+	reverts := m.reverts(found, r, nth) && !covered
 	if verdict != ledger.Drift && !reverts {
 		return ""
 	}
@@ -149,7 +158,7 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 		item.replaces = found.corrected
 	}
 	switch bytes, inReview := m.items[m.digestOf(item)]; {
-	case !reverts && m.hasPayload(found, r), inReview && (reverts || on != ledger.DriftReview || bytes != short(&r.PayloadSHA256)):
+	case covered, !reverts && m.hasPayload(found, r), inReview && (reverts || on != ledger.DriftReview || bytes != short(&r.PayloadSHA256)):
 		return ledger.ReasonRepeated
 	case !reverts && !inReview && !other && reason != ledger.ReasonNotComparable && m.expects(found, r.Document.Kind):
 		code = ledger.ReasonCorrection
@@ -161,6 +170,7 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 		code = ledger.ReasonReverted
 	case translated:
 		code = ledger.ReasonOtherSyntax
+	case other && r.Document.Kind != "" && docalias.IsSecondForm(r.Keys[nth].Key):
 	case strings.HasPrefix(r.Keys[nth].Key, docalias.BodyPrefix):
 		code = ledger.ReasonSameBody
 	case r.OnDrift == ledger.DriftReport && reason != ledger.ReasonNotComparable,
@@ -179,6 +189,7 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 				found.delivered, found.partition = at, r.Origin.Partition
 			}
 			found.corrected = short(&v.hash)
+			m.noteStanding(found, r)
 			found.unreleased = found.unreleased && docalias.PrecedesRelease(r.Document.Kind)
 			found.onlyChanges, found.cancelled = found.onlyChanges && r.Document.Kind == docalias.Change, r.Document.Kind == docalias.Cancellation
 		}

@@ -49,6 +49,7 @@ type memory struct {
 	issuers   map[digest]issuers       // by the alias without one
 	transfers map[digest]*row          // by the transport IDs of files
 	senders   map[*row]docalias.Sender // of the first copies of files of the class once
+	standing  map[*row][32]byte        // the hash of a document's last delivery, if that was a package
 	pages     [][]row
 	rows      uint32
 	modes     []string
@@ -59,7 +60,7 @@ func newMemory() *memory {
 	return &memory{
 		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, senders: map[*row]docalias.Sender{},
 		keys: map[digest]uint32{}, windows: map[digest][]uint32{}, items: map[digest]uint64{}, issuers: map[digest]issuers{},
-		transfers: map[digest]*row{},
+		transfers: map[digest]*row{}, standing: map[*row][32]byte{},
 	}
 }
 
@@ -143,6 +144,7 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 	m.noteFirstSender(made, r)
 	m.noteTransfer(made, r)
 	m.rewrapped(made, r)
+	m.noteStanding(made, r)
 	made.start = rules.WindowOf(r, m.now).Start.UnixMilli()
 	made.seconds = uint32(r.Keys[0].Window / time.Second) //nolint:gosec // at most 400 days
 	for i := range slices.Backward(r.Keys) {

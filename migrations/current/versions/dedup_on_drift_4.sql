@@ -15,6 +15,8 @@ declare
     -- The current row.
     pending       dedup_pending_1;
     known_copies  jsonb; -- null until it is needed
+    standing      bytea[]; -- likewise; from dedup_standing_hashes_1
+    standing_for  boolean[]; -- whether that was asked for a fresh record, and for an observed one
 
     -- The current record.
     facts         dedup_facts_1;
@@ -42,6 +44,7 @@ begin
             pending := null;
             pending.head := verdict.head;
             known_copies := null;
+            standing_for := null;
         end if;
 
         -- Has the payload gone to clean?
@@ -58,6 +61,26 @@ begin
             end if;
             resend := dedup_is_resend_1(p_lines, this, verdict, facts, known_copies);
             replaced_at := case when resend <> 'certain' then replaced_at end;
+        end if;
+
+        -- The consumer may lack a first version that was only observed, so it counts as a change back.
+        if p_reverts and replaced_at is null and verdict.fresh and this.observed_flows is not null
+           and dedup_first_only_observed_1(this, verdict, p_stored[verdict.hit]) then
+            replaced_at := verdict.row_first;
+        end if;
+
+        -- Or has it gone to clean in a package that held more?
+        if (not gone.delivered or replaced_at is not null) and this.kind is not null and this.mode like 'body/4%'
+           and facts.decided_as is null and not facts.other_document then
+            if standing_for is distinct from array[verdict.fresh, this.observed] then
+                standing_for := array[verdict.fresh, this.observed];
+                standing := dedup_standing_hashes_1(
+                    this, verdict, p_stored[verdict.hit], p_lines[verdict.head], verdict.hit = any(rejected_rows));
+            end if;
+            if dedup_adds_nothing_1(this, standing, p_lines[pending.last_line]) then
+                gone.delivered := true;
+                replaced_at := null;
+            end if;
         end if;
         continue when verdict.status = 'SEEN' and replaced_at is null and not facts.own and gone.wanted is null;
 

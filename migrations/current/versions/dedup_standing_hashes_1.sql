@@ -1,0 +1,52 @@
+-- Returns the canonical hash of the last stored delivery of a record's document, or else that of its first copy.
+-- What the consumer has rejected, or only an observed channel has sent, does not count.
+--
+-- A redelivered record gets those of all deliveries, because later ones may have followed its verdict.
+--
+--   p_row, p_head  the stored row, or else the chunk's line that makes it
+create or replace function dedup_standing_hashes_1(
+    p_line dedup_line_2, p_verdict dedup_verdict_1, p_row dedup_row_1, p_head dedup_line_2, p_has_rejection boolean
+) returns bytea[]
+language plpgsql volatile
+as $$
+declare
+    v_key  constant text := dedup_row_key_1(p_line, p_verdict);
+    v_last dedup_line_2 := p_line; -- with the hashes of that delivery
+begin
+    if p_row.key is null then
+        return array[p_head.canonical];
+    elsif not p_verdict.fresh then
+        return array(select d.version from dedup_versions_1(p_line.scope, v_key, p_verdict.row_first) d);
+    end if;
+
+    if p_row.drift_count > 0 or p_has_rejection then
+        select d.payload, d.mode, d.canonical into v_last.payload, v_last.mode, v_last.canonical
+        from dedup_last_delivery_1(p_line.scope, v_key, p_verdict.row_first, v_key) d;
+    end if;
+
+    if found then
+        if p_line.observed_flows is not null and not p_line.observed
+           and dedup_only_observed_1(v_last, v_key, p_verdict.row_first) then
+            return '{}';
+        end if;
+        return array[v_last.canonical];
+    end if;
+
+    if p_has_rejection and exists (
+        select from dedup_rejections_1(p_line.scope, v_key, p_verdict.row_first) r where r.payload = p_row.payload)
+    then
+        return '{}';
+    end if;
+
+    if p_line.observed_flows is not null then -- ask as an equal copy would
+        v_last.payload := p_row.payload;
+        v_last.mode := p_row.mode;
+        v_last.canonical := p_row.canonical;
+        p_verdict.status := 'SEEN';
+        if dedup_first_only_observed_1(v_last, p_verdict, p_row) then
+            return '{}';
+        end if;
+    end if;
+    return array[p_row.canonical];
+end
+$$;
