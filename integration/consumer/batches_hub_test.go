@@ -38,6 +38,12 @@ func initBatchHub(t *testing.T, flags ...string) *batchHub {
 	t.Helper()
 	path, err := program.Path()
 	require.NoError(t, err)
+	return initBatchHubOf(t, path, flags...)
+}
+
+// initBatchHubOf runs the program at path.
+func initBatchHubOf(t *testing.T, path string, flags ...string) *batchHub {
+	t.Helper()
 	id, ctx := rig.ID(testbed.Name()), context.WithoutCancel(t.Context())
 	db, err := bed.CreateDatabase(ctx, string(id))
 	require.NoError(t, err)

@@ -60,12 +60,13 @@ func TestEachDocumentOfAPackageGetsItsVerdict(t *testing.T) {
 	h.run(t, "release", placeOf(out[2]), "--reason=confirmed", h.server())
 	require.Equal(t, forged, string(h.expect(t, "RELEASED")[0].Value))
 
-	t.Log("several are split, unless an attachment would be lost")
+	t.Log("several are split")
 	pdf := testwrap.FacturX(1, invoiceNumber(2))
 	h.run(t, "send", savedFile(t, "two.eml", testwrap.Mail(2, "Attached.", invoiceNumber(8), pdf)), "--scope=hub:edi")
 	require.Equal(t, pdf, string(h.expect(t, "SEEN", "NEW")[1].Value))
-	h.receives(t, testwrap.XMLIDocs(1, 2), testwrap.XMLIDocs(2, 3), testwrap.XMLIDocs(3), testwrap.AS4(2, invoiceNumber(3), invoiceNumber(4), "a;b"))
-	h.expect(t, "NEW", "NEW", "SEEN", "NEW", "SEEN", "split.attachments")
+	h.receives(t, testwrap.XMLIDocs(1, 2), testwrap.XMLIDocs(2, 3), testwrap.XMLIDocs(3))
+	h.expect(t, "NEW", "NEW", "SEEN", "NEW", "SEEN")
+	h.splitsOtherFiles(t)
 
 	t.Log("a package that has bypassed the stage is split by its redrive")
 	several := []byte(testwrap.AS4(3, invoiceNumber(2), invoiceNumber(3)))
@@ -80,6 +81,26 @@ func TestEachDocumentOfAPackageGetsItsVerdict(t *testing.T) {
 	require.False(t, *verdict.Process)
 	_, err = api.CheckDocument(t.Context(), &client.DocumentRequest{Scope: "hub:edi", Document: several})
 	require.ErrorContains(t, err, client.CodeDocumentBatch)
+}
+
+func (h *batchHub) splitsOtherFiles(t *testing.T) {
+	t.Helper()
+	const hours, index, logo, archive = "day;hours\n1;8\n", "file;size\na;1\n", "\x89PNG\r\n\x1A\n\x00", "7z\xBC\xAF\x27\x1C"
+	files := []string{"index.csv", index, "logo.png", logo, "a.xml", invoiceNumber(21), "b.xml", invoiceNumber(22), "R22.csv", hours}
+
+	t.Log("a file travels with the document that it is named after, and any other follows")
+	h.receives(t, testwrap.NamedZIP(1, append(files, "more.7z", archive)...))
+	out := h.expect(t, "NEW", "NEW", "NEW", "NEW", "payload.archive")
+	require.Contains(t, string(out[1].Value), hours)
+	require.Equal(t, index, string(out[2].Value))
+	require.Equal(t, "index.csv", headerText(out[2], "dedup-file-name"))
+	require.Equal(t, "true", headerText(out[2], "split-beside"))
+
+	t.Log("of those only an image is a resend, and a part equals its files in any package")
+	h.receives(t, testwrap.NamedZIP(2, files...), testwrap.Mail(3, "A reminder.", hours, invoiceNumber(22)), invoiceNumber(22))
+	out = h.expect(t, "SEEN", "SEEN", "DRIFT", "SEEN", "SEEN", "DRIFT")
+	require.Equal(t, "drift.equal_file", headerText(out[2], "dedup-reason"))
+	require.Equal(t, "drift.repeated", headerText(out[5], "dedup-reason"))
 }
 
 //suite:full

@@ -1,9 +1,11 @@
 package intake
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"iter"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/docalias"
+	"dedupledger/internal/payload/feed"
 	"dedupledger/internal/payload/split"
 	"dedupledger/topics"
 )
@@ -28,6 +32,7 @@ const (
 // File is a record on its way to a raw topic.
 type File struct {
 	in        *kgo.Record
+	input     topics.Input
 	origin    string
 	route     *topics.Route
 	partition int32        // of the raw topic
@@ -35,6 +40,7 @@ type File struct {
 	batch     *split.Batch // nil unless its flow is split
 	unpacked  bool         // the batch was in a container
 	isPackage bool         // as container.Cutting.Package
+	twoForms  bool         // as container.Cutting.TwoForms
 	packageID string       // the transport ID that was inside the package
 	held      int          // the bytes of its content
 	parent    int          // its number, if it is a redriven part
@@ -74,11 +80,21 @@ func (f *File) Records() iter.Seq[*kgo.Record] {
 			if code := f.batch.Refusal(i); code != "" {
 				headers = append(headers, header(split.HeaderRefused, code))
 			}
+			if name := f.batch.Beside(i); name != "" {
+				headers = f.asBeside(headers, name)
+			}
 			if !yield(f.record(f.batch.Part(i), headers)) {
 				return
 			}
 		}
 	}
+}
+
+// asBeside marks a part that is no document, and gives it its own name in place of its package's.
+func (f *File) asBeside(headers []kgo.RecordHeader, name string) []kgo.RecordHeader {
+	fileName := f.input.Name(topics.HeaderFileName)
+	headers = slices.DeleteFunc(headers, func(h kgo.RecordHeader) bool { return strings.EqualFold(h.Key, fileName) })
+	return append(headers, header(fileName, name), header(split.HeaderBeside, "true"))
 }
 
 // ofContainer matches the headers that are wrong for what was taken out of a container.
@@ -92,7 +108,8 @@ func (f *File) headers(sent []kgo.RecordHeader) []kgo.RecordHeader {
 	}
 	cut := f.result == resultSplit
 	all := slices.DeleteFunc(slices.Clone(sent), func(h kgo.RecordHeader) bool {
-		return f.parent == 0 && split.IsHeader(h.Key) || cut && (strings.EqualFold(h.Key, split.HeaderPart) || f.unpacked && ofContainer.MatchString(h.Key))
+		ofOnePart := strings.EqualFold(h.Key, split.HeaderPart) || strings.EqualFold(h.Key, split.HeaderBeside)
+		return f.parent == 0 && split.IsHeader(h.Key) || cut && (ofOnePart || f.unpacked && ofContainer.MatchString(h.Key))
 	})
 	switch {
 	case f.parent == 0:
@@ -106,10 +123,24 @@ func (f *File) headers(sent []kgo.RecordHeader) []kgo.RecordHeader {
 	if cut && f.packageID != "" {
 		all = append(all, header(topics.HeaderTransferID, f.packageID))
 	}
+	if sender := f.innerSender(); sender != "" {
+		all = append(all, header(f.input.Name(topics.HeaderSender), sender))
+	}
 	if f.result == resultRefused {
 		all = append(all, header(split.HeaderRefused, f.refusal))
 	}
 	return all
+}
+
+// innerSender returns the sender that only a package names, and that its parts would lose: an AS4
+// party, or a mail's From address.
+func (f *File) innerSender() string {
+	if f.result != resultSplit || !f.unpacked || feed.Sender(f.lookup(f.input), "") != "" {
+		return ""
+	}
+	field := cmp.Or(docalias.TransportSender(f.packageID), feed.MailSender(f.in.Value))
+	sender, _ := url.PathUnescape(field) // a key's field is well encoded
+	return sender
 }
 
 func (f *File) record(value []byte, headers []kgo.RecordHeader) *kgo.Record {

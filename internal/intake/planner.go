@@ -39,18 +39,18 @@ func (p *Planner) Plan(ctx context.Context, rec *kgo.Record, origin string) (*Fi
 		return nil, err
 	}
 	f := p.read(rec, origin, route)
-	f.asSent = f.result == resultSingle || f.result == resultFlow
 	f.parent, _ = split.PositionOf(f.lookup(p.Input))
-	if f.partition = rec.Partition; f.result == resultSplit {
-		err = p.keepKnown(ctx, []*File{f})
+	if f.partition = rec.Partition; f.needsLedger() {
+		err = p.consult(ctx, []*File{f})
 	}
+	f.asSent = f.result == resultSingle || f.result == resultFlow
 	return f, err
 }
 
 // read leaves a record whole if the filter will refuse its size or scope, so that it becomes one
 // dead letter.
 func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *File {
-	f := &File{in: rec, origin: origin, route: route, scope: route.Scope, result: resultFlow}
+	f := &File{in: rec, input: p.Input, origin: origin, route: route, scope: route.Scope, result: resultFlow}
 	if !route.Fixed() {
 		var err error
 		if f.scope, err = topics.ParseScope(string(p.Input.Scope(rec))); err != nil {
@@ -71,6 +71,7 @@ func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *Fil
 	f.result = resultSplit
 	f.unpacked = cut.Unpacked
 	f.isPackage = cut.Package
+	f.twoForms = cut.TwoForms
 	f.held = cut.Held
 	if cut.Package {
 		f.packageID = as4ID(rec.Value, f.lookup(p.Input))

@@ -173,13 +173,13 @@ func (x *session) plan(ctx context.Context, fetches kgo.Fetches) (files []*File,
 func (x *session) consultLedger(ctx context.Context, files []*File) error {
 	batches := map[topics.Scope][]*File{}
 	for _, f := range files {
-		if f.result == resultSplit {
+		if f.needsLedger() {
 			batches[f.scope] = append(batches[f.scope], f)
 		}
 	}
 	for _, own := range batches {
 		asking, cancel := context.WithTimeout(ctx, x.Kafka.TransactionTimeout/2)
-		err := x.Planner.keepKnown(asking, own)
+		err := x.Planner.consult(asking, own)
 		if cancel(); err != nil {
 			return x.pause(ctx, own[0].in, err)
 		}

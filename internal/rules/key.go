@@ -59,8 +59,8 @@ func (s *Set) key(of topics.Scope, value []byte, header split.Lookup) ledger.Key
 
 // reading holds the options of one call of keyRecord, and what addOlder needs of that call.
 type reading struct {
-	noHash bool
-	opens  bool // packages are opened even before key version 6
+	noHash  bool
+	opensAs msgkey.Version // if not 0, packages are opened as by this later version
 
 	document msgkey.Found // the alias of that name
 	aliases  []string
@@ -93,7 +93,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	m.Reset(value, header)
 
 	var c content
-	found, code := flow.read(m, &c, read.opens || flow.opensPackages())
+	found, code := flow.read(m, &c, read.opensAs)
 	var facts ledger.Facts
 	if flow.opensPackages() {
 		facts = factsOf(m, &found, &c)
@@ -107,6 +107,9 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	}
 	keyed.Facts = facts
 	keyed.KeyGlobs = flow.trace.globs()
+	if flow.ownKeys && s.version >= msgkey.Version7 && !readAsByVersion6(&facts) {
+		keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion7)
+	}
 	return keyed
 }
 

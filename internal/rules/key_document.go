@@ -24,8 +24,9 @@ type content struct {
 	idoc    string       // the key of an IDoc
 	damage  msgkey.Code  // why no other key may stand in: it would hold back the complete document
 
-	opened     container.Contents // from key version 6, unless one of Go's formats has read the record itself
-	place      container.Place    // of the document in that case
+	opened     container.Contents    // from key version 6, unless one of Go's formats has read the record itself
+	place      container.Place       // of the document in that case
+	companions *container.Companions // of the enclosed document, from key version 7
 	unnumbered unnumberedType
 }
 
@@ -79,7 +80,7 @@ func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found
 	keyed := f.keyedAs(key, &d)
 	keyed.Document = ledger.Document{Kind: c.Kind, Number: c.Number, Envelope: f.envelopeOf(m, found, c), Observed: f.observed}
 	if read.envelope = c.own.FullKey(); !read.noHash {
-		f.addHash(&keyed, m, "", c)
+		f.addDocumentHash(&keyed, m, c)
 	}
 	if docalias.PresetHash(keyed.HashMode) != "" {
 		keyed.HashRevised = false // release 0.3.0 had no such hash, however old an imported row is
@@ -124,6 +125,11 @@ func documentWindow(c *content, byNumber, byAny *Rule) time.Duration {
 func (f *Flow) envelopeOf(m *msgkey.Message, found *msgkey.Found, c *content) string {
 	if !ledger.HasNumber(c.own.Key) || c.Declared {
 		return c.own.Key
+	}
+	if header := container.EnvelopeHeader(m.Value); header != nil && m.Enclosed == nil { // the rest was read and is sound
+		if wrapper, code := f.sbdh.Extract(&msgkey.Message{Value: header}); code == "" {
+			return wrapper.Key
+		}
 	}
 	if wrapper, code := f.sbdh.Extract(m); code == "" {
 		return wrapper.Key

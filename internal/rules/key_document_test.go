@@ -28,7 +28,7 @@ func frozenText(t testing.TB, name string) string {
 }
 
 // overSFTP keys a text, with a dedup-key unless id is "".
-// overSFTP returns what decides a verdict, which the facts do not.
+// overSFTP returns what decides a verdict, without what only describes the record.
 func overSFTP(s *Set, text, id string) ledger.Keyed {
 	keyed := NewKeyer(s).Key(topics.Scope{Tenant: "acme", Flow: "sftp"}, []byte(text), func(name string, back int) ([]byte, bool) {
 		if name != topics.HeaderKey || back > 0 || id == "" {
@@ -37,6 +37,7 @@ func overSFTP(s *Set, text, id string) ledger.Keyed {
 		return []byte(id), true
 	})
 	keyed.Facts = ledger.Facts{}
+	keyed.KeyGlobs = nil
 	return keyed
 }
 
@@ -124,6 +125,6 @@ func TestAS2CompressionHasItsOwnReason(t *testing.T) {
 	const compressed = "\x30\x80\x06\x0b\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x09\xa0\x80"
 	const entity = "Content-Type: application/pkcs7-mime; smime-type=compressed-data\r\n\r\n" + compressed
 	for _, text := range []string{compressed, entity, mixed(entity, "Content-Type: application/pkcs7-signature\r\n\r\nAAAA")} {
-		require.EqualValues(t, msgkey.P7MCompressed, overSFTP(presetSet(t), text, "").Code, text)
+		require.EqualValues(t, msgkey.P7MCompressed, overSFTP(presetSet(t).At(msgkey.Version6), text, "").Code, text)
 	}
 }

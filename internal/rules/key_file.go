@@ -12,6 +12,7 @@ import (
 	"dedupledger/internal/docalias"
 	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/anyfile"
+	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -42,7 +43,8 @@ func (f *Flow) keyFile(m *msgkey.Message, found *msgkey.Found, code msgkey.Code,
 	if damage != "" {
 		// Under a transport ID the file passes as before. Otherwise its code should name the cause.
 		namesCause := anyfile.OnlyUnknown(code) && c.damage == "" && damage != anyfile.HasKey
-		return f.withoutKey(m, damage), namesCause
+		isBeside := split.IsBeside(m.Header) && code == "" // its transport ID is only that of its package
+		return f.withoutKey(m, damage), namesCause || isBeside
 	}
 
 	keyed := f.keyContents(m, found, c, cmp.Or(c.unnumbered.sum, sum))
@@ -50,6 +52,9 @@ func (f *Flow) keyFile(m *msgkey.Message, found *msgkey.Found, code msgkey.Code,
 	case doctype.State:
 		f.keyByTransfer(&keyed)
 	case doctype.Once:
+		keyed.Document.Kind = docalias.OnceFile
+	}
+	if !typed && split.IsBeside(m.Header) && container.IsImage(m.Value) { // a logo comes with every mail
 		keyed.Document.Kind = docalias.OnceFile
 	}
 	if typed {

@@ -46,8 +46,9 @@ func (f *Flow) hasConfiguredKey(value []byte) bool {
 }
 
 // read runs the flow's extractors, and under the preset fills c. A document in a wrapper becomes
-// m.Enclosed, or replaces the value of m.
-func (f *Flow) read(m *msgkey.Message, c *content, opens bool) (found msgkey.Found, code msgkey.Code) {
+// m.Enclosed, or replaces the value of m. opensAs is as in reading.
+func (f *Flow) read(m *msgkey.Message, c *content, opensAs msgkey.Version) (found msgkey.Found, code msgkey.Code) {
+	opens := opensAs != 0 || f.opensPackages()
 	if opens && !f.ownKeys { // see linkWrapped
 		*m = *container.OnlyDocument(m)
 	}
@@ -59,7 +60,7 @@ func (f *Flow) read(m *msgkey.Message, c *content, opens bool) (found msgkey.Fou
 	}
 
 	// Key version 5 reads first, so the documents that it finds keep their keys and hashes.
-	reader := container.NewReader(f.with.Version, f.types)
+	reader := container.NewReader(max(f.with.Version, opensAs), f.types)
 	outer := reader.OpenOuter(m)
 	found, code = outer.Extract(f.chain, f.Extractors)
 	lone := m.Enclosed
@@ -77,6 +78,9 @@ func (f *Flow) read(m *msgkey.Message, c *content, opens bool) (found msgkey.Fou
 	opened := reader.WithDocuments(f.isOwnDocument).InspectOuter(&outer)
 	isNew := opened.Document != nil && !attached && c.idoc == "" && f.takeDocument(m, &opened, code, c)
 	c.opened = opened
+	if isNew || attached {
+		c.takeCompanions(m)
+	}
 	if isNew || attached || c.idoc != "" || len(opened.Wrappers) == 0 {
 		f.identifyType(cmp.Or(m.Enclosed, m), &found, code, c)
 	}

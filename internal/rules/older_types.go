@@ -76,7 +76,7 @@ func (f *Flow) lookUpWithout(types []string, keyed *ledger.Keyed, value []byte, 
 	before.skippedTypes = types
 	m := &msgkey.Message{Value: value, Header: header}
 	var c content
-	found, code := before.read(m, &c, true)
+	found, code := before.read(m, &c, 0)
 	was := before.keyContent(&reading{}, m, &found, code, &c)
 
 	switch {

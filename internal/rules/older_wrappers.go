@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"slices"
 
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
@@ -21,11 +22,11 @@ func (k Keyer) linkWrapped(was *ledger.Keyed, set *Set, of topics.Scope, value [
 	}
 	then, existed := set.flowOf([]byte(of.String()))
 	now, exists := set.active.flowOf([]byte(of.String()))
-	if !existed || !exists || then.opensPackages() || !now.opensPackages() {
+	if !existed || !exists || !now.opensPackages() || then.opensPackages() && then.with.Version >= now.with.Version {
 		return
 	}
 
-	read := reading{opens: true}
+	read := reading{opensAs: now.with.Version}
 	inner := set.keyRecord(&read, of, value, header)
 	if inner.Code != "" || inner.Key == was.Key {
 		return
@@ -48,4 +49,34 @@ func (f *Flow) passedWhole(value []byte, header split.Lookup) bool {
 	c := f.identify(m, &found, code)
 	code = cmp.Or(c.damage, code)
 	return code == "" || c.own.Key != "" || f.PassesUnkeyed && lacksID(code)
+}
+
+// readAsByVersion6 reports whether a record is a bare document that both versions key and hash alike.
+func readAsByVersion6(facts *ledger.Facts) bool {
+	switch facts.Format {
+	case msgkey.EDIFACT, msgkey.X12:
+		return len(facts.Wrappers) == 0
+	case msgkey.UBL, msgkey.CII:
+		return len(facts.Wrappers) == 0 || slices.Equal(facts.Wrappers, []string{"sbdh"})
+	}
+	return false
+}
+
+// CutApart returns the parts that key version 6 made of a package, while its rows may be live. It
+// returns nil otherwise, and if those parts lack one of the package's files.
+func (k Keyer) CutApart(of topics.Scope, value []byte, header split.Lookup) *split.Batch {
+	for _, earlier := range k.EarlierRules() {
+		before, ours := earlier.Keyer.(interface{ Version() msgkey.Version })
+		now, known := k.set.Flow(of.String())
+		if !ours || !known || before.Version() != msgkey.Version6 || !earlier.Differ(of.String()) {
+			continue
+		}
+		if reader := now.Reader(); reader.OnlyDocuments(value, header) {
+			cut := container.NewReader(msgkey.Version6, now.types).Cut(value, header, now.with.Lenient)
+			if cut.Code == "" && cut.Len() > 0 {
+				return cut.Batch
+			}
+		}
+	}
+	return nil
 }

@@ -12,10 +12,6 @@ import (
 // from New has them.
 func (s *Set) At(v msgkey.Version) *Set { return s.versions[v-msgkey.Version1] }
 
-// KnownFormats returns the same rules for a ledger that has formats: known. It returns nil if the
-// configuration decides that setting itself.
-func (s *Set) KnownFormats() *Set { return s.knownFormats }
-
 // Version returns the key version in use.
 func (s *Set) Version() msgkey.Version { return s.inUse().version }
 

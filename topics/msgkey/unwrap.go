@@ -120,7 +120,9 @@ func (m *Message) Attachments() (all [][]byte, complete bool) {
 			if e.parts {
 				e.lone, closed, ok = e.next()
 			}
-			e.lone.header = encodingComment.ReplaceAll(e.lone.header, []byte("$1"))
+			if bytes.IndexByte(e.lone.header, '(') >= 0 { // the pattern is slow
+				e.lone.header = encodingComment.ReplaceAll(e.lone.header, []byte("$1"))
+			}
 			content, decoded := b.contentOf(e.lone)
 			ok = ok && decoded && depth < maxBodyDepth && len(all) < maxBodyParts && walk(headerField(e.lone.header, HeaderContentType), content, depth+1)
 		}

@@ -72,7 +72,12 @@ func Attached(formats msgkey.Chain, m *msgkey.Message) (document *msgkey.Message
 	var others []byte
 	for _, part := range all {
 		inner := &msgkey.Message{Value: part, Header: m.Header, Container: m.Value}
-		switch _, code := formats.Extract(inner); {
+		var code msgkey.Code
+		if !hasInvoiceRoot(part) {
+			_, code = formats.Extract(inner)
+		}
+
+		switch {
 		case !complete, bytes.Contains(part, []byte("/ebxml-msg/")):
 			return nil
 		case code == msgkey.KeyNotFound, code != "" && msgkey.Sniff(part) == msgkey.FormatXML && !inner.HasDocumentRoot():

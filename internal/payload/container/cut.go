@@ -2,7 +2,9 @@ package container
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
+	"strings"
 
 	"dedupledger/internal/payload/split"
 	"dedupledger/topics/msgkey"
@@ -22,6 +24,8 @@ type Cutting struct {
 	Held int
 	// Package means that CutEDI leaves the file whole, while Cut finds several documents in it.
 	Package bool
+	// TwoForms means that an invoice is there both as XML and in a PDF.
+	TwoForms bool
 
 	content []byte // as Reader.content returns it
 }
@@ -51,6 +55,10 @@ func (r Reader) Cut(value []byte, header split.Lookup, lenient bool) Cutting {
 		edi.Batch = &split.Batch{} // a stored member can look like EDI after a mailbox's lines
 	case edi.Code == split.CodeAttachments: // they may be a mail's text, or documents too
 	case edi.Code != "", edi.Messages > 0, edi.Fault != nil, hasPrefix(withoutLead(edi.content), "%PDF-"):
+		if r.v7() && edi.Unpacked && hasSeveral(edi.Batch) && !hasPrefix(value, gzipStart) {
+			before, _ := Frozen().content(value, header)
+			edi.Package = !bytes.Equal(before, edi.content) // as in compressed AS2
+		}
 		return edi
 	}
 
@@ -64,13 +72,19 @@ func (r Reader) Cut(value []byte, header split.Lookup, lenient bool) Cutting {
 	}
 
 	batch := r.batchOf(&c, lenient)
-	if batch.Messages < 2 && batch.Len() == 0 {
+	edi.TwoForms = r.v7() && c.count(SecondForm) > 0
+	if !hasSeveral(batch) {
+		if r.v7() && edi.Code == split.CodeAttachments { // the MIME around them is damaged
+			edi.Code = cmp.Or(c.fault(), msgkey.MIMEBroken)
+		}
 		return edi
 	}
 
-	cut := Cutting{Batch: batch, Held: edi.Held, Package: edi.Code == ""}
+	cut := Cutting{Batch: batch, Held: edi.Held, Package: edi.Code == "", TwoForms: edi.TwoForms}
 	cut.Unpacked = !bytes.Equal(c.Items[0].Content, value)
-	if len(c.Items) > 1 && c.count(Attachment) > 0 {
+	if r.v7() {
+		cut.Code = c.pastLimits()
+	} else if len(c.Items) > 1 && c.count(Attachment) > 0 {
 		cut.Code = split.CodeAttachments
 	}
 	return cut
@@ -84,14 +98,36 @@ func (r Reader) batchOf(c *Contents, lenient bool) *split.Batch {
 		return r.readBatch(only.Content, lenient)
 	}
 
-	c.markDocuments(r.IsDocument)
+	r.markDocuments(c)
+	var documents []*Item
 	var members []split.Member
 	for i := range c.Items {
 		if it := &c.Items[i]; it.Kind == Document {
-			members = append(members, split.Member{Content: it.Content, Whole: firstGiven(it.sent, it.Content)})
+			documents = append(documents, it)
+			members = append(members, split.Member{Name: it.partName(), Content: it.Content, Whole: it.whole()})
 		}
 	}
-	return split.Join(members, func(file []byte) *split.Batch { return r.readBatch(file, lenient) })
+
+	batch := split.Join(members, func(file []byte) *split.Batch { return r.readBatch(file, lenient) })
+	if r.v7() && hasSeveral(batch) && batch.Size() <= split.MaxBytes {
+		r.distribute(c, documents, batch)
+	}
+	return batch
+}
+
+func hasSeveral(batch *split.Batch) bool { return batch.Messages > 1 || batch.Len() > 0 }
+
+// partName is a document's name in the ZIP of a part.
+func (it *Item) partName() string {
+	return cmp.Or(strings.TrimSuffix(it.member.name(), ".gz"), "document")
+}
+
+// fault returns the code of the first item that has one.
+func (c *Contents) fault() (code msgkey.Code) {
+	for i := range c.Items {
+		code = cmp.Or(code, c.Items[i].Code)
+	}
+	return code
 }
 
 // size counts a wrapper that could not be opened as if it had been unpacked up to the limit.

@@ -36,16 +36,13 @@ type Item struct {
 	// Packed means that gzip, a signature, a PDF or a ZIP held the item.
 	Packed bool
 
-	inPDF    bool
-	from     origin
-	sent     []byte          // Content in its own PDF, signature or SBDH, if it has any
-	envelope []byte          // the SBDH that holds Content as XML
-	binary   *msgkey.Message // knows the SBDH that holds Content in base64
-}
-
-// origin is the member of a package that holds an item.
-type origin struct {
-	file []byte // as it was sent
+	inPDF      bool
+	inline     bool            // as isInlineFile says of a MailText
+	member     *member         // that holds it
+	secondForm *Item           // of a Document, from key version 7
+	sent       []byte          // Content in its own PDF, signature or SBDH, if it has any
+	envelope   []byte          // the SBDH that holds Content as XML
+	binary     *msgkey.Message // knows the SBDH that holds Content in base64
 }
 
 // Contents is what a record holds inside all its wrappers.
@@ -62,8 +59,10 @@ type Contents struct {
 	// Code says why Files do not identify the record: it is damaged, or may hide a document.
 	Code msgkey.Code
 
-	// Document is the only document of a package. Its Supplements cover all other items.
+	// Document is the only document of a package. Its Supplements cover all else that counts.
 	Document *msgkey.Message
+	// Companions is set with Document, from key version 7.
+	Companions *Companions
 	// Several means that the package has several documents. Code then says whether it can be split.
 	Several bool
 }
@@ -77,12 +76,12 @@ func (r Reader) Inspect(value []byte, header split.Lookup) Contents {
 // InspectOuter opens the wrappers that remain.
 func (r Reader) InspectOuter(o *Outer) Contents {
 	c := r.walk(o)
-	c.listFiles()
+	c.listFiles(r.v7())
 	if len(c.Wrappers) == 0 {
 		return c
 	}
 
-	c.markDocuments(r.IsDocument)
+	r.markDocuments(&c)
 	first := c.index(Document)
 	several := c.count(Document) > 1
 	switch {
@@ -90,11 +89,19 @@ func (r Reader) InspectOuter(o *Outer) Contents {
 	case c.count(Attachment) > 0 && (several || r.readBatch(c.Items[first].Content, true).Messages > 1):
 		c.Several = true
 		c.Code = cmp.Or(c.Code, split.CodeAttachments)
+		if r.v7() {
+			c.Code = cmp.Or(c.pastLimits(), msgkey.ContainerMultipleDocuments)
+		}
 	case several:
 		c.Several = true
 		c.Code = msgkey.ContainerMultipleDocuments
+	case r.v7():
+		c.takeOnlyDocument(&c.Items[first])
 	default:
 		c.Document = c.message(first)
+	}
+
+	if c.Document != nil {
 		c.Document.Header = o.m.Header
 		c.Document.Container = firstGiven(o.m.Container, o.m.Value)
 	}
@@ -135,14 +142,16 @@ func (c *Contents) count(kind Kind) (n int) {
 }
 
 // listFiles runs before documents are marked, so that a new document type does not change its result.
-func (c *Contents) listFiles() {
+func (c *Contents) listFiles(v7 bool) {
 	onlyText := c.count(MailText) == len(c.Items)
 	var digests [][]byte
 	for i := range c.Items {
 		it := &c.Items[i]
 		c.Code = cmp.Or(c.Code, it.Code)
 		if it.Kind == MailText && !onlyText {
-			digests = append(digests, it.digest())
+			if !v7 || it.inline {
+				digests = append(digests, it.digest())
+			}
 			continue
 		}
 
@@ -154,37 +163,12 @@ func (c *Contents) listFiles() {
 
 	slices.SortFunc(c.Files, bytes.Compare)
 	c.Supplements = joinSorted(digests)
-}
-
-func (c *Contents) markDocuments(isDocument func([]byte) bool) {
-	var documents []*Item
-	for i := range c.Items {
-		it := &c.Items[i]
-		if it.envelope != nil && !IsDocument(it.envelope) { // only UBL and CII are read inside their SBDH
-			it.envelope = nil
-		}
-
-		readable := it.Code == "" || it.Code == msgkey.PayloadEncrypted // perhaps only in one element
-		if it.envelope != nil || readable && isDocument(it.Content) {
-			it.Kind = Document
-			documents = append(documents, it)
-		}
-	}
-
-	if len(documents) != 2 || documents[0].inPDF == documents[1].inPDF {
-		return
-	}
-	if key := invoiceKeyOf(documents[0].Content); key == "" || key != invoiceKeyOf(documents[1].Content) {
-		return
-	}
-	for _, it := range documents {
-		if it.inPDF {
-			it.Kind = SecondForm
-		}
+	if v7 && !onlyText {
+		c.Supplements = append(c.Supplements, c.newAccounts(c.Files)...)
 	}
 }
 
-// message returns an item as the extractors and the hash read it.
+// message returns an item as the extractors and the hash of key version 6 read it.
 func (c *Contents) message(at int) *msgkey.Message {
 	document := &c.Items[at]
 	var others [][]byte
@@ -198,13 +182,9 @@ func (c *Contents) message(at int) *msgkey.Message {
 		}
 	}
 
-	var m msgkey.Message
-	if document.binary != nil {
-		m = *document.binary
-	}
-	m.Value = firstGiven(document.envelope, document.Content)
+	m := document.alone()
 	m.Supplements = slices.Concat(document.supplements(), joinSorted(others))
-	return &m
+	return m
 }
 
 func (it *Item) supplements() []byte { return slices.Concat(it.Attachments, it.Pages) }
@@ -224,14 +204,4 @@ func firstGiven(preferred, other []byte) []byte {
 		return preferred
 	}
 	return other
-}
-
-// invoiceKeyOf returns the key that an invoice has in both UBL and CII, or "".
-func invoiceKeyOf(value []byte) string {
-	m := &msgkey.Message{Value: value}
-	found, code := documentFormats.Extract(m)
-	if code != "" || !found.NamesInvoice() {
-		return ""
-	}
-	return documentFormats.Identify(m, &found).Key
 }

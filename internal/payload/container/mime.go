@@ -23,19 +23,25 @@ func (w *walker) openMIME(it Item, header split.Lookup, depth int) msgkey.Code {
 	w.opened(MIME, len(it.Content), len(parts))
 	isAS4 := slices.ContainsFunc(parts, func(p msgkey.Part) bool { return isSOAP(p.Content) })
 	first := len(w.Items)
+	hasBody := false
 	for _, part := range parts {
 		inner := Item{Name: fileNameOf(part), Content: part.Content}
 		followsText := len(w.Items) > first && w.Items[first].Kind == MailText
 		if !isAS4 && isMailText(part, followsText) {
 			inner.Kind = MailText
+			inner.inline = isInlineFile(part, hasBody)
+		}
+		hasBody = hasBody || inner.isProse() && hasMediaType(part, "text/plain") || hasMediaType(part, "multipart/alternative")
+		if w.budget.version >= msgkey.Version7 && w.isSystemFile(inner.Name) {
+			continue
 		}
 		w.visit(inner, part.Header, depth)
 	}
 	return ""
 }
 
-// isMailText recognizes the text of a mail, and the images in it, such as a logo. A split leaves
-// them out, so a part that may be a file is no text.
+// isMailText recognizes the text of a mail, and the images in it, such as a logo. The key of an
+// unknown file leaves them out.
 func isMailText(part msgkey.Part, followsText bool) bool {
 	field := func(name string) string {
 		value, _ := part.Header(name, 0)

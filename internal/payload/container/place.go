@@ -17,7 +17,7 @@ type Place struct {
 
 // WrapperNames lists the values of Place.Wrappers.
 func WrapperNames() []string {
-	return []string{"gzip", "mime", "p7m", "pdf", "sbdh", "soap", "tar", "zip"}
+	return []string{"apphdr", "gzip", "mime", "p7m", "pdf", "sbdh", "soap", "tar", "zip"}
 }
 
 // singleName names a value that has an opener.
@@ -85,19 +85,24 @@ func (c *Contents) Main() *Item {
 
 // position is where the walker stands.
 type position struct {
-	here Place // of the file that it reads
-	next Place // of what that file holds
+	here   Place   // of the file that it reads
+	next   Place   // of what that file holds
+	member *member // that is or holds that file
 }
 
 // enter gives an item its place and moves there. It returns the position before.
 func (p *position) enter(it *Item) position {
 	outside := *p
 	it.Place = p.next
-	if it.from.file == nil { // otherwise only its own signature or envelope was opened
+	if it.member == nil { // otherwise only its own signature or envelope was opened
 		it.Place = p.next.member(it.Name)
-		it.from.file = it.Content
+		it.member = &member{file: it.Content, path: it.Path, named: it.Name != "", parent: p.member}
+		if p.member != nil {
+			p.member.children = append(p.member.children, it.member)
+		}
 	}
 	p.here = it.Place
+	p.member = it.member
 	return outside
 }
 

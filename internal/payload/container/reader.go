@@ -33,6 +33,8 @@ func (r Reader) WithDocuments(is func(file []byte) bool) Reader {
 // Version returns the reader's key version.
 func (r Reader) Version() msgkey.Version { return cmp.Or(r.version, msgkey.CurrentVersion()) }
 
+func (r Reader) v7() bool { return r.Version() >= msgkey.Version7 }
+
 // builtinTypes has a catalog for each key version that has types.
 var builtinTypes = sync.OnceValue(func() (all []*doctype.Catalog) {
 	for v := msgkey.Version6; v <= msgkey.CurrentVersion(); v++ {

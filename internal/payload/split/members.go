@@ -4,13 +4,14 @@ import "cmp"
 
 // Member is a file in a package, such as a ZIP.
 type Member struct {
+	Name    string // in the ZIP of a part with attachments
 	Content []byte // a document or a batch
 	Whole   []byte // the part for a single document: Content in its PDF, signature or SBDH
 }
 
 // Join makes one batch of the documents in all members. read finds those of one.
 func Join(members []Member, read func([]byte) *Batch) *Batch {
-	b := &Batch{}
+	b := &Batch{joined: members}
 	for _, member := range members {
 		if b.tooMany() {
 			break
@@ -22,11 +23,23 @@ func Join(members []Member, read func([]byte) *Batch) *Batch {
 		}
 		if len(inner.parts) < 2 && inner.Refused() == "" {
 			inner.parts = []part{wholePart(member.Whole)}
+			inner.parts[0].source.content = member.Content
 			inner.cut = nil
 		}
 		b.add(inner)
 	}
 	return b
+}
+
+// Member says from which of the members of Join a part comes.
+func (b *Batch) Member(i int) int { return b.parts[i].member }
+
+// Content returns a part of Join without its wrappers and attachments.
+func (b *Batch) Content(i int) []byte {
+	if content := b.parts[i].source.content; content != nil {
+		return content
+	}
+	return b.build(&b.parts[i])
 }
 
 func wholePart(text []byte) part {
@@ -35,6 +48,7 @@ func wholePart(text []byte) part {
 
 func (b *Batch) add(member *Batch) {
 	adopt := func(p part) part {
+		p.member = len(b.members)
 		p.source = cmp.Or(p.source, member)
 		return p
 	}

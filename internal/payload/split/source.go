@@ -15,13 +15,14 @@ const (
 	HeaderPart    = "split-part"    // parts: the number of the part, as in "3 of 50"
 	HeaderRepeat  = "split-repeat"  // parts whose references an earlier message of their interchange has too: the number of those messages
 	HeaderParent  = "split-parent"  // parts of a refused part that was redriven: the number of that part
+	HeaderBeside  = "split-beside"  // parts that are no document, such as an index or a logo, and came beside the documents of their package: true. dedup-file-name then has the part's own name
 	HeaderRefused = "split-refused" // files and parts that the stage refuses: the reason code with which the filter makes the record INVALID
 	HeaderCopy    = "split-copy"    // the short record for a file that the raw topic refused: that file's address in dead-letter
 )
 
 // IsHeader reports whether name is one of the stage's headers, ignoring case.
 func IsHeader(name string) bool {
-	for _, ours := range [...]string{HeaderOrigin, HeaderSHA256, HeaderPart, HeaderRepeat, HeaderParent, HeaderRefused, HeaderCopy} {
+	for _, ours := range [...]string{HeaderOrigin, HeaderSHA256, HeaderPart, HeaderRepeat, HeaderParent, HeaderBeside, HeaderRefused, HeaderCopy} {
 		if strings.EqualFold(name, ours) {
 			return true
 		}
@@ -54,6 +55,15 @@ func PositionOf(header Lookup) (part, parts int) {
 		return 0, 0
 	}
 	return part, parts
+}
+
+// IsBeside reports whether a record has HeaderBeside. header may be nil.
+func IsBeside(header Lookup) bool {
+	if header == nil {
+		return false
+	}
+	_, found := header(HeaderBeside, 0)
+	return found
 }
 
 // Number reads HeaderRepeat or HeaderParent. It returns 0 if the record has no valid one.

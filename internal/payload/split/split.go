@@ -31,7 +31,7 @@ const (
 	CodeIncomplete   = "split.incomplete"     // a batch's envelope shows that messages may be missing
 	CodeMalformed    = "split.malformed"      // a batch has text outside its messages, or a message without a trailer
 	CodeSecured      = "split.secured"        // a batch has a signature over several messages, or a binary object
-	CodeAttachments  = "split.attachments"    // a package holds several documents, and a file that is no document or cannot be read
+	CodeAttachments  = "split.attachments"    // before key version 7 or without the preset: a package holds several documents and another file. Under version 7 a redrive splits it
 )
 
 // Codes lists the reason codes.
@@ -55,6 +55,12 @@ type Batch struct {
 	parts, documents []part
 	cut              []cutInterchange
 	members          [][]byte // the texts of a package, which has none of its own
+	joined           []Member
+	attached         map[int][]NamedFile // by part
+
+	// Of the source of a part that is a whole member:
+	content []byte // as in Member
+	beside  string // its name, if it is no document
 }
 
 // cutInterchange is an interchange with several parts.
@@ -71,6 +77,7 @@ type part struct {
 	interchange, group *envelope
 	start, end         int
 	repeat             int
+	member             int // in Batch.joined
 	refusal            string
 }
 
@@ -112,7 +119,14 @@ func (b *Batch) Len() int {
 }
 
 // Part builds a part. The first is 0.
-func (b *Batch) Part(i int) []byte { return b.build(&b.parts[i]) }
+func (b *Batch) Part(i int) []byte {
+	p := &b.parts[i]
+	if len(b.attached[i]) == 0 {
+		return b.build(p)
+	}
+	document := NamedFile{Name: b.joined[p.member].Name, Content: b.build(p)}
+	return zipOf(append([]NamedFile{document}, b.attached[i]...))
+}
 
 // Refusal returns the reason code of a part that must not be delivered, or "".
 func (b *Batch) Refusal(i int) string { return b.parts[i].refusal }
@@ -136,12 +150,23 @@ func (b *Batch) Interchanges() iter.Seq2[int, []byte] {
 // KeepWhole makes one part of each of these Interchanges, which must be in order.
 func (b *Batch) KeepWhole(interchanges []int) {
 	var parts []part
-	next := 0
-	for _, i := range interchanges {
-		c := &b.cut[i]
-		parts, next = append(append(parts, b.parts[next:c.from]...), c.whole), c.to
+	moved := slices.Repeat([]int{-1}, len(b.parts))
+	for from := 0; from < len(b.parts); {
+		if len(interchanges) > 0 && b.cut[interchanges[0]].from == from {
+			c := &b.cut[interchanges[0]]
+			parts = append(parts, c.whole)
+			from = c.to
+			interchanges = interchanges[1:]
+			continue
+		}
+		moved[from] = len(parts)
+		parts = append(parts, b.parts[from])
+		from++
 	}
-	b.parts, b.cut = slices.Concat(parts, b.parts[next:]), nil
+
+	b.parts = parts
+	b.cut = nil
+	b.moveAttached(moved)
 }
 
 func (b *Batch) build(p *part) []byte {
@@ -158,7 +183,7 @@ func (b *Batch) pieces(p *part) [5][]byte {
 	return [...][]byte{p.interchange.header, p.group.header, cmp.Or(p.source, b).text[p.start:p.end], p.group.trailer, p.interchange.trailer}
 }
 
-// Size returns the bytes of all parts; for UTF-16, an estimate.
+// Size returns the bytes of all parts; for UTF-16 and ZIP, an estimate.
 func (b *Batch) Size() (n int64) {
 	for i := range b.parts {
 		p := &b.parts[i]
@@ -168,6 +193,9 @@ func (b *Batch) Size() (n int64) {
 		}
 		for _, piece := range b.pieces(p) {
 			n += width * int64(len(piece))
+		}
+		for _, file := range b.attached[i] {
+			n += int64(len(file.Content))
 		}
 	}
 	return n
