@@ -60,6 +60,9 @@ func (r *retries) wake() {
 // afterFailure notes a failure and waits before the next try.
 func (r *retries) afterFailure(ctx context.Context, doing string, err error) {
 	r.noteFailedWrite(doing, err)
+	if errors.Is(err, ledger.ErrFenced) { // an idle session commits nothing, so each activation would double its wait
+		r.resetBackoff()
+	}
 	r.backOff(ctx)
 }
 

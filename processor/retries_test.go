@@ -55,6 +55,19 @@ func TestAnAnswerWakesTheSessionsThatWait(t *testing.T) {
 	})
 }
 
+func TestEachActivationCostsAnIdleSessionOneShortWait(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		proc := New(Config{Sessions: 1, Registry: prometheus.NewRegistry()})
+		s := newSession(&env{proc: proc, cfg: &proc.cfg, m: proc.m, state: proc.states[0], log: slog.New(slog.DiscardHandler)})
+		for range 5 {
+			began := time.Now() // of the bubble
+			s.retries.afterFailure(t.Context(), "flushing positions", ledger.ErrFenced)
+			require.LessOrEqual(t, time.Since(began), retryMin)
+		}
+	})
+}
+
 // silentPositions does not answer while it is silent.
 type silentPositions struct {
 	*memLedger
