@@ -144,7 +144,10 @@ func (c *candidates) addOlderPackage(it *item, was *ledger.Registration) {
 	}
 	next := candidate{item: it, reg: *it.reg, observe: it.observe, noPayload: it.noPayload}
 	next.reg.CanonicalSHA256 = was.CanonicalSHA256
-	c.addLookup(next, next.reg, byPayload)
+
+	anyCopy := next.reg // also one that was rejected, or has a review item
+	anyCopy.PayloadSHA256 = [32]byte{}
+	c.addLookup(next, anyCopy, byPayload)
 }
 
 // needsOwnKey reports whether an imported document keeps its key although the ledger may know its
