@@ -45,7 +45,6 @@ type Set struct {
 	own          []Rule
 	builtinRules bool
 	versions     []*Set // from version 1 up to this set
-	knownFormats *Set   // this set under formats: known, if the ledger decides that setting
 	followed     atomic.Pointer[followed]
 
 	shared  namespaces // that a flow with entry: both may feed
@@ -88,14 +87,7 @@ func (p Preset) New(own []Rule, builtinRules bool) (*Set, error) {
 	latest := versions[len(versions)-1]
 	latest.own, latest.versions = own, versions
 	latest.builtinRules = builtinRules
-	if !p.AllFormats() || p.Formats == FormatsAll {
-		return latest, nil
-	}
-
-	var err error
-	p.Formats = FormatsKnown
-	latest.knownFormats, err = compileSet(own, builtinRules, latest.version, p)
-	return latest, err
+	return latest, nil
 }
 
 // under returns what a key version makes of the preset.
