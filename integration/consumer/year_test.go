@@ -39,6 +39,8 @@ func BenchmarkAYearOfChanges(b *testing.B) {
 	b.ReportMetric(slices.Max(y.waits).Seconds(), "longest-wait-s")
 	b.ReportMetric(y.longestInKill.Seconds(), "wait-in-kill-s")
 
+	b.Logf("%d requests of the bystander; the longest waits: %v", len(y.waits), y.waits[max(0, len(y.waits)-10):])
+
 	usage, err := y.server.Usage()
 	require.NoError(b, err)
 	b.ReportMetric(float64(usage.Peak>>20), "server-peak-MiB")
