@@ -17,7 +17,7 @@ import (
 // newTypedHub has the preset and declared types, of which acme-bill is only acme's.
 func newTypedHub(t *testing.T) rejectingHub {
 	t.Helper()
-	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "*:*", message_level: message}`}), true)
 	o.edit(t, "topics:\n", `preset: hub
 document_types:
   - {name: bill, root: Bill, class: money, issuer: /Bill/From, number: /Bill/No, accounts: /Bill/To}

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -35,10 +36,13 @@ func (f *FileFacts) values() [len(factHeaders)]*string {
 // FactsOf returns those of a decoded record.
 func FactsOf(r *ledger.Registration) FileFacts {
 	f := &r.Facts
+	if f.Format == "" && f.Wrappers == nil && r.Document.Kind == "" { // as without the preset
+		return FileFacts{}
+	}
 	return FileFacts{
 		Format:   f.Format,
 		Type:     keepStart(f.Type),
-		Partner:  keepStart(f.Partner),
+		Partner:  keepStart(cmp.Or(f.Partner, r.Document.Sender)),
 		Number:   keepStart(f.Number),
 		Wrappers: keepStart(strings.Join(f.Wrappers, ",")),
 		Member:   memberField(f.Member),

@@ -18,7 +18,7 @@ func TestLongFactsAreCutBetweenCharacters(t *testing.T) {
 	for shift := range 10 {
 		edge := strings.Repeat("x", shift)
 		text := edge + strings.Repeat("€", 5000) + edge
-		facts := topics.FactsOf(&ledger.Registration{Facts: ledger.Facts{Number: url.PathEscape(text), Member: text + "/a b\n.xml"}})
+		facts := topics.FactsOf(&ledger.Registration{Facts: ledger.Facts{Format: "xml", Number: url.PathEscape(text), Member: text + "/a b\n.xml"}})
 
 		require.Regexp(t, `^x*(%E2%82%AC)+~$`, facts.Number)
 		require.Regexp(t, `^~(%E2%82%AC)+x*/a%20b%0A\.xml$`, facts.Member)

@@ -2,6 +2,7 @@ package actions
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -45,11 +46,15 @@ func (s *selection) hasFacts(reg *ledger.Registration) (has, known bool) {
 	facts := topics.FactsOf(reg)
 	described := facts.Format != "" || facts.Wrappers != "" || docalias.IsFile(key)
 
-	_, flow, _ := strings.Cut(reg.Account, ":")
 	sender := review.Sender(key)
-	partner := cmp.Or(facts.Partner, review.Partner(key, flow))
-	if s.partner != "" && s.partner != partner && s.partner != sender {
-		return false, described || sender != "" || facts.Partner != ""
+	partners := []string{sender, cmp.Or(facts.Partner, sender, reg.Document.Sender)}
+	named := partners[1] != ""
+	if sender == "" && docalias.TransportSender(reg.Document.Envelope) == "" { // as in the review queue
+		_, flow, _ := strings.Cut(reg.Account, ":")
+		partners = append(partners, review.FlowPartner+flow)
+	}
+	if s.partner != "" && !slices.Contains(partners, s.partner) {
+		return false, described || named
 	}
 	if s.kind != "" && !strings.EqualFold(s.kind, facts.Type) {
 		return false, described

@@ -82,6 +82,8 @@ func (c *cleanSource) register(rec *kgo.Record) (reg ledger.Registration, counts
 
 	facts := topics.ReadFacts(c.withFacts(rec, out.Origin.Topic))
 	reg.Facts = ledger.Facts{Format: facts.Format, Type: facts.Type, Partner: facts.Partner, Wrappers: strings.Fields(facts.Wrappers)}
+	sender, _ := topics.Last(rec.Headers, topics.HeaderSender)
+	reg.Document = ledger.Document{Envelope: out.Envelope, Sender: cmp.Or(facts.Partner, docalias.SenderField(sender))}
 	return reg, true
 }
 

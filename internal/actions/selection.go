@@ -11,6 +11,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/review"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -20,7 +21,7 @@ import (
 var (
 	replayID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 	topicName    = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
-	factText     = regexp.MustCompile(`^[!-~]{0,200}$`)
+	factText     = regexp.MustCompile(`^\PC{0,200}$`)
 	offsetsRange = regexp.MustCompile(`^(\d{1,9}):(\d{1,18})-(\d{1,18})$`)
 )
 
@@ -54,7 +55,7 @@ func Fingerprint(s *client.ReplaySelection) string {
 }
 
 func parseSelection(in *client.ReplaySelection, router *topics.Router) (s *selection, err error) {
-	s = &selection{partner: in.Partner, kind: in.Type, scope: func(string) bool { return true }}
+	s = &selection{partner: review.TypedPartner(in.Partner), kind: in.Type, scope: func(string) bool { return true }}
 	switch route, notRaw := router.Route(in.Topic); {
 	case notRaw == nil && topicName.MatchString(in.Topic):
 		s.to = cmp.Or(in.ToTopic, route.Clean)
@@ -64,7 +65,7 @@ func parseSelection(in *client.ReplaySelection, router *topics.Router) (s *selec
 		return nil, invalid("%.300q is not a raw topic, whose name must match %s, nor a clean topic", in.Topic, router.Pattern())
 	}
 	if !factText.MatchString(in.Partner) || !factText.MatchString(in.Type) {
-		return nil, invalid("write the partner and the type as their headers do: up to 200 characters, with %%20 for a space and %%C3%%BC for ü")
+		return nil, invalid("a partner or a type has at most 200 characters, and no control characters")
 	}
 	if kind := router.Kind(s.to); !topicName.MatchString(s.to) || s.to == router.Operator() || kind != topics.KindClean && kind != topics.KindNone {
 		return nil, invalid("cannot replay to %.300q: choose a clean topic or one that the filter does not use", s.to)

@@ -92,7 +92,7 @@ func selects(in *client.ReplaySelection, a *explain.Arrival, keys []string) bool
 	if matches, err := rules.ScopeGlob(cmp.Or(in.Tenant, "*") + ":" + cmp.Or(in.Flow, "*")); err == nil && !matches(a.Scope.String()) {
 		return false
 	}
-	if sender := review.Sender(keys[0]); in.Partner != "" && ledger.HasNumber(keys[0]) && sender != "" && sender != in.Partner {
+	if sender := review.Sender(keys[0]); in.Partner != "" && ledger.HasNumber(keys[0]) && sender != "" && sender != review.TypedPartner(in.Partner) {
 		return false
 	}
 	if a.RecordTime.IsZero() {
