@@ -196,6 +196,11 @@ func audit(term *terminal) {
 	for _, search := range []string{"INV-42 --since 2024-01-01 --archive", "INV-42 --thorough", "--file invoice.edi"} {
 		term.says("raw-ingest.edi/0/2", "dedup search "+search)
 	}
+
+	term.follow("python3", "python3 examples", pythonTool(term.t, "python")+" "+inRepository(term.t, "examples"),
+		"=localhost", "="+term.brokers[0], "2026-12-29", "$(date -u +%F)")
+	term.open("routing")
+	term.follow("dedup replay")
 }
 
 // backUp filters one order, takes a backup, and filters another.

@@ -4,13 +4,18 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { env } from "node:process";
 import { after, test } from "node:test";
-import { DedupClient, DedupError, Inbox } from "dedup-ledger-client";
+import { DedupClient, DedupError, factsOf, Inbox } from "dedup-ledger-client";
 import pg from "pg";
 
 const options = { url: env.DEDUP_SERVER, token: env.DEDUP_TOKEN };
 const client = new DedupClient(options);
 const hash = "a".repeat(64);
 const item = (key) => ({ scope: "as4", key, payloadSha256: hash });
+
+test("a record's facts are its last headers, and unknown ones are absent", () => {
+  const headers = { "dedup-format": Buffer.from("ubl"), "dedup-wrappers": ["gzip", "mime,zip"] };
+  assert.deepEqual(factsOf({ headers }), { format: "ubl", wrappers: "mime,zip" });
+});
 
 test("register, resend, search, look up and withdraw", async () => {
   const first = await client.checkAndRegister("as4", "a+1", hash, 3600);
