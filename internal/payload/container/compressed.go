@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/zlib"
 	"encoding/asn1"
+	"io"
 
 	"dedupledger/topics/msgkey"
 )
@@ -47,14 +48,16 @@ func openCompressed(value []byte, b *budget) Opened {
 		return refused(msgkey.P7MBroken)
 	}
 
-	var content bytes.Buffer
-	if code := b.unpack(&content, z, msgkey.P7MBroken); code != "" {
-		return refused(code)
+	// zlib declares no size, and ReadAll needs half the memory of a growing buffer.
+	content, err := io.ReadAll(io.LimitReader(z, int64(b.unpacked)+1))
+	b.unpacked -= len(content)
+	if b.unpacked < 0 {
+		return refused(msgkey.ContainerTooLarge)
 	}
-	if packed.Len() > 0 {
+	if err != nil || packed.Len() > 0 {
 		return refused(msgkey.P7MBroken)
 	}
-	return Opened{Content: content.Bytes(), onlyPacked: true}
+	return Opened{Content: content, onlyPacked: true}
 }
 
 // joinOctets overwrites an OCTET STRING with its content, which streaming senders write in chunks.
