@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -18,6 +19,7 @@ import (
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/internal/rules"
+	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
 
@@ -28,6 +30,8 @@ type splitResult struct {
 	Fault  string   `json:"fault,omitempty"`
 	// Repeats has the header split-repeat of the files that need one.
 	Repeats map[string]int `json:"repeats,omitempty"`
+	// Beside has the names in their package of the files that need the header split-beside.
+	Beside map[string]string `json:"beside,omitempty"`
 }
 
 func newSplit(p *program) *cobra.Command {
@@ -65,7 +69,7 @@ func (p *program) split(name, dir string, lenient bool) error {
 	if code := batch.Refused(); err != nil || code == split.CodeTooLarge || code == split.CodeTooManyParts {
 		return fmt.Errorf("%q exceeds the limit of %d parts or %d MiB in all; nothing was written", name, split.MaxParts, split.MaxBytes>>20)
 	}
-	result := splitResult{SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(value)), Fault: whyWhole(&cut), Repeats: map[string]int{}}
+	result := splitResult{SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(value)), Fault: whyWhole(&cut), Repeats: map[string]int{}, Beside: map[string]string{}}
 	if name == "-" {
 		name = result.SHA256[:16] + ".edi"
 	}
@@ -77,13 +81,10 @@ func (p *program) split(name, dir string, lenient bool) error {
 	}
 	result.Files = partNames(filepath.Join(dir, filepath.Base(name)), n)
 	for i := range n {
-		if cut.Package && cut.Unpacked {
-			result.Files[i] = strings.TrimSuffix(result.Files[i], filepath.Ext(name)) + extensionOf(batch.Part(i))
+		if extension := ownExtension(&cut, i); extension != "" {
+			result.Files[i] = strings.TrimSuffix(result.Files[i], filepath.Ext(name)) + extension
 		}
-		if repeat := batch.Repeat(i); repeat > 0 {
-			result.Repeats[result.Files[i]] = repeat
-			p.progress("%q repeats a reference: produce it with the header %s: %d", result.Files[i], split.HeaderRepeat, repeat)
-		}
+		p.noteHeaders(&result, batch, i)
 	}
 	if err := p.writeParts(dir, result.Files, content); err != nil {
 		return err
@@ -98,10 +99,23 @@ func (p *program) split(name, dir string, lenient bool) error {
 	return err
 }
 
+// noteHeaders says which headers the split stage would give a part.
+func (p *program) noteHeaders(result *splitResult, batch *split.Batch, i int) {
+	file := result.Files[i]
+	if repeat := batch.Repeat(i); repeat > 0 {
+		result.Repeats[file] = repeat
+		p.progress("%q repeats a reference: produce it with the header %s: %d", file, split.HeaderRepeat, repeat)
+	}
+	if name := batch.Beside(i); name != "" {
+		result.Beside[file] = name
+		p.progress("%q is no document: produce it with the headers %s: true and %s: %q", file, split.HeaderBeside, topics.HeaderFileName, name)
+	}
+}
+
 // readersOf is rules.Set.ReadersOf for the commands that also work without a valid configuration.
 func (p *program) readersOf(file []byte) []container.Reader {
 	explained, _, invalid := config.Explain(p.fileOrLocal(), p.environ)
-	if invalid != nil {
+	if invalid != nil || !explained.Set.Preset().Hub { // as without a file: a new hub's reader applies
 		return []container.Reader{{}}
 	}
 	return explained.Set.ReadersOf(file, rules.EveryTenant())
@@ -117,6 +131,21 @@ func whyWhole(cut *container.Cutting) string {
 		return "its parts would lack another attachment"
 	} else if damage != "" {
 		return "it cannot be unpacked (" + string(damage) + ")"
+	}
+	return ""
+}
+
+var plainExtension = regexp.MustCompile(`\.[A-Za-z0-9]{1,8}$`)
+
+// ownExtension returns "" for a part that keeps the extension of its file.
+func ownExtension(cut *container.Cutting, i int) string {
+	switch {
+	case cut.Beside(i) != "":
+		return cmp.Or(plainExtension.FindString(cut.Beside(i)), ".dat")
+	case cut.Unpacked && container.IsZIP(cut.Part(i)): // a document with its attachments
+		return ".zip"
+	case cut.Unpacked && cut.Package:
+		return extensionOf(cut.Part(i))
 	}
 	return ""
 }

@@ -11,6 +11,20 @@ import (
 	"dedupledger/internal/dev/testwrap"
 )
 
+func TestSplitNamesEachKindOfPart(t *testing.T) {
+	t.Parallel()
+	file := testwrap.NamedZIP(1, "R1.xml", testwrap.Invoice(1, "A"), "R1.txt", "hours", "R2.xml", testwrap.Invoice(2, "A"),
+		"index.csv", "a;b", "notes.a b", "text")
+	o := call{stdin: []byte(file)}.run(t, "split", "-", "--out", t.TempDir())
+
+	var extensions []string
+	for name := range strings.Lines(o.stdout) {
+		extensions = append(extensions, filepath.Ext(strings.TrimSpace(name)))
+	}
+	require.ElementsMatch(t, []string{".zip", ".xml", ".csv", ".dat"}, extensions, o.stderr)
+	require.Contains(t, o.stderr, `"index.csv"`)
+}
+
 func TestSplitWritesAllPartsOrNone(t *testing.T) {
 	t.Parallel()
 	const unb, one, two = "UNB+UNOC:3+A+B+261201:0815+7'", "UNH+1+INVOIC'BGM+380+1'UNT+3+1'", "UNH+2+INVOIC'BGM+380+2'UNT+3+2'"
@@ -45,8 +59,6 @@ func TestSplitWritesAllPartsOrNone(t *testing.T) {
 	archive := testwrap.NamedZIP(1, "../a", xml, "b/c", pdf)
 	require.NoError(t, os.RemoveAll(dir))
 	require.Equal(t, map[string]string{"in.1-of-2.xml": xml, "in.2-of-2.pdf": pdf}, run(archive, 0))
-	for _, refused := range []string{archive[:100], testwrap.ZIP(1, xml, pdf, "a note")} {
-		require.NoError(t, os.RemoveAll(dir))
-		require.Equal(t, map[string]string{"in.edi": refused}, run(refused, 1))
-	}
+	require.NoError(t, os.RemoveAll(dir))
+	require.Equal(t, map[string]string{"in.edi": archive[:100]}, run(archive[:100], 1))
 }

@@ -256,7 +256,7 @@ func (o *FileOptions) causeOf(d *Document, value []byte) string {
 	case string(msgkey.EDIFACTUNZMismatch), string(msgkey.X12IEAMismatch):
 		return "Header and trailer have different control numbers, which --lenient accepts"
 	case ledger.ReasonRepeated:
-		return "A resend of a change, which needs no review"
+		return "A resend that adds nothing, and needs no review"
 	case ledger.ReasonCorrection:
 		return "A new version, which passes"
 	}
