@@ -27,6 +27,7 @@ type content struct {
 	opened     container.Contents    // from key version 6, unless one of Go's formats has read the record itself
 	place      container.Place       // of the document in that case
 	companions *container.Companions // of the enclosed document, from key version 7
+	openedAs   msgkey.Version        // whose wrappers were opened; see linkWrapped
 	unnumbered unnumberedType
 }
 

@@ -65,6 +65,7 @@ func (f *Flow) read(m *msgkey.Message, c *content, opensAs msgkey.Version) (foun
 	found, code = outer.Extract(f.chain, f.Extractors)
 	lone := m.Enclosed
 	*c = f.identify(m, &found, code)
+	c.openedAs = reader.Version()
 	attached := m.Enclosed != lone
 	if c.own.Key != "" && !attached && !reader.IsArchive(m.Value) {
 		c.place = outer.Place()
@@ -107,7 +108,7 @@ func (f *Flow) takeDocument(m *msgkey.Message, opened *container.Contents, code 
 	document := opened.Document
 	inner := f.identify(document, &msgkey.Found{}, "")
 	if inner.own.Key == "" && inner.idoc == "" {
-		if fault := f.faultOf(document); fault != "" {
+		if fault := f.faultOf(document, c.openedAs); fault != "" {
 			opened.Code = fault
 			opened.Several = strings.Contains(string(fault), ".multiple_")
 			return false
@@ -115,14 +116,15 @@ func (f *Flow) takeDocument(m *msgkey.Message, opened *container.Contents, code 
 	}
 
 	m.Enclosed = document
+	inner.openedAs = c.openedAs
 	*c = inner
 	return true
 }
 
 // faultOf says why a document of a known format has no key in this flow, or returns "".
-func (f *Flow) faultOf(document *msgkey.Message) msgkey.Code {
+func (f *Flow) faultOf(document *msgkey.Message, v msgkey.Version) msgkey.Code {
 	_, fault := container.ReadDocument(document.Value)
-	if fault == "" || fault == msgkey.IDocMissingNumber && f.with.Version >= msgkey.Version7 {
+	if fault == "" || fault == msgkey.IDocMissingNumber && v >= msgkey.Version7 {
 		return ""
 	}
 	if _, code := f.chain.Extract(&msgkey.Message{Value: document.Value}); code == "" && f.with.Lenient {
@@ -163,7 +165,7 @@ func (f *Flow) keyEnclosed(
 			unwrap(m)
 			return own, ""
 		}
-		if fault := f.faultOf(m.Enclosed); fault != "" {
+		if fault := f.faultOf(m.Enclosed, c.openedAs); fault != "" {
 			c.opened.Code = fault
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/dev/testwrap"
+	"dedupledger/internal/payload/split"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
@@ -126,6 +127,27 @@ func TestAPackageThatPassesTodayWaitsForAllFormats(t *testing.T) {
 	for _, deadToday := range []string{testwrap.ZIP(1, first, second), testwrap.XMLIDocs(1, 2)} {
 		require.Zero(t, parts(all.At(msgkey.Version5), deadToday))
 		require.Equal(t, 2, parts(known, deadToday))
+	}
+}
+
+func TestAnUnreadableFileDoesNotPassUnderItsPackagesID(t *testing.T) {
+	t.Parallel()
+	headers := map[string]string{msgkey.HeaderAS2From: "A", msgkey.HeaderMessageID: "<1@a>", split.HeaderBeside: "true"}
+	lookup := func(name string, back int) ([]byte, bool) {
+		return []byte(headers[name]), back == 0 && headers[name] != ""
+	}
+	keyed := NewKeyer(splittingSet(t, FormatsAll)).Key(topics.Scope{Tenant: "acme", Flow: "as2"}, []byte("7z\xBC\xAF\x27\x1C"), lookup)
+	require.EqualValues(t, msgkey.PayloadArchive, keyed.Code)
+}
+
+func TestBareDocumentsAreNotLookedUpUnderVersion6(t *testing.T) {
+	t.Parallel()
+	set := splittingSet(t, FormatsAll)
+	for _, name := range []string{"timed order change", "timed ship notice", "timed UBL"} {
+		bare := frozenText(t, name)
+		require.Equal(t, overSFTP(set.At(msgkey.Version6), bare, ""), overSFTP(set, bare, ""), name)
+		require.Empty(t, typedKey(set, bare).KeyGlobs, name)
+		require.Contains(t, typedKey(set, testwrap.Mail(1, "a", bare)).KeyGlobs, ChangedByVersion7, name)
 	}
 }
 

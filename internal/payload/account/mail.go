@@ -31,7 +31,9 @@ func InMail(text string) []string {
 	for _, reading := range readings {
 		all = append(all, IBANs(oneLine(reading))...)
 	}
-	ibans := strings.Join(all, " ")
+
+	const maxCompared = 100 // keeps the work linear
+	ibans := strings.Join(all[:min(len(all), maxCompared)], " ")
 	for _, number := range labelledNumbers(oneLine(readings[0])) {
 		if !strings.Contains(ibans, number) { // "account DE89 3704…" has both
 			all = append(all, number)
@@ -70,7 +72,17 @@ func labelledNumbers(text string) (all []string) {
 	return all
 }
 
-var separators = strings.NewReplacer(" ", "", "-", "")
-
-// Compact undoes the ways to write the accounts in a text.
-func Compact(text string) string { return strings.ToUpper(separators.Replace(text)) }
+// Compact undoes the ways to write the accounts in a text, which may be binary.
+func Compact[T string | []byte](text T) string {
+	var compact strings.Builder
+	compact.Grow(len(text))
+	for i := range len(text) {
+		switch c := text[i]; {
+		case isLetter(c):
+			compact.WriteByte(c &^ 0x20)
+		case c != ' ' && c != '-':
+			compact.WriteByte(c)
+		}
+	}
+	return compact.String()
+}

@@ -21,6 +21,7 @@ type member struct {
 
 	// What it is or holds; see markMembers.
 	hasDocument, hasAttachment, hasFault bool
+	item                                 *Item // nil for a package that was opened
 }
 
 // name has no folder, and is never "..", so a consumer may use it as a path.
@@ -44,6 +45,7 @@ func (it *Item) whole() []byte { return firstGiven(it.sent, it.Content) }
 func (c *Contents) markMembers() (root *member) {
 	for i := range c.Items {
 		it := &c.Items[i]
+		it.member.item = it
 		for m := it.member; m != nil; m = m.parent {
 			m.hasDocument = m.hasDocument || it.Kind == Document || it.Kind == SecondForm
 			isAttachedMail := it.Kind == MailText && m != it.member && m.named
@@ -84,9 +86,9 @@ func (r Reader) distribute(c *Contents, documents []*Item, batch *split.Batch) {
 // others returns the outermost files in m that hold no document.
 func (m *member) others() (files []*member) {
 	for _, child := range m.children {
-		isLevel := !child.named && len(child.children) > 0 // such as multipart/related
+		isLevel := !child.named && child.item == nil // such as multipart/related
 		switch {
-		case child.hasDocument, isLevel && !child.hasFault:
+		case child.hasDocument, isLevel:
 			files = append(files, child.others()...)
 		case child.hasAttachment, child.named:
 			files = append(files, child)
@@ -103,6 +105,10 @@ type distributor struct {
 func (d *distributor) place(files []*member) {
 	for _, m := range files {
 		file := m.asFile(m.file, "attachment")
+		if !m.named { // without the gzip of AS4
+			file.Content = m.item.whole()
+		}
+
 		switch part, isPaired := d.partOf(m); {
 		case isPaired:
 			d.batch.Attach(part, file)

@@ -72,6 +72,12 @@ func TestEveryFileOfAPackageFindsAPart(t *testing.T) {
 	}
 }
 
+func TestAnAS4PayloadLosesItsCompression(t *testing.T) {
+	t.Parallel()
+	batch := Reader{}.Batch([]byte(testwrap.AS4(1, "a;b", twoEDIInvoices)))
+	require.Equal(t, "a;b", string(batch.Part(2)))
+}
+
 func TestAKnownInterchangeLeavesItsFilesAsParts(t *testing.T) {
 	t.Parallel()
 	file := testwrap.NamedZIP(1, "run.edi", twoEDIInvoices, "E-2.pdf", "a", "b.xml", testwrap.Invoice(1, "A"), "b.pdf", "b")

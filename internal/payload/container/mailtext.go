@@ -65,7 +65,7 @@ func (c *Contents) newAccounts(files [][]byte) []byte {
 		if len(accounts) == 0 || len(accounts) > maxAccounts {
 			break
 		}
-		written := account.Compact(string(file))
+		written := account.Compact(file)
 		accounts = slices.DeleteFunc(accounts, func(a string) bool { return strings.Contains(written, withoutCountry(a)) })
 	}
 	return digestOf([]byte(strings.Join(accounts, " ")))
