@@ -16,12 +16,6 @@ var plainFunction = function{
 		where $14::bigint is null or dedup_deadline_1($14)`,
 }
 
-var documentFunction = function{
-	name: "dedup_call_document_1",
-	sql: `select at from dedup_call_document_1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15) at
-		where $16::bigint is null or dedup_deadline_1($16)`,
-}
-
 // isPlain reports whether calls is one request that may use the single-key path.
 func isPlain(calls []ledger.Request) bool {
 	if len(calls) != 1 {
@@ -31,7 +25,7 @@ func isPlain(calls []ledger.Request) bool {
 	if len(c.Keys) == 1 && docalias.IsFile(c.Keys[0].Key) { // its transport ID may be known
 		return false
 	}
-	if c.Document.Sender != "" || c.Document.Feed != "" { // only the chunk function stores them
+	if c.Document.Feed != "" { // its feed may have an answer
 		return false
 	}
 	return len(c.Keys) == 1 && c.Origin.Gate == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.LockWait == 0 &&
@@ -41,6 +35,10 @@ func isPlain(calls []ledger.Request) bool {
 // callPlain registers a new key more cheaply than the chunk function. A nil response means
 // that nothing was written and the chunk function is needed.
 func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Response, error) {
+	if c.ByDocument {
+		return l.callDocument(ctx, c)
+	}
+
 	key := &c.Keys[0]
 	p := &params{}
 	p.text(key.Scope)
@@ -61,14 +59,8 @@ func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Resp
 	p.text(c.Origin.Client)
 	p.text(c.Origin.Attempt)
 	p.bool(c.Named)
-	f := plainFunction
-	if c.ByDocument {
-		f = documentFunction
-		p.optional(c.Document.Kind)
-		p.text(c.Document.Envelope + "|" + c.Document.Name)
-	}
 	var at *time.Time
-	if err := l.callBeforeDeadline(ctx, []ledger.Request{*c}, f, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {
+	if err := l.callBeforeDeadline(ctx, []ledger.Request{*c}, plainFunction, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {
 		return nil, err
 	}
 	called := ledger.RequestResult{Verdict: ledger.New, Result: ledger.Result{Inserted: true}, Sole: c.Named}

@@ -15,12 +15,12 @@ type soleCheck struct {
 	reused  []int64
 }
 
-// ask adds the digests to check, or null if no request needs the check.
+// ask adds the digests to check, or null if no request needs the check. Documents are not cached.
 func (s *soleCheck) ask(p *params, calls []ledger.Request, open []int) {
 	s.digests = map[int]int64{}
 	digests := int8s(len(open))
 	for _, i := range open {
-		if c := &calls[i]; c.Named && len(c.Keys) == 1 {
+		if c := &calls[i]; c.Named && !c.ByDocument && len(c.Keys) == 1 {
 			s.digests[i] = c.Keys[0].Digest()
 			digests.int64(s.digests[i])
 		}

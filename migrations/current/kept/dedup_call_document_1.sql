@@ -1,3 +1,5 @@
+-- Entry point of releases up to 0.8.0. It cannot call dedup_call_document_2, which also counts copies.
+--
 -- dedup_call_plain_1 for one new document with one key. The scope may have any ingress, and keeps it.
 -- A row with the same digest may be the document with or without its issuer, and is left to dedup_call_6.
 --

@@ -1,0 +1,51 @@
+package cold
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"dedupledger/ledger"
+)
+
+var documentFunction = function{
+	name: "dedup_call_document_2",
+	sql: `select at, stored from dedup_call_document_2($1, $2, $3)
+		where $4::bigint is null or dedup_deadline_1($4)`,
+}
+
+// callDocument is callPlain for a document. It also registers an equal copy, which Redis never answers.
+func (l *Ledger) callDocument(ctx context.Context, c *ledger.Request) (*ledger.Response, error) {
+	one := &ledger.Chunk{Gate: ledger.IngressAPI, Registrations: []ledger.Registration{c.Registration}}
+	k, err := layOut(one, make(refusals, 1))
+	if err != nil {
+		return nil, fmt.Errorf("encoding a document: %w", err)
+	}
+	defer k.release()
+	k.calls = true
+
+	var at *time.Time
+	var rows []ledger.Entry
+	err = l.sendLines(ctx, k, func() error {
+		p := &params{}
+		p.int4(int32(l.config.KeepPerKey)) //nolint:gosec // a small setting
+		k.addLines(p)
+		p.bool(c.Named)
+
+		return l.callBeforeDeadline(ctx, []ledger.Request{*c}, documentFunction, p, func(r *row) {
+			r.scan(&at)
+			rows = scanComposites(r, readStored)
+		})
+	})
+	if err != nil || at == nil {
+		return nil, err
+	}
+
+	a := answer{now: at.UTC(), rows: rows}
+	if len(rows) > 0 {
+		a.matches = []match{{line: 1, head: 1, hit: 1, counted: true}}
+	}
+	out := &ledger.Response{Now: a.now, Called: make([]ledger.RequestResult, 1)}
+	a.fillResults(k, []int{0}, out.Called)
+	return out, nil
+}
