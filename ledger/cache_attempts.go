@@ -18,6 +18,28 @@ type AttemptCache interface {
 	AddAttempts(ctx context.Context, now Clock, keep int, duplicates []NamedDuplicate) []int64
 }
 
+// AttemptReader is an optional part of an AttemptCache, which saves a single request one round trip.
+type AttemptReader interface {
+	// RecallAttempt is Recall for one named request. If that is a duplicate of the entry, it may also do
+	// the work of AddAttempts. An ordinal of 0 means that it has not. known is as in NamedDuplicate,
+	// and is raised to the entry's count.
+	RecallAttempt(ctx context.Context, now Clock, keep int, known int64, c *Request) (f CacheEntry, ordinal int64, err error)
+}
+
+// recall returns the entries of keys, and the ordinal of a single request that it has listed.
+// A batch is listed later, because PostgreSQL may yet reject it.
+func (h *HotCaller) recall(ctx context.Context, requests []Request, keys []Key, found reservedKeys) ([]CacheEntry, int64, error) {
+	reader, can := h.attempts.(AttemptReader)
+	if !can || len(requests) > 1 || !requests[0].Named || len(found) > 0 || h.PendingTombstones() > 0 {
+		entries, err := h.entries(ctx, keys, found)
+		return entries, 0, err
+	}
+
+	repeats := h.cfg.Repeats
+	f, ordinal, err := reader.RecallAttempt(ctx, h.clock(), repeats.cfg.Keep, repeats.highest(keys), &requests[0])
+	return []CacheEntry{f}, ordinal, err
+}
+
 // mayAsk is MayUseCache, extended to the named attempts that an AttemptCache can check.
 func (h *HotCaller) mayAsk(c *Request) bool {
 	return MayUseCache(c) || h.attempts != nil && !c.Claimed && plainRequest(c)
@@ -25,6 +47,10 @@ func (h *HotCaller) mayAsk(c *Request) bool {
 
 // ordinals returns the result of AddAttempts for each named hit, and 0 for the others.
 func (h *HotCaller) ordinals(ctx context.Context, requests []Request, r cacheLookup) []int64 {
+	if r.ordinal != 0 {
+		return []int64{r.ordinal}
+	}
+
 	ordinals := make([]int64, len(r.hot))
 	var named []NamedDuplicate
 	var indexes []int

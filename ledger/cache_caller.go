@@ -104,7 +104,8 @@ type cacheLookup struct {
 	rest    []int // indexes of misses
 	hot     []int // indexes of hits, in order
 	entries []CacheEntry
-	asked   int // 0 if reservations made the lookup unnecessary
+	ordinal int64 // from recall
+	asked   int   // 0 if reservations made the lookup unnecessary
 	took    time.Duration
 }
 
@@ -121,7 +122,8 @@ func (h *HotCaller) lookUp(ctx context.Context, requests []Request, found reserv
 		return r
 	}
 	start := time.Now()
-	entries, err := h.entries(ctx, keys, found)
+	entries, ordinal, err := h.recall(ctx, requests, keys, found)
+	r.ordinal = ordinal
 	r.took = time.Since(start)
 	if err != nil { // fall back to PostgreSQL
 		h.cfg.Observe(r.took, r.asked, 0, err)

@@ -188,6 +188,17 @@ func (r *Repeats) count(f *CacheEntry) int64 {
 	return r.find(f).count(f)
 }
 
+// highest returns the most duplicates that any buffered row of keys is known to have.
+func (r *Repeats) highest(keys []Key) (n int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.each(keys, func(k *bufferedRow) bool {
+		n = max(n, k.high)
+		return true
+	})
+	return n
+}
+
 func (k *bufferedRow) count(f *CacheEntry) int64 {
 	if k == nil {
 		return f.RetryCount

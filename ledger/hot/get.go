@@ -23,12 +23,19 @@ func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.CacheEntr
 	}
 	entries := make([]ledger.CacheEntry, len(keys))
 	for i, value := range values {
-		if f, ours := decode([]byte(value)); ours && h.answers(keys[i].Scope, &f) {
-			f.Scope, f.Key = keys[i].Scope, keys[i].Key
-			entries[i] = f
-		}
+		entries[i] = h.entryOf(keys[i], value)
 	}
 	return entries, nil
+}
+
+// entryOf decodes a key's value. The entry is zero unless it may stand for its row.
+func (h *Hot) entryOf(key ledger.Key, value string) ledger.CacheEntry {
+	f, ours := decode([]byte(value))
+	if !ours || !h.answers(key.Scope, &f) {
+		return ledger.CacheEntry{}
+	}
+	f.Scope, f.Key = key.Scope, key.Key
+	return f
 }
 
 // Get reads one cache entry of either format and reports whether it exists. Callers must

@@ -78,6 +78,10 @@ type Hot struct {
 
 	redirect *redirector // nil unless Redis may turn out to be a Cluster
 
+	// Used for named attempts.
+	addAttempt, recall *redis.Script
+	oneKeyScripts      atomic.Bool // the server has refused keys of two hash slots
+
 	// Used by durability: fast.
 	reserve, take, ack *redis.Script
 	streams            []string
@@ -106,6 +110,8 @@ func Open(cfg Config) (*Hot, error) {
 		now:     time.Now,
 		prefix:  cfg.Prefix,
 		compact: cfg.Compact,
+
+		addAttempt: redis.NewScript(attemptSource), recall: redis.NewScript(recallSource),
 
 		reserve: redis.NewScript(reserveSource), take: redis.NewScript(takeSource), ack: redis.NewScript(ackSource),
 		streams: streamsOf(base, cluster), fastQueue: cfg.FastQueue, abandoned: abandonedAfter,

@@ -72,6 +72,17 @@ func TestRealCluster(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "noeviction", stats.Policy)
 
+	// The second client has one address, and does not know yet that this is a Cluster.
+	unaware := open(t, nodes[0], nil)
+	for _, client := range []*Hot{h, unaware} {
+		_, _, err := client.RecallAttempt(t.Context(), now, 3, 0, copyOf(apiFact(now, "unknown"), "2"))
+		require.NoError(t, err)
+
+		f := apiFact(now, "named")
+		remember(t, client, now, f)
+		require.Zero(t, recallAttempt(t, client, now, f, "2"), "the list is in another slot")
+	}
+
 	require.NoError(t, b.ScriptFlush(t.Context()).Err())
 	facts[0].RetryCount = 1
 	remember(t, h, now, facts...)
