@@ -22,6 +22,7 @@ import (
 // of its own, as `dedup serve` is, with one round trip per request and nothing else.
 const (
 	bareGet    = "/get"
+	bareSet    = "/set"
 	bareCommit = "/commit"
 	bareKey    = "bench:bare"
 	bareConns  = 12 // postgres.pool.max
@@ -72,6 +73,9 @@ func bareHandler(pool *pgxpool.Pool, hot *redis.Client) http.Handler {
 	mux := http.NewServeMux()
 	api := humago.New(mux, huma.Config{OpenAPI: &huma.OpenAPI{}, Formats: huma.DefaultFormats, DefaultFormat: "application/json"})
 	bareRoute(api, bareGet, func(ctx context.Context, _ []byte) error { return hot.Get(ctx, bareKey).Err() })
+	bareRoute(api, bareSet, func(ctx context.Context, body []byte) error {
+		return hot.SetNX(ctx, bareKey+string(body), "1", time.Minute).Err()
+	})
 	bareRoute(api, bareCommit, func(ctx context.Context, body []byte) error {
 		_, err := pool.Exec(ctx, "insert into bare values ($1, clock_timestamp())", string(body))
 		return err

@@ -31,6 +31,7 @@ type options struct {
 	oneScope int // callers of one scope
 	rows     int // of the ledger that is searched
 	binary   string
+	calls    callOptions
 }
 
 func main() { os.Exit(start()) }
@@ -45,6 +46,10 @@ func start() int {
 	flag.IntVar(&o.keys, "keys", 100_000, "how many `keys` go through /batch")
 	flag.IntVar(&o.rows, "rows", 10_000_000, "how many `rows` the searched ledger has")
 	flag.StringVar(&o.binary, "binary", "", "measure this `program` instead of building one")
+	o.calls = callOptions{rates: []int{400, 2000}, cases: callCases()}
+	flag.Func("rates", "phase calls: `requests` a second (default 400,2000)", o.calls.setRates)
+	flag.Func("cases", "phase calls: which `cases` to run, of cached,loop,key,document,resent (default all)", o.calls.setCases)
+	flag.Func("base", "phase calls: also measure this `commit` or program; may be repeated", o.calls.addBase)
 	o.only = phaseNames()
 	flag.Func("phases", "which `phases` to run, of "+strings.Join(o.only, ",")+" (default all)", o.choose)
 	bare := flag.Bool("bare", false, "be the bare server; a run starts one by itself")
@@ -73,6 +78,7 @@ type phase struct {
 
 func phases() []phase {
 	return []phase{
+		{"calls", singleCalls},
 		{"new", strictNew},
 		{"fast", fastNew},
 		{"scope", oneScope},

@@ -62,14 +62,12 @@ func newStage(ctx context.Context, binary string) (s *stage, err error) {
 	if s.services, err = devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }}); err != nil {
 		return s, err
 	}
-	create := s.services.CreateDatabase
 	if os.Getenv(devservices.EnvPostgres) == "" { // that of the tests has little memory
 		if s.server, err = s.services.StartPostgres(ctx, "shared_buffers=1GB", "wal_buffers=64MB"); err != nil {
 			return s, err
 		}
-		create = s.server.CreateDatabase
 	}
-	if s.database, err = create(ctx, fmt.Sprintf("bench_service_%d", os.Getpid())); err != nil {
+	if s.database, err = s.createDatabase(ctx, fmt.Sprintf("bench_service_%d", os.Getpid())); err != nil {
 		return s, err
 	}
 	if s.pool, err = pgxpool.New(ctx, s.database.AdminURL); err != nil {
@@ -80,6 +78,13 @@ func newStage(ctx context.Context, binary string) (s *stage, err error) {
 		return s, err
 	}
 	return s, errors.Join(s.serve(ctx), s.startBare(ctx))
+}
+
+func (s *stage) createDatabase(ctx context.Context, name string) (*devservices.Database, error) {
+	if s.server != nil {
+		return s.server.CreateDatabase(ctx, name)
+	}
+	return s.services.CreateDatabase(ctx, name)
 }
 
 // prepare makes what the bare round trips touch.

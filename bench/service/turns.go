@@ -14,6 +14,8 @@ const (
 	turn = 3 * time.Second
 	// settling lets what a turn left to be written be written, and not in the other's turn.
 	settling = 1200 * time.Millisecond
+	// poolRequests is how many requests fillPools sends.
+	poolRequests = 1000
 )
 
 // sender sends the request of that number.
@@ -33,9 +35,9 @@ func (s *side) ask(ctx context.Context, rate int, lasts time.Duration) (latencie
 
 // fillPools asks by so many callers at once that the server opens all its connections.
 func (s *side) fillPools(ctx context.Context) error {
-	const callers, requests = 24, 1000
-	_, err := closed(ctx, callers, time.Hour, requests, func(ctx context.Context, n int64) error { return s.send(ctx, s.sent+int(n)) })
-	s.sent += requests
+	const callers = 24
+	_, err := closed(ctx, callers, time.Hour, poolRequests, func(ctx context.Context, n int64) error { return s.send(ctx, s.sent+int(n)) })
+	s.sent += poolRequests
 	return err
 }
 
