@@ -3,7 +3,6 @@
 package integration
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"slices"
@@ -13,8 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/internal/dev/hung"
 )
 
 func TestTheCamelExampleRoutesByType(t *testing.T) {
@@ -79,7 +76,15 @@ func TestTheAuditorsExampleFindsASkippedPart(t *testing.T) {
 	require.Contains(t, prove(received, 1), intake+"/0/0 'cut.edi': no outcome for the whole file")
 	f := b.start(t, 0)
 	b.awaitSQL(t, `select count(*) = 2 from dedup_position where w_offset > 0`)
-	b.skipFirstPart(t, f, func() { send("batch.edi", batch) })
+
+	// An open transaction at offset 2 keeps the filter from the parts, which start at 3.
+	end := b.openTransaction(t, b.raw[0], 0)
+	send("batch.edi", batch)
+	b.awaitSQL(t, `select w_offset = 2 from dedup_position where intake`)
+	f.term(t)
+	end(kgo.TryAbort)
+	b.vacate(t)
+	b.act(t, 0, "resumes at 4", nil, "skip", b.raw[0]+"/0", "--to", "4")
 
 	send("again.edi", batch)
 	b.start(t, 0)
@@ -89,21 +94,4 @@ func TestTheAuditorsExampleFindsASkippedPart(t *testing.T) {
 	require.Contains(t, prove(received, 1), "'batch.edi': no outcome for part 1 of 3\nfiles received: 3, incomplete: 1\n")
 	require.Contains(t, prove(received.AddDate(0, 0, -1), 0), "files received: 0")
 	require.Contains(t, prove(received.AddDate(0, 0, -9), 1), "cannot be proven")
-}
-
-// skipFirstPart lets the stage cut the second file while an open transaction keeps the filter from its parts.
-func (b *bundle) skipFirstPart(t *testing.T, f *filter, sendFile func()) {
-	t.Helper()
-	open, err := kgo.NewClient(kgo.SeedBrokers(b.brokers...), kgo.TransactionalID("open-"+b.id), kgo.TransactionTimeout(hung.Limit))
-	require.NoError(t, err)
-	defer open.Close()
-	require.NoError(t, open.BeginTransaction())
-	obstacle := &kgo.Record{Topic: b.raw[0]}
-	require.NoError(t, open.ProduceSync(t.Context(), obstacle).FirstErr())
-
-	sendFile()
-	b.awaitSQL(t, `select w_offset = 2 from dedup_position where intake`)
-	f.term(t)
-	require.NoError(t, open.EndTransaction(t.Context(), kgo.TryAbort))
-	b.act(t, 0, "resumes at", nil, "skip", b.raw[0]+"/0", "--to", fmt.Sprint(obstacle.Offset+2))
 }
