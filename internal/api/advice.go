@@ -138,7 +138,7 @@ func (s *server) checkAccounts(ctx context.Context, items []actions.Item, result
 		changes, err := s.compareWithOriginal(ctx, topics.RecordAddress(items[i].Held))
 		r.BankAccount = changes.Bank
 		// What a retry can check must not pass as unchecked.
-		if err != nil && ctx.Err() != nil || errors.Is(err, records.ErrUnavailable) || errors.Is(err, ledger.ErrUnavailable) {
+		if isOutage(ctx, err) {
 			r.State, r.Problem = "", newProblem(client.CodeRecordsUnavailable, "The bank account could not be checked just now. Try again, with fewer records if they are large.")
 		}
 	}

@@ -39,6 +39,7 @@ type ReviewInput struct {
 	Reason  string `query:"reason" maxLength:"64" doc:"a reason code, or changed for a DRIFT without one"`
 	Key     string `query:"key" maxLength:"200" doc:"only the copies with this key"`
 	Feed    string `query:"feed" pattern:"^[0-9a-f]{16}$" doc:"only this feed's equal or empty files"`
+	Type    string `query:"type" maxLength:"200" doc:"only the items whose key names this type, such as INVOIC; as in the header dedup-type"`
 	Section string `query:"section" enum:"changes,others,feeds" doc:"only changed copies, only the equal or empty files of feeds, or only the others"`
 }
 
@@ -61,6 +62,7 @@ func (s *server) reviewRoutes() {
 		OperationID: "reviewCounts", Method: http.MethodGet, Path: "/v1/review/counts", Summary: "Count open items, by partner and by reason",
 	}, auth.RoleRead, s.reviewCounts, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	s.dismissMatchingRoute()
+	s.changedAccountsRoute()
 	s.feedRoutes()
 }
 
@@ -81,6 +83,7 @@ func (in *ReviewInput) filter(c *auth.Client) (review.Filter, *Problem) {
 	f.Verdict, f.Reason = verdictNamed(in.Status), in.Reason
 	f.Key = in.Key
 	f.Feed = in.Feed
+	f.Type = in.Type
 	f.Section = in.Section
 	return f, problem
 }

@@ -121,6 +121,7 @@ type server struct {
 	scans     *fair.Limiter
 	batches   *fair.Limiter
 	work      payloadWork
+	accounts  knownAccounts
 	inspector *explain.Inspector
 }
 

@@ -43,6 +43,7 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"POST /v1/doctor":                   {"", "", client.CodeScopeForbidden},
 		"POST /v1/flows/try":                {"?scope=beta:as4", "UNB", client.CodeScopeForbidden},
 		"GET /v1/review":                    {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/review/accounts":           {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/review/counts":             {"?tenant=beta", "", client.CodeScopeForbidden},
 		"POST /v1/review/dismiss":           {"", `{"tenant":"beta","until":"2026-11-29T14:02:11Z","reason":"x"}`, client.CodeScopeForbidden},
 		"GET /v1/review/feeds":              {"?tenant=beta", "", client.CodeScopeForbidden},
