@@ -21,18 +21,18 @@ type desk struct {
 	tokens string
 }
 
-func newDesk(t *testing.T, env ...string) desk {
+func newDesk(t *testing.T) desk {
 	t.Helper()
 	o := operate(t, newBundle(t, setup{Hub: true, Partitions: 1, NoTopics: true, Flows: `- {match: "acme:sftp", lenient: false}`}), true)
 	o.allow(t, devservices.UserFilter, acl.Entry{Resource: acl.Topic, Name: acl.Named("intake." + o.raw[0]), Operation: acl.Write})
 	d := desk{rejectingHub: rejectingHub{o, t}}
 	d.tokens = writeTokens(t, "", tokenEntry("maria", "maria", `["*"]`, allRoles), tokenEntry("beta", "beta", "[beta]", allRoles))
-	d.run(env...)
+	d.run()
 	return d
 }
 
-func (d desk) run(env ...string) {
-	d.f = d.start(d.t, 0, append(env, "DEDUP_HTTP_TOKENS_FILE="+d.tokens, patientRedis)...)
+func (d desk) run() {
+	d.f = d.start(d.t, 0, "DEDUP_HTTP_TOKENS_FILE="+d.tokens, patientRedis)
 }
 
 // upload sends files in order, given as pairs of sender/name and content, and returns their verdicts.

@@ -18,6 +18,7 @@ type dismissCommand struct {
 	actionFlags
 	p      *program
 	filter reviewFlags
+	always bool
 }
 
 func newDismiss(p *program) *cobra.Command {
@@ -30,13 +31,17 @@ func newDismiss(p *program) *cobra.Command {
 			"exit code is 1. Filter flags select all open drifts and dead letters that match; --dry-run counts\n" +
 			"them by partner and reason. Other documents under a used control number stay open, unless\n" +
 			"--reason-code is drift.other_document. If no item matches, the exit code is 1.\n" +
+			"--always answers \"they are repeats\" for the feed of an equal or empty file: it closes the feed's\n" +
+			"waiting copies, and later ones are held without an item. `dedup feeds` lists the answers.\n" +
 			"Needs `dedup run` or `dedup serve`.",
 		Example: "  dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'\n" +
+			"  dedup dismiss raw-ingest.edi/0/17 --always --reason 'the shop sends in a loop'\n" +
 			"  dedup dismiss --partner 4098765000014:14 --kind drift --dry-run",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.ArbitraryArgs),
 		RunE:        d.run,
 	}
+	c.Flags().BoolVar(&d.always, "always", false, "also hold the later equal or empty files of this file's feed, without asking")
 	d.filter.add(c, p)
 	d.addExpect(c)
 	d.add(c)
@@ -60,6 +65,9 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 	server, err := d.p.client(c)
 	if err != nil {
 		return err
+	}
+	if d.always {
+		return d.runAlways(c, server, places)
 	}
 	if len(places) == 0 {
 		return d.matching(c, server, q)
@@ -112,7 +120,8 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 	}
 	req := &client.DismissMatchingRequest{
 		Tenant: q.Get("tenant"), Flow: q.Get("flow"), Partner: q.Get("partner"), Status: q.Get("status"), ReasonCode: q.Get("reason"),
-		Key: q.Get("key"), Since: q.Get("since"), Until: counts.Until.String(), Reason: d.reason,
+		Key: q.Get("key"), Feed: q.Get("feed"), Type: q.Get("type"),
+		Since: q.Get("since"), Until: counts.Until.String(), Reason: d.reason,
 	}
 	total := client.DismissMatchingResponse{More: true}
 	for total.More {

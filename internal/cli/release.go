@@ -22,7 +22,8 @@ type releaseCommand struct {
 	filter           reviewFlags
 	sha256           string
 	again, confirmed bool
-	asIs             bool
+	others           string
+	asIs, always     bool
 }
 
 func newRelease(p *program) *cobra.Command {
@@ -38,9 +39,13 @@ func newRelease(p *program) *cobra.Command {
 			"open, while a PLACE is sent. The key's window is unchanged.\n" +
 			"A rejected delivery is sent again from clean. --reason-code drift.rejected sends them all, oldest first,\n" +
 			"but leaves rejected releases open.\n" +
+			"Of a feed's equal files, --reason-code sends only the last, and none that a later delivery has followed.\n" +
+			"--always answers \"each one counts\" for the feed of an equal or empty file: it sends that file, and\n" +
+			"later ones are delivered without an item. `dedup feeds` lists the answers.\n" +
 			"--as-is delivers a dead letter that the hub cannot open or split, such as a 7z archive.\n" +
 			"Safe to repeat. Needs the API and the filter; `dedup run` has both.",
 		Example: "  dedup release duplicates/3/1294 --reason 'INC-88: corrected invoice'\n" +
+			"  dedup release raw-ingest.edi/0/17 --always --others dismiss --reason 'daily stock list'\n" +
 			"  dedup release --reason-code drift.rejected --tenant acme --reason 'the ERP is back'\n" +
 			"  dedup release --reason-code drift.other_document --partner 4098765000014:14 --dry-run",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
@@ -51,6 +56,8 @@ func newRelease(p *program) *cobra.Command {
 	c.Flags().BoolVar(&r.again, "again", false, "send it even if this payload has gone to clean; once per reason")
 	c.Flags().BoolVar(&r.confirmed, "account-confirmed", false, "do not ask about a changed bank account or payee, and send the copy")
 	c.Flags().BoolVar(&r.asIs, "as-is", false, "deliver a dead letter unopened; the documents inside are neither checked nor remembered")
+	c.Flags().BoolVar(&r.always, "always", false, "also deliver the later equal or empty files of this file's feed, without asking")
+	c.Flags().StringVar(&r.others, "others", "", "with --always, `WHAT` to do with the feed's other waiting files: send, dismiss or keep (default: ask on a terminal, or keep)")
 	r.filter.add(c, p)
 	r.addExpect(c)
 	r.add(c)
@@ -64,6 +71,10 @@ func (r *releaseCommand) run(c *cobra.Command, places []string) error {
 		return err
 	case len(places) > 0 && len(q) > 0:
 		return usage(c, errors.New("give either places or a filter"))
+	case r.always:
+		return r.runAlways(c, places)
+	case r.others != "":
+		return usage(c, errors.New("--others needs --always"))
 	case len(places) > 0:
 	case r.asIs:
 		return usage(c, errors.New("--as-is needs places; dedup review --kind invalid lists them"))
@@ -95,24 +106,38 @@ func (r *releaseCommand) matching(c *cobra.Command, q url.Values) ([]string, err
 		return nil, err
 	}
 	q.Set("status", "DRIFT")
+	items, err := openItems(c.Context(), server, q)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(items) == 0 && (q.Has("key") || q.Has("feed")): // these name certain files, as a place does
+		return nil, cmp.Or(checkReasonCode(c, r.filter.code), errNoItem)
+	case len(items) == 0:
+		return nil, cmp.Or(checkReasonCode(c, r.filter.code), r.p.checkTenant(c, r.filter.tenant, r.filter.flow))
+	}
+
+	r.feeds = map[string]string{}
+	for i := range items {
+		if items[i].Reason == ledger.ReasonEqualFile {
+			r.feeds[items[i].Place] = items[i].Feed
+		}
+	}
+	return oldestFirst(items), nil
+}
+
+// openItems reads all pages of the review queue.
+func openItems(ctx context.Context, server *apiClient, q url.Values) (items []client.ReviewItem, err error) {
 	q.Set("limit", strconv.Itoa(ledger.MaxPage))
-	var items []client.ReviewItem
 	for {
-		page, err := server.Review(c.Context(), q)
+		page, err := server.Review(ctx, q)
 		if err != nil {
 			return nil, err
 		}
 		items = append(items, page.Items...)
-		switch {
-		case page.Next != nil:
-			q.Set("cursor", *page.Next)
-		case len(items) == 0 && q.Has("key"): // a key names one message, as a place does
-			return nil, cmp.Or(checkReasonCode(c, r.filter.code), errNoItem)
-		case len(items) == 0:
-			return nil, checkReasonCode(c, r.filter.code)
-		default:
-			return oldestFirst(items), nil
+		if page.Next == nil {
+			return items, nil
 		}
+		q.Set("cursor", *page.Next)
 	}
 }
 
@@ -184,6 +209,9 @@ func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
 		leaveOpen(x, "The item needs a decision of its own", "left open, because "+x.Caution+"; to send it, release it by its address")
 		return false
 	}
+	if x.CautionCode == client.CautionFollowed {
+		c.PrintErrf("warning: %s: %s\n", x.Place, x.Caution)
+	}
 	if r.asIs && !x.Repeated {
 		c.PrintErrf("warning: %s: the documents inside are neither checked nor remembered, so one that also comes in another file is delivered twice\n", x.Place)
 	}
@@ -214,8 +242,12 @@ func (r *releaseCommand) accepts(c *cobra.Command) bool {
 	switch {
 	case r.confirmed:
 		return true
-	case !r.dry && isInteractive(r.p.stdin) && isInteractive(r.p.stderr):
+	case r.mayAsk():
 		return agrees(c, "Release it?")
 	}
 	return r.filter.code == ""
+}
+
+func (r *releaseCommand) mayAsk() bool {
+	return !r.dry && isInteractive(r.p.stdin) && isInteractive(r.p.stderr)
 }

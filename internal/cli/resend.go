@@ -22,6 +22,8 @@ const (
 	// resendRequests is how often a command asks about a queued record. The server waits
 	// 15 seconds each time.
 	resendRequests = 4
+	// listedPerFeed keeps the copies of a loop from filling the table.
+	listedPerFeed = 3
 )
 
 // actionFlags holds --reason and --dry-run.
@@ -61,8 +63,9 @@ type resendCommand struct {
 	actionFlags
 	p       *program
 	byPlace func(places []string) resendCall
-	limit   *rate.Limiter // optional
-	none    string        // replaces the note for an empty result
+	limit   *rate.Limiter     // optional
+	none    string            // replaces the note for an empty result
+	feeds   map[string]string // of the equal files that a filter has selected, by place
 	all     client.ResendResponse
 }
 
@@ -152,8 +155,15 @@ func (r *resendCommand) finish(c *cobra.Command, cause error) error {
 
 func (r *resendCommand) table(w io.Writer) error {
 	t := table.New(w)
+	left := map[string]int{} // by feed
 	for i := range r.all.Items {
-		switch x := &r.all.Items[i]; {
+		x := &r.all.Items[i]
+		if feed := r.feeds[x.Place]; feed != "" && x.Caution != "" {
+			if left[feed]++; left[feed] > listedPerFeed {
+				continue
+			}
+		}
+		switch {
 		case x.Problem != nil:
 			t.Row(x.Place, x.Problem.Code, x.Problem.Detail)
 		case x.Repeated:
@@ -162,5 +172,12 @@ func (r *resendCommand) table(w io.Writer) error {
 			t.Row(x.Place, x.State, "to "+x.To, x.Verdict, review.Channel(x.Scope, ""), x.Key)
 		}
 	}
-	return t.Flush()
+	if err := t.Flush(); err != nil {
+		return err
+	}
+
+	for _, feed := range slices.Sorted(maps.Keys(left)) {
+		fmt.Fprintf(w, "left open in feed %[1]s: %[2]d; dedup review --feed %[1]s lists them, and dedup dismiss --feed %[1]s closes them\n", feed, left[feed])
+	}
+	return nil
 }

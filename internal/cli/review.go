@@ -23,6 +23,7 @@ import (
 // reviewFlags select open items, to list, dismiss or release them.
 type reviewFlags struct {
 	tenant, flow, partner, kind, code, key string
+	feed, documentType                     string
 	span                                   spanFlags
 }
 
@@ -31,9 +32,11 @@ func (f *reviewFlags) add(c *cobra.Command, p *program) {
 	c.Flags().StringVar(&f.tenant, "tenant", "", "only this `TENANT` or glob")
 	c.Flags().StringVar(&f.flow, "flow", "", "only this `FLOW`")
 	c.Flags().StringVar(&f.partner, "partner", "", "only this `PARTNER`, as dedup review prints it")
+	c.Flags().StringVar(&f.documentType, "type", "", "only this `TYPE`, as in the header dedup-type, such as INVOIC")
 	c.Flags().StringVar(&f.kind, "kind", "", "only this `KIND`: drift or invalid")
 	c.Flags().StringVar(&f.code, "reason-code", "", "only this reason `CODE`")
 	c.Flags().StringVar(&f.key, "key", "", "only the copies with this `KEY`, as dedup explain prints it")
+	c.Flags().StringVar(&f.feed, "feed", "", "only the equal or empty files of the feed with this `ID`")
 	f.span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
 	suggestNames(c, p)
@@ -44,13 +47,14 @@ func (f *reviewFlags) query(c *cobra.Command) (url.Values, error) {
 		return nil, usage(c, fmt.Errorf("--kind %q: must be drift or invalid", f.kind))
 	}
 	// An unset shell variable must not widen a dismissal.
-	for _, name := range []string{"tenant", "flow", "partner", "kind", "reason-code", "key", "since", "until"} {
+	for _, name := range []string{"tenant", "flow", "partner", "kind", "reason-code", "key", "feed", "type", "since", "until"} {
 		if flag := c.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
 			return nil, usage(c, fmt.Errorf("--%s is empty", name))
 		}
 	}
 	q := nonEmptyValues(map[string]string{
 		"tenant": f.tenant, "flow": f.flow, "partner": f.partner, "status": strings.ToUpper(f.kind), "reason": f.code, "key": f.key,
+		"feed": f.feed, "type": f.documentType,
 	})
 	return q, f.span.into(c, q, time.Now())
 }
@@ -95,7 +99,8 @@ func newReview(p *program) *cobra.Command {
 		Use:   "review [flags]",
 		Short: "list or group the open drifts and dead letters",
 		Long: "Lists the items that await a decision, oldest first, with partner and document number. --by counts\n" +
-			"them instead, with advice. Needs `dedup run` or `dedup serve`.",
+			"them instead, with advice. The table ends with one row for the equal or empty files of each feed;\n" +
+			"--feed and the other formats list each file. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup review --by reason\n  dedup review --partner 4098765000014:14 --kind drift",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
@@ -117,8 +122,8 @@ func (r *reviewCommand) run(c *cobra.Command) error {
 		return err
 	case r.changes && (r.by != "" || r.p.output != outputTable):
 		return usage(c, errors.New("--changes works only for the table of items; use dedup diff for other formats"))
-	case r.all && r.by+r.code+r.key != "":
-		return usage(c, errors.New("--closed cannot be combined with --by, --reason-code or --key"))
+	case r.all && r.by+r.code+r.key+r.feed+r.documentType != "":
+		return usage(c, errors.New("--closed cannot be combined with --by, --reason-code, --key, --feed or --type"))
 	case r.by == "partner" || r.by == "reason":
 		return r.groups(c, q)
 	case r.by != "":
@@ -134,7 +139,7 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 	}
 	s := &summaries{server: server, changes: r.changes, left: lookupTime}
 	list := listing[client.ReviewItem]{
-		fetch: pagesOf((*client.Client).Review), limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "DEADLINE", "SUMMARY", "NAME"},
+		fetch: reviewRows, limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "DEADLINE", "SUMMARY", "NAME"},
 		row: func(x *client.ReviewItem) []string {
 			state := x.State
 			if x.Outcome == client.OutcomeQueued || x.Outcome == client.OutcomeDelivered || x.Outcome == client.OutcomeObserved {
@@ -142,14 +147,27 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 			}
 			return []string{x.SeenAt.String(), review.Channel(x.Scope, x.Flow), x.Partner, review.Decoded(x.Document), strings.TrimSpace(x.Status + " " + state), x.Place, deadlineText(x.Deadline), s.of(c.Context(), x), x.SourceName}
 		},
-		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary deadline.at afterRejection flow sourceName",
+		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary deadline.at afterRejection flow sourceName sender feed otherSender",
 	}
 	if r.all {
 		list.fetch = pagesOf((*client.Client).PartnerMessages)
 	} else if r.newest {
 		q.Set("order", "newest")
 	}
-	err = list.run(c, r.p, q)
+	queries := []url.Values{q}
+	if r.p.output == outputTable && !r.all && r.feed+r.key == "" {
+		if queries, err = sectionsOf(c.Context(), server, q); err != nil {
+			return err
+		}
+	}
+
+	err = list.run(c, r.p, queries...)
+	if err == nil && list.taken == 0 && r.documentType != "" {
+		r.p.note("No open item matches --type %q.", r.documentType)
+	}
+	if len(queries) > 1 {
+		r.p.note("Answer a feed once: dedup release PLACE --always if each of its files counts, or dedup dismiss PLACE --always if they are repeats.")
+	}
 	if s.left <= 0 {
 		r.p.note("Not every item was checked for a delivered resend; dedup explain checks one.")
 	}

@@ -24,6 +24,9 @@ type summaries struct {
 }
 
 func (s *summaries) of(ctx context.Context, x *client.ReviewItem) string {
+	if x.Copies > 0 {
+		return feedSummary(x)
+	}
 	if x.AfterRejection == "" || x.Rejected != "" {
 		return s.change(ctx, x)
 	}

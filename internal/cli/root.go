@@ -57,6 +57,7 @@ func newCommands(p *program) []*cobra.Command {
 		newExplain(p),
 		newDiff(p),
 		newReview(p),
+		newFeeds(p),
 		newReport(p),
 		newActions(p),
 		newRelease(p),
