@@ -52,7 +52,7 @@ func Pages(files fs.FS, next http.Handler) http.Handler {
 
 func fileOf(path string) (name string, ok bool) {
 	switch path {
-	case "/", "/search", "/m", "/review", "/partners", "/actions", "/flows", "/health":
+	case "/", "/search", "/m", "/review", "/feeds", "/partners", "/actions", "/flows", "/health":
 		return "index.html", true
 	}
 	return strings.CutPrefix(path, "/console/")

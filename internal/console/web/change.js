@@ -102,7 +102,7 @@ export function changeOf(me, item) {
   const maySettle = item.status === "INVALID" || item.reason === "hash.not_comparable";
   const needsDiff = () => item.status === "DRIFT" && readsPayloads(me) && !known.has(idOf(item));
   show();
-  if (item.origin.gate !== "kafka" || !(maySettle || needsDiff())) return cell;
+  if (item.origin.gate !== "kafka" || item.copies || !(maySettle || needsDiff())) return cell;
   loaders.set(cell, async () => {
     try {
       const r = maySettle ? (await get("/v1/explain", { place: item.place })).place : undefined;

@@ -5,6 +5,7 @@ import { pressKey } from "./keys.js";
 import { poll } from "./live.js";
 import { currentPath, currentQuery, go, openFile, url } from "./navigation.js";
 import { actions } from "./pages/actions.js";
+import { feeds } from "./pages/feeds.js";
 import { flows } from "./pages/flows.js";
 import { health } from "./pages/health.js";
 import { message } from "./pages/message.js";
@@ -13,6 +14,7 @@ import { partners } from "./pages/partners.js";
 import { review } from "./pages/review.js";
 import { search } from "./pages/search.js";
 import { brand, signIn, signOut } from "./pages/signin.js";
+import { rowCount } from "./queue.js";
 import { statusPill } from "./status.js";
 import { suggestions } from "./suggest.js";
 import { button, form, later } from "./ui.js";
@@ -23,6 +25,7 @@ const pages = {
   "/search": { title: "Search", icon: "search", render: search },
   "/m": { title: "Message", render: message },
   "/review": { title: "Review", icon: "review", render: review },
+  "/feeds": { title: "Feeds", icon: "feeds", render: feeds },
   "/partners": { title: "Partners", icon: "partners", render: partners },
   "/actions": { title: "Actions", icon: "actions", render: actions },
   "/flows": { title: "Flows", icon: "flows", render: flows },
@@ -44,7 +47,7 @@ function openCount() {
   }
   async function update() {
     const c = await get("/v1/review/counts");
-    const total = c.drifts + c.deadLetters + c.gaps;
+    const total = rowCount(c) + c.gaps;
     show({ textContent: atLeast(total, c.capped), title: "Open items", hidden: total === 0 });
   }
   poll(count, 15, update, (why) => show({ textContent: "?", title: why, hidden: false }), true);

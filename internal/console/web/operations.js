@@ -1,16 +1,15 @@
-import { describe, get, post } from "./api.js";
+import { get, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
+import { askAboutFeed, isFeedItem } from "./feeds.js";
 import { counted, isCutOff, isOtherDocument, isUnsent, messageName, number, partnerName, tenantName } from "./format.js";
-import { changedAccounts, NO_RESENDS, otherDocuments } from "./safeguards.js";
-import { badge, button, code, field, later, loading, notice, shortcut, time } from "./ui.js";
+import { follow, sendAll, summary } from "./requests.js";
+import { changedAccounts, NO_RESENDS, otherDocuments, tally } from "./safeguards.js";
+import { button, field, later, loading, notice, shortcut, time } from "./ui.js";
 
-/** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, deliveredAt?: string, problem?: Api["Problem"]}} Outcome */
-/** @typedef {import("./dialog.js").Attempt} Attempt */
-/** @typedef {{place?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, asIs?: boolean, sourceName?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
+/** @typedef {import("./requests.js").Outcome} Outcome */
+/** @typedef {{place?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, asIs?: boolean, feed?: string, copies?: number, otherSender?: string, sourceName?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
 /** @typedef {keyof typeof operations} Operation */
-
-const BATCH = 100; // the API's limit
 
 export const operations = {
   release: { verb: "Release", effect: "Delivers each copy once. The receiver gets it in addition to the original. This cannot be undone." },
@@ -40,7 +39,7 @@ export function operate(name, chosen, then) {
   const [first] = items;
   const guard = name === "release" ? changedAccounts(items) : otherDocuments(items);
   /** @param {Record<string, string>} values */
-  const placesOf = (values) => items.flatMap(({ place }) => (place && (values.confirmed || items.length === 1 || !guard.risky.has(place)) ? place : []));
+  const placesOf = (values) => items.flatMap(({ place }) => (place && !guard.excluded?.has(place) && (values.confirmed || items.length === 1 || !guard.risky.has(place)) ? place : []));
   const expectState = first.payloadSha256 && (first.state ?? "none"); // a gap has no payload
   const expectSha256 = name === "release" && items.length === 1 ? first.payloadSha256 : undefined;
   const again = field("Send it even if this content has been delivered before, or replaces a newer version", { type: "checkbox", name: "again" });
@@ -56,14 +55,11 @@ export function operate(name, chosen, then) {
     async send({ common, ...rest }) {
       const places = placesOf(rest.values);
       const attempt = { ...rest, common: { ...common, ...(rest.values.again && { again: true }) } };
-      /** @type {Outcome[]} */
-      const all = [];
-      for (let i = 0; i < places.length && attempt.report(loading(`${i} of ${places.length} done…`)); i += BATCH) {
-        const answer = await post(`/v1/${name}`, { places: places.slice(i, i + BATCH), expectSha256, expectState, ...attempt.common });
-        all.push(...(await follow(name, answer.items, attempt)));
-      }
+      const all = await sendAll(name, places, attempt, { expectSha256, expectState });
       if (all.some((item) => item.problem && item.deliveredAt)) again.hidden = false;
-      return [places.length < items.length && notice("warn", `Left open, ${guard.why}: ${counted(items.length - places.length, "item")}.`), summary(all, attempt, items)];
+      const requested = new Set(places);
+      const left = items.filter((item) => !requested.has(item.place ?? ""));
+      return [left.length > 0 && notice("warn", `Left open, ${guard.why}: ${counted(left.length, "item")}.`, tally(left.map(messageName))), summary(all, attempt, items)];
     },
   });
 }
@@ -82,15 +78,15 @@ function releaseAsIs(item, then) {
     ],
     async send(asked) {
       const attempt = { ...asked, common: { ...asked.common, asIs: true } };
-      const { items } = await post("/v1/release", { places: [item.place], expectSha256: item.payloadSha256, expectState: item.state, ...attempt.common });
-      return summary(await follow("release", items, attempt), attempt);
+      const sent = await sendAll("release", [item.place ?? ""], attempt, { expectSha256: item.payloadSha256, expectState: item.state });
+      return summary(sent, attempt);
     },
   });
 }
 
 /**
  * Dismisses what matches a filter. Items that arrive after the preview stay open.
- * @param {{status: string, tenant?: string, flow?: string, partner?: string, reason?: string}} filter
+ * @param {{status: string, tenant?: string, flow?: string, partner?: string, reason?: string, feed?: string}} filter
  */
 export function dismissMatching(filter) {
   const { reason: reasonCode, status, ...who } = filter;
@@ -151,38 +147,6 @@ export function redriveAll(reasonCode, tenant) {
   });
 }
 
-/** Repeats the request for queued items until Kafka has committed them. @param {Operation} name @param {Outcome[]} items @param {Attempt} attempt */
-async function follow(name, items, { common, report }) {
-  for (;;) {
-    const places = items.filter((item) => item.state === "queued" && !item.problem).map((item) => item.place);
-    const waiting = loading(`${places.length} queued, waiting for the filter. They stay queued if you close this.`);
-    if (common.dryRun || places.length === 0 || !report(waiting)) return items;
-    const again = await post(`/v1/${name}`, { places, ...common }); // the server waits before it answers
-    // Following a request does not repeat it.
-    items = items.map((item) => ({ ...(again.items.find(({ place }) => place === item.place) ?? item), repeated: item.repeated }));
-  }
-}
-
-/** @param {Outcome[]} all @param {Attempt} attempt @param {Item[]} [items] name the documents */
-function summary(all, { common }, items = []) {
-  const names = new Map(items.filter((item) => item.partner).map((item) => [item.place, messageName(item)]));
-  const failed = all.filter((item) => item.problem);
-  const stale = failed.filter((item) => item.problem?.code === "action.stale").length;
-  const earlier = all.filter((item) => !item.problem && item.repeated);
-  const passed = all.filter((item) => !item.problem && !item.repeated);
-  const total = counted(passed.length, "item");
-  const rows = [...failed, ...earlier, ...passed].slice(0, BATCH).map(({ place, problem, state, to, verdict }) =>
-    h("li", {}, names.has(place) && h("bdi", {}, names.get(place)), code(place), problem ? describe(problem).replace(/(release )?--again/g, "the box “Send it even if…”") : [badge(state), badge(verdict), to && code(`→ ${to}`)]),
-  );
-  return [
-    stale > 0 && notice("FAIL", `Already decided, so nothing was done: ${counted(stale, "item")}.`),
-    failed.length > stale && notice("FAIL", `${counted(failed.length - stale, "item")} failed.`),
-    earlier.length > 0 && notice("info", `Already requested, and not sent again: ${counted(earlier.length, "item")}.`),
-    common.dryRun ? notice("info", `Dry run: ${total} passed. Nothing was changed.`) : (passed.length > 0 || all.length === 0) && notice("ok", `Done: ${total}.`),
-    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Results" }, rows),
-  ];
-}
-
 /** @param {Api["Registration"]} row */
 export const isOpen = (row) => !row.closedAt && Date.parse(row.expiresAt) > Date.now();
 
@@ -217,6 +181,7 @@ export function operationButtons(me, item, small, then) {
   const verb = item.rejection ? sendAgain.verb : operations[name].verb + (delivered(item) ? " again" : "");
   const sendingHelps = !item.settled && !isCutOff(item) && !isUnsent(item);
   return [
+    item.state === "open" && !small && isFeedItem(item) && button("Answer once…", () => askAboutFeed(item)),
     item.state === "open" && make("Dismiss", "dismiss", !sendingHelps),
     item.asIs && button("Release as-is", () => releaseAsIs(item, then)),
     item.origin?.gate === "kafka" && !isUnsent(item) && make(verb, name, sendingHelps && !item.asIs && !delivered(item)),

@@ -2,32 +2,93 @@ import { get } from "./api.js";
 import { url } from "./navigation.js";
 
 const [PAGE, MAX_PAGE, MAX_ROWS] = [100, 500, 5000];
+const ACCOUNTS_MS = 5000;
+const SECTIONS = ["changes", "others", "feeds"];
+
+/** @typedef {(cursor?: string, limit?: number) => Promise<import("./table.js").Page<Api["ReviewItem"]>>} Reader */
 
 /** The review's filter, from the URL. @param {View["query"]} query */
-export const filterOf = ({ queue, tenant, flow, partner, reason }) => ({ status: queue === "invalid" ? "INVALID" : "DRIFT", tenant, flow, partner, reason });
+export const filterOf = ({ queue, tenant, flow, partner, reason, feed }) => ({ status: queue === "invalid" ? "INVALID" : "DRIFT", tenant, flow, partner, reason, feed });
 
 /** The parameters that the list and its items share. @param {View["query"]} query */
-export const contextOf = ({ queue, tenant, flow, partner, reason, order }) => ({ queue, tenant, flow, partner, reason, order });
+export const contextOf = ({ queue, tenant, flow, partner, reason, feed, order }) => ({ queue, tenant, flow, partner, reason, feed, order });
 
 /** @param {View["query"]} query @param {string} place @param {number} index in the queue @param {boolean} [open] skip it if it is closed by then */
 export const itemUrl = (query, place, index, open) => url("/review", { ...contextOf(query), place, row: index + 1, open });
 
-/** @param {View["query"]} query @returns {import("./table.js").Source<Api["ReviewItem"]>} */
-export const sourceOf = (query, limit = PAGE) => (cursor) => get("/v1/review", { ...filterOf(query), order: query.order, cursor, limit });
+/** The rows of a queue, in which each feed has one. @param {Api["ReviewCounts"]} counts */
+export const rowCount = ({ drifts, deadLetters, feeds = 0, feedItems = 0 }) => drifts + deadLetters - feedItems + feeds;
 
-/** The queue from its start to beyond the row that the URL names. @param {View["query"]} query */
-export async function loadQueue(query) {
-  const wanted = Math.min(MAX_ROWS, (Math.floor((Number(query.row) || 0) / PAGE) + 1) * PAGE);
-  let { items, next } = await sourceOf(query, Math.min(MAX_PAGE, Math.max(PAGE, wanted)))();
+/** Every item that matches, also each file of a feed. @param {View["query"]} query @returns {Reader} */
+const itemsOf = (query) => (cursor, limit = PAGE) => get("/v1/review", { ...filterOf(query), order: query.order, cursor, limit });
+
+/**
+ * The queue's rows below those on top, section by section. A cursor is a section's index, and the server's cursor in it.
+ * @param {View["query"]} query @param {Api["ReviewItem"][]} top @returns {Reader}
+ */
+export function rowsOf(query, top) {
+  if (query.feed) return itemsOf(query);
+  const onTop = new Set(top.map((item) => item.place));
+  return async (from = "0 ", limit = PAGE) => {
+    /** @type {Api["ReviewItem"][]} */
+    const items = [];
+    let index = Number(from.split(" ")[0]);
+    let cursor = from.split(" ")[1];
+    while (index < SECTIONS.length && items.length < limit) {
+      const page = await sectionPage(query, SECTIONS[index], cursor, limit - items.length);
+      items.push(...page.items.filter((item) => !onTop.has(item.place)));
+      cursor = page.next ?? "";
+      if (!cursor) index++;
+    }
+    return { items, next: index < SECTIONS.length ? `${index} ${cursor}` : null };
+  };
+}
+
+/** @param {View["query"]} query @param {string} section @param {string} cursor @param {number} limit */
+function sectionPage(query, section, cursor, limit) {
+  const params = { ...filterOf(query), cursor, limit };
+  return section === "feeds" ? get("/v1/review/feeds", params) : get("/v1/review", { ...params, section, order: query.order });
+}
+
+/** The checks that the server is still working on, by their filter. @type {Set<string>} */
+const checking = new Set();
+
+/** The items with a changed bank account. The queue does not wait long for them, because they need Kafka. @param {View["query"]} query @returns {Promise<Api["ChangedAccounts"]>} */
+async function changedAccounts(query) {
+  if (query.queue === "invalid" || query.feed) return { items: [], capped: false };
+  const unfinished = { items: [], capped: true };
+  const filter = JSON.stringify(filterOf(query));
+  if (checking.has(filter)) return unfinished;
+
+  const request = get("/v1/review/accounts", filterOf(query)).catch(() => unfinished);
+  const found = await Promise.race([request, new Promise((resolve) => setTimeout(resolve, ACCOUNTS_MS))]);
+  if (found) return request;
+  checking.add(filter);
+  request.finally(() => checking.delete(filter));
+  return unfinished;
+}
+
+/** @param {Reader} read @param {number} wanted rows */
+async function load(read, wanted) {
+  let { items, next } = await read(undefined, Math.min(MAX_PAGE, wanted));
   while (next && items.length < wanted) {
-    const page = await sourceOf(query, Math.min(MAX_PAGE, wanted - items.length))(next);
+    const page = await read(next, Math.min(MAX_PAGE, wanted - items.length));
     [items, next] = [[...items, ...page.items], page.next];
   }
   return { items, next };
 }
 
+/** The queue from its start to beyond the row that the URL names. Changed accounts come first, and feeds last. @param {View["query"]} query */
+export async function loadQueue(query) {
+  const row = Math.max(0, Number(query.row) || 0);
+  const wanted = Math.min(MAX_ROWS, (Math.floor(row / PAGE) + 1) * PAGE);
+  const accounts = await changedAccounts(query);
+  const { items, next } = await load(rowsOf(query, accounts.items), wanted);
+  return { items: [...accounts.items, ...items], next, accounts };
+}
+
 /** The oldest items that match, up to MAX_ROWS. @param {View["query"]} query */
-export const loadAll = (query) => loadQueue({ ...query, order: "oldest", row: String(MAX_ROWS) });
+export const loadAll = (query) => load(itemsOf({ ...query, order: "oldest" }), MAX_ROWS);
 
 /** The queue as it was last shown. @type {(string | undefined)[]} */
 let shown = [];

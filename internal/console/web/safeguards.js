@@ -10,6 +10,7 @@ import { field, loading, notice } from "./ui.js";
  * @property {Child} warning
  * @property {Child} box named "confirmed"
  * @property {Set<string | undefined>} risky places
+ * @property {Set<string>} [excluded] places that the box does not bring back
  * @property {string} why they were left out
  * @property {import("./dialog.js").Action["check"]} [check]
  *
@@ -17,7 +18,6 @@ import { field, loading, notice } from "./ui.js";
  */
 
 const CHECKED_AT_ONCE = 25;
-const MAX_NAMED = 5;
 
 /** The server compares the accounts, so that it does not matter what the page has loaded or the reviewer may read. @param {Item[]} items @returns {Safeguard} */
 export function changedAccounts(items) {
@@ -25,6 +25,8 @@ export function changedAccounts(items) {
   const box = h("div", "slot");
   /** @type {Safeguard["risky"]} */
   const risky = new Set();
+  /** One tick must not send every copy of a loop. @type {Set<string>} */
+  const excluded = new Set();
 
   /** @param {(progress: Child) => boolean} report */
   async function check(report) {
@@ -39,23 +41,36 @@ export function changedAccounts(items) {
     for (const r of all) if (r.bankAccount === "changed" || (r.bankAccount === "unchecked" && items.length > 1)) risky.add(r.place);
     const named = all.map((r, i) => ({ ...r, name: items[i].partner ? messageName(items[i]) : r.place }));
     const doubtful = named.filter((r) => r.caution);
-    for (const r of doubtful) if (items.length > 1) risky.add(r.place);
+    for (const r of items.length > 1 ? doubtful : []) {
+      if (r.cautionCode === "equal_copy" || r.cautionCode === "followed") excluded.add(r.place);
+      else risky.add(r.place);
+    }
     if (doubtful.length > 0) guard.why = "because each needs a decision of its own";
-    fill(warning, bankWarning(named), doubtful.length > 0 && cautionWarning(doubtful));
-    const verified = doubtful.length > 0 ? "each of them, and its account" : "their accounts";
+    const staying = doubtful.filter((r) => excluded.has(r.place));
+    const toCheck = doubtful.filter((r) => !excluded.has(r.place));
+    fill(warning, bankWarning(named), cautionWarning(`${counted(staying.length, "item")} will stay open.`, staying), cautionWarning(`Check ${counted(toCheck.length, "item")} first.`, toCheck));
+    const verified = toCheck.length > 0 ? "each of them, and its account" : "their accounts";
     const label = items.length === 1 ? "The partner has confirmed the new account" : `Release those too: I have verified ${verified}`;
     fill(box, risky.size > 0 && field(label, { type: "checkbox", name: "confirmed", required: risky.size === items.length }));
     return warning.hasChildNodes();
   }
 
-  const guard = { warning, box, risky, check, why: "because the bank account has changed or could not be checked" };
+  const guard = { warning, box, risky, excluded, check, why: "because the bank account has changed or could not be checked" };
   return guard;
 }
 
-/** @param {{name: string, caution?: string}[]} results */
-function cautionWarning(results) {
-  const lines = results.slice(0, MAX_NAMED).map((r) => h("li", {}, h("bdi", {}, r.name), `: ${r.caution}`));
-  return notice("warn", h("strong", {}, `Check ${counted(results.length, "item")} first.`), h("ul", {}, lines, results.length > MAX_NAMED && h("li", {}, "and more")));
+/** @param {string} title @param {{name: string, caution?: string}[]} results */
+function cautionWarning(title, results) {
+  return results.length > 0 && notice("warn", h("strong", {}, title), tally(results.map((r) => `${r.name}: ${r.caution}`)));
+}
+
+/** Lists equal lines once, with their number, so that the copies of a loop hide nothing. @param {string[]} lines */
+export function tally(lines) {
+  /** @type {Map<string, number>} */
+  const counts = new Map();
+  for (const line of lines) counts.set(line, (counts.get(line) ?? 0) + 1);
+  const rows = [...counts].map(([line, n]) => h("li", {}, n > 1 && `${number(n)} × `, line));
+  return h("ul", { className: "tally", tabIndex: 0 }, rows);
 }
 
 export const NO_RESENDS = "because another document under a used number is no resend";

@@ -87,13 +87,16 @@ export const timeColumns = (of) => [
 /** The file name and Message-ID that a copy came with. @param {{sourceName?: string} | undefined} copy */
 export const sourceName = (copy) => copy?.sourceName && h("bdi", "came-as", copy.sourceName);
 
-/** Links to a copy by its number, or else its name. @param {string} href @param {Api["ReviewItem"]} copy */
-export const copyLink = (href, copy) => [link(href, decoded(copy.document) || sourceName(copy) || code(copy.place), "document"), copy.document && copy.sourceName && h("small", {}, sourceName(copy))];
+/** Who sent a file that names no partner itself. @param {{sender?: string}} copy */
+export const sentBy = ({ sender }) => sender && [" from ", h("bdi", {}, sender)];
 
-/** CSV columns that say whose message a row is. @template Row @param {(row: Row) => {scope?: string, key?: string}} of @returns {Column<Row>[]} */
+/** Links to a copy by its number, or else its name. @param {string} href @param {Api["ReviewItem"]} copy */
+export const copyLink = (href, copy) => [link(href, decoded(copy.document) || sourceName(copy) || code(copy.place), "document"), copy.document && copy.sourceName && copy.sourceName !== decoded(copy.document) && h("small", {}, sourceName(copy))];
+
+/** CSV columns that say whose message a row is. @template Row @param {(row: Row) => {scope?: string, key?: string, sender?: string}} of @returns {Column<Row>[]} */
 export const partyColumns = (of) => [
   { name: "Tenant", kind: "csv", value: (row) => of(row).scope?.split(":")[0] },
-  { name: "Partner", kind: "csv", value: (row) => decoded(senderOf(of(row).key)) },
+  { name: "Partner", kind: "csv", value: (row) => decoded(senderOf(of(row).key)) || of(row).sender },
 ];
 
 /** @type {Record<string, string>} */
@@ -154,6 +157,9 @@ function input(props) {
 
 /** @param {string} label @param {Partial<HTMLInputElement>} props */
 export const field = (label, props) => h("label", "field", h("span", {}, label), input(props));
+
+/** One of several options, of which none is chosen at first. @param {string} name @param {string} value @param {...Child} label */
+export const choice = (name, value, ...label) => h("label", "choice", h("input", { type: "radio", name, value, required: true }), h("div", {}, label));
 
 /** Inputs that set URL parameters. @param {View} view @param {Record<string, string>} labels by parameter @param {string} action */
 export function filters({ me, query }, labels, action = "Filter") {

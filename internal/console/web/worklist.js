@@ -1,4 +1,5 @@
 import { fill, h } from "./dom.js";
+import { askAboutFeed } from "./feeds.js";
 import { number } from "./format.js";
 import { currentQuery, refresh, remember } from "./navigation.js";
 import { operate, operations } from "./operations.js";
@@ -6,6 +7,9 @@ import { positionOf } from "./queue.js";
 import { shortcut } from "./ui.js";
 
 /** @typedef {import("./operations.js").Item} Item */
+
+/** A row that stands for several files of a feed is answered, not selected. @param {Item} item */
+const isSingle = ({ copies = 1 }) => copies === 1;
 
 /**
  * Gives a table a current row, a selection and a bar that acts on either. The URL holds the
@@ -31,7 +35,7 @@ export function worklist(me, names, ...more) {
 
   /** @param {Item[]} some @param {boolean} on */
   function choose(some, on) {
-    for (const { place } of some) if (place) chosen[on ? "add" : "delete"](place);
+    for (const { place } of some.filter(isSingle)) if (place) chosen[on ? "add" : "delete"](place);
     update();
   }
 
@@ -41,7 +45,7 @@ export function worklist(me, names, ...more) {
       const box = row.querySelector("input");
       if (box) box.checked = chosen.has(items[i].place ?? "");
     });
-    all.checked = chosen.size === items.length;
+    all.checked = chosen.size > 0 && chosen.size === items.filter(isSingle).length;
     bar.hidden = items.length === 0;
     fill(count, chosen.size > 0 ? `${number(chosen.size)} selected` : `Row ${number(current + 1)}`);
   }
@@ -70,6 +74,7 @@ export function worklist(me, names, ...more) {
   function act(name) {
     mark(current);
     if (chosen.size > 0) operate(name, items.filter((item) => chosen.has(item.place ?? "")));
+    else if (!isSingle(items[current])) askAboutFeed(items[current]);
     else if (items[current].place) operate(name, [items[current]], refresh); // the next item takes this row
   }
 
@@ -87,7 +92,7 @@ export function worklist(me, names, ...more) {
   }
 
   /** @param {Item} item */
-  const cell = (item) => item.place && h("input", { type: "checkbox", ariaLabel: `Select ${item.place}`, onclick: () => choose([item], !chosen.has(item.place ?? "")) });
+  const cell = (item) => item.place && isSingle(item) && h("input", { type: "checkbox", ariaLabel: `Select ${item.place}`, onclick: () => choose([item], !chosen.has(item.place ?? "")) });
   /** @type {Column<Item>[]} */
   const columns = mayAct ? [{ name: "", kind: "check", head: all, cell }] : [];
   return { columns, bar, attach };

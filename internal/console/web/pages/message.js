@@ -25,7 +25,7 @@ export async function message({ me, query: { scope, key, archive, reads } }) {
   return live(archive ? 3600 : 15, load, async ([first, explanation]) => {
     const row = first.items.findLast((event) => event.registration)?.registration;
     const mayReopen = me.roles.includes("operate") && (first.next || (row && isOpen(row)));
-    const sender = decoded(senderOf(first.key));
+    const sender = decoded(senderOf(first.key)) || row?.sender;
     const none = empty("search", "No events", "The ledger has nothing under this scope and key.");
     const timeline = await listing("timeline", source, columns(me, first, archive), none, { first });
     const sentences = [explanation?.next ?? [], explanation?.items.map((item) => item.words) ?? []].flat();

@@ -6,7 +6,7 @@ import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
 import { listing } from "../table.js";
-import { badge, card, code, empty, filters, heading, link, messageLink, notice, partyColumns, sourceName, time } from "../ui.js";
+import { badge, card, code, empty, filters, heading, link, messageLink, notice, partyColumns, sentBy, sourceName, time } from "../ui.js";
 import { flowTable } from "./flows.js";
 
 const SECONDS = 30;
@@ -57,7 +57,7 @@ function charts(totals, hours) {
 function openItems([{ items }, counts]) {
   if (items.length === 0) return empty("ok", "Nothing to review", "Changed resends and dead letters appear here.");
   const rows = items.map((s) => {
-    const about = h("div", {}, s.document ? messageName(s) : [sourceName(s), s.sourceName && ": ", s.summary], h("small", {}, `${scopeName(s.scope, s.flow)} · processed `, time(s.seenAt)));
+    const about = h("div", {}, s.document ? messageName(s) : [sourceName(s), sentBy(s), (s.sourceName || s.sender) && ": ", s.summary], h("small", {}, `${scopeName(s.scope, s.flow)} · processed `, time(s.seenAt)));
     return link(url("/review", { place: s.place }), [about, badge(s.result)], "item");
   });
   return [rows, h("footer", "total", `The newest of ${atLeast(counts.drifts + counts.deadLetters, counts.capped)}`)];

@@ -7,7 +7,7 @@ import { atLeast, isCutOff, isOtherDocument, isUnsent, messageName, number, repe
 import { poll } from "../live.js";
 import { currentQuery, refresh, remember, replace, url } from "../navigation.js";
 import { operationButtons } from "../operations.js";
-import { contextOf, filterOf, itemUrl, loadQueue, positionOf } from "../queue.js";
+import { contextOf, filterOf, itemUrl, loadQueue, positionOf, rowCount } from "../queue.js";
 import { itemOf, rejectButton } from "../rejections.js";
 import { badge, button, card, code, deadline, empty, evidenceLink, facts, failure, heading, later, lead, link, notice, shortcut, sourceName, technical, timeFacts } from "../ui.js";
 
@@ -59,8 +59,11 @@ function titleOf(r) {
   if (r.status === "DRIFT" && r.settled) return "Resend, already delivered";
   if (r.sighting && repeatsRejected(r.sighting)) return "Resend of a rejected version";
   if (r.sighting?.result === "new version") return "New version";
-  if (r.reason === "drift.repeated") return "Resend of a changed copy";
+  if (r.reason === "drift.repeated") return "Resend that adds nothing";
   if (r.reason === "drift.equal_file") return "The same file again";
+  if (r.reason === "empty_payload") return "Empty file";
+  if (r.reason === "feed.counts") return "Delivered by an answer";
+  if (r.reason === "feed.repeats") return "Held by an answer";
   if (isOtherDocument(r)) return "Another document";
   return r.status ? titles[r.status] : "Record";
 }
@@ -83,7 +86,9 @@ function why(explanation, r, archive) {
       ...timeFacts(stored?.recordTime, r.sighting?.seenAt ?? r.registration?.firstSeenAt),
       Flow: scopeName(explanation.scope || r.sighting?.scope, stored?.flow),
       "Came as": sourceName(stored),
+      "Equals a file from": r.sighting?.otherSender,
       "Came through": stored?.sourceService,
+      Feed: stored?.feed && link(url("/feeds", { feed: stored.feed }), "Show its recent files"),
       "All copies": explanation.key && link(url("/m", { scope: explanation.scope, key: explanation.key, archive }), "Show the timeline"),
     }),
     technical(r.words, !r.summary, facts({ Verdict: badge(r.status), Key: code(explanation.key), Reason: code(r.reason), Record: code(r.place), "SHA-256": code(stored?.payloadSha256) })),
@@ -107,7 +112,7 @@ async function neighbours(query, place) {
   const index = positionOf(items, place, query.row);
   const found = items.at(index)?.place === place;
   const open = (/** @type {number} */ i) => items[i] && (() => replace(itemUrl(query, items[i].place, i, true)));
-  const total = atLeast(counts.drifts + counts.deadLetters, counts.capped);
+  const total = atLeast(query.feed ? counts.drifts + counts.deadLetters : rowCount(counts), counts.capped);
   const position = found ? `${number(index + 1)} of ${total}` : `${total} open`;
   return { found, row: index + 1, position, previous: open(index - 1), next: open(found ? index + 1 : index) };
 }

@@ -1,11 +1,12 @@
 import { get } from "../api.js";
 import { changeOf, readsPayloads } from "../change.js";
 import { fill, h } from "../dom.js";
+import { askAboutFeed, feedUrl } from "../feeds.js";
 import { atLeast, counted, decoded, isOtherDocument, number, partnerName, scopeName, tenantName } from "../format.js";
 import { live } from "../live.js";
 import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, operate, redriveAll } from "../operations.js";
-import { filterOf, itemUrl, loadAll, loadQueue, sourceOf } from "../queue.js";
+import { filterOf, itemUrl, loadAll, loadQueue, rowCount, rowsOf } from "../queue.js";
 import { listing } from "../table.js";
 import { button, card, code, copyLink, deadline, empty, failure, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time, timeColumns } from "../ui.js";
 import { worklist } from "../worklist.js";
@@ -21,23 +22,24 @@ export async function review(view) {
   const showsGaps = queue === "gaps" && view.me.allTenants;
   const fields = { tenant: "Tenant", flow: "Flow", partner: "Partner", reason: "Reason" };
   const filter = filterOf(view.query);
+  const countOf = (/** @type {string} */ status) => get("/v1/review/counts", { ...filter, status, reason: "", feed: "" });
   const active = Object.keys(fields).filter((name) => view.query[name]).length;
   // On a phone, the filters and groups would fill the first screen.
   const fold = button(active ? `Filters (${active}) and advice` : "Filters and advice", () => (fold.ariaExpanded = String(fold.ariaExpanded === "false")), "small fold");
   fold.ariaExpanded = "false";
   return [
     heading("Review", "Held messages that need a decision", !showsGaps && fold),
-    h("div", "heading", live(SECONDS, () => get("/v1/review/counts", { ...filter, status: "", reason: "" }), (c) => queueTabs(view, c)), !showsGaps && filters(view, fields)),
+    h("div", "heading", live(SECONDS, () => Promise.all([countOf("DRIFT"), countOf("INVALID")]), (c) => queueTabs(view, c)), !showsGaps && filters(view, fields)),
     showsGaps ? gaps(view) : [live(SECONDS, () => get("/v1/review/counts", { ...filter, groups: true }), (c) => groups(c, filter.status)), items(view)],
   ];
 }
 
-/** @param {View} view @param {Api["ReviewCounts"]} counts */
-function queueTabs({ me, query: { queue = "drift", tenant, flow, partner } }, counts) {
+/** @param {View} view @param {Api["ReviewCounts"][]} counts */
+function queueTabs({ me, query: { queue = "drift", tenant, flow, partner } }, [drifts, dead]) {
   /** @param {string} name @param {string} label @param {string} count @returns {[Child, string, boolean]} */
   const tab = (name, label, count) => [[label, " ", h("span", "count", count)], url("/review", { queue: name, tenant, flow, partner }), name === queue];
-  const all = [tab("drift", "Documents", atLeast(counts.drifts, counts.capped)), tab("invalid", "Dead letters", atLeast(counts.deadLetters, counts.capped))];
-  return tabs("Queue", me.allTenants ? [...all, tab("gaps", "Gaps", number(counts.gaps))] : all);
+  const all = [tab("drift", "Documents", atLeast(rowCount(drifts), drifts.capped)), tab("invalid", "Dead letters", atLeast(rowCount(dead), dead.capped))];
+  return tabs("Queue", me.allTenants ? [...all, tab("gaps", "Gaps", number(drifts.gaps))] : all);
 }
 
 /** @param {Api["ReviewCounts"]} counts @param {string} status */
@@ -54,23 +56,25 @@ function groups({ partners = [], reasons = [], partnerCount = 0 }, status) {
 function items({ me, query }) {
   const filter = filterOf(query);
   const drift = filter.status === "DRIFT";
-  const filtered = Boolean(query.tenant || query.flow || query.partner || query.reason);
+  const filtered = Boolean(query.tenant || query.flow || query.partner || query.reason || query.feed);
   const { reason, tenant } = filter;
-  const redrive = !drift && reason && !query.flow && !query.partner && button("Redrive all with this code", () => redriveAll(reason, tenant));
+  const redrive = !drift && reason && !query.flow && !query.partner && !query.feed && button("Redrive all with this code", () => redriveAll(reason, tenant));
   const status = h("div", "slot");
   const release = (isOtherDocument(filter) || reason === "drift.equal_file") && button("Release all that match…", () => releaseMatching(query, status));
   const resend = reason === "drift.rejected" && button("Send all again…", () => releaseMatching(query, status));
   const work = worklist(me, ["dismiss", drift ? "release" : "redrive"], button("Dismiss all that match…", () => dismissMatching(filter)), redrive, release, resend);
   /** @type {Api["ReviewItem"][]} */
   let rows = [];
+  /** The places of the items whose bank account has changed. @type {Set<string>} */
+  let suspect = new Set();
   /** @type {Column<Api["ReviewItem"]>[]} */
   const columns = [
     ...work.columns,
     { name: "Document", value: (s) => decoded(s.document), cell: (s) => copyLink(itemUrl(query, s.place, rows.indexOf(s)), s) },
     { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, scopeName(s.scope, s.flow))] },
-    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), s.afterRejection && !s.rejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && h("small", {}, code(s.reason))] },
+    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [suspect.has(s.place) && !readsPayloads(me) && h("span", "badge FAIL", "Bank account changed"), changeOf(me, s), feedTools(me, s), s.afterRejection && !s.rejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && !s.copies && h("small", {}, code(s.reason))] },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
-    { name: drift ? "Release by" : "Redrive by", kind: "time", cell: (s) => deadline(s.deadline) },
+    { name: drift ? "Release by" : "Redrive by", kind: "time", cell: (s) => [deadline(s.deadline), s.deadline && (s.copies ?? 1) > 1 && h("small", {}, "for the newest file")] },
     { name: "Tenant", kind: "csv", value: (s) => s.scope.split(":")[0] },
     { name: "Flow", kind: "csv", value: (s) => s.flow },
     { name: "Key", kind: "csv", value: (s) => s.key },
@@ -79,15 +83,30 @@ function items({ me, query }) {
     { name: "Source", kind: "csv", value: (s) => s.sourceService },
     { name: "Deadline", kind: "csv", value: (s) => s.deadline?.at },
     { name: "Name", kind: "csv", value: (s) => s.sourceName },
+    { name: "Feed", kind: "csv", value: (s) => s.feed },
+    { name: "Files", kind: "csv", value: (s) => s.copies ?? 1 },
   ];
   const about = drift ? "A message appears here if its number is known but its content differs, such as a corrected invoice, or if the receiver has rejected it." : "Records without a usable key or tenant appear here.";
   const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? "No documents to decide" : "No open dead letters", about);
-  /** @param {import("../table.js").Page<Api["ReviewItem"]>} first */
-  const draw = (first) => listing("review", sourceOf(query), columns, none, { first, before: (all) => (rows = all), after: work.attach });
+  /** @param {Awaited<ReturnType<typeof loadQueue>>} first */
+  async function draw(first) {
+    const { items: top, capped } = first.accounts;
+    suspect = new Set(top.map((item) => item.place));
+    const table = await listing("review", rowsOf(query, top), columns, none, { first, before: (all) => (rows = all), after: work.attach });
+    return [capped && notice("info", "Not every bank account has been checked yet, so a changed one may be further down."), table];
+  }
+  const back = query.feed && notice("info", "These are the waiting files of one feed. ", link(url("/review", { queue: query.queue }), "Show the whole queue"));
   const order = tabs("Order", ["oldest", "newest"].map((name) => [`${name === "oldest" ? "Oldest" : "Newest"} first`, here({ order: name, ...fromStart }), name === (query.order ?? "oldest")]));
   const reveal = drift && me.roles.includes("payload") && !readsPayloads(me) && button("Show changes", () => go(here({})), "small");
   const list = live(SECONDS, () => loadQueue({ ...query, row: currentQuery().row }), draw);
-  return h("div", "worklist", card(drift ? "Documents to decide" : "Open dead letters", [status, list], reveal, order), work.bar);
+  return h("div", "worklist", card(drift ? "Documents to decide" : "Open dead letters", [back, status, list], reveal, order), work.bar);
+}
+
+/** The row of a feed stands for all its waiting files. @param {Api["Identity"]} me @param {Api["ReviewItem"]} item */
+function feedTools(me, item) {
+  if (!item.copies) return null;
+  const answer = me.roles.includes("operate") && button("Answer once…", () => askAboutFeed(item), "small");
+  return h("div", "feed-tools", answer, link(feedUrl(item), `${counted(item.copies, "file")} waiting`));
 }
 
 /** @param {View["query"]} query @param {Element} status */

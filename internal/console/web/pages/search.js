@@ -5,7 +5,7 @@ import { HOUR, isOtherDocument, scopeName } from "../format.js";
 import { go, here, url } from "../navigation.js";
 import { rejectFileButton } from "../rejections.js";
 import { listing } from "../table.js";
-import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, sourceName, time, timeColumns, verdict } from "../ui.js";
+import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, sentBy, sourceName, time, timeColumns, verdict } from "../ui.js";
 
 const SHA256 = /^[0-9a-f]{64}$/i;
 const RECORD_ADDRESS = /^([\w.-]+\/\d+\/\d+|api:.+\/.+)$/;
@@ -127,7 +127,7 @@ const match = (row, fileSha256) =>
 /** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["Registration"]>[]} */
 function columns(archive, fileSha256) {
   return [
-    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), h("small", r.rejected ? "warn" : "", outcome(r) || (deliveries[r.forwarded ?? ""] ?? "Accepted")), h("small", {}, sourceName(r)), match(r, fileSha256)] },
+    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), h("small", r.rejected ? "warn" : "", outcome(r) || (deliveries[r.forwarded ?? ""] ?? "Accepted")), h("small", {}, sourceName(r), sentBy(r)), match(r, fileSha256)] },
     { name: "Scope", value: (r) => r.scope, cell: (r) => scopeName(r.scope, r.flow) },
     ...partyColumns((/** @type {Api["Registration"]} */ r) => r),
     ...timeColumns((/** @type {Api["Registration"]} */ r) => [r.recordTime, r.firstSeenAt]),
@@ -146,7 +146,7 @@ function columns(archive, fileSha256) {
 /** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["SightingItem"]>[]} */
 function copyColumns(archive, fileSha256) {
   return [
-    { name: "Key", kind: "wide", value: (s) => s.key, cell: (s) => [messageLink(s, archive) || "No key", h("small", {}, sourceName(s)), isOtherDocument(s) && h("small", {}, "Another document: ", code(s.aliases)), match(s, fileSha256)] },
+    { name: "Key", kind: "wide", value: (s) => s.key, cell: (s) => [messageLink(s, archive) || "No key", h("small", {}, sourceName(s), sentBy(s)), isOtherDocument(s) && h("small", {}, "Another document: ", code(s.aliases)), match(s, fileSha256)] },
     { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope, s.flow) },
     ...partyColumns((/** @type {Api["SightingItem"]} */ s) => s),
     ...timeColumns((/** @type {Api["SightingItem"]} */ s) => [s.recordTime, s.seenAt]),
