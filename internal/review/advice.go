@@ -13,7 +13,7 @@ const (
 	// Without an alias, the ledger cannot tell a correction from another document.
 	compareFirst = "Release a correction. Also release a file if its document number has changed. Dismiss a copy whose changes the receiver does not need."
 	askPartner   = "Ask the partner to correct and resend it, and dismiss these once the resend has arrived."
-	declareType  = "To have such files decided without you, an administrator can declare their type: with class: state if equal files are wanted, or class: once if they are resends (docs/types.md)."
+	answerOnce   = "To be asked no more, answer once for its feed: \"Each one counts\" (release --always) or \"They are repeats\" (dismiss --always)."
 	orAsIs       = " If the receiver can read such a file, you can instead release these as-is: the documents inside are then neither checked nor remembered."
 	allFormats   = "Have an administrator set formats: all, then redrive these. A hub without the preset needs a dedup-key header or the content extractor instead, and splits no package."
 	changeRule   = "If the file is valid, have an administrator change the flow's rule, then redrive these."
@@ -27,7 +27,7 @@ var advices = []struct {
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number or transport ID", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
-	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + declareType}},
+	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + answerOnce}},
 	{codes(Changed), Advice{"Same number, but the file differs", compareFirst}},
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareFirst}},
@@ -60,7 +60,7 @@ var advices = []struct {
 	{codes(`.*\.multiple_interchanges`), Advice{"Several interchanges in one file", "Have an administrator turn on the splitting of batches, then redrive these."}},
 	{codes(`ledger\.rejected`), Advice{"PostgreSQL refused one of its values", "The filter's log has the cause. Correct it, then redrive these."}},
 	{codes(`key\.not_found|.*\.(unknown_root|missing_key|no_isa)`), Advice{"The flow cannot read this format", "Send a dedup-key header, or add an extractor to the flow and redrive these."}},
-	{codes(`empty_payload`), Advice{"The payload is empty", "Find out why the gateway sends empty records, then dismiss these."}},
+	{codes(`empty_payload`), Advice{"The file is empty", "If an upload has failed, ask the partner to resend it, and dismiss these. An empty file can also mean \"nothing today\". " + answerOnce}},
 	{codes(`.*\.not_supported`), Advice{"The ledger's key version cannot read this format", "Activate the latest key version, then redrive these."}},
 	{codes(`p7m\.compressed`), Advice{"The file is compressed by AS2", "Have an administrator activate the latest key version, which unpacks it, then redrive these. Or have the gateway unpack it and send it again."}},
 	{codes(`payload\.zip`), Advice{"The ZIP holds no document that the flow knows", allFormats}},

@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/payload/diff"
 	"dedupledger/internal/review"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // The sentences of this file are for a clerk, who knows invoices but neither Kafka nor the ledger.
@@ -150,7 +151,11 @@ func ByReason(x *ledger.Sighting) NextStep {
 	if x.OtherSender != "" {
 		return NextStep{Advice: "The receiver has this content only from another sender, so this is no resend. Release it, unless the two are one partner or the file holds no business."}
 	}
-	return NextStep{Advice: strings.ReplaceAll(review.Advise(cmp.Or(x.Reason, review.Changed)).Action, " these", " this one")} // the advice is for a group
+	advice := strings.ReplaceAll(review.Advise(cmp.Or(x.Reason, review.Changed)).Action, " these", " this one") // the advice is for a group
+	if x.Reason == topics.CodeFileTooLarge {
+		advice = review.Summary(x) + ". " + advice // a new limit must exceed this size
+	}
+	return NextStep{Advice: advice}
 }
 
 // ByChanges fits the general advice for a changed copy to what its comparison shows.
