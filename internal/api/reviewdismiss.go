@@ -23,11 +23,12 @@ func (s *server) dismissMatchingRoute() {
 
 func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*output[client.DismissMatchingResponse], error) {
 	c, o := clientOf(ctx), readObject(in.RawBody, "body")
-	o.allowOnly("tenant", "flow", "partner", "status", "reasonCode", "key", "feed", "since", "until", "reason")
+	o.allowOnly("tenant", "flow", "partner", "status", "reasonCode", "key", "feed", "type", "since", "until", "reason")
 	var q ReviewInput
 	q.Tenant, q.Flow, q.Partner = o.optional("tenant", 40), o.optional("flow", 40), o.optional("partner", 200)
 	q.Status, q.Reason, q.Since, q.Until = o.optional("status", 7), o.optional("reasonCode", 64), o.optional("since", 64), o.optional("until", 64)
 	q.Key = o.optional("key", 200)
+	q.Type = o.optional("type", 200)
 	q.Feed = o.feed(false)
 	d := &review.Dismissal{Actor: actor(c), Why: o.reason()}
 	if v := verdictNamed(q.Status); q.Status != "" && v != ledger.Drift && v != ledger.Invalid {

@@ -54,12 +54,13 @@ var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ` + ofTenants("$3") 
   and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + isPartnerSQL + `)`
 
 // ItemArg returns the fields of a filter that only review items have.
-func ItemArg(f *review.Filter) []string { return []string{f.Key, f.Feed, f.Section} }
+func ItemArg(f *review.Filter) []string { return []string{f.Key, f.Feed, f.Section, f.Type} }
 
 // IsItem tests the event d against a parameter from ItemArg.
 func IsItem(parameter string) string {
-	const test = `($[1] = '' or d.key = $[1]) and ($[2] = '' or d.feed = $[2] and ` + feedItemSQL + `)
-  and ($[3] = '' or ` + sectionSQL + ` = $[3])`
+	test := `($[1] = '' or d.key = $[1]) and ($[2] = '' or d.feed = $[2] and ` + feedItemSQL + `)
+  and ($[3] = '' or ` + sectionSQL + ` = $[3])
+  and ($[4] = '' or lower(` + typeSQL + `) = lower($[4]))`
 	return strings.ReplaceAll(test, "$", "("+parameter+"::text[])")
 }
 
@@ -68,7 +69,7 @@ const groupingSQL = `select set_config('jit', 'off', true), set_config('work_mem
 
 // filtered runs do in a snapshot, after checking the filter.
 func (r *Reader) filtered(ctx context.Context, attempt string, f *review.Filter, do func(context.Context, snapshot) error) error {
-	if err := Authorize(f.Tenants, "", f.Flow, f.Partner, f.Reason, f.Key, f.Feed, f.Section); err != nil {
+	if err := Authorize(f.Tenants, "", f.Flow, f.Partner, f.Reason, f.Key, f.Feed, f.Section, f.Type); err != nil {
 		return err
 	}
 	return r.read(ctx, r.Timeout, attempt, func(ctx context.Context, s snapshot) error {
