@@ -62,6 +62,7 @@ func TestOnePartnersInvoicesAreReplayedAfterRawHasExpired(t *testing.T) {
 	require.NotContains(t, h.printed("explain", at[1].String(), "-o", "html"), "Replay:")
 
 	require.Contains(t, h.replay(h.clean[0], "typo", 1, nil, "--partner", "ALPAH"), "no record")
+	h.replay(h.clean[0], "unset", 2, nil, "--partner", "")
 
 	old := h.delivered()[1]
 	old.Headers = slices.DeleteFunc(old.Headers, func(header kgo.RecordHeader) bool {

@@ -2,6 +2,8 @@ package integration
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,10 +34,12 @@ func describedFiles() (files []message, facts []string) {
 		{testwrap.FacturX(1, testwrap.Invoice(3, "1")), "cii|Invoice|vat:DE111111125|R3|pdf|"},
 		{testwrap.Mail(1, "", testwrap.NamedZIP(1, "b.xml", bill("B1", "1"))), "xml|bill|42|B1|mime,zip|b.xml"},
 		{bill(strings.Repeat("7", 250), "1"), "xml|bill|42|" + strings.Repeat("7", 199) + "~||"},
-		{"item;stock\nbread;3\n", "text|stock||||"},
-		{"article;price\nbread;3\n", "text|||||"},
+		{"item;stock\nbread;3\n", "text|stock|M%C3%BCller%20AG|||"},
+		{"article;price\nbread;3\n", "text||M%C3%BCller%20AG|||"},
 	} {
-		files = append(files, cameAs(acmeFile(c[0]), "acme:edi", "Dedup-Type", "forged"))
+		file := cameAs(acmeFile(c[0]), "acme:edi", "Dedup-Type", "forged")
+		file.Headers = append(file.Headers, kgo.RecordHeader{Key: "dedup-sender", Value: []byte("Müller AG")})
+		files = append(files, file)
 		facts = append(facts, c[1])
 	}
 	return files, facts
@@ -71,6 +75,8 @@ func TestEveryCopySaysWhatItIs(t *testing.T) {
 	h.clerk(0, "release", h.send(documentIn(9, "INVOIC", "380+R1+9", 2)))
 	requireFacts(want[:2], h.delivered()[3*len(want):])
 
+	h.replay(h.raw[0], "by-sender", 0, []string{"", ""}, "--partner", "Müller AG")
+
 	zipped := client.Facts{Format: "ubl", Type: "Invoice", Partner: "ep:0088:42", Number: "%C3%9C%2F1", Wrappers: "zip", Member: "M%C3%A4rz/1.xml"}
 	verdict, err := h.api().CheckDocument(t.Context(), &client.DocumentRequest{Scope: "acme:edi", Document: files[0].Value})
 	require.NoError(t, err)
@@ -81,4 +87,40 @@ func TestEveryCopySaysWhatItIs(t *testing.T) {
 	}
 	require.NoError(t, json.Unmarshal([]byte(h.printed("try", h.save("1.zip", files[0].Value), "-o", "json")), &report))
 	require.Equal(t, zipped, report.Documents[0].Facts)
+}
+
+//suite:full
+func TestReviewKnowsTheTypesOfTheHeaders(t *testing.T) {
+	t.Parallel()
+	h := newTypedHub(t)
+	files, _ := describedFiles()
+	const x12 = "ISA*00*          *00*          *ZZ*A              *ZZ*B              *261129*1030*U*00401*000000001*0*P*>~" +
+		"GS*PC*A*B*20261129*1030*1*X*004010~ST*860*0001~BCH*04*SA*PO1***20261129~SE*3*0001~GE*1*1~IEA*1*000000001~"
+	at := h.feed(t, append(files[:len(files)-2], // the keys of the last two name no type
+		replacing(acmeFile(testwrap.Invoice(9, "1")), ">380<", ">381<"), documentIn(9, "INVRPT", "35+S1+9", 1), acmeFile(x12),
+		acmeFile(testwrap.XMLIDocs(1)), acmeFile("MSH|^~\\&|LAB|N|HUB||202611020930||ORU^R01|17|P|2.5\rPID|1||42\r"))...)
+
+	byType := map[string][]string{}
+	for i, r := range h.delivered() {
+		h.reject(at[i].String())
+		byType[header(r, "dedup-type")] = append(byType[header(r, "dedup-type")], at[i].String())
+	}
+	require.Len(t, byType, 9)
+	for name, want := range byType {
+		page, err := h.api().Review(t.Context(), map[string][]string{"type": {strings.ToLower(name)}})
+		require.NoError(t, err)
+		var got []string
+		for i := range page.Items {
+			got = append(got, page.Items[i].Place)
+		}
+		require.ElementsMatch(t, want, got, name)
+	}
+
+	h.shows(byType["ORDCHG"][0], "review", "--type", "ORDCHG")
+	h.clerk(0, "release", "--reason-code", "drift.rejected", "--type", "INVOIC")
+	h.clerk(0, "dismiss", "--type", "bill")
+	require.Contains(t, h.clerk(0, "release", "--reason-code", "drift.rejected", "--type", "INVIOC"), "no open drift matches")
+	delete(byType, "INVOIC")
+	delete(byType, "bill")
+	h.waiting(slices.Concat(slices.Collect(maps.Values(byType))...)...)
 }

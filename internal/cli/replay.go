@@ -86,6 +86,8 @@ func (r *replayCommand) parse(c *cobra.Command) (err error) {
 		return usage(c, errors.New("--cancel needs --id"))
 	case !r.cancel && !r.resume && s.Topic == "":
 		return usage(c, errors.New("--topic is missing: name a raw or clean topic, or resume a replay with --id and --reason"))
+	case c.Flags().Changed("partner") && s.Partner == "", c.Flags().Changed("type") && s.Type == "":
+		return usage(c, errors.New("--partner or --type is empty")) // an unset shell variable must not widen a replay
 	case r.rate != "":
 		if r.q.Rate, err = setting.ParseRate(r.rate); err != nil {
 			return usage(c, fmt.Errorf("--rate %q: %w", r.rate, err))
