@@ -24,6 +24,7 @@ var (
 	_ ledger.CacheLookup       = (*hot.Hot)(nil)
 	_ ledger.LiveReader        = (*hot.Hot)(nil)
 	_ ledger.AttemptCache      = (*hot.Hot)(nil)
+	_ ledger.AttemptReader     = (*hot.Hot)(nil)
 )
 
 // These interfaces are deprecated, but released programs may still assert them.
