@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"dedupledger/ledger"
-	"dedupledger/topics"
 )
 
 // UnsentSource is the format of the source-service of a watcher's notice. The ledger stores that
@@ -16,7 +15,7 @@ func Summary(x *ledger.Sighting) string {
 	switch x.Reason {
 	case "":
 		return Advise(Changed).Summary
-	case topics.CodeFileTooLarge:
+	case "file.too_large": // the ledger imports this package, and must not draw in package topics
 		var size int64
 		if _, err := fmt.Sscanf(x.SourceService, UnsentSource, &size); err == nil {
 			return fmt.Sprintf("%s: %.1f MiB (%d bytes)", Advise(x.Reason).Summary, float64(size)/(1<<20), size)
