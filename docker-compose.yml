@@ -147,7 +147,7 @@ services:
       topics: {condition: service_completed_successfully}
       redis: {condition: service_healthy}
 
-  # The API without the filter: docs/serve.md.
+  # The API without the filter: docs/operator/sign-in-and-tokens.md.
   serve:
     <<: *dedup
     profiles: [serve]
@@ -170,7 +170,7 @@ services:
       topics: {condition: service_completed_successfully}
       redis: {condition: service_healthy}
 
-  # A watched folder: docs/ingest.md. FOLDER names another one that has a subfolder "in",
+  # A watched folder: docs/engineer/connect-a-gateway.md. FOLDER names another one that has a subfolder "in",
   # FOLDER_USER the ID of its owner, and FOLDER_PORT the port of the metrics.
   # FOLDER_SENDER='{1}' names each file's partner after its subfolder.
   folder:
@@ -185,7 +185,7 @@ services:
     depends_on:
       topics: {condition: service_completed_successfully}
 
-  # One run per start: docs/archive.md.
+  # One run per start: docs/auditor/archive-and-erase.md.
   archive:
     <<: *dedup
     profiles: [archive]

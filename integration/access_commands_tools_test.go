@@ -16,7 +16,7 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// TestRightsOfCheck: with the rights of docs/rights.md `dedup topics check` does
+// TestRightsOfCheck: with the rights of docs/operator/permissions.md `dedup topics check` does
 // its work, and without any one of them it fails.
 func TestRightsOfCheck(t *testing.T) {
 	t.Parallel()

@@ -17,7 +17,7 @@ import (
 // schema public does not belong to the database's owner.
 func TestDeploySQLWithoutASuperuser(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/deploy.md")
+	page, err := os.ReadFile("../docs/operator/deploy.md")
 	require.NoError(t, err)
 	_, script, _ := strings.Cut(string(page), "```sql\n")
 	script, _, _ = strings.Cut(script, "```")

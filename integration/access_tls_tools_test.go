@@ -9,7 +9,7 @@ import (
 )
 
 // TestSecretsRotated: under load every secret is replaced, on the servers and in
-// the files, in the order of docs/operations.md. Connections age and are cut. The
+// the files, in the order of docs/operator/routine-work.md. Connections age and are cut. The
 // filter is never restarted, loses nothing and doubles nothing.
 func TestSecretsRotated(t *testing.T) {
 	t.Parallel()

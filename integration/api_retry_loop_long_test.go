@@ -58,7 +58,7 @@ tests:
         alertname: DedupRetryStorm
         exp_alerts:
           - exp_labels: {severity: ticket, tenant: acme, flow: edifact}
-            exp_annotations: {summary: "acme:edifact is resending in a loop", runbook: "docs/runbook.md#loop"}
+            exp_annotations: {summary: "acme:edifact is resending in a loop", runbook: "docs/operator/runbook.md#loop"}
 `
 
 // stormFires has promtool evaluate the delivered rules on the process's metrics, as if

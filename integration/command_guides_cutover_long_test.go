@@ -153,7 +153,7 @@ func (c *cutover) traffic() {
 
 // command returns the guide's command that contains a text, for a tenant whose name is typed so.
 func (c *cutover) command(m *movingTenant, typed, text string) string {
-	blocks := readPage(c.t, "go-live").blocks
+	blocks := readPage(c.t, "start/go-live").blocks
 	i := slices.IndexFunc(blocks, func(b pageCommand) bool { return strings.Contains(b.line+"\n", text) })
 	require.GreaterOrEqual(c.t, i, 0, text)
 	return strings.NewReplacer("acme:sftp", typed+":"+m.channel, "send in ", "send "+m.in+" ").Replace(blocks[i].line)
@@ -223,7 +223,7 @@ func (c *cutover) reuseAName(m *movingTenant) (retry func()) {
 		require.Equal(c.t, string(first), c.read("acme/in/"+name), how)
 	}
 	return func() {
-		c.open("ingest")
+		c.open("engineer/connect-a-gateway")
 		c.follow("find", "find /srv/edi/in", "PATH=/usr/bin find acme/in", "/srv/edi", c.folder, "-cmin +10", "")
 		for i, how := range ways {
 			require.Zero(c.t, c.lftp(how, "acme/in", fmt.Sprint("invoice", i), refused[i]), how)

@@ -33,16 +33,16 @@ func quickStart(term *terminal) {
 }
 
 func tutorial(term *terminal) {
-	term.open("tutorial")
+	term.open("start/tutorial")
 	for len(term.page.blocks) > 0 {
 		term.follow(term.page.blocks[0].line)
 	}
 	term.delivered("duplicates", 2)
 	term.delivered("clean.edi", 2)
 
-	term.open("read")
+	term.open("engineer/read-from-clean")
 	term.follow("dedup topics tail")
-	term.open("ingest")
+	term.open("engineer/connect-a-gateway")
 	term.follow("dedup key")
 	term.run("mkdir in && sed s/INV-1/INV-2/ invoice.edi > in/2.edi && sed s/INV-1/INV-3/ invoice.edi > 3.edi")
 	watcher := term.background("", term.find("dedup send").line, "/srv/edi", ".", "127.0.0.1:9465", "127.0.0.1:0")
@@ -63,7 +63,7 @@ func (term *terminal) copySamples(to string) {
 func ownFiles(term *terminal) {
 	term.copySamples("inbox")
 	term.write("orders.jsonl", "{\"id\":1}\n{\"id\":2}\n{\"id\":1}\n")
-	term.open("files")
+	term.open("engineer/try-and-send-files")
 	term.followAll("dedup try ./inbox", "dedup try ./inbox", "dedup try ./orders", "dedup diff")
 	term.run("createdb -U me dedup && dedup init raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
 	term.start("dedup run")
@@ -103,14 +103,14 @@ func existingTopic(term *terminal) {
 	read.AddOffset("orders", 0, 3, -1)
 	require.NoError(t, term.admin.CommitAllOffsets(t.Context(), "billing", read))
 
-	term.open("any-topic")
+	term.open("engineer/filter-an-existing-topic")
 	term.followAll("dedup try", "dedup init orders --key /id", "dedup run")
 	term.drained()
-	term.open("read")
+	term.open("engineer/read-from-clean")
 	term.follow("dedup topics move-group billing orders --dry-run")
-	term.open("any-topic")
+	term.open("engineer/filter-an-existing-topic")
 	term.follow("dedup topics move-group")
-	term.open("read")
+	term.open("engineer/read-from-clean")
 	term.follow("dedup topics move-group invoice-pipeline", "invoice-pipeline clean.edi", "billing clean.orders", "2026-11-28", "2001-01-01")
 	term.run("dedup topics move-group billing orders --back")
 
@@ -121,7 +121,7 @@ func existingTopic(term *terminal) {
 	term.drained()
 	term.delivered("clean.doors", 1)
 	term.write("new.yaml", term.read("dedup.yaml"), "[/door]", "[/event]")
-	term.open("rule-changes")
+	term.open("engineer/change-the-rules")
 	term.followAll("dedup try doors", "dedup config activate -c new.yaml --wrong-keys")
 	term.start("dedup run -c new.yaml")
 	term.says("released", "dedup release doors/0/1 --reason 'another event'")

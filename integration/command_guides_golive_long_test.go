@@ -12,13 +12,13 @@ import (
 func goLive(term *terminal) {
 	t := term.t
 	term.copySamples("archive")
-	term.open("deploy")
+	term.open("operator/deploy")
 	term.follow("create role")
 	term.follow("dedup init", "raw-ingest.as2", "raw-ingest.edi")
 	term.start("dedup run")
 	term.run("rm archive/7-cut-off.edi && for n in 44 45; do sed s/INV-41/INV-$n/ archive/1-invoice.edi > $n.edi; done")
 
-	term.open("go-live")
+	term.open("start/go-live")
 	term.followAll("dedup topics ensure", "dedup import --documents archive --scope acme-trial", "mkdir trial")
 	watcher := term.background("", term.find("dedup send trial").line)
 	term.run("cp archive/1-invoice.edi 45.edi trial")

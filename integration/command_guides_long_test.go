@@ -54,7 +54,7 @@ const (
 
 // install follows the deployment guide.
 func (term *terminal) install() {
-	term.open("deploy")
+	term.open("operator/deploy")
 	term.followAll("create role", "dedup init", "dedup run")
 	term.run("export PGDATABASE=dedup")
 }
@@ -70,6 +70,6 @@ func (term *terminal) send(orders ...string) {
 }
 
 func (term *terminal) saveInvoice() {
-	term.open("tutorial")
+	term.open("start/tutorial")
 	term.follow("cat > invoice.edi")
 }

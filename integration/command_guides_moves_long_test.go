@@ -16,7 +16,7 @@ func observeFirst(term *terminal) {
 	term.run("dedup import --documents archive/1-invoice.edi archive/2-batch.edi --scope acme:as2")
 	term.run("sed s/INV-41/INV-44/ archive/1-invoice.edi > new.edi && sed s/INV-44/INV-45/ new.edi > next.edi")
 
-	term.open("observe")
+	term.open("engineer/observe-before-enforcing")
 	term.followAll("cp dedup.yaml", "echo", "dedup config activate", "dedup run", "dedup config flow")
 	term.run("dedup send archive/1-invoice.edi new.edi --scope acme:sftp -c observe.yaml")
 	term.await("exit 0", "dedup doctor --drained -c observe.yaml ; echo exit $?")
@@ -84,7 +84,7 @@ flows: [{match: "*:*", aliases: [document], invoice_date: year}]
 	term.run("dedup release --reason-code drift.other_document --reason 'the counter was reset'")
 	term.delivered("clean.edi", 2)
 
-	term.open("older-hubs")
+	term.open("operator/older-hubs")
 	term.write("new.yaml", term.read("dedup.yaml")+term.page.yaml[0])
 	term.followAll("dedup topics ensure", "dedup config activate --dry-run")
 	term.launch("dedup run -c new.yaml")

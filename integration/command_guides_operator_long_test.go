@@ -39,14 +39,14 @@ func dailyActions(term *terminal) {
 	term.run("dedup config flow acme:as2 -c dedup.yaml && dedup config check -c dedup.yaml && dedup config show")
 	term.send("order-1=a", "order-1=a", "order-1=b")
 	term.drained()
-	term.open("runbook")
+	term.open("operator/runbook")
 	term.followAll("export", "dedup doctor", "curl")
 	term.says("raw-ingest.as2/0/2", "dedup review")
 	term.run("dedup status && dedup review --by reason && dedup healthcheck -c dedup.yaml")
 	term.says("order-1", "dedup explain duplicates/3/1290", "3/1290", "0/0")
 	term.says("raw-ingest.as2/0/1", "dedup review --closed --since 2d --limit 0")
 
-	term.open("actions")
+	term.open("operator/release-and-replay")
 	term.follow("dedup release raw-ingest.as2/0/2")
 	term.followExit(1, "dedup release raw-ingest.as2/0/1")
 	term.followAll("dedup replay", "dedup reject", "dedup reopen")
@@ -64,11 +64,11 @@ func dailyActions(term *terminal) {
 	term.run("dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'")
 
 	term.write("new.yaml", term.read("dedup.yaml")+"flows:\n  - {match: acme:notes, extractors: [content]}\n  - {match: acme:as2, with_date: true}\n")
-	term.open("rule-changes")
+	term.open("engineer/change-the-rules")
 	term.follow("dedup config activate --dry-run", "(new.yaml:19): with_date true is not among the active rules", "(new.yaml:")
 	term.run("dedup config activate -c new.yaml --reason 'why' && cp new.yaml dedup.yaml")
 	term.start("dedup run")
-	term.open("actions")
+	term.open("operator/release-and-replay")
 	require.Contains(term.t, term.follow("dedup redrive", "flow.unknown", "json.not_json"), "NEW")
 	term.run(produceEDI + "invoice.edi")
 	term.drained()
@@ -78,7 +78,7 @@ func dailyActions(term *terminal) {
 
 func upkeep(term *terminal) {
 	term.install()
-	term.open("operations")
+	term.open("operator/routine-work")
 	term.follow("dedup doctor")
 	term.run("dedup doctor --acls && dedup migrate plan && dedup topics check && " + asOwner + "dedup months ensure && " + asOwner + "dedup migrate up")
 
@@ -87,14 +87,14 @@ func upkeep(term *terminal) {
 	term.write("legacy-as2.csv", fmt.Sprintf("scope,key,sha256,first_seen\nacme:as2,old,%[1]s,2020-01-02\nacme:as2,order-1,%[1]s,%s\n", hash, now))
 	term.saveInvoice()
 	term.run("mkdir processed && mv invoice.edi processed")
-	term.open("import")
+	term.open("operator/import-history")
 	term.run("dedup import --documents processed/ --scope acme:as2")
 	term.followAll("dedup import --dry-run", "dedup import legacy")
 	term.run("dedup warm")
 	term.send("order-1=a")
 	term.drained()
 	term.delivered("clean.as2", 0)
-	term.open("rare-cases")
+	term.open("operator/rare-cases")
 	term.follow("begin")
 	term.send("order-1=a")
 	term.drained()
@@ -104,7 +104,7 @@ func upkeep(term *terminal) {
 	term.run("kafka-topics.sh --bootstrap-server kafka-1:9092 --describe --under-min-isr-partitions")
 	term.run("kafka-topics.sh --bootstrap-server kafka-1:9092 --alter --topic clean.as2 --partitions 24")
 	term.run("export DEDUP_TOPICS_DUPLICATES='duplicates.{tenant}' DEDUP_TOPICS_DEAD_LETTER='dead-letter.{tenant}'")
-	term.open("topics")
+	term.open("operator/manage-topics")
 	require.Contains(term.t, term.follow("dedup topics ensure"), "duplicates.beta")
 	term.run("unset DEDUP_TOPICS_DUPLICATES DEDUP_TOPICS_DEAD_LETTER")
 
@@ -115,7 +115,7 @@ func upkeep(term *terminal) {
 	open, err := sender.ProduceSync(term.t.Context(), &kgo.Record{Topic: "raw-ingest.as2"}).First()
 	require.NoError(term.t, err)
 	term.send("order-2=a")
-	term.open("runbook")
+	term.open("operator/runbook")
 	term.follow("kafka-transactions.sh --bootstrap-server kafka-1:9092 find-hanging")
 	term.follow("kafka-transactions.sh", "4711", fmt.Sprint(open.Offset))
 	term.await("order-2", "dedup topics tail clean.as2")
@@ -123,7 +123,7 @@ func upkeep(term *terminal) {
 
 // withTokens follows the first step of the server's guide, and restarts the filter.
 func (term *terminal) withTokens(settings string) {
-	term.open("serve")
+	term.open("operator/sign-in-and-tokens")
 	term.followAll("umask", "dedup token new admin", "URL=", "export")
 	written := regexp.MustCompile(`(?m)^http:.*\n(  .*\n)*`) // for this terminal's DEDUP_HTTP_LISTEN
 	term.write("dedup.yaml", written.ReplaceAllString(term.read("dedup.yaml"), "")+settings)
@@ -141,7 +141,7 @@ func signIn(term *terminal) {
 	term.own = append(term.own, "https://sso.example.com/realms/hub", keycloak.Issuer(), "https://dedup.example.com", "http://"+term.listen)
 
 	term.install()
-	term.open("serve")
+	term.open("operator/sign-in-and-tokens")
 	term.follow("openssl")
 	term.write("client-secret", "test-secret\n")
 	term.withTokens(term.page.yaml[0])
@@ -162,7 +162,7 @@ func signIn(term *terminal) {
 	term.follow("curl")
 
 	term.write("m.xml", "<order/>")
-	term.open("api")
+	term.open("engineer/call-the-api")
 	term.compare("check-and-register", `"status":"NEW"`, term.follow("curl"))
 	term.says("SEEN", "dedup check --peek --scope acme:api --key 1@x --payload m.xml")
 }
@@ -170,7 +170,7 @@ func signIn(term *terminal) {
 func audit(term *terminal) {
 	term.run("createdb -U me dedup && dedup init raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
 	term.withTokens("http: {tokens_file: tokens.yaml}\n")
-	term.open("audit")
+	term.open("auditor/find-evidence")
 	for name, said := range map[string]string{
 		"auditor": term.follow("dedup token new auditor"), "maria": term.run("dedup token new maria --tenants acme --roles read,operate"),
 	} {
@@ -199,7 +199,7 @@ func audit(term *terminal) {
 
 	term.follow("python3", "python3 examples", pythonTool(term.t, "python")+" "+inRepository(term.t, "examples"),
 		"=localhost", "="+term.brokers[0], "2026-12-29", "$(date -u +%F)")
-	term.open("routing")
+	term.open("engineer/route-by-type")
 	term.follow("dedup replay")
 }
 
@@ -207,7 +207,7 @@ func audit(term *terminal) {
 func (term *terminal) backUp() {
 	term.send("order-1=a")
 	term.drained()
-	term.open("restore")
+	term.open("operator/restore-and-fail-over")
 	term.follow("pg_dump")
 	term.send("order-2=a")
 	term.drained()
@@ -259,7 +259,7 @@ func rareRepairs(term *terminal) {
 	term.drained()
 	term.stop()
 	term.send("corrupt=a", "expired=a")
-	term.open("rare-cases")
+	term.open("operator/rare-cases")
 	term.follow("dedup skip", here...)
 	term.follow("dedup skip", here...)
 	term.deleteRecords(t, "raw-ingest.as2", 0, 2)
@@ -274,7 +274,7 @@ func rareRepairs(term *terminal) {
 	term.restore()
 	term.launch("dedup run")
 	term.await("outputs_gone", "curl -s localhost:9090/readyz")
-	term.open("rare-cases")
+	term.open("operator/rare-cases")
 	term.await("are committed, but cannot all be recovered", "dedup repair raw-ingest.as2/0 --dry-run")
 	term.follow("dedup repair raw-ingest.as2/3 --accept-gap", here...)
 	term.drained()
@@ -309,7 +309,7 @@ func archiveAndErasure(term *terminal) {
 	term.db.OwnerURL = term.local("postgres://dedup_owner@db/dedup", nil)
 	term.addOldMonth(term.t, "2019-03")
 	term.start("dedup run")
-	term.open("archive")
+	term.open("auditor/archive-and-erase")
 	term.followAll("dedup doctor", "dedup archive run --dry-run")
 	term.run("dedup archive run --keep-online --month 2026-11", "2026-11", "2019-03")
 	term.run("dedup archive run && dedup archive verify --skip-frozen")

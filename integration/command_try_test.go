@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 )
 
-// recipe is a section of docs/any-topic.md.
+// recipe is a section of docs/engineer/filter-an-existing-topic.md.
 type recipe struct {
 	name, topic string
 	flags       []string // of dedup init
@@ -36,7 +36,7 @@ var (
 
 func readRecipes(t *testing.T) (recipes []*recipe) {
 	t.Helper()
-	page, err := os.ReadFile("../docs/any-topic.md")
+	page, err := os.ReadFile("../docs/engineer/filter-an-existing-topic.md")
 	require.NoError(t, err)
 	for _, section := range strings.Split(string(page), "\n### ")[1:] {
 		r := &recipe{}

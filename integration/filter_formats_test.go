@@ -54,7 +54,7 @@ func ofEachFormat(t *testing.T) (messages []message) {
 	return messages
 }
 
-// builtinWindow is what docs/configuration.md says of a key.
+// builtinWindow is what docs/engineer/write-settings-and-rules.md says of a key.
 func builtinWindow(key string) time.Duration {
 	days := map[string]int{"as2": 7, "as4": 30, "edifact": 60, "x12": 60, "ubl": 90, "cii": 90}
 	scheme, _, _ := strings.Cut(key, ":")

@@ -142,7 +142,7 @@ func TestPartitionsGrowRawFirst(t *testing.T) {
 	f.term(t)
 }
 
-// TestPartitionsGrowOutputsFirst: the order of docs/topics.md. The filter runs
+// TestPartitionsGrowOutputsFirst: the order of docs/operator/manage-topics.md. The filter runs
 // under load all the time, and what was written to new raw partitions before it
 // knew of them is filtered from the first record. One session: another one that
 // joins between the two steps would see counts that differ.

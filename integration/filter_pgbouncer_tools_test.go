@@ -12,7 +12,7 @@ import (
 )
 
 // startBouncer puts a PgBouncer before the bundle's database and gives the role
-// the settings that it keeps away, as docs/platforms.md says. env leads a filter
+// the settings that it keeps away, as docs/operator/supported-platforms.md says. env leads a filter
 // there.
 func (b *bundle) startBouncer(t *testing.T, o devservices.PgBouncerOptions) (env []string) {
 	t.Helper()

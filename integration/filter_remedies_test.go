@@ -17,7 +17,7 @@ import (
 	"dedupledger/integration/invariants"
 )
 
-// remedy is a row of docs/limits.md. Each has a tenant of its own, which its rules call T.
+// remedy is a row of docs/start/what-can-pass-twice.md. Each has a tenant of its own, which its rules call T.
 type remedy struct {
 	says          string // part of the row's last cell
 	before, after string // the tenant's rule without the remedy, and with it
@@ -189,7 +189,7 @@ func TestEachRemedyHasATest(t *testing.T) {
 		require.True(t, bytes.Contains(source, []byte("func "+other.test+"(")), other.test)
 		tested = append(tested, other.says)
 	}
-	text, err := os.ReadFile("../docs/limits.md")
+	text, err := os.ReadFile("../docs/start/what-can-pass-twice.md")
 	require.NoError(t, err)
 	for _, row := range regexp.MustCompile(`(?m)^\|.*\| (.+) \|$`).FindAllStringSubmatch(string(text), -1) {
 		if row[1] == "Remedy" || row[1] == "---" {

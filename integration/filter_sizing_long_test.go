@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// It prints the sizes that docs/capacity.md gives.
+// It prints the sizes that docs/operator/capacity.md gives.
 func TestBytesPerDocument(t *testing.T) {
 	t.Parallel()
 	const documents = 100_000

@@ -41,7 +41,7 @@ status.storage.partitions = 1
 
 func documentedMirrorSettings(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/restore.md")
+	page, err := os.ReadFile("../docs/operator/restore-and-fail-over.md")
 	require.NoError(t, err)
 	_, rest, found := strings.Cut(string(page), "```properties\n")
 	require.True(t, found)

@@ -109,7 +109,7 @@ func TestUndeclaredCopyIsRefused(t *testing.T) {
 	require.Empty(t, o.committed(t, o.topic))
 }
 
-// The recipe of docs/restore.md, but with production's Redis prefix and operator topic.
+// The recipe of docs/operator/restore-and-fail-over.md, but with production's Redis prefix and operator topic.
 func TestDeclaredCopyLeavesProductionAlone(t *testing.T) {
 	t.Parallel()
 	o, changed := production(t)

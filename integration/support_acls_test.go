@@ -12,7 +12,7 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// The filter of every test runs with the least rights of docs/rights.md, taken
+// The filter of every test runs with the least rights of docs/operator/permissions.md, taken
 // from the same tables as the page: on Kafka and Redis as a user of its own, in
 // PostgreSQL as dedup_app. The tests themselves look on as administrators.
 //

@@ -14,10 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// recipe returns the first group of a pattern in docs/ingest.md.
+// recipe returns the first group of a pattern in docs/engineer/connect-a-gateway.md.
 func (term *terminal) recipe(pattern string) string {
 	term.t.Helper()
-	text, err := os.ReadFile("../docs/ingest.md")
+	text, err := os.ReadFile("../docs/engineer/connect-a-gateway.md")
 	require.NoError(term.t, err)
 	found := regexp.MustCompile(pattern).FindSubmatch(text)
 	require.NotNil(term.t, found, pattern)

@@ -121,8 +121,8 @@ func guides(t *testing.T) []string {
 	require.NoError(t, err)
 	listed, _, found := strings.Cut(string(index), "## Reference")
 	require.True(t, found)
-	names := []string{"../README", "../outbox/README", "../inbox/README", "rare-cases"}
-	for _, m := range regexp.MustCompile(`\]\(([a-z-]+)\.md\)`).FindAllStringSubmatch(listed, -1) {
+	names := []string{"../README", "../outbox/README", "../inbox/README", "operator/rare-cases"}
+	for _, m := range regexp.MustCompile(`\]\(([a-z-]+/[a-z-]+)\.md\)`).FindAllStringSubmatch(listed, -1) {
 		names = append(names, m[1])
 	}
 	slices.Sort(names)

@@ -180,7 +180,7 @@ func TestUpgradeToKeyVersion3(t *testing.T) {
 	}
 }
 
-// The way back of docs/upgrade.md, after a move to a key version that release 0.7.0 does not know.
+// The way back of docs/operator/upgrade.md, after a move to a key version that release 0.7.0 does not know.
 func TestRollBackFromANewerKeyVersion(t *testing.T) {
 	t.Parallel()
 	b := newReleasedBundle(t, released.V070, setup{Partitions: 1})

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs docker-compose.yml with the sample, restarts it and checks that nothing is
 # emitted twice. Then takes a tenant live with the folder profile, by the commands of
-# docs/go-live.md. Needs Docker Compose and bin/dedup (or DEDUP_TARGET=minimal). Uses its
+# docs/start/go-live.md. Needs Docker Compose and bin/dedup (or DEDUP_TARGET=minimal). Uses its
 # own project, volumes and ports, and removes them.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -119,7 +119,7 @@ for number in 51 52 53; do
 done
 before=$(started)
 FOLDER_USER=$(id -u) FOLDER_SCOPE=gamma:sftp COMPOSE_PROJECT_NAME=$project \
-	bash -exc "$(grep '^docker compose ' docs/go-live.md)" </dev/null
+	bash -exc "$(grep '^docker compose ' docs/start/go-live.md)" </dev/null
 await "the two imported invoices in duplicates" holds duplicates SEEN 10
 await "the new invoice in clean" holds clean NEW 5
 await "the files in done/sent" all_sent

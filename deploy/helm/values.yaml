@@ -94,7 +94,7 @@ jobs:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 128Mi}
 
-# Needs config.archive (docs/archive.md).
+# Needs config.archive (docs/auditor/archive-and-erase.md).
 archive:
   enabled: false
   schedule: "47 3 * * *"

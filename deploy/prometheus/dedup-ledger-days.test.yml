@@ -17,7 +17,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "No duplicates in 24 h, after more than 100 in the previous week"
-              runbook: docs/runbook.md#vanished
+              runbook: docs/operator/runbook.md#vanished
 
   - name: no traffic, which other alerts cover
     interval: 1h

@@ -16,7 +16,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "No dedup filter is running: records are waiting in the raw topics"
-          runbook: docs/runbook.md#down
+          runbook: docs/operator/runbook.md#down
 
       # A process that starts during an outage exports no outage metric yet.
       - alert: DedupNotFiltering
@@ -28,14 +28,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "No dedup filter has a Kafka session; /readyz says what they wait for"
-          runbook: docs/runbook.md#down
+          runbook: docs/operator/runbook.md#down
 
       - alert: DedupKafkaUnreachable
         expr: max(dedup_unreachable_seconds{dependency="kafka"}) > 30
         labels: {severity: page}
         annotations:
           summary: "A filter has not reached Kafka for {{ $value | humanizeDuration }}: nothing is dropped"
-          runbook: docs/runbook.md#broker
+          runbook: docs/operator/runbook.md#broker
 
       - alert: DedupStalled
         expr: max by (topic) (dedup_oldest_unprocessed_seconds or dedup_split_oldest_seconds) > 120
@@ -43,7 +43,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.topic }}: the oldest unfiltered message is {{ $value | humanizeDuration }} old"
-          runbook: docs/runbook.md#stalled
+          runbook: docs/operator/runbook.md#stalled
 
       # The counter rises right after a start, often before the first scrape.
       - alert: DedupIntakeLost
@@ -51,7 +51,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Files were deleted from an intake topic before they were split"
-          runbook: docs/runbook.md#intake-lost
+          runbook: docs/operator/runbook.md#intake-lost
 
       - alert: DedupLedgerBlocked
         expr: |
@@ -61,7 +61,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "PostgreSQL has been unavailable for {{ $value | humanizeDuration }}: the filter waits, nothing is dropped"
-          runbook: docs/runbook.md#postgres-down
+          runbook: docs/operator/runbook.md#postgres-down
 
       # Continuing could lose or double messages.
       - alert: DedupHeld
@@ -69,7 +69,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.topic }}: {{ $value }} partitions are blocked ({{ $labels.reason }}); run dedup doctor for the fix"
-          runbook: docs/runbook.md#held
+          runbook: docs/operator/runbook.md#held
 
       # Neither lag nor record age reveals a sender's open transaction.
       - alert: DedupPinned
@@ -77,14 +77,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.topic }}: a sender's transaction has been open for {{ $value | humanizeDuration }}; later records cannot be read"
-          runbook: docs/runbook.md#pinned
+          runbook: docs/operator/runbook.md#pinned
 
       - alert: DedupMissingRights
         expr: max(dedup_missing_rights) > 0
         labels: {severity: page}
         annotations:
           summary: "The filter lacks {{ $value }} Kafka ACLs and affected records are waiting; run dedup doctor --acls"
-          runbook: docs/runbook.md#rights
+          runbook: docs/operator/runbook.md#rights
 
       # After a restore or failover. The filter recovers from its outputs.
       - alert: DedupLedgerLostCommits
@@ -94,7 +94,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "PostgreSQL lost {{ $value | humanize }} records that Kafka has committed on {{ $labels.topic }}"
-          runbook: docs/runbook.md#behind
+          runbook: docs/operator/runbook.md#behind
 
       # Redis had a live cache entry for a key that PostgreSQL did not know.
       - alert: DedupLedgerForgot
@@ -102,28 +102,28 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Redis had cached about {{ $value | humanize }} messages ({{ $labels.gate }}) that PostgreSQL had no row for"
-          runbook: docs/runbook.md#forgot
+          runbook: docs/operator/runbook.md#forgot
 
       - alert: DedupFastDoubled
         expr: sum(increase(dedup_fast_rows_total{outcome="doubled"}[1h])) > 0
         labels: {severity: ticket}
         annotations:
           summary: "Redis lost keys of fast flows: about {{ $value | humanize }} messages were NEW twice; run dedup warm"
-          runbook: docs/runbook.md#fast-doubled
+          runbook: docs/operator/runbook.md#fast-doubled
 
       - alert: DedupWithdrawalsDropped
         expr: sum(increase(dedup_undelivered_total{outcome="dropped"}[1h])) > 0
         labels: {severity: page}
         annotations:
           summary: "Failed API calls without an attempt were not withdrawn; their retries may get SEEN and be lost"
-          runbook: docs/runbook.md#undelivered
+          runbook: docs/operator/runbook.md#undelivered
 
       - alert: DedupRecordsLostUnread
         expr: max by (topic) (dedup_gap_records_unacknowledged) > 0
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.topic }}: {{ $value }} records expired or were truncated before they were read"
-          runbook: docs/runbook.md#gap
+          runbook: docs/operator/runbook.md#gap
 
       # The gauge comes from the ledger, so it survives restarts. Use max because the
       # reporting process can change between scrapes.
@@ -133,7 +133,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.tenant }}: {{ $value }} open {{ $labels.kind }} records need review"
-          runbook: docs/runbook.md#review
+          runbook: docs/operator/runbook.md#review
 
       # A week outlasts a weekend with holidays.
       - alert: DedupReviewDeadline
@@ -142,7 +142,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.tenant }}: an open {{ $labels.kind }} record {{ if gt $value 0.0 }}must be decided within {{ humanizeDuration $value }}, or its payload may be deleted{{ else }}is past its deadline, and its payload may be gone{{ end }}"
-          runbook: docs/runbook.md#review
+          runbook: docs/operator/runbook.md#review
 
       - alert: DedupReviewUnnamed
         expr: max(dedup_open_items_unnamed_queues) > 0
@@ -150,7 +150,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value }} review queues are beyond the limit of series, so their tenants get no alert"
-          runbook: docs/runbook.md#review
+          runbook: docs/operator/runbook.md#review
 
       - alert: DedupMostlyInvalid
         expr: max by (topic, code, fix) (dedup_mostly_invalid) > 0
@@ -158,7 +158,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.topic }}: nearly all records are INVALID, most often {{ $labels.code }}. {{ $labels.fix }}"
-          runbook: docs/runbook.md#review
+          runbook: docs/operator/runbook.md#review
 
       # Declared changes of orders are DRIFT too, so those alone do not make a loop.
       - alert: DedupRetryStorm
@@ -170,7 +170,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.tenant }}:{{ $labels.flow }} is resending in a loop"
-          runbook: docs/runbook.md#loop
+          runbook: docs/operator/runbook.md#loop
 
       # Suggests that key rules changed or the filter is bypassed.
       - alert: DedupDuplicatesVanished
@@ -181,14 +181,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "No duplicates in 24 h, after more than 100 in the previous week"
-          runbook: docs/runbook.md#vanished
+          runbook: docs/operator/runbook.md#vanished
 
       - alert: DedupLagExceedsWindow
         expr: max(dedup_window_exceeded_timestamp_seconds) > 0 and time() - max(dedup_window_exceeded_timestamp_seconds) < 3600
         labels: {severity: ticket}
         annotations:
           summary: "Records were filtered more than a window late, so verdicts may differ; set window_clock: record"
-          runbook: docs/runbook.md#window-lag
+          runbook: docs/operator/runbook.md#window-lag
 
       - alert: DedupHotTierDown
         expr: max(dedup_hot_circuit_open) == 1
@@ -196,7 +196,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Redis is unavailable: the filter is unaffected, API calls fall back to PostgreSQL, and fast flows can answer NEW twice"
-          runbook: docs/runbook.md#redis-down
+          runbook: docs/operator/runbook.md#redis-down
 
       - alert: DedupMonthsRunOut
         expr: min(dedup_months_ahead_days) < 35
@@ -204,21 +204,21 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The ledger's month partitions cover only {{ $value }} more days"
-          runbook: docs/runbook.md#months
+          runbook: docs/operator/runbook.md#months
 
       - alert: DedupPurgeStalled
         expr: max(dedup_purge_delay_seconds) > 6 * 3600
         labels: {severity: ticket}
         annotations:
           summary: "The purge is more than 6 h behind, so the ledger grows"
-          runbook: docs/runbook.md#purge
+          runbook: docs/operator/runbook.md#purge
 
       - alert: DedupArchiveBehind
         expr: max(dedup_archive_oldest_unarchived_seconds) > 7 * 86400
         labels: {severity: ticket}
         annotations:
           summary: "A month has been past months.keep for more than a week and is still in PostgreSQL"
-          runbook: docs/runbook.md#archive
+          runbook: docs/operator/runbook.md#archive
 
   # Senders and receivers export these metrics, not the filter.
   - name: dedup-outbox-inbox
@@ -228,14 +228,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The outbox of {{ $labels.job }} has dead messages"
-          runbook: docs/runbook.md#outbox
+          runbook: docs/operator/runbook.md#outbox
 
       - alert: DedupOutboxRejected
         expr: max by (job) (dedup_outbox_messages{status="rejected"}) > 0
         labels: {severity: ticket}
         annotations:
           summary: "Partners have rejected messages of {{ $labels.job }}"
-          runbook: docs/runbook.md#outbox-rejected
+          runbook: docs/operator/runbook.md#outbox-rejected
 
       # A message is also pending, briefly, while it is resent for a missing receipt.
       - alert: DedupOutboxStalled
@@ -244,7 +244,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The outbox of {{ $labels.job }} has had an unsent message for over 30 minutes"
-          runbook: docs/runbook.md#outbox
+          runbook: docs/operator/runbook.md#outbox
 
       - alert: DedupOutboxUnreadable
         expr: max by (job) (dedup_outbox_up) == 0
@@ -252,7 +252,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "No relay of {{ $labels.job }} can read its outbox"
-          runbook: docs/runbook.md#outbox
+          runbook: docs/operator/runbook.md#outbox
 
       # While everything fails, the runner waits and writes no dead letters.
       - alert: DedupInboxStalled
@@ -263,7 +263,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Every handler of {{ $labels.consumer }} fails"
-          runbook: docs/runbook.md#inbox
+          runbook: docs/operator/runbook.md#inbox
 
       # increase() alone would miss dead letters written before the first scrape.
       - alert: DedupInboxDeadLetters
@@ -274,14 +274,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.consumer }} wrote dead letters"
-          runbook: docs/runbook.md#inbox
+          runbook: docs/operator/runbook.md#inbox
 
       - alert: DedupFolderStalled
         expr: max by (instance) (dedup_folder_oldest_file_seconds) > 300
         labels: {severity: page}
         annotations:
           summary: "The watcher {{ $labels.instance }} has had an unsent file or a hung scan for over 5 minutes"
-          runbook: docs/runbook.md#folder
+          runbook: docs/operator/runbook.md#folder
 
       # increase() alone would miss files that were set aside before the first scrape.
       - alert: DedupFolderErrors
@@ -292,11 +292,11 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The watcher {{ $labels.instance }} could not send all files"
-          runbook: docs/runbook.md#folder
+          runbook: docs/operator/runbook.md#folder
 
       - alert: DedupFolderLeftOver
         expr: max by (instance) (dedup_folder_oldest_temporary_file_seconds) > 3600
         labels: {severity: ticket}
         annotations:
           summary: "The watcher {{ $labels.instance }} has left a file with a temporary name alone for over an hour"
-          runbook: docs/runbook.md#folder
+          runbook: docs/operator/runbook.md#folder

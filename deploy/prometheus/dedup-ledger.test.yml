@@ -40,7 +40,7 @@ tests:
           - exp_labels: {severity: page, component: filter}
             exp_annotations:
               summary: "No dedup filter is running: records are waiting in the raw topics"
-              runbook: docs/runbook.md#down
+              runbook: docs/operator/runbook.md#down
 
   - name: Kafka is unreachable, then the filter restarts
     interval: 1m
@@ -56,7 +56,7 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: "A filter has not reached Kafka for 1m 20s: nothing is dropped"
-              runbook: docs/runbook.md#broker
+              runbook: docs/operator/runbook.md#broker
       - {alertname: DedupNotFiltering, eval_time: 5m, exp_alerts: []}
       - alertname: DedupNotFiltering
         eval_time: 7m
@@ -64,7 +64,7 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: "No dedup filter has a Kafka session; /readyz says what they wait for"
-              runbook: docs/runbook.md#down
+              runbook: docs/operator/runbook.md#down
 
   - name: one partition of a topic is not filtered
     interval: 1m
@@ -80,7 +80,7 @@ tests:
           - exp_labels: {severity: page, topic: raw-ingest.as2}
             exp_annotations:
               summary: "raw-ingest.as2: the oldest unfiltered message is 6m 0s old"
-              runbook: docs/runbook.md#stalled
+              runbook: docs/operator/runbook.md#stalled
 
   - name: files wait in an intake topic, and retention has deleted some
     interval: 1m
@@ -94,14 +94,14 @@ tests:
           - exp_labels: {severity: page, topic: intake.raw-ingest.as2}
             exp_annotations:
               summary: "intake.raw-ingest.as2: the oldest unfiltered message is 6m 0s old"
-              runbook: docs/runbook.md#stalled
+              runbook: docs/operator/runbook.md#stalled
       - alertname: DedupIntakeLost
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: "Files were deleted from an intake topic before they were split"
-              runbook: docs/runbook.md#intake-lost
+              runbook: docs/operator/runbook.md#intake-lost
       - {alertname: DedupIntakeLost, eval_time: 65m, exp_alerts: []}
 
   - name: PostgreSQL does not answer one of the processes
@@ -117,7 +117,7 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: "PostgreSQL has been unavailable for 45s: the filter waits, nothing is dropped"
-              runbook: docs/runbook.md#postgres-down
+              runbook: docs/operator/runbook.md#postgres-down
 
   - name: PostgreSQL answers the API's pings but cannot write
     interval: 1m
@@ -132,7 +132,7 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: "PostgreSQL has been unavailable for 45s: the filter waits, nothing is dropped"
-              runbook: docs/runbook.md#postgres-down
+              runbook: docs/operator/runbook.md#postgres-down
 
   - name: partitions are blocked, then repaired
     interval: 1m
@@ -148,7 +148,7 @@ tests:
           - exp_labels: {severity: page, topic: raw-ingest.as2, reason: outputs_gone}
             exp_annotations:
               summary: "raw-ingest.as2: 3 partitions are blocked (outputs_gone); run dedup doctor for the fix"
-              runbook: docs/runbook.md#held
+              runbook: docs/operator/runbook.md#held
       - {alertname: DedupHeld, eval_time: 2m, exp_alerts: []}
 
   - name: a sender leaves a transaction open
@@ -163,7 +163,7 @@ tests:
           - exp_labels: {severity: page, topic: raw-ingest.as2}
             exp_annotations:
               summary: "raw-ingest.as2: a sender's transaction has been open for 2m 5s; later records cannot be read"
-              runbook: docs/runbook.md#pinned
+              runbook: docs/operator/runbook.md#pinned
 
   - name: an ACL is revoked
     interval: 1m
@@ -178,7 +178,7 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: "The filter lacks 2 Kafka ACLs and affected records are waiting; run dedup doctor --acls"
-              runbook: docs/runbook.md#rights
+              runbook: docs/operator/runbook.md#rights
 
   - name: PostgreSQL is restored and recovers
     interval: 1m
@@ -194,7 +194,7 @@ tests:
           - exp_labels: {severity: ticket, topic: raw-ingest.as2}
             exp_annotations:
               summary: "PostgreSQL lost 600 records that Kafka has committed on raw-ingest.as2"
-              runbook: docs/runbook.md#behind
+              runbook: docs/operator/runbook.md#behind
       - {alertname: DedupLedgerLostCommits, eval_time: 80m, exp_alerts: []} # recovered long ago
 
   - name: Redis knows what PostgreSQL does not
@@ -210,7 +210,7 @@ tests:
           - exp_labels: {severity: ticket, gate: kafka}
             exp_annotations:
               summary: "Redis had cached about 3 messages (kafka) that PostgreSQL had no row for"
-              runbook: docs/runbook.md#forgot
+              runbook: docs/operator/runbook.md#forgot
       - {alertname: DedupLedgerForgot, eval_time: 125m, exp_alerts: []} # long ago
 
   - name: Redis lost keys of a fast flow
@@ -226,7 +226,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "Redis lost keys of fast flows: about 3 messages were NEW twice; run dedup warm"
-              runbook: docs/runbook.md#fast-doubled
+              runbook: docs/operator/runbook.md#fast-doubled
       - {alertname: DedupFastDoubled, eval_time: 125m, exp_alerts: []} # long ago
 
   - name: the withdrawal queue overflows
@@ -242,7 +242,7 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: "Failed API calls without an attempt were not withdrawn; their retries may get SEEN and be lost"
-              runbook: docs/runbook.md#undelivered
+              runbook: docs/operator/runbook.md#undelivered
       - {alertname: DedupWithdrawalsDropped, eval_time: 70m, exp_alerts: []}
 
   - name: records expire unread
@@ -258,7 +258,7 @@ tests:
           - exp_labels: {severity: page, topic: raw-ingest.as2}
             exp_annotations:
               summary: "raw-ingest.as2: 17 records expired or were truncated before they were read"
-              runbook: docs/runbook.md#gap
+              runbook: docs/operator/runbook.md#gap
       - {alertname: DedupRecordsLostUnread, eval_time: 2m, exp_alerts: []} # acknowledged
 
   - name: an invoice has changed
@@ -275,7 +275,7 @@ tests:
           - exp_labels: {severity: ticket, tenant: acme, kind: drift}
             exp_annotations:
               summary: "acme: 1 open drift records need review"
-              runbook: docs/runbook.md#review
+              runbook: docs/operator/runbook.md#review
       - {alertname: DedupOpenItems, eval_time: 8m, exp_alerts: []} # decided
 
   - name: nobody reviews
@@ -290,14 +290,14 @@ tests:
           - exp_labels: {severity: ticket, tenant: acme, kind: drift}
             exp_annotations:
               summary: "acme: an open drift record must be decided within 6d 0h 0m 0s, or its payload may be deleted"
-              runbook: docs/runbook.md#review
+              runbook: docs/operator/runbook.md#review
       - alertname: DedupReviewDeadline
         eval_time: 22m
         exp_alerts:
           - exp_labels: {severity: ticket, tenant: acme, kind: drift}
             exp_annotations:
               summary: "acme: an open drift record is past its deadline, and its payload may be gone"
-              runbook: docs/runbook.md#review
+              runbook: docs/operator/runbook.md#review
       - {alertname: DedupReviewDeadline, eval_time: 26m, exp_alerts: []} # decided
 
   - name: nothing passes on a topic, until its rule is corrected
@@ -313,7 +313,7 @@ tests:
           - exp_labels: {severity: page, topic: orders, code: flow.unknown, fix: Add a rule.}
             exp_annotations:
               summary: "orders: nearly all records are INVALID, most often flow.unknown. Add a rule."
-              runbook: docs/runbook.md#review
+              runbook: docs/operator/runbook.md#review
       - {alertname: DedupMostlyInvalid, eval_time: 9m, exp_alerts: []}
 
   - name: a partner sends everything twice and more
@@ -332,7 +332,7 @@ tests:
           - exp_labels: {severity: ticket, tenant: acme, flow: as2}
             exp_annotations:
               summary: "acme:as2 is resending in a loop"
-              runbook: docs/runbook.md#loop
+              runbook: docs/operator/runbook.md#loop
 
   - name: one key, every few minutes, in a busy flow
     interval: 1m
@@ -348,7 +348,7 @@ tests:
           - exp_labels: {severity: ticket, tenant: acme, flow: as2}
             exp_annotations:
               summary: "acme:as2 is resending in a loop"
-              runbook: docs/runbook.md#loop
+              runbook: docs/operator/runbook.md#loop
       - {alertname: DedupRetryStorm, eval_time: 27m, exp_alerts: []} # it has ended
 
   - name: Redis fails briefly, then stays down
@@ -364,7 +364,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "Redis is unavailable: the filter is unaffected, API calls fall back to PostgreSQL, and fast flows can answer NEW twice"
-              runbook: docs/runbook.md#redis-down
+              runbook: docs/operator/runbook.md#redis-down
 
   - name: month partitions run out
     interval: 1m
@@ -379,7 +379,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "The ledger's month partitions cover only 34 more days"
-              runbook: docs/runbook.md#months
+              runbook: docs/operator/runbook.md#months
 
   - name: the purge has stopped
     interval: 1m
@@ -393,7 +393,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "The purge is more than 6 h behind, so the ledger grows"
-              runbook: docs/runbook.md#purge
+              runbook: docs/operator/runbook.md#purge
 
   - name: a month is not archived
     interval: 1m
@@ -407,7 +407,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "A month has been past months.keep for more than a week and is still in PostgreSQL"
-              runbook: docs/runbook.md#archive
+              runbook: docs/operator/runbook.md#archive
 
   - name: The outbox of shop has dead messages
     interval: 1m
@@ -421,7 +421,7 @@ tests:
           - exp_labels: {severity: ticket, job: shop}
             exp_annotations:
               summary: "The outbox of shop has dead messages"
-              runbook: docs/runbook.md#outbox
+              runbook: docs/operator/runbook.md#outbox
 
   - name: Partners reject messages of shop, which are then dismissed
     interval: 1m
@@ -435,7 +435,7 @@ tests:
           - exp_labels: {severity: ticket, job: shop}
             exp_annotations:
               summary: "Partners have rejected messages of shop"
-              runbook: docs/runbook.md#outbox-rejected
+              runbook: docs/operator/runbook.md#outbox-rejected
       - {alertname: DedupOutboxRejected, eval_time: 20m, exp_alerts: []}
 
   - name: The outbox of shop has an old unsent message
@@ -451,7 +451,7 @@ tests:
           - exp_labels: {severity: ticket, job: shop}
             exp_annotations:
               summary: "The outbox of shop has had an unsent message for over 30 minutes"
-              runbook: docs/runbook.md#outbox
+              runbook: docs/operator/runbook.md#outbox
 
   - name: No relay of shop can read its outbox
     interval: 1m
@@ -465,7 +465,7 @@ tests:
           - exp_labels: {severity: ticket, job: shop}
             exp_annotations:
               summary: "No relay of shop can read its outbox"
-              runbook: docs/runbook.md#outbox
+              runbook: docs/operator/runbook.md#outbox
 
   - name: every handler of shop fails, but only some of billing
     interval: 1m
@@ -482,7 +482,7 @@ tests:
           - exp_labels: {severity: ticket, consumer: shop}
             exp_annotations:
               summary: "Every handler of shop fails"
-              runbook: docs/runbook.md#inbox
+              runbook: docs/operator/runbook.md#inbox
 
   - name: shop wrote dead letters
     interval: 1m
@@ -496,7 +496,7 @@ tests:
           - exp_labels: {severity: ticket, consumer: shop}
             exp_annotations:
               summary: "shop wrote dead letters"
-              runbook: docs/runbook.md#inbox
+              runbook: docs/operator/runbook.md#inbox
 
   - name: a backlog exceeded a window
     interval: 1m
@@ -510,7 +510,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "Records were filtered more than a window late, so verdicts may differ; set window_clock: record"
-              runbook: docs/runbook.md#window-lag
+              runbook: docs/operator/runbook.md#window-lag
       - {alertname: DedupLagExceedsWindow, eval_time: 75m, exp_alerts: []}
 
   - name: review queues beyond the limit of series
@@ -525,7 +525,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "3 review queues are beyond the limit of series, so their tenants get no alert"
-              runbook: docs/runbook.md#review
+              runbook: docs/operator/runbook.md#review
 
   - name: a folder watcher
     interval: 1m
@@ -541,7 +541,7 @@ tests:
           - exp_labels: {severity: page, instance: w}
             exp_annotations:
               summary: "The watcher w has had an unsent file or a hung scan for over 5 minutes"
-              runbook: docs/runbook.md#folder
+              runbook: docs/operator/runbook.md#folder
       - {alertname: DedupFolderErrors, eval_time: 65m, exp_alerts: []}
       - alertname: DedupFolderErrors
         eval_time: 2m
@@ -549,7 +549,7 @@ tests:
           - exp_labels: {severity: ticket, instance: w}
             exp_annotations:
               summary: "The watcher w could not send all files"
-              runbook: docs/runbook.md#folder
+              runbook: docs/operator/runbook.md#folder
       - {alertname: DedupFolderLeftOver, eval_time: 59m, exp_alerts: []}
       - alertname: DedupFolderLeftOver
         eval_time: 62m
@@ -557,4 +557,4 @@ tests:
           - exp_labels: {severity: ticket, instance: w}
             exp_annotations:
               summary: "The watcher w has left a file with a temporary name alone for over an hour"
-              runbook: docs/runbook.md#folder
+              runbook: docs/operator/runbook.md#folder

@@ -188,7 +188,7 @@ func (c *campaign) outputEnds(ctx context.Context, killed bool) (map[invariants.
 const mostPartitions = 8
 
 // grow adds a partition to all outputs and then to a raw topic, as
-// docs/operations.md has it, under running filters. The fault before is over: a
+// docs/operator/routine-work.md has it, under running filters. The fault before is over: a
 // session that starts between the two steps sees counts that differ, and goes by
 // record key until the next rebalance, which the order of the outputs would show.
 func grow(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {

@@ -22,7 +22,7 @@ func newKeyer() (keyer, error) {
 	return keyer{preset: rules.NewKeyer(set)}, err
 }
 
-// version is a copy of a numbered document, and what docs/documents.md says of it.
+// version is a copy of a numbered document, and what docs/engineer/when-a-document-comes-again.md says of it.
 type version struct {
 	change             bool // an ORDCHG
 	quantity, envelope int

@@ -56,7 +56,7 @@ func (t Tally) between(told, more Tally) bool {
 
 // HoursSum checks less where PostgreSQL has lost commits: of the scopes named, whose
 // windows are short, NEW, SEEN and DRIFT may be shifted against each other, and
-// their sum is right (docs/runbook.md).
+// their sum is right (docs/operator/runbook.md).
 func HoursSum(o *Observation, short func(scope string) bool) []error {
 	as := func(a Account) Account {
 		if short(a.Scope) && a.Status != "INVALID" {

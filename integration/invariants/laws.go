@@ -276,7 +276,7 @@ func repeatVerdict(out *Output, s *Sent, same bool) error {
 }
 
 // judgedAnew reports whether the first that a repeat names has become a repeat
-// itself, rightly (docs/runbook.md, "PostgreSQL is down"):
+// itself, rightly (docs/operator/runbook.md, "PostgreSQL is down"):
 //
 //	the first is registered, and its batch is thrown back before its commit
 //	a copy is SEEN of it

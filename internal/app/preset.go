@@ -67,7 +67,7 @@ func CheckNewHub(ctx context.Context, cfg *config.Config, active ledger.Rules) e
 	for _, id := range group.Ledgers {
 		if active.Empty || id.String() != own { // adopted offsets name this ledger
 			return fmt.Errorf("%w: the group %s has filtered with another database. Correct postgres.url or restore a backup. "+
-				"If that database is lost, set what the hub had: preset: none, or preset: hub with its channels and topics.intake (docs/restore.md#empty-database)",
+				"If that database is lost, set what the hub had: preset: none, or preset: hub with its channels and topics.intake (docs/operator/restore-and-fail-over.md#empty-database)",
 				ErrPresetUnknown, cfg.Kafka.Group)
 		}
 	}

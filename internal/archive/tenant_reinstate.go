@@ -49,7 +49,7 @@ func (a *Archive) ReinstateTenant(ctx context.Context, o *TenantOptions) (*Reins
 		}
 		if erasedAt == nil || !erasedAt.After(r.After) {
 			return fmt.Errorf("no erasure of %s waits to be repeated, so none was taken back. If its rows are gone, restore a backup from before "+
-				"the erasure, and run this with kafka.brokers before a filter starts (docs/restore.md#mistaken-erasure)", o.Tenant)
+				"the erasure, and run this with kafka.brokers before a filter starts (docs/operator/restore-and-fail-over.md#mistaken-erasure)", o.Tenant)
 		}
 		if r.ErasedAt, r.After = erasedAt.UTC(), r.After.UTC(); o.DryRun {
 			return nil

@@ -43,7 +43,7 @@ func newSend(p *program) *cobra.Command {
 			"INVALID file. To see the verdicts without delivering anything, use `dedup try`.",
 		Example: "  dedup send invoice.edi --scope acme:as2\n" +
 			"  dedup send ./inbox --scope acme:sftp --topic raw-ingest.sftp -o csv\n" +
-			"  dedup send ./in --watch --done ./done --scope acme:sftp --sender '{1}'    # docs/ingest.md",
+			"  dedup send ./in --watch --done ./done --scope acme:sftp --sender '{1}'    # docs/engineer/connect-a-gateway.md",
 		Annotations: map[string]string{heading: underRun, opens: opensAll, formats: "table json jsonl csv"},
 		Args:        arguments(cobra.MinimumNArgs(1)),
 		RunE:        s.run,

@@ -112,7 +112,7 @@ func adviseHanging(recorded admin.Decision, err error) string {
 	case recorded == admin.Aborted:
 		return lost + ", and the filter has recorded no commit. Run: dedup topics hanging --end --assume aborted"
 	default:
-		return lost + ", and the ledger cannot tell. See docs/rare-cases.md#hanging"
+		return lost + ", and the ledger cannot tell. See docs/operator/rare-cases.md#hanging"
 	}
 }
 

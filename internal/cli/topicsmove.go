@@ -86,7 +86,7 @@ func printMove(w io.Writer, r *movegroup.Report, back bool) error {
 		t.Row(o.Topic, o.Partition, o.Offset, o.End)
 	}
 	next := fmt.Sprintf("Start the consumers of group %q on %s, with isolation.level=read_committed.\n"+
-		"A librdkafka consumer can skip records when it closes, unless your code stores each offset; see docs/read.md#librdkafka.", r.Group, r.Offsets[0].Topic)
+		"A librdkafka consumer can skip records when it closes, unless your code stores each offset; see docs/engineer/read-from-clean.md#librdkafka.", r.Group, r.Offsets[0].Topic)
 	if back {
 		next = fmt.Sprintf("Start the consumers of group %q on the raw topic. They will get duplicates again.", r.Group)
 	}

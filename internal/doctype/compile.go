@@ -13,7 +13,7 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// The classes of docs/documents.md.
+// The classes of docs/engineer/when-a-document-comes-again.md.
 const (
 	Money    = "money"
 	Versions = "versions"

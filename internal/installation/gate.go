@@ -200,5 +200,5 @@ func (g *Gate) CheckApart(ctx context.Context, h *Home) error {
 	}
 	names := slices.Sorted(maps.Keys(shared))
 	return fmt.Errorf("%w, and its settings share %s with the original: give it its own kafka.group, topics.raw, topics.clean, "+
-		"topics.duplicates and topics.dead_letter (docs/restore.md#copies)", ErrCopy, strings.Join(names[:min(len(names), 5)], ", "))
+		"topics.duplicates and topics.dead_letter (docs/operator/restore-and-fail-over.md#copies)", ErrCopy, strings.Join(names[:min(len(names), 5)], ", "))
 }

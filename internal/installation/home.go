@@ -108,7 +108,7 @@ var (
 const (
 	// AdviceDeclare comes last in any advice.
 	AdviceDeclare = "Only if it is a staging copy, run `dedup copy declare`, which cannot be undone"
-	advice        = "Check postgres.url. If it replaces the original, stop the original's processes and run `dedup copy promote`. " + AdviceDeclare + " (docs/restore.md#copies)"
+	advice        = "Check postgres.url. If it replaces the original, stop the original's processes and run `dedup copy promote`. " + AdviceDeclare + " (docs/operator/restore-and-fail-over.md#copies)"
 )
 
 func refuse(format string, args ...any) error {

@@ -16,7 +16,7 @@ import (
 
 // ErrReplaced refuses a former home.
 var ErrReplaced = errors.New("this database was replaced: another one has taken over its ledger, and both would accept the same message. " +
-	"Set postgres.url to that one. To use this one instead, stop the other's processes and run `dedup copy promote` (docs/rare-cases.md#replaced)")
+	"Set postgres.url to that one. To use this one instead, stop the other's processes and run `dedup copy promote` (docs/operator/rare-cases.md#replaced)")
 
 // outdated reports a takeover that this database did not take part in.
 func (h *Home) outdated() bool { return h.Newest > h.Generation }

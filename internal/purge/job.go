@@ -1,4 +1,4 @@
-// Package purge deletes rows and events whose flows set purge_after (docs/windows.md).
+// Package purge deletes rows and events whose flows set purge_after (docs/engineer/how-long-keys-are-kept.md).
 //
 // It sweeps the tables page by page, because an index on the expiry would slow every
 // registration. dedup_purge_1 decides what must stay.

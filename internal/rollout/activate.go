@@ -271,7 +271,7 @@ func (a *Activation) printLookup(w io.Writer) {
 		if a.WasKeyVersion < int(msgkey.Version3) {
 			_, _ = fmt.Fprintln(w, "The default hash mode changes from raw to body.")
 		} else if a.WasKeyVersion == int(msgkey.Version3) {
-			_, _ = fmt.Fprintln(w, "The alias document now follows each document's type, so declared changes pass as corrections (docs/documents.md).\n"+
+			_, _ = fmt.Fprintln(w, "The alias document now follows each document's type, so declared changes pass as corrections (docs/engineer/when-a-document-comes-again.md).\n"+
 				"A changed 810, 850, 856 or EDIFACT message still meets its stored original; a changed 820, 835, 210 or 880 does not.\n"+
 				"To hold redated XML invoices too, set invoice_date: year.")
 		}

@@ -128,7 +128,7 @@ func envelopeLike(key string) string {
 const (
 	EnvelopeAlone = "numbered documents are filtered by their envelope alone: an invoice that is resent under a new control number, in another batch or on another channel passes twice"
 	MoveToPreset  = "set preset: hub and topics.intake: 'intake.{raw}', run dedup topics ensure and dedup config activate, " +
-		"restart the processes, and point the gateways to the intake topics (docs/older-hubs.md#move-to-the-preset)"
+		"restart the processes, and point the gateways to the intake topics (docs/operator/older-hubs.md#move-to-the-preset)"
 )
 
 // ByEnvelopeAlone reports whether a value holds numbered EDIFACT or X12 documents, and its flow does not read their numbers.

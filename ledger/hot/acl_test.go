@@ -112,7 +112,7 @@ func TestChecksMeet(t *testing.T) {
 // The page and the rules say the same.
 func TestDocumentedGrants(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/rights.md")
+	page, err := os.ReadFile("../../docs/operator/permissions.md")
 	require.NoError(t, err)
 	require.Contains(t, string(page), "\n"+Grant("filter", "dedup:", false)+"\n")
 	require.Contains(t, string(page), "\n"+Grant("filter", "dedup:", true)+"\n")

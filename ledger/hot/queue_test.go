@@ -122,7 +122,7 @@ func TestLeastRightsOfFast(t *testing.T) {
 		require.True(t, redis.IsPermissionError(err), "%s: %v", without, err)
 		require.ErrorContains(t, err, strings.ToUpper(command))
 	}
-	page, err := os.ReadFile("../../docs/rights.md")
+	page, err := os.ReadFile("../../docs/operator/permissions.md")
 	require.NoError(t, err)
 	require.Contains(t, string(page), "\nACL SETUSER filter "+FastRules+"\n")
 }

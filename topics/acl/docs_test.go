@@ -14,7 +14,7 @@ import (
 // The page and the table say the same.
 func TestDocumentedCommands(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/rights.md")
+	page, err := os.ReadFile("../../docs/operator/permissions.md")
 	require.NoError(t, err)
 	raw := acl.Prefix("raw-ingest.")
 	outputs := []acl.Name{acl.Prefix("clean."), acl.Named("duplicates"), acl.Named("dead-letter")}
@@ -33,7 +33,7 @@ func TestDocumentedCommands(t *testing.T) {
 // Each row of a command has the operations of its table, in their order.
 func TestDocumentedRows(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/rights.md")
+	page, err := os.ReadFile("../../docs/operator/permissions.md")
 	require.NoError(t, err)
 	one := []acl.Name{acl.Named("duplicates")}
 	for row, rights := range map[string]acl.List{

@@ -23,12 +23,12 @@ func TestDocumentNamesEveryCode(t *testing.T) {
 	for _, name := range msgkey.Names() {
 		require.Contains(t, string(page), "\n| `"+name+"` |")
 	}
-	page, err = os.ReadFile("../../docs/message-keys.md")
+	page, err = os.ReadFile("../../docs/engineer/keys-of-other-messages.md")
 	require.NoError(t, err)
 	for _, name := range msgkey.HeaderNames() {
 		require.Contains(t, string(page), "`"+name+"`")
 	}
-	page, err = os.ReadFile("../../docs/payload-hash.md")
+	page, err = os.ReadFile("../../docs/engineer/how-payloads-are-compared.md")
 	require.NoError(t, err)
 	for _, name := range msgkey.ModeNames() {
 		require.Contains(t, string(page), "`"+name+"`")

@@ -132,7 +132,7 @@ func (r *run) await(ctx context.Context) error {
 	return err
 }
 
-// unblock follows docs/runbook.md, "A partition is blocked". It stops the filter, because a
+// unblock follows docs/operator/runbook.md, "A partition is blocked". It stops the filter, because a
 // start is quicker than the next check of a blocked partition. Every batch of a run is committed.
 func (r *run) unblock(ctx context.Context, state readiness) error {
 	if err := r.stop(ctx); err != nil {

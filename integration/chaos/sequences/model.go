@@ -155,7 +155,7 @@ func (m *model) entry(msg message, variant int) *entry {
 func (m *model) hasKey(r *record) bool { return r.message.flow != strict || m.rules == 1 }
 
 // entriesFor returns the entries by which a record may be judged, and whether it may be INVALID.
-// docs/rule-changes.md: a key of replaced rules counts while it is live with the same payload,
+// docs/engineer/change-the-rules.md: a key of replaced rules counts while it is live with the same payload,
 // or has had that payload released.
 func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
 	var old *entry

@@ -2,7 +2,7 @@ package main
 
 import "slices"
 
-// The rules of docs/actions.md.
+// The rules of docs/operator/release-and-replay.md.
 
 // reopen ends the window of the key that the output names.
 func (m *model) reopen(o *output) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// The rules of docs/archive.md.
+// The rules of docs/auditor/archive-and-erase.md.
 
 // oldRow is a ledger row in a month past months.keep.
 type oldRow struct {

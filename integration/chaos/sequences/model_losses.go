@@ -59,7 +59,7 @@ func (m *model) reset(toEnd bool) {
 
 // starting applies the documented limits of the recovery that a filter is about to do.
 func (m *model) starting() {
-	// docs/runbook.md, "Restoring PostgreSQL from a backup": keys from topics deleted since
+	// docs/operator/runbook.md, "Restoring PostgreSQL from a backup": keys from topics deleted since
 	// the backup are not recovered.
 	m.excuse("its topic was deleted after the backup", func(r *record) bool {
 		return r.lost && (m.deleted[r.at.topic] || m.deleted[r.out.at.topic])
@@ -94,7 +94,7 @@ func (m *model) started(topic string, partitions int32) {
 }
 
 // outputsGone notes that the product has blocked a partition for its deleted outputs.
-// A partition that is newer than the backup is recovered only from its log start (docs/runbook.md).
+// A partition that is newer than the backup is recovered only from its log start (docs/operator/runbook.md).
 func (m *model) outputsGone(p partition) {
 	m.excuse("its partition blocked with outputs_gone", func(r *record) bool {
 		return r.at.partition == p && r.lost && (r.outGone || r.rawGone && !m.positions[p] && !r.is(statusNew))

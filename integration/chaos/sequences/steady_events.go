@@ -133,7 +133,7 @@ func (s *steady) restartPostgres(ctx context.Context, event step) error {
 	return s.exec(ctx, `select pg_terminate_backend(pid) from pg_stat_activity where datname = current_database() and pid <> pg_backend_pid()`)
 }
 
-// switchOver follows docs/restore.md, "Failover". The old primary goes on answering as a standby.
+// switchOver follows docs/operator/restore-and-fail-over.md, "Failover". The old primary goes on answering as a standby.
 func (s *steady) switchOver(ctx context.Context, _ step) error {
 	old := s.postgres
 	next, err := s.services.StartStandby(ctx, old, "next", smallServer()...)
@@ -156,7 +156,7 @@ func (s *steady) switchOver(ctx context.Context, _ step) error {
 	return s.roll(ctx)
 }
 
-// addTopic follows docs/rule-changes.md, "Add a topic". Its producer starts first.
+// addTopic follows docs/engineer/change-the-rules.md, "Add a topic". Its producer starts first.
 func (s *steady) addTopic(ctx context.Context, event step) error {
 	if slices.Contains(s.filtered, event.variant) {
 		return nil
@@ -169,7 +169,7 @@ func (s *steady) addTopic(ctx context.Context, event step) error {
 	return s.roll(ctx)
 }
 
-// removeTopic follows docs/rule-changes.md, "Remove a topic", once its last record has an output.
+// removeTopic follows docs/engineer/change-the-rules.md, "Remove a topic", once its last record has an output.
 func (s *steady) removeTopic(ctx context.Context, event step) error {
 	i := slices.Index(s.filtered, event.variant)
 	if i < 0 {
@@ -187,7 +187,7 @@ func (s *steady) removeTopic(ctx context.Context, event step) error {
 	return s.roll(ctx)
 }
 
-// addPartition follows docs/topics.md, "More partitions". The new one stays unused.
+// addPartition follows docs/operator/manage-topics.md, "More partitions". The new one stays unused.
 func (s *steady) addPartition(ctx context.Context, _ step) error {
 	if err := s.kafka.extend(ctx, 2*steadyPartitions, cleanOf(hub), duplicates, deadLetter, hub); err != nil {
 		return err
@@ -212,7 +212,7 @@ func (s *steady) activateAndRoll(ctx context.Context) error {
 	return s.roll(ctx)
 }
 
-// upgrade follows docs/upgrade.md. As a sequence's first step it replaces the last release,
+// upgrade follows docs/operator/upgrade.md. As a sequence's first step it replaces the last release,
 // which need not keep the law. Later it deploys the same version again.
 func (s *steady) upgrade(ctx context.Context, _ step) error {
 	if err := s.sendInvoice(ctx, step{variant: "transactional"}); err != nil {

@@ -74,7 +74,7 @@ func (r *run) reopen(ctx context.Context, s step) error {
 }
 
 // protect lets a filter write the receipt of a decision whose command warned that it has
-// none (docs/runbook.md, "Decisions"). After that, no restore may undo it.
+// none (docs/operator/runbook.md, "Decisions"). After that, no restore may undo it.
 func (r *run) protect(ctx context.Context, said reply) error {
 	if !strings.Contains(said.text, "no receipt") {
 		return nil

@@ -154,7 +154,7 @@ func (r *run) adoptIfRestored(ctx context.Context) error {
 	return r.adopt(ctx, step{})
 }
 
-// erase lets the filter drain first, as docs/archive.md says.
+// erase lets the filter drain first, as docs/auditor/archive-and-erase.md says.
 func (r *run) erase(ctx context.Context, s step) error {
 	if len(r.model.awaited()) > 0 {
 		if err := r.settle(ctx); err != nil {

@@ -73,7 +73,7 @@ func (r *run) retire(ctx context.Context, _ step) error {
 	return r.observeGaps(ctx)
 }
 
-// extend adds a partition. Duplicates and dead-letter need as many as raw (docs/operations.md).
+// extend adds a partition. Duplicates and dead-letter need as many as raw (docs/operator/routine-work.md).
 func (r *run) extend(ctx context.Context, s step) error {
 	if err := r.stop(ctx); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 // has no effect.
 func EndHanging(ctx context.Context, o HangingOptions, t *Transaction) error {
 	if t.Decision == Unknown {
-		return fmt.Errorf("the outcome of transaction %s, producer %d, epoch %d is no longer in Kafka's transaction log: give it with --assume (see docs/rare-cases.md#hanging)", t.ID, t.Producer, t.Epoch)
+		return fmt.Errorf("the outcome of transaction %s, producer %d, epoch %d is no longer in Kafka's transaction log: give it with --assume (see docs/operator/rare-cases.md#hanging)", t.ID, t.Producer, t.Epoch)
 	}
 	cl, err := kgo.NewClient(o.Client...)
 	if err != nil {

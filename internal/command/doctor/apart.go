@@ -58,7 +58,7 @@ func JudgeTraffic(c *config.Config, set *rules.Set, traffic rules.Traffic) (fs F
 		if len(scopes) > shown {
 			scopes, more = scopes[:shown], fmt.Sprintf(" and %d more", len(scopes)-shown)
 		}
-		repair := fmt.Sprintf(`%s, and run dedup config activate. If it is intended, set separate_flows: ["%s"] (docs/documents.md#channels)`,
+		repair := fmt.Sprintf(`%s, and run dedup config activate. If it is intended, set separate_flows: ["%s"] (docs/engineer/when-a-document-comes-again.md#channels)`,
 			why.Remedy, strings.Join(slices.Concat(c.SeparateFlows, scopes), `", "`))
 		fs.add(Warn, areaChannels, repair, "%s%s: numbered documents are kept apart: %s", strings.Join(scopes, ", "), more, why.Cause)
 	}

@@ -37,9 +37,9 @@ func (p *checker) checkHome(ctx context.Context) {
 		home.Saw(newest)
 	}
 	if err := home.Check(); err != nil {
-		level, page := Warn, "docs/restore.md#copies"
+		level, page := Warn, "docs/operator/restore-and-fail-over.md#copies"
 		if home.Replaced() {
-			page = "docs/rare-cases.md#replaced"
+			page = "docs/operator/rare-cases.md#replaced"
 		}
 		if home.Beside || home.Replaced() {
 			level = Fail

@@ -267,7 +267,7 @@ func (o Overlap) repair() string {
 
 // Judge reports overlapping rows, wrong digests and aliases without a primary row.
 func (d *Deep) Judge() (fs Findings) {
-	const repair = "docs/operations.md#doctor"
+	const repair = "docs/operator/routine-work.md#doctor"
 	for _, o := range d.Overlapping {
 		fs.add(Fail, areaDeep, o.repair(), "%s %s was accepted twice within its window, at %s and at %s", o.Scope, o.Key, o.FirstSeen.Format(time.RFC3339Nano), o.Second.Format(time.RFC3339Nano))
 	}

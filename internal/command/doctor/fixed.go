@@ -35,7 +35,7 @@ func (c *Changelog) Judge() (fs Findings) {
 	all := slices.Concat(c.Flow.Extractors, c.Flow.Aliases)
 	switch {
 	case c.followsOldRecipe():
-		fs.add(Warn, areaRules, "set extractors: [debezium], remove on_drift and hash_ignore, and run dedup config activate (docs/any-topic.md#debezium)",
+		fs.add(Warn, areaRules, "set extractors: [debezium], remove on_drift and hash_ignore, and run dedup config activate (docs/engineer/filter-an-existing-topic.md#debezium)",
 			"%s looks like a Debezium topic keyed by its rows: after a connector's restart, repeated tombstones can delete live rows", c.Topic)
 	case !strings.Contains(c.Settings["cleanup.policy"], "compact"):
 	case slices.Contains(all, msgkey.RecordKey):

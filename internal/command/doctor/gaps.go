@@ -48,7 +48,7 @@ func JudgeGaps(all []Gaps, name func(id string) string) (fs Findings) {
 		if g.Age > fresh {
 			level = OK
 		}
-		fs.add(level, areaGaps, "", "%s: %s of records %s in %s, the last found at %s: docs/runbook.md#gap",
+		fs.add(level, areaGaps, "", "%s: %s of records %s in %s, the last found at %s: docs/operator/runbook.md#gap",
 			name(g.TopicID), counted(int(g.Offsets), "offset"), why[g.Kind], counted(g.Count, "gap"), g.LastAt.UTC().Format(time.RFC3339))
 	}
 	return fs.orOK(areaGaps, "no gaps: every consumed record has an output")

@@ -106,7 +106,7 @@ func TestJudgeWitnesses(t *testing.T) {
 	requireOne(t, (&CacheMismatches{Now: now}).Judge(name), "ok witness no mismatches between Redis and PostgreSQL", "")
 	at, last := now.Add(-time.Hour), "kafka:id-1/3/7/8804 seen 2026-11-30T10:00:00Z"
 	w := CacheMismatches{Kafka: 2, API: 1, LastAt: &at, Last: &last, Now: now}
-	requireOne(t, w.Judge(name), "warn witness Redis had cache entries for 3 messages without a row in PostgreSQL, last raw-ingest.as2/3/8804 at 2026-11-30T11:00:00Z: PostgreSQL may have lost commits. See docs/runbook.md#forgot", "")
+	requireOne(t, w.Judge(name), "warn witness Redis had cache entries for 3 messages without a row in PostgreSQL, last raw-ingest.as2/3/8804 at 2026-11-30T11:00:00Z: PostgreSQL may have lost commits. See docs/operator/runbook.md#forgot", "")
 	at = now.AddDate(0, -2, 0)
 	requireOne(t, w.Judge(name), "ok witness 3 cached keys without a row in PostgreSQL, none recently, the last at 2026-09-30T12:00:00Z", "")
 }
@@ -116,7 +116,7 @@ func TestJudgeGaps(t *testing.T) {
 	name := func(string) string { return "raw-ingest.as2" }
 	requireOne(t, JudgeGaps(nil, name), "ok gaps no gaps: every consumed record has an output", "")
 	g := Gaps{TopicID: "id", Kind: "log_start", Count: 1, Offsets: 7, LastAt: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC), Age: time.Hour}
-	requireOne(t, JudgeGaps([]Gaps{g}, name), "warn gaps raw-ingest.as2: 7 offsets of records deleted before they were read in 1 gap, the last found at 2026-11-30T12:00:00Z: docs/runbook.md#gap", "")
+	requireOne(t, JudgeGaps([]Gaps{g}, name), "warn gaps raw-ingest.as2: 7 offsets of records deleted before they were read in 1 gap, the last found at 2026-11-30T12:00:00Z: docs/operator/runbook.md#gap", "")
 	g.Age = 2 * fresh
 	require.Equal(t, OK, JudgeGaps([]Gaps{g}, name)[0].Level)
 }

@@ -40,7 +40,7 @@ func (w *CacheMismatches) Judge(name func(id string) string) (fs Findings) {
 	if w.Now.Sub(*w.LastAt) > fresh {
 		return fs.orOK(areaWitness, "%s without a row in PostgreSQL, none recently, the last at %s", counted(int(n), "cached key"), at)
 	}
-	fs.add(Warn, areaWitness, "", "Redis had cache entries for %s without a row in PostgreSQL, last %s at %s: PostgreSQL may have lost commits. See docs/runbook.md#forgot",
+	fs.add(Warn, areaWitness, "", "Redis had cache entries for %s without a row in PostgreSQL, last %s at %s: PostgreSQL may have lost commits. See docs/operator/runbook.md#forgot",
 		counted(int(n), "message"), w.address(name), at)
 	return fs
 }

@@ -23,7 +23,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 			fs.add(Warn, areaPositions, "run dedup doctor again in a moment; if it stays: dedup topics hanging", "%s: an open transaction holds the group's offset", part)
 		}
 		if part.Row != nil && part.Row.Group == p.Group && part.Next.Offset < part.Start && !part.Stand.Learns && !part.Open {
-			fs.add(Fail, areaPositions, "raise retention.ms of the topic; docs/runbook.md#gap", "%s: records %d..%d were deleted before they were read; the filter resumes at %d and records a gap",
+			fs.add(Fail, areaPositions, "raise retention.ms of the topic; docs/operator/runbook.md#gap", "%s: records %d..%d were deleted before they were read; the filter resumes at %d and records a gap",
 				part, part.Next.Offset, part.Start-1, part.Start)
 		}
 		if part.isForeign() && part.Stand.Gone == "" { // otherwise reported as blocked
@@ -143,7 +143,7 @@ func (p *Partition) repairs(reason string) string {
 	case "log_start", "log_end":
 		return "restore the log, or delete the topic and create it again"
 	}
-	return "see docs/runbook.md#held for the reason " + reason
+	return "see docs/operator/runbook.md#held for the reason " + reason
 }
 
 // lost says why outputs have to be read back.

@@ -64,7 +64,7 @@ func TestJudgePositions(t *testing.T) {
 		},
 		"log start": {
 			func(p *Partition) { p.Start, p.End, p.Stable = 8820, 8830, 8830 }, "FAIL positions raw-ingest.as2/3: records 8812..8819 were deleted before they were read; the filter resumes at 8820 and records a gap",
-			"raise retention.ms of the topic; docs/runbook.md#gap",
+			"raise retention.ms of the topic; docs/operator/runbook.md#gap",
 		},
 		"told": {
 			func(p *Partition) { p.Reported = Hold{"dead_letter", "dead-letter refuses it"} }, "FAIL positions raw-ingest.as2/3 blocked: dead-letter refuses it",

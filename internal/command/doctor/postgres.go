@@ -142,10 +142,10 @@ func (s *Server) judgeIndexes(fs *Findings) {
 			bytes(s.SharedBuffers), s.WindowDays, bytes(s.KeyIndexes))
 	case s.SharedBuffers < leastSharedBuffers:
 		fs.add(Warn, areaPostgres, "set the parameter shared_buffers to a quarter of the machine's memory, and restart PostgreSQL",
-			"shared_buffers %s is at most PostgreSQL's default: the key indexes should fit (docs/capacity.md#sizing)", bytes(s.SharedBuffers))
+			"shared_buffers %s is at most PostgreSQL's default: the key indexes should fit (docs/operator/capacity.md#sizing)", bytes(s.SharedBuffers))
 	}
 	if s.mergesBloomWrongly() {
-		fs.add(Warn, areaPostgres, "upgrade to 15.13, 16.9, 17.5 or later, and see docs/operations.md#search-indexes",
+		fs.add(Warn, areaPostgres, "upgrade to 15.13, 16.9, 17.5 or later, and see docs/operator/routine-work.md#search-indexes",
 			"version %s has a bug in BRIN bloom indexes: a search by payload hash can miss rows of an open month", s.Version)
 	}
 	if s.SharedPayloadTree {
@@ -180,7 +180,7 @@ func (s *Server) judgeStandby(fs *Findings) {
 	if s.Required {
 		level = Fail // postgres.require_sync_standby: the filter does not start
 	}
-	const consequence = "a failover may lose the last commits (the filter recovers its own from the outputs; docs/restore.md#synchronous-standby)"
+	const consequence = "a failover may lose the last commits (the filter recovers its own from the outputs; docs/operator/restore-and-fail-over.md#synchronous-standby)"
 	switch {
 	case s.SynchronousNames == "" || s.SynchronousCommit == "local":
 		fs.add(level, areaPostgres, "attach a standby and name it in synchronous_standby_names", "no synchronous standby: %s", consequence)

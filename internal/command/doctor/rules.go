@@ -86,7 +86,7 @@ func (r *Rules) Judge() (fs Findings) {
 		} else if r.Version == int(msgkey.Version6) {
 			faults = "under the preset refuses packages of documents and other files, sends reminders to review, and passes regenerated payment files"
 		}
-		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/rule-changes.md#key-versions)",
+		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/operator/older-hubs.md#key-versions)",
 			"the ledger uses key version %d, which %s; version %d does not", r.Version, faults, msgkey.CurrentVersion())
 	}
 	for _, fingerprint := range slices.Sorted(maps.Keys(r.Processes)) {

@@ -71,7 +71,7 @@ func (all Tenants) Judge() (fs Findings) {
 		}
 	}
 
-	const repair = "if a name is mistyped, use the right one and erase the other (docs/go-live.md#a-mistyped-tenant)"
+	const repair = "if a name is mistyped, use the right one and erase the other (docs/start/go-live.md#a-mistyped-tenant)"
 	if len(twins) > 0 {
 		fs.add(Warn, areaTenants, repair, "tenants that differ only in case share no documents: %s", firstTenants(twins))
 	}

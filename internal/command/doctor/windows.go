@@ -18,7 +18,7 @@ const (
 	areaWindows = "windows"
 	areaGrowth  = "growth"
 
-	useRecordClock = "set window_clock: record for flows with short windows; see docs/windows.md"
+	useRecordClock = "set window_clock: record for flows with short windows; see docs/engineer/how-long-keys-are-kept.md"
 
 	bytesPerRecord = 340 // a row or an event, with its indexes
 	notableGrowth  = 1e9 // bytes a month
@@ -117,7 +117,7 @@ func (w *Windows) Judge(archived bool) (fs Findings) {
 	}
 	level, repair := OK, ""
 	if w.Monthly >= notableGrowth || len(w.Short) > 0 {
-		level, repair = Warn, "set purge_after for the flows, or configure an archive; see docs/windows.md"
+		level, repair = Warn, "set purge_after for the flows, or configure an archive; see docs/engineer/how-long-keys-are-kept.md"
 	}
 	rate := fmt.Sprintf("%.1f GB", w.Monthly/1e9)
 	if w.Monthly < 1e9 {

@@ -146,7 +146,7 @@ func (i *Init) planTopics(ctx context.Context, kafka *kgo.Client, raw []string) 
 	for _, name := range raw {
 		if !router.IsRaw(name) && CheckTopic(name) == nil {
 			return topics.Plan{}, fmt.Errorf("%q is not a raw topic: it does not match topics.raw, %s. "+
-				"To filter it as it is, give --key; `dedup try %[1]s` suggests one. If its record keys are tenant:flow, see docs/rule-changes.md#add-a-hub-topic", name, router.Pattern())
+				"To filter it as it is, give --key; `dedup try %[1]s` suggests one. If its record keys are tenant:flow, see docs/engineer/change-the-rules.md#add-a-hub-topic", name, router.Pattern())
 		}
 	}
 	plan := PlanOf(i.cfg, router, raw)

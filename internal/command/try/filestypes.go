@@ -205,7 +205,7 @@ func (r *FileReport) printTypes(w io.Writer) {
 		fmt.Fprintf(w, "  %s: %s\n", name, strings.Join(names, ", "))
 	})
 
-	const title = "# To start from, for a file that --config names. The paths are guesses; see docs/types.md.\npreset: hub\ndocument_types:"
+	const title = "# To start from, for a file that --config names. The paths are guesses; see docs/engineer/declare-a-document-type.md.\npreset: hub\ndocument_types:"
 	section(w, title, r.Suggestions, func(g *TypeSuggestion) {
 		fmt.Fprintf(w, "  # %s, such as %s\n", files.Counted(g.Files, "file"), g.Example)
 		for line := range strings.Lines(g.Declaration) {

@@ -59,7 +59,7 @@ func (r *ImportReport) Incomplete() error {
 }
 
 func (r *ImportReport) wrongTimes() error {
-	const repair = "give the files the times at which they were processed, and repeat the import (docs/import.md#file-times)"
+	const repair = "give the files the times at which they were processed, and repeat the import (docs/operator/import-history.md#file-times)"
 	switch {
 	case r.undated > 0:
 		return fmt.Errorf("skipped %s in files without a real time (%s): %s", files.Counted(r.undated, "document"), r.oldest, repair)

@@ -54,7 +54,7 @@ func (m *fileImport) checkOrder(p *piece, reg *ledger.Registration) {
 
 func (m *fileImport) sumUpDoubts() {
 	if m.doubts > 0 {
-		m.report.Warnings = append(m.report.Warnings, fmt.Sprintf("%s may be in the wrong order; if the files were copied without their times, see docs/import.md#file-times",
+		m.report.Warnings = append(m.report.Warnings, fmt.Sprintf("%s may be in the wrong order; if the files were copied without their times, see docs/operator/import-history.md#file-times",
 			files.Counted(m.doubts, "version")))
 	}
 }

@@ -35,15 +35,15 @@ func readAlerts(t *testing.T) (all []alert) {
 // whose table names the alert.
 func TestAlertsHaveRunbookSections(t *testing.T) {
 	t.Parallel()
-	runbook := readRoot(t, "docs/runbook.md")
+	runbook := readRoot(t, "docs/operator/runbook.md")
 	for _, a := range readAlerts(t) {
 		require.Empty(t, wrongAlert(runbook, a))
 	}
 	good := readAlerts(t)[0]
 	for _, bad := range []alert{
-		{Alert: good.Alert, Labels: good.Labels, Annotations: map[string]string{"summary": "x", "runbook": "docs/runbook.md#no-such"}},
-		{Alert: good.Alert, Labels: good.Labels, Annotations: map[string]string{"summary": "x", "runbook": "docs/runbook.md#months"}},
-		{Alert: good.Alert, Labels: good.Labels, Annotations: map[string]string{"runbook": "docs/runbook.md#down"}},
+		{Alert: good.Alert, Labels: good.Labels, Annotations: map[string]string{"summary": "x", "runbook": "docs/operator/runbook.md#no-such"}},
+		{Alert: good.Alert, Labels: good.Labels, Annotations: map[string]string{"summary": "x", "runbook": "docs/operator/runbook.md#months"}},
+		{Alert: good.Alert, Labels: good.Labels, Annotations: map[string]string{"runbook": "docs/operator/runbook.md#down"}},
 		{Alert: good.Alert, Annotations: good.Annotations},
 		{Alert: "DedupUnheardOf", Labels: good.Labels, Annotations: good.Annotations},
 	} {
@@ -52,13 +52,13 @@ func TestAlertsHaveRunbookSections(t *testing.T) {
 }
 
 func wrongAlert(runbook string, a alert) string {
-	section, ok := strings.CutPrefix(a.Annotations["runbook"], "docs/runbook.md#")
+	section, ok := strings.CutPrefix(a.Annotations["runbook"], "docs/operator/runbook.md#")
 	row := regexp.MustCompile("(?m)^\\| .*`" + a.Alert + "`.*\\]\\(#" + regexp.QuoteMeta(section) + "\\) \\|$")
 	switch {
 	case !ok || !slices.Contains(headings(runbook), section):
 		return a.Alert + ": the runbook has no section " + a.Annotations["runbook"]
 	case !row.MatchString(runbook):
-		return a.Alert + ": the table of docs/runbook.md does not name it with #" + section
+		return a.Alert + ": the table of docs/operator/runbook.md does not name it with #" + section
 	case a.Annotations["summary"] == "":
 		return a.Alert + " has no summary"
 	case a.Labels["severity"] != "page" && a.Labels["severity"] != "ticket":

@@ -112,7 +112,7 @@ var settingsSections = [][2]string{
 func settingsReference(keys []config.Key) (made string, shown map[string]int) {
 	var page strings.Builder
 	page.WriteString(generatedHead("Settings", "`internal/config`") +
-		"[Configuration](../configuration.md) says how to write them, and [another page](flows.md) lists those under `flows`. Most installations set only these twenty: `" +
+		"[Configuration](../engineer/write-settings-and-rules.md) says how to write them, and [another page](flows.md) lists those under `flows`. Most installations set only these twenty: `" +
 		strings.Join(commonKeys, "`, `") + "`.\n\n" +
 		"A setting marked *Tuning* has a default that suits most installations. Change it only for a measured reason, or when `dedup doctor` or the runbook says so.\n")
 	shown = map[string]int{}

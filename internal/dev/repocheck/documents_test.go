@@ -27,7 +27,8 @@ type line struct {
 
 // manualFolders hold the manual: its pages, the reference and the pages beside the code.
 var manualFolders = strings.Fields(`
-	. docs docs/reference client deploy inbox outbox ledger migrations processor
+	. docs docs/start docs/engineer docs/clerk docs/operator docs/auditor docs/reference
+	client deploy inbox outbox ledger migrations processor
 	topics/msgkey internal/archive internal/payload/diff internal/payload/avro
 	internal/actions internal/console internal/installation internal/intake`)
 

@@ -21,7 +21,7 @@ func TestFlowSettingsPage(t *testing.T) {
 
 	var page strings.Builder
 	page.WriteString(generatedHead("Flow settings", "`internal/rules` and `"+source+"`") +
-		"These are the settings of a rule under `flows`. [Configuration](../configuration.md#rules) says how rules combine, and which settings make keys.\n\n" +
+		"These are the settings of a rule under `flows`. [Configuration](../engineer/write-settings-and-rules.md#rules) says how rules combine, and which settings make keys.\n\n" +
 		"| Setting | Default | Meaning |\n| --- | --- | --- |\n")
 	for _, s := range slices.Concat([]rules.Text{{Name: "match"}, {Name: "key"}}, builtin[fallback].Texts()[1:]) {
 		require.NotEmpty(t, meanings[s.Name], "%s needs a line in %s", s.Name, source)

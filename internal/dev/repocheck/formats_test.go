@@ -14,17 +14,17 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// TestFormatVersions generates the table of stored formats in docs/compatibility.md.
+// TestFormatVersions generates the table of stored formats in docs/operator/compatibility.md.
 func TestFormatVersions(t *testing.T) {
 	t.Parallel()
-	const page = "docs/compatibility.md"
+	const page = "docs/operator/compatibility.md"
 	table := "| Data | Newest version | Stored in |\n| --- | --- | --- |\n"
 	for _, row := range [][3]string{
 		{"PostgreSQL schema", newestMigration(t, "migrations/sql"), "`dedup_migration`"},
 		{"Redis entries", constant(t, "ledger/hot", `compactVersion += (\d+)`), "Each value"},
 		{"Offset markers", constant(t, "topics", `markerPrefix += "(\w+):"`), "The metadata of each committed offset"},
-		{"[Keys](rule-changes.md#key-versions)", fmt.Sprintf("%d", msgkey.CurrentVersion()), "`dedup_meta`"},
-		{"[Archive](../internal/archive/README.md#archive-format-1)", constant(t, "internal/archive", `formatVersion += (\d+)`), "Each manifest"},
+		{"[Keys](older-hubs.md#key-versions)", fmt.Sprintf("%d", msgkey.CurrentVersion()), "`dedup_meta`"},
+		{"[Archive](../../internal/archive/README.md#archive-format-1)", constant(t, "internal/archive", `formatVersion += (\d+)`), "Each manifest"},
 		{"Outbox schema", newestMigration(t, "outbox/migrations"), "`dedup_outbox_migration`"},
 		{"Inbox schema", newestMigration(t, "inbox/migrations"), "`dedup_inbox_migration`"},
 	} {

@@ -53,11 +53,11 @@ func TestMetricsPage(t *testing.T) {
 
 	const head = "\n\n| Metric | Type | Labels | Meaning |\n| --- | --- | --- | --- |\n"
 	requireMade(t, "docs/reference/metrics.md", generatedHead("Metrics", "their declarations and `"+source+"`")+
-		"[Monitoring](../monitoring.md) says how to scrape them.\n\n## Filter and server\n\n"+
+		"[Monitoring](../operator/monitoring.md) says how to scrape them.\n\n## Filter and server\n\n"+
 		"Verdicts are counted after the commit, so a record that Kafka delivers twice counts once. A series exists from startup, or from the assignment of its raw topic, unless the table says otherwise. "+
-		"On a port with tokens, series that name tenants [need a token](../serve.md#metrics-and-tokens)."+head+filter.String()+
+		"On a port with tokens, series that name tenants [need a token](../operator/sign-in-and-tokens.md#metrics-and-tokens)."+head+filter.String()+
 		"| `go_*`, `process_*`, `kafka_*` | | | Go runtime, process, and each session's Kafka client (label client_id) |\n"+
-		"\n## Outbox and inbox\n\nRelays, runners and [folder watchers](../ingest.md#folders) export these, not the filter. Every relay reports the gauges for the whole table, so use the maximum."+head+libraries.String())
+		"\n## Outbox and inbox\n\nRelays, runners and [folder watchers](../engineer/connect-a-gateway.md#folders) export these, not the filter. Every relay reports the gauges for the whole table, so use the maximum."+head+libraries.String())
 }
 
 // readNotes reads lines of a name, a colon and a text.

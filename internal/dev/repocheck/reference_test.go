@@ -36,7 +36,7 @@ func TestReasonCodesPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(generatedHead("Reason codes", "the comments of their constants") +
 		"A record's code is in its header `dedup-reason`. A DRIFT is held for review, unless its code says otherwise. " +
-		"Most DRIFT records have the name of the [hash mode](../payload-hash.md) in which their payloads differ, such as `hash.body/1`, or none under `hash: raw`.\n")
+		"Most DRIFT records have the name of the [hash mode](../engineer/how-payloads-are-compared.md) in which their payloads differ, such as `hash.body/1`, or none under `hash: raw`.\n")
 	for _, section := range []struct{ title, prefix, files string }{
 		{"Valid records", "Reason|Unkeyed", "ledger/verdict.go ledger/tombstone.go ledger/unkeyed.go"},
 		{"Invalid records", "Code", "topics/doc.go internal/payload/split/split.go"},
@@ -67,9 +67,9 @@ func TestHeadersPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(generatedHead("Record headers", "the comments of their constants") +
 		"The filter copies no header that starts with `dedup-`, in upper or lower case, to its outputs, and adds its own. They are UTF-8 and total under 1 KiB, or 1.25 KiB with aliases. " +
-		"Beside that, each of the six that [say what a record is](../routing.md) has up to 200 characters. " +
-		"[Write to a raw topic](../ingest.md#headers) lists the transports' headers. " +
-		"An output lacks its value in [a retry loop](../topics.md#payloads-in-duplicates), under `payload: none`, or if dead-letter cannot take it.\n\n| Header | Where | Value |\n| --- | --- | --- |\n")
+		"Beside that, each of the six that [say what a record is](../engineer/route-by-type.md) has up to 200 characters. " +
+		"[Write to a raw topic](../engineer/connect-a-gateway.md#headers) lists the transports' headers. " +
+		"An output lacks its value in [a retry loop](../operator/manage-topics.md#payloads-in-duplicates), under `payload: none`, or if dead-letter cannot take it.\n\n| Header | Where | Value |\n| --- | --- | --- |\n")
 	for _, c := range constantsOf(t, "Header", nil, "topics/headers.go", "topics/operator.go", "topics/unsent.go", "internal/payload/split/source.go") {
 		where, value, found := strings.Cut(c.meaning, ": ")
 		require.True(t, found, "%s needs a comment of the form WHERE: VALUE", c.name)
@@ -148,7 +148,7 @@ func TestAPIPage(t *testing.T) {
 	require.Greater(t, len(api.Paths), 30)
 	var page strings.Builder
 	page.WriteString(generatedHead("API requests", "`"+source+"`") +
-		"The server's `/openapi.json` also has the types and the responses. Start with the [API guide](../api.md).\n")
+		"The server's `/openapi.json` also has the types and the responses. Start with the [API guide](../engineer/call-the-api.md).\n")
 	const tableHead = "\n| Field | In | Meaning |\n| --- | --- | --- |\n"
 	common := commonFields(api.Paths, api.Components.Schemas)
 	page.WriteString("\n## Common fields\n\nEach request names those that it takes.\n" + tableHead + strings.Join(common, ""))

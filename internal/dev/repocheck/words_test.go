@@ -48,6 +48,6 @@ func TestWordsBite(t *testing.T) {
 		require.Regexp(t, words()[i].pattern, bad)
 	}
 	for _, w := range words() {
-		require.NotRegexp(t, w.pattern, "// ARCHITECTURE §4; docs/message-keys.md; a tree's root/leaf; todo list")
+		require.NotRegexp(t, w.pattern, "// ARCHITECTURE §4; docs/engineer/keys-of-other-messages.md; a tree's root/leaf; todo list")
 	}
 }

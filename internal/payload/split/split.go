@@ -41,7 +41,7 @@ func Codes() []string {
 
 // Advice is for a user whose records hold several messages.
 const Advice = "A batch gets one verdict, so a document that is resent alone or in another batch passes again. " +
-	"`dedup init --split` gives each document its own (docs/batches.md)."
+	"`dedup init --split` gives each document its own (docs/engineer/split-batches.md)."
 
 // Batch is a file and the places of its parts.
 type Batch struct {
