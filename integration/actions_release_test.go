@@ -31,7 +31,7 @@ func TestActionsReleaseAndReopen(t *testing.T) {
 
 	o.awaitSQL(t, `select max(w_offset) > 0 from dedup_position`) // only then is the verdict final
 	o.refused(t, "was NEW", "release", at[0].String())
-	o.refused(t, "redrive takes dead letters", "release", o.deadLetter+"/0/0")
+	o.refused(t, "redrive and release --as-is take dead letters", "release", o.deadLetter+"/0/0")
 	o.refused(t, "still INVALID under the current rules: edifact.no_unz", "redrive", at[3].String())
 	o.refused(t, "no record yet", "release", o.duplicates+"/0/999")
 	o.refused(t, "expected topic/partition/offset", "release", "nonsense")

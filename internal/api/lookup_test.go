@@ -61,10 +61,11 @@ func TestLookup(t *testing.T) {
 
 func TestBatchEncodingEqualsEncodingJSON(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, 16, reflect.TypeFor[client.Verdict]().NumField(), "add new fields to encode.go")
+	require.Equal(t, 17, reflect.TypeFor[client.Verdict]().NumField(), "add new fields to encode.go")
 	require.Equal(t, 6, reflect.TypeFor[client.LookupResult]().NumField(), "add new fields to encode.go")
 	batch := client.BatchResponse{Results: []client.BatchResult{
 		{Problem: newProblem(client.CodeKeyEmpty, "x")}, {Verdict: &client.Verdict{Reason: "alias"}}, {Verdict: &client.Verdict{FirstSHA256: hashA}},
+		{Verdict: &client.Verdict{Process: new(true), Facts: client.Facts{Format: "ubl"}}},
 	}}
 	lookup := client.LookupResponse{Results: []client.LookupResult{{AnsweredBy: answeredCold}}}
 	for n := range 1000 {
