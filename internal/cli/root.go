@@ -195,6 +195,7 @@ func needsCommand(c *cobra.Command, _ []string) error {
 const helpTail = `
 [S] connects to Kafka, Redis or PostgreSQL; configure it with --config or environment variables
     (DEDUP_KAFKA_BROKERS, ...). If these lack a required setting, it reads ./dedup.yaml.
+    'try' needs no service and no configuration for files or a folder.
 [H] calls the HTTP API of 'dedup run' or 'dedup serve' at --server, or else at http.listen of the
     configuration (--config, DEDUP_CONFIG or ./dedup.yaml).
 [L] runs locally and needs no service.
