@@ -20,6 +20,7 @@ tar -cf "$work/linked.tar" examples/README.md examples/*.edi examples/*.sql exam
 	client/README.md inbox/README.md outbox/README.md ledger/README.md migrations/README.md processor/README.md \
 	topics/msgkey/README.md internal/archive/README.md internal/payload/diff/README.md internal/payload/avro/README.md \
 	internal/actions/README.md internal/console/README.md internal/installation/README.md internal/intake/README.md \
+	internal/payload/container/README.md internal/doctype/README.md bench/README.md examples/camel/Route.java \
 	Dockerfile docker-compose.yml migrations/current integration/testdata/generated_client.py
 
 for platform; do

@@ -156,7 +156,7 @@ func (c *cutover) command(m *movingTenant, typed, text string) string {
 	blocks := readPage(c.t, "start/go-live").blocks
 	i := slices.IndexFunc(blocks, func(b pageCommand) bool { return strings.Contains(b.line+"\n", text) })
 	require.GreaterOrEqual(c.t, i, 0, text)
-	return strings.NewReplacer("acme:sftp", typed+":"+m.channel, "send in ", "send "+m.in+" ").Replace(blocks[i].line)
+	return strings.NewReplacer("birch:sftp", typed+":"+m.channel, "send in ", "send "+m.in+" ").Replace(blocks[i].line)
 }
 
 // steps runs commands of the guide. Files arrive after each.
@@ -169,7 +169,7 @@ func (c *cutover) steps(m *movingTenant, typed string, texts ...string) {
 
 // importArchive is steps 1 and 2.
 func (c *cutover) importArchive(m *movingTenant, typed string) {
-	c.steps(m, typed, "dedup try", "> step2.txt", "--dry-run", "--documents archive --scope acme:sftp\n")
+	c.steps(m, typed, "dedup try", "> step2.txt", "--dry-run", "--documents archive --scope birch:sftp\n")
 }
 
 func (c *cutover) watch(m *movingTenant, typed string) {

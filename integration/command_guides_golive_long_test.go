@@ -16,13 +16,14 @@ func goLive(term *terminal) {
 	term.follow("create role")
 	term.follow("dedup init", "raw-ingest.as2", "raw-ingest.edi")
 	term.start("dedup run")
+	term.run("dedup send archive/1-invoice.edi --scope acme:as2") // as in the quick start
 	term.run("rm archive/7-cut-off.edi && for n in 44 45; do sed s/INV-41/INV-$n/ archive/1-invoice.edi > $n.edi; done")
 
 	term.open("start/go-live")
-	term.followAll("dedup topics ensure", "dedup import --documents archive --scope acme-trial", "mkdir trial")
+	term.followAll("dedup topics ensure", "dedup import --documents archive --scope birch-trial", "mkdir trial")
 	watcher := term.background("", term.find("dedup send trial").line)
 	term.run("cp archive/1-invoice.edi 45.edi trial")
-	term.await("1 delivered, 1 resent", "dedup report --tenant acme-trial --by month")
+	term.await("1 delivered, 1 resent", "dedup report --tenant birch-trial --by month")
 	require.NoError(t, watcher.Terminate(t.Context()))
 	term.drained()
 	term.follow(asOwner)
@@ -34,13 +35,13 @@ func goLive(term *terminal) {
 	term.followAll("find", "comm", "mkdir -p", "xargs")
 	require.Contains(t, term.follow("dedup import"), "1 document in 1 file")
 	watcher = term.background("", term.find("dedup send in").line)
-	term.await("1 delivered, 2 resent, 1 sent to review", "dedup report --tenant acme --by month")
+	term.await("1 delivered, 2 resent, 1 sent to review", "dedup report --tenant birch --by month")
 	term.drained()
 	term.follow("dedup report")
 	require.NotContains(t, term.follow("dedup doctor"), "no traffic")
 	require.NoError(t, watcher.Terminate(t.Context()))
 	require.NotContains(t, watcher.Log(), "WARN")
-	require.Equal(t, []string{term.read("45.edi")}, term.unreadByERP("clean.edi"))
+	require.ElementsMatch(t, []string{term.read("archive/1-invoice.edi"), term.read("45.edi")}, term.unreadByERP("clean.edi"))
 
 	item := strings.Fields(term.run("dedup review -o json | grep -o 'raw-ingest.edi/[0-9/]*'"))[0]
 	term.says("Bank account changed", "dedup diff "+item+" archive/3-invoice.xml")

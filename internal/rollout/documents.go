@@ -61,7 +61,7 @@ const version5 = `Under preset: hub, known documents keep their rules. For new o
 
 const version6 = `Under preset: hub, version 6 changes this:
   A document in an AS4 package, a ZIP or a mail has its own key.
-  Payment files, bank statements, CDAR, Facturae, Finvoice, ebInterface and IDoc invoices are read (docs/engineer/what-happens-to-a-file.md).
+  Payment files, bank statements, CDAR, Facturae, Finvoice, ebInterface and IDoc invoices are read (docs/engineer/which-documents-are-recognised.md).
   An unnumbered payment, an IDoc, TRADACOMS, VDA or HL7 with the same key and content is a resend on every channel.
 An invoice, payment or statement that was known only by its package's ID or Message-ID can pass once more, under another ID.
 To prevent that, import those files with dedup import --documents (docs/operator/import-history.md).`

@@ -17,7 +17,7 @@ const (
 	classState    documentClass = "state"    // the number identifies nothing
 )
 
-// documentType is a row of the table in docs/engineer/when-a-document-comes-again.md.
+// documentType is a row of the table in docs/engineer/which-documents-are-recognised.md.
 type documentType struct {
 	class   documentClass
 	changes string   // the type whose documents it changes, if it exists only for that
@@ -176,7 +176,7 @@ func CheckClass(move string) string {
 		return "write TYPE=CLASS, as 820=once; the classes are money, versions, once and state"
 	case listed:
 	case kind == "" || !isUpper(kind[0]):
-		return "write an X12 set that docs/engineer/when-a-document-comes-again.md lists, an EDIFACT message such as DELFOR, or a UBL root such as OrderResponse"
+		return "write an X12 set that docs/engineer/which-documents-are-recognised.md lists, an EDIFACT message such as DELFOR, or a UBL root such as OrderResponse"
 	case strings.HasSuffix(kind, "Invoice") || strings.HasSuffix(kind, "Note"):
 		return "the key of an XML invoice is its number; see invoice_date"
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestTheManualListsEachDocumentType(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/engineer/when-a-document-comes-again.md")
+	page, err := os.ReadFile("../../docs/engineer/which-documents-are-recognised.md")
 	require.NoError(t, err)
 	_, table, _ := strings.Cut(string(page), "\n## Document types\n")
 	table, _, _ = strings.Cut(table, "\n## ")

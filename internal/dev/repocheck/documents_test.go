@@ -30,7 +30,8 @@ var manualFolders = strings.Fields(`
 	. docs docs/start docs/engineer docs/clerk docs/operator docs/auditor docs/reference
 	client deploy inbox outbox ledger migrations processor
 	topics/msgkey internal/archive internal/payload/diff internal/payload/avro
-	internal/actions internal/console internal/installation internal/intake`)
+	internal/actions internal/console internal/installation internal/intake
+	internal/payload/container internal/doctype examples bench`)
 
 // documents are the pages in manualFolders.
 func documents(t *testing.T) []document {
