@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
-	"fmt"
+	"encoding/hex"
 	"strings"
 )
 
@@ -25,7 +25,8 @@ func SenderField(name []byte) string {
 		return field
 	}
 
-	hash := fmt.Sprintf("...%.6x", sha256.Sum256(name))
+	sum := sha256.Sum256(name)
+	hash := "..." + hex.EncodeToString(sum[:6])
 	for len(field)+len(hash) > maxSender {
 		start = strings.ToValidUTF8(start[:len(start)-1], "")
 		field = Field(strings.Split(start, ":")...)
