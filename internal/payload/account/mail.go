@@ -29,7 +29,7 @@ func InMail(text string) []string {
 
 	var all []string
 	for _, reading := range readings {
-		all = append(all, IBANs(oneLine(reading))...)
+		all = append(all, typedIBANs(oneLine(reading))...)
 	}
 
 	const maxCompared = 100 // keeps the work linear
