@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/payload/account"
 	"dedupledger/internal/payload/container"
 	"dedupledger/topics/msgkey"
 )
@@ -111,6 +112,20 @@ func without(all, others []companion) (rest []companion) {
 	return rest
 }
 
+// standsFor pairs two of a kind. A second form whose account was changed has become a further document.
+func (c *companion) standsFor(other companion) bool {
+	isDocument := func(kind container.Kind) bool { return kind == container.Document || kind == container.SecondForm }
+	return c.kind == other.kind || isDocument(c.kind) && isDocument(other.kind)
+}
+
+// accounts reads a mail's text as its hash does, so that a clerk sees the account which has caused the review.
+func (c *companion) accounts() []string {
+	if c.kind == container.MailText {
+		return account.InMail(c.text)
+	}
+	return accountsIn(c.text)
+}
+
 // compareCompanions pairs those that differ by their kind, and adds their changes.
 func (r *Result) compareCompanions(original, resent *Document) {
 	removed := without(original.companions, resent.companions)
@@ -122,7 +137,7 @@ func (r *Result) compareCompanions(original, resent *Document) {
 	known := original.accountsInTexts()
 	for _, after := range added {
 		var before companion
-		if i := slices.IndexFunc(removed, func(c companion) bool { return c.kind == after.kind }); i >= 0 {
+		if i := slices.IndexFunc(removed, after.standsFor); i >= 0 {
 			before = removed[i]
 			removed[i] = removed[0]
 			removed = removed[1:]
@@ -195,10 +210,10 @@ func (r *Result) addAccountsOfSecondForm(original *Document, form *companion) {
 
 // addNewAccounts lists the accounts in a text that the original does not name anywhere.
 func (r *Result) addNewAccounts(known map[string]bool, c *companion) {
-	for _, account := range accountsIn(c.text) {
-		if !known[account] {
-			known[account] = true
-			r.add(c.kind, client.FieldChange{Kind: client.FieldAdded, Name: "Account", New: account, BankAccount: true})
+	for _, number := range c.accounts() {
+		if !known[number] && !known[strings.TrimPrefix(number, "PL")] { // Polish invoices omit the country
+			known[number] = true
+			r.add(c.kind, client.FieldChange{Kind: client.FieldAdded, Name: "Account", New: number, BankAccount: true})
 		}
 	}
 }
@@ -214,12 +229,12 @@ func (d *Document) accountsInTexts() map[string]bool {
 
 	accounts := accountsIn(d.inner)
 	for _, c := range d.companions {
-		accounts = append(accounts, accountsIn(c.text)...)
+		accounts = append(accounts, c.accounts()...)
 	}
-	for _, account := range accounts {
-		known[account] = true
-		if len(account) >= minIBAN { // after the word "account", the digits of an IBAN are found too
-			known[account[len("DE"):]] = true
+	for _, number := range accounts {
+		known[number] = true
+		if len(number) >= minIBAN { // after the word "account", the digits of an IBAN are found too
+			known[number[len("DE"):]] = true
 		}
 	}
 	return known

@@ -28,6 +28,7 @@ func TestDocumentsAreComparedAndNotTheirWrappers(t *testing.T) {
 		{"forged in a mail", mail, testwrap.Mail(2, "Attached.", forged), client.BankChanged, oldIBAN + " → " + newIBAN + "$"},
 		{"forged deep inside", invoice, testwrap.AS4(1, testwrap.ZIP(1, testwrap.FacturX(1, forged))), client.BankChanged, newIBAN + "$"},
 		{"forged in the text", mail, testwrap.Mail(2, "Pay to "+newIBAN, invoice), client.BankChanged, newIBAN},
+		{"in national groups", mail, testwrap.Mail(2, "IT60 X 05428 11101 000000123456", invoice), client.BankChanged, "IT60X05428"},
 		{"forged in the XML", bothForms, testwrap.ZIP(2, testwrap.FacturX(2, invoice), forged), client.BankChanged, newIBAN + "$"},
 		{"forged in the PDF", bothForms, testwrap.ZIP(2, testwrap.FacturX(2, forged), invoice), client.BankChanged, newIBAN + "$"},
 		{"forged in an added PDF", invoice, testwrap.ZIP(2, testwrap.FacturX(2, forged), invoice), client.BankChanged, newIBAN},
