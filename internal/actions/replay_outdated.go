@@ -5,13 +5,11 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
-	"slices"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions/state"
-	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -29,7 +27,7 @@ func (j *judge) wouldUndo(ctx context.Context, recs []*kgo.Record, regs []ledger
 		if has, _ := j.sel.hasFacts(&regs[i]); !has {
 			continue
 		}
-		if d, is := j.delivered(rec, &regs[i], &verdicts[i]); is && !slices.ContainsFunc(d.Keys, docalias.IsFile) { // a file has no versions
+		if d, is := j.delivered(rec, &regs[i], &verdicts[i]); is {
 			indexes, asked = append(indexes, i), append(asked, d)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
+	"dedupledger/topics"
 )
 
 // ImportDocuments runs `dedup import --documents`. The report is nil if the import did not start.
@@ -28,7 +29,8 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 		if err != nil {
 			return nil, err
 		}
-		e.Keyer, o.Ledger = rules.NewKeyer(set).Enforcing(), guard
+		keyer := rules.NewKeyer(set)
+		e.Keyer, o.Ledger = keyer.Enforcing(), guard
 		o.CheckTenant(ctx, from.Scope.Tenant)
 		if err := o.Begin(ctx); err != nil {
 			return nil, ExplainPostgres(cfg.Postgres, err)
@@ -42,6 +44,7 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 				if err := guard.Recheck(ctx); err != nil {
 					return nil, err
 				}
+				addTransportScopes(regs, keyer, from.Scope)
 				return l.ImportDocuments(ctx, regs, dryRun)
 			},
 		})
@@ -54,4 +57,17 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 		}
 		return report, err
 	})
+}
+
+// addTransportScopes lets documents find the rows that their files got under a transport ID.
+func addTransportScopes(regs []ledger.Registration, keyer rules.Keyer, of topics.Scope) {
+	for i := range regs {
+		r := &regs[i]
+		if r.Document.Kind == "" {
+			continue
+		}
+		for _, scope := range keyer.TransportScopes(of, &r.Facts) {
+			r.FormerKeys = append(r.FormerKeys, ledger.Key{Scope: scope})
+		}
+	}
 }

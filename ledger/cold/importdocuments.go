@@ -27,6 +27,9 @@ func (l *Ledger) ImportDocuments(ctx context.Context, regs []ledger.Registration
 			results[i].Outcome = ledger.Over
 		}
 	}
+	if err := l.importDelivered(ctx, regs, results, dryRun); err != nil {
+		return nil, err
+	}
 	for again := true; again; {
 		var err error
 		if again, err = l.importUndecided(ctx, regs, results, dryRun); err != nil {

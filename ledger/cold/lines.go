@@ -110,8 +110,12 @@ func (k *chunk) reason(i int) string {
 	return cmp.Or(k.refused[i], k.Registrations[i].Reason)
 }
 
-func (k *chunk) layScopes() {
+// layScopes numbers the ledger scopes of the records, and further ones that the call must lock.
+func (k *chunk) layScopes(further ...string) {
 	numbers := map[string]int32{}
+	for _, s := range further {
+		numbers[s] = 0
+	}
 	for i := range k.Registrations {
 		if k.keyed(i) {
 			numbers[k.Registrations[i].Keys[0].Scope] = 0

@@ -29,16 +29,23 @@ func (s ActionStore) LastRegistered(ctx context.Context, p ledger.Partition, bef
 	return *last, err
 }
 
-// A correction's own key may have no row, so its event names the row.
+// A correction's own key may have no row, so its event names the row. An import may have moved a
+// file's row to the scope of its document. Any other file has no versions.
 const lastVersionsSQL = `
 select jsonb_agg(v.version order by x.n)
 from rows from (jsonb_to_recordset($1::text::jsonb) as (scope text, keys text[], first timestamptz)) with ordinality x (scope, keys, first, n)
 left join lateral (
-    select coalesce(d.alias_of, d.key) as key from unnest(x.keys) k, dedup_ledger d
+    select d.scope, coalesce(d.alias_of, d.key) as key from unnest(x.keys) k, dedup_ledger d
     where d.h = dedup_digest_1(x.scope, k) and d.first_seen_at = x.first and d.scope = x.scope and d.key = k
     union all
-    select coalesce(s.row_key, s.key) from dedup_sighting s where s.scope = x.scope and s.key = x.keys[1] and s.row_first_seen_at = x.first
-    limit 1) m on true
+    select s.scope, coalesce(s.row_key, s.key) from dedup_sighting s
+    where s.scope = x.scope and s.key = x.keys[1] and s.row_first_seen_at = x.first
+    union all
+    select d.scope, coalesce(d.alias_of, d.key) from dedup_scope s, dedup_ledger d
+    where s.scope > split_part(x.scope, ':', 1) || ':' and s.scope < split_part(x.scope, ':', 1) || ';'
+      and d.h = dedup_digest_1(s.scope, x.keys[1]) and d.first_seen_at = x.first
+      and d.scope = s.scope and d.key = x.keys[1]
+    limit 1) m on m.key not like 'file:%'
 left join lateral (
     select jsonb_build_object(
         'raw', coalesce(v.release->'raw', jsonb_build_object(
@@ -49,7 +56,7 @@ left join lateral (
             select s.record_time from dedup_event_sent_1(v.release) e, dedup_sighting s
             where s.ctid = e.place and s.seen_at = e.seen_at limit 1))) as version
     from (select v.*, min(v.at) over (partition by v.topic, v.partition, v."offset") as first_at
-          from dedup_versions_1(x.scope, m.key, x.first) v) v
+          from dedup_versions_1(m.scope, m.key, x.first) v) v
     where v.how in ('correction', 'release') and not v.rejected and not v.other_message
     order by case when v.release ? 'repeats' then v.first_at else v.at end desc, v."offset" desc
     limit 1) v on true`

@@ -39,6 +39,8 @@ begin
                         then dedup_same_document_1(d.key, x.key)
                              and (d.origin_gate, d.hash_mode) <> (dedup_gate_api_1(), 'raw')
                         else d.key = x.key end
+               -- An import has given this file's row the key of its document, which the record has too.
+               and not (d.key like 'file:%' and d.alias_of is not null)
                -- With and without the preset, one text can be the key of rows whose hashes cannot be compared.
                and ((d.document_kind is not null) = x.own_key
                     or x.own_key and (d.origin_gate = dedup_gate_import_1()

@@ -72,6 +72,10 @@ begin
     -- count, because this message has replaced what was delivered in it. Nor does what a change back replaces.
     select x.* into d
     from (select v_scope as scope, v_row_key as key, v_first as first
+          union -- see dedup_rejected_elsewhere_1
+          select r.facts#>>'{file,scope}', r.facts#>>'{file,key}', (r.facts#>>'{file,first}')::timestamptz
+          from dedup_rejections_1(v_scope, v_row_key, v_first) r
+          where r.facts ? 'file'
           union
           select l.scope, coalesce(l.alias_of, l.key), l.first_seen_at
           from (select v_scope, k from unnest(array[p_doc->>'key', v_row_key]) k

@@ -134,6 +134,10 @@ begin
     end if;
 
     -- 4. Decide what becomes of changed payloads, and of equal files.
+    if cardinality(stored) > 0 and v_rekeyed is null and not p_plain then
+        perform dedup_rejected_elsewhere_1(p_lines, stored, verdicts);
+    end if;
+
     if cardinality(verdicts) > 0 and v_rekeyed is null then
         verdicts := dedup_on_drift_4(p_gate, p_lines, stored, verdicts, (from_kafka and p_reverts) or p_documents);
     end if;
