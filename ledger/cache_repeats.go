@@ -36,6 +36,8 @@ type RepeatsConfig struct {
 	Keep  int           // duplicates of a row that are kept one by one (sightings.keep_per_key); 0 means 100
 	// EarlyKeys, if set, also flushes at this many keys. A key counts once in Every, so a retry loop is still summed up.
 	EarlyKeys int
+	// EarlyWithin, if set, is the time in which those keys must come. Slower ones wait for the periodic flush.
+	EarlyWithin time.Duration
 	// Wait limits how long a request waits for its key's flush; 0 means 500 ms.
 	Wait time.Duration
 	Log  *slog.Logger // nil: nothing is logged
@@ -73,7 +75,8 @@ type Repeats struct {
 	stats    RepeatsStats
 
 	added    int              // lines since the last background flush
-	keys     int              // likewise; see EarlyKeys
+	keys     int              // towards EarlyKeys
+	keysFrom time.Time        // when the first of them came
 	lanes    map[string]*lane // by ledger scope
 	spare    []*lane
 	flushing map[string]bool // scopes with a background flush running
@@ -156,7 +159,7 @@ func (r *Repeats) take(f *CacheEntry, c *Request, at time.Time, listed int64) (n
 		return 0, false
 	}
 	if k == nil || k.tick < r.tick {
-		r.keys++
+		r.countKey(at)
 	}
 	if k == nil {
 		k = r.keep(f)
@@ -175,10 +178,26 @@ func (r *Repeats) take(f *CacheEntry, c *Request, at time.Time, listed int64) (n
 	}
 	k.entry, k.high, k.tick = *f, max(k.high, number), r.tick
 	r.stats.Answered++
-	if r.added >= r.cfg.Early || r.cfg.EarlyKeys > 0 && r.keys >= r.cfg.EarlyKeys {
+	if r.added >= r.cfg.Early {
 		r.signal()
 	}
 	return number, true
+}
+
+// countKey asks for an early flush if EarlyKeys have come within EarlyWithin. The caller holds r.mu.
+func (r *Repeats) countKey(at time.Time) {
+	if r.keys == 0 {
+		r.keysFrom = at
+	}
+	r.keys++
+	if r.keys != r.cfg.EarlyKeys {
+		return
+	}
+
+	r.keys = 0
+	if r.cfg.EarlyWithin == 0 || at.Sub(r.keysFrom) < r.cfg.EarlyWithin {
+		r.signal()
+	}
 }
 
 // count returns the number of duplicates that f's row is known to have.

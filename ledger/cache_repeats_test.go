@@ -394,6 +394,30 @@ func TestHotCaller(t *testing.T) {
 	require.Equal(t, []string{"NEW"}, verdicts(a))
 }
 
+func TestRepeatsFlushEarlyOnlyForKeysInQuickSuccession(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := repeats(t, func(c *ledger.RepeatsConfig) { c.EarlyKeys, c.EarlyWithin = 2, time.Second })
+		flushedAfter := func(key string, at time.Duration) int64 {
+			take(r, key, firstSeen.Add(at))
+			synctest.Wait()
+			return r.Stats().Flushed
+		}
+
+		require.Zero(t, flushedAfter("a", 0))
+		require.Zero(t, flushedAfter("b", 2*time.Second))
+		require.Zero(t, flushedAfter("c", 4*time.Second))
+		require.Zero(t, flushedAfter("c", 4*time.Second), "a loop counts as one key")
+		require.EqualValues(t, 5, flushedAfter("d", 4*time.Second))
+
+		require.EqualValues(t, 5, flushedAfter("e", 6*time.Second))
+		require.EqualValues(t, 5, flushedAfter("f", 8*time.Second))
+		<-time.After(time.Hour)
+		synctest.Wait()
+		require.EqualValues(t, 7, r.Stats().Flushed, "by the periodic flush")
+	})
+}
+
 // What was counted is forgotten after seconds, and the oldest at the bound; what waits never
 // is. A forgotten row is numbered by its fact again, which says 0 here.
 func TestRepeatsForget(t *testing.T) {

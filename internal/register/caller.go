@@ -17,6 +17,10 @@ import (
 // overall, but on a small server they take a core from the requests until calls to Redis time out.
 const earlyFlush, earlyKeys = 2000, 20
 
+// A flush costs PostgreSQL as much as 40 further keys. If keys come more slowly than this, one flush
+// a second is short enough, and disturbs fewer requests than many small ones.
+const earlyWithin = 20 * time.Millisecond
+
 // Store is PostgreSQL.
 type Store interface {
 	ledger.Caller
@@ -75,7 +79,8 @@ func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
 		counter = drain.Ahead(counter)
 	}
 	repeats := ledger.NewRepeats(ledger.RepeatsConfig{
-		Early: earlyFlush, EarlyKeys: earlyKeys, Cold: counter, Confirm: o.Tiers.Confirm, Keep: o.Config.Sightings.KeepPerKey, Log: log, Wait: o.Config.HTTP.CallTimeout / 4,
+		Early: earlyFlush, EarlyKeys: earlyKeys, EarlyWithin: earlyWithin,
+		Cold: counter, Confirm: o.Tiers.Confirm, Keep: o.Config.Sightings.KeepPerKey, Log: log, Wait: o.Config.HTTP.CallTimeout / 4,
 	})
 	o.OnStop("repeats that Redis answered", repeats.Close)
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{
