@@ -177,10 +177,9 @@ func TestEachRemedyHasATest(t *testing.T) {
 	for _, r := range remediesOfLimits(t) {
 		tested = append(tested, r.says)
 	}
-	// These need processes or servers that can be killed, or other document types.
+	// These need processes or servers that can be killed.
 	for _, other := range []struct{ says, file, test string }{
 		{"[idempotency key]", "ends/kill_test.go", "TestKillsLeaveOneEffectPerIntention"},
-		{"Send it again", "consumer/types_test.go", "TestARejectedFileIsSentAgainAlthoughItWasImportedForItsType"},
 		{"A synchronous standby", "restore_failover_tools_test.go", "TestASynchronousStandbyKeepsTheAPIsDocuments"},
 		{"the default `durability`", "restore_failover_tools_test.go", "TestASynchronousStandbyKeepsTheAPIsDocuments"},
 	} {
