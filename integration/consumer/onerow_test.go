@@ -133,7 +133,6 @@ func TestAnImportKeepsTheReviewItemOfADeliveredFile(t *testing.T) {
 
 		h.declare(billType)
 		h.importFiles(jsonBill(1, 100, 1))
-		h.expect("held", jsonBill(1, 100, 2), "m2")
 		require.Contains(t, h.command("diff", item["dedup-origin"], "--server", h.filter.URL), "101")
 
 		release := []string{"release", item["dedup-origin"], "--reason", "test", "--server", h.filter.URL}

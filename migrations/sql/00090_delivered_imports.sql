@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 5b1d4603e3e2c424
+-- functions: aa67dda0e50a08b6
 
 -- The copy of an imported document looks for a rejection of its file.
 -- plan: locks dedup_decision SHARE

@@ -72,7 +72,7 @@ begin
     -- count, because this message has replaced what was delivered in it. Nor does what a change back replaces.
     select x.* into d
     from (select v_scope as scope, v_row_key as key, v_first as first
-          union -- see dedup_rejected_elsewhere_1
+          union -- see dedup_reject_import_1
           select r.facts#>>'{file,scope}', r.facts#>>'{file,key}', (r.facts#>>'{file,first}')::timestamptz
           from dedup_rejections_1(v_scope, v_row_key, v_first) r
           where r.facts ? 'file'

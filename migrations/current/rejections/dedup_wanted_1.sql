@@ -18,6 +18,15 @@ begin
     where x.payload = p_payload or x.version = p_version order by x.at desc limit 1;
     if found then
         rejected_at := r.at;
+        if r.facts ? 'file' then -- it may have been sent again from that row; see dedup_reject_import_1
+            select w.wanted into wanted
+            from jsonb_to_record(r.facts->'file') f (scope text, key text, first timestamptz),
+                 dedup_wanted_1(f.scope, f.key, f.first, r.payload, r.payload, null) w;
+            if wanted = 'no' then
+                return;
+            end if;
+        end if;
+
         select case when count(*) filter (where d.equal) > (r.facts->>'equalBefore')::bigint then 'no'
                     when r.released or bool_or(not d.equal and (d.times > 1 or not r.facts->'earlier' ? encode(substr(d.version, 1, 8), 'hex'))) then 'review'
                     else 'pass' end into wanted
