@@ -24,12 +24,15 @@ func TestReleaseAsIs(t *testing.T) {
 	d := newDesk(t)
 	archive, lot := testwrap.SevenZip(), facturaeLot()
 	sent := d.upload("globex/a.7z", archive, "globex/b.7z", archive, "globex/lot.xml", lot,
-		"globex/cut.7z", archive[:60], "globex/cut.xml", lot[:len(lot)-20], "globex/cut.edi", sampleInvoice(t, 1)[:90])
+		"globex/cut.7z", archive[:60], "globex/cut.xml", lot[:len(lot)-20], "globex/cut.edi", sampleInvoice(t, 1)[:90],
+		"globex/cut.7z.gz", testwrap.Gzip(1, archive[:60]), "globex/damaged.zip", testwrap.ZIP(1, archive, testwrap.ZIP(1, "a")[:40]))
 	first := sent[0].Place
 
 	unsplit := testwrap.ZIP(1, sampleInvoice(t, 2), sampleInvoice(t, 3))
 	for place, cause := range map[string]string{
 		sent[3].Place: "cut off",
+		sent[6].Place: "cut off",
+		sent[7].Place: "cut off",
 		sent[4].Place: "xml.not_well_formed",
 		sent[5].Place: "edifact.no_unz",
 		d.send(message{Key: "no scope", Value: []byte(archive)}):  topics.CodeScopeMalformed,
@@ -47,7 +50,7 @@ func TestReleaseAsIs(t *testing.T) {
 	require.Contains(t, d.decide(1, "release", sent[1].Place, "--as-is"), "--again")
 	require.Contains(t, d.decide(1, "redrive", first), "already sent")
 	require.Equal(t, []string{archive, lot}, d.received())
-	require.Len(t, d.openItems(), 5, "the refused ones")
+	require.Len(t, d.openItems(), 7, "the refused ones")
 	require.Equal(t, 2, ask[int](t, d.bundle, "select count(*) from dedup_action where (kind, actor, detail->>'asIs') = ('release', 'maria', 'true')"))
 	d.shows("released it", "explain", first)
 	d.shows("a.7z", "explain", first, "-o", "html")
@@ -63,7 +66,7 @@ func TestReleaseAsIs(t *testing.T) {
 	d.decide(0, "reject", d.clean[0]+"/0/0")
 	d.decide(0, "release", first)
 	require.Equal(t, []string{archive, lot, archive, archive}, d.received())
-	require.Len(t, d.openItems(), 5)
+	require.Len(t, d.openItems(), 7)
 }
 
 //suite:full

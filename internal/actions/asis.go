@@ -11,6 +11,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/docalias"
+	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/cutoff"
 	"dedupledger/internal/review"
 	"dedupledger/ledger"
@@ -56,10 +57,20 @@ func (s *Service) checkAsIs(ctx context.Context, h *held, raw *kgo.Record, r *st
 		return notAsIs(topics.CodeScopeMalformed)
 	case !bytes.Equal(file.Value, raw.Value):
 		return refuse(client.CodeActionConflict, "the file is larger than the topics allow; ask the partner for smaller files")
-	case cutoff.Is(file.Value):
+	case cutoff.Is(file.Value), holdsDamage(s.readerOf(r), file.Value):
 		return refuse(client.CodeActionConflict, "the file is cut off or damaged; ask the partner to resend it")
 	}
 	return nil
+}
+
+// holdsDamage looks at each file in a package, because the dead letter names only the first fault.
+func holdsDamage(reader container.Reader, file []byte) bool {
+	return slices.ContainsFunc(reader.Inspect(file, nil).Items, func(it container.Item) bool {
+		if it.Code == "" {
+			return it.Kind == container.Document && cutoff.Is(it.Content)
+		}
+		return !review.Unopened(string(it.Code)) || cutoff.Is(it.Content)
+	})
 }
 
 func notAsIs(reason string) error {

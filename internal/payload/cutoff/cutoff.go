@@ -38,6 +38,14 @@ func Is(file []byte) bool {
 		return endsEarly(bzip2.NewReader(bytes.NewReader(file)))
 	case starts("\x28\xB5\x2F\xFD"):
 		return isCutZstd(file)
+	case starts("\x1F\x8B\x08"):
+		return isCutGzip(file)
+	case starts("PK\x03\x04"):
+		return isCutZIP(file)
+	case isTar(file):
+		return isCutTar(file)
+	case isCMS(file):
+		return isCutCMS(file)
 	case starts("-----BEGIN "):
 		return !bytes.Contains(file, []byte("\n-----END "))
 	case msgkey.Sniff(file) == msgkey.FormatXML:

@@ -18,6 +18,7 @@ func TestEveryCutIsFound(t *testing.T) {
 		return string(file)
 	}
 	const order = "UNB+UNOC:3+A+B+261102:0900+1'UNH+1+ORDERS:D:96A:UN'BGM+220+1'UNT+3+1'UNZ+1+1'"
+	const enveloped = "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x03"
 
 	for name, c := range map[string]struct {
 		file       string
@@ -28,6 +29,12 @@ func TestEveryCutIsFound(t *testing.T) {
 		"bzip2": {decoded("QlpoOTFBWSZTWetLGA8AAAPJgAAQMAgCIiQgIAAiAyaaEAMHlgJhHmfF3JFOFCQ60sYDwA=="), 4, 0},
 		"xz":    {decoded("/Td6WFoAAATm1rRGAgAhARYAAAB0L+WjAQAMaXRlbTtxdHkKMTsyCgAAAABfPiaqSY4EoAABJQ1xGcS2H7bzfQEAAAAABFla"), 6, 0},
 		"zstd":  {decoded("KLUv/SQNaQAAaXRlbTtxdHkKMTsyCiQHxMM="), 5, 0},
+
+		"gzip":         {testwrap.Gzip(1, order), 3, 0},
+		"ZIP":          {testwrap.ZIP(1, order), 4, 0},
+		"tar":          {testwrap.Tar(1, order), 265, 512},
+		"CMS":          {"\x30\x11" + enveloped + "\xA0\x04data", 11, 0},
+		"streamed CMS": {"\x30\x80" + enveloped + "\xA0\x80data\x00\x00\x00\x00", 11, 0},
 
 		"RAR 5":   {"Rar!\x1A\x07\x01\x00" + "sum.\x03\x01\x00\x00" + "sum.\x05\x02\x03\x01\x04xdata" + "sum.\x03\x05\x04\x00", 8, 0},
 		"OpenPGP": {"-----BEGIN PGP MESSAGE-----\r\n\r\nabcd\r\n-----END PGP MESSAGE-----", 11, 16},
