@@ -16,6 +16,12 @@ import (
 
 const maxColumns = 64 // of a predictor, which only tables of objects use
 
+// These size the buffer of a stream, so that most invoices are not copied while they are unpacked.
+const (
+	xmlRatio = 16
+	usualXML = 32 << 10
+)
+
 // content unpacks a stream.
 func (f *pdfFile) content(stream pdf.Value) ([]byte, msgkey.Code) {
 	length, filter := stream.Key("Length").Int64(), stream.Key("Filter")
@@ -28,8 +34,8 @@ func (f *pdfFile) content(stream pdf.Value) ([]byte, msgkey.Code) {
 		}
 	}
 	defer f.allow(int(length))()
-	var content bytes.Buffer
-	code := f.budget.unpack(&content, stream.Reader(), msgkey.PDFBroken)
+	content := bytes.NewBuffer(make([]byte, 0, min(length*xmlRatio, usualXML)+bytes.MinRead))
+	code := f.budget.unpack(content, stream.Reader(), msgkey.PDFBroken)
 	// Without the mark of an attachment such a file was not refused, so its transport key is stored.
 	if code == msgkey.PDFBroken && isDeflated(filter) && lacksOnlyChecksum(f.raw(stream), content.Len()) && f.mayHaveAttachment() {
 		code = ""
