@@ -74,7 +74,7 @@ const version7 = `Under preset: hub, version 7 changes this:
   A pain file with new payment IDs and a regenerated NACHA file go to review.
   tar, compressed AS2, a ZIP that starts with PK00, AppHdr and a PDF's XML under any name are opened.
   IDoc invoices without DOCNUM are read, and FatturaPA lots are split.
-A reminder of an invoice that was mailed before this activation still goes to review.`
+A document that came before this activation is compared as before, so its reminder still goes to review.`
 
 // noteFormats tells a hub what formats: all does, when it is turned on or could be.
 func (a *Activation) noteFormats(c *change) {
