@@ -37,6 +37,8 @@ type lifeHub struct {
 	activator string
 	movesIn   int
 
+	alwaysWraps bool // that key version opens packages too
+
 	id      rig.ID
 	db      *devservices.Database
 	program rig.Program
@@ -54,7 +56,8 @@ func (h *lifeHub) live(path string, backUp, restore int) {
 			h.upgrade()
 		}
 		for _, n := range h.tenants {
-			n.wraps = h.current && h.round >= h.movesIn
+			n.opensTar = h.current && h.round >= h.movesIn
+			n.wraps = n.opensTar || h.alwaysWraps
 		}
 		require.NoError(h.t, h.config().Write(h.program.Config))
 		h.activate()

@@ -28,6 +28,7 @@ type tenant struct {
 	name                     string
 	imports                  bool
 	wraps                    bool // its hub has key version 6, so it gets packages and unknown files
+	opensTar                 bool // its hub has key version 7
 	as2Enforces, allEnforce  int
 	dropsYear, takesYearBack int
 	papers                   []*paper
@@ -41,6 +42,7 @@ type paper struct {
 	write      writer
 	money      bool
 	unknown    bool // it is a file without a number
+	reminded   bool // its row has key version 7; in an older one, a mail's text counts
 	copies     []*arrival
 	deliveries []delivery
 	rejected   []delivery
@@ -96,6 +98,7 @@ func invoiceTo(id string, _ purpose, account int, e envelope) []byte {
 func (n *tenant) drawRound() (all []*arrival) {
 	for _, kind := range []int{0, 1 + n.random.IntN(3), 2 + n.random.IntN(2)} {
 		p := &paper{tenant: n, id: fmt.Sprint("D1-", len(n.papers)), write: []writer{invoiceTo, payment, purchaseOrders, ordersAndChanges}[kind], money: kind < 2}
+		p.reminded = n.opensTar
 		n.papers, all = append(n.papers, p), append(all, p.add(original, 20, true))
 	}
 	for _, p := range n.papers {
@@ -126,14 +129,26 @@ func (p *paper) add(why purpose, value int, routine bool) *arrival {
 	a := &arrival{of: p, flow: lifeFlows[p.random.IntN(len(lifeFlows))], purpose: why, value: value, routine: routine}
 	a.Record = &kgo.Record{Key: []byte(p.name + ":" + a.flow), Value: p.write(p.id, why, value, envelope{control: p.nextControl(), minute: p.nextMinute()})}
 	if p.wraps {
-		a.Value = []byte(wrapped(len(p.papers)+len(p.copies), string(a.Value)))
+		a.Value = []byte(p.wrapped(len(p.papers)+len(p.copies), string(a.Value)))
 	}
 	p.copies = append(p.copies, a)
 	return a
 }
 
 // wrapped leaves half of the copies bare. Its AS4 IDs repeat, which must not matter.
-func wrapped(n int, document string) string {
+func (p *paper) wrapped(n int, document string) string {
+	if p.opensTar {
+		switch n % 16 {
+		case 8:
+			return testwrap.Gzip(n, testwrap.Tar(n, document))
+		case 9:
+			return testwrap.Compressed(n, document)
+		}
+	}
+	if p.reminded && n%16 == 11 {
+		return testwrap.Mail(n, fmt.Sprint("Reminder ", n), document)
+	}
+
 	switch n % 8 {
 	case 0:
 		return testwrap.ZIP(n, document)

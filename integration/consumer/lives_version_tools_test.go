@@ -29,6 +29,11 @@ func TestAHubMovesFromKeyVersion5InTheMiddleOfItsLife(t *testing.T) {
 	moveInTheMiddle(t, released.V070)
 }
 
+func TestAHubMovesFromKeyVersion6InTheMiddleOfItsLife(t *testing.T) {
+	t.Parallel()
+	moveInTheMiddle(t, released.V080)
+}
+
 func moveInTheMiddle(t *testing.T, from released.Release) {
 	t.Helper()
 	old, err := from.Program(t.Context())
@@ -36,6 +41,7 @@ func moveInTheMiddle(t *testing.T, from released.Release) {
 	var hubs []*lifeHub
 	found := livesGoneWrong(t, old, 0, func(h *lifeHub) {
 		h.activator, h.movesIn, hubs = old, 1+h.tenants[0].random.IntN(rounds-3), append(hubs, h)
+		h.alwaysWraps = from == released.V080
 		for _, n := range h.tenants {
 			n.imports = true // release 0.6.0 keeps replaced rules only for a tenant with enforced documents
 		}
