@@ -11,6 +11,9 @@ import (
 // maxSender bounds the field of a sender.
 const maxSender = 100
 
+// AnonymousFeed starts the ID of a feed whose files have neither a sender nor a name, and no other feed's.
+const AnonymousFeed = "00"
+
 // SenderField encodes a sender's name like a key's field, so that 4098765000014:14 is the partner that
 // its EDIFACT files name. A long name keeps its start, and a hash that tells it from others.
 func SenderField(name []byte) string {

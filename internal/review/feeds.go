@@ -100,7 +100,7 @@ func WhyNoAnswer(x *ledger.Sighting) string {
 		return "This is a changed copy. An answer applies only to equal or empty files."
 	}
 
-	if x.Sender == "" && x.SourceName == "" {
+	if strings.HasPrefix(x.Feed, docalias.AnonymousFeed) { // its SourceName may be only a Message-ID
 		return "This file has neither a sender nor a name, so an answer would decide about other partners' files too. " +
 			"Have the gateway set the header dedup-sender."
 	}

@@ -11,6 +11,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/payload/xmlspan"
 )
 
@@ -30,6 +31,10 @@ func ID(scope, sender string, names, files [][]byte) string {
 	text = appendSet(text, files, beginningOf)
 
 	sum := sha256.Sum256(text)
+	if sender == "" && !slices.ContainsFunc(names, func(name []byte) bool { return len(name) > 0 }) {
+		return docalias.AnonymousFeed + hex.EncodeToString(sum[1:8])
+	}
+	sum[0] = max(sum[0], 1)
 	return hex.EncodeToString(sum[:8])
 }
 

@@ -1,10 +1,13 @@
 package feed
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/docalias"
 )
 
 type file struct{ name, text string }
@@ -56,6 +59,16 @@ func TestIDsAreFrozen(t *testing.T) {
 	}
 	ids = append(ids, ID("acme:sftp", "shop", nil, nil))
 	require.Equal(t, "95e989f0287529de e8b657d12738a278 a334a8c88f14173b 93d74e2c75d343f2 23bf11f4a455df2e 7d8fa057771e9cf9 408216931c81e1bb 10672247e447116b", strings.Join(ids, " "))
+}
+
+func TestOnlyFilesWithoutSenderAndNameAreAnonymous(t *testing.T) {
+	t.Parallel()
+	for i := range 2000 { // some hashes start like an anonymous feed's
+		scope := fmt.Sprint("acme:", i)
+		require.Regexp(t, "^"+docalias.AnonymousFeed+"[0-9a-f]{14}$", ID(scope, "", [][]byte{nil}, nil))
+		require.NotRegexp(t, "^"+docalias.AnonymousFeed, ID(scope, "", [][]byte{[]byte("1")}, nil))
+		require.NotRegexp(t, "^"+docalias.AnonymousFeed, ID(scope, "shop", nil, nil))
+	}
 }
 
 func TestTheProducersSenderComesFirst(t *testing.T) {
