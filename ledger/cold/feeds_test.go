@@ -52,6 +52,7 @@ func TestReleasingEqualFilesReadsLinearlyManyPages(t *testing.T) {
 			releases = append(releases, r)
 		}
 
+		b.exec(`analyze`) // while no release is stored, which invites the worst plans
 		read := b.blocksRead(func() {
 			for _, r := range releases {
 				_, err := cold.ActionStore{Ledger: b.l}.Held(t.Context(), r, state.StepLook)

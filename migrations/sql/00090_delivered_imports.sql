@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: aa67dda0e50a08b6
+-- functions: 0e552a29151df7cb
 
 -- The copy of an imported document looks for a rejection of its file.
 -- plan: locks dedup_decision SHARE

@@ -10,6 +10,9 @@
 create or replace function dedup_receipts_1(p_batch jsonb) returns boolean
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
+-- A plan that was made while dedup_resend was small would read all of it for each receipt.
+set enable_seqscan = off
+set jit = off
 as $$
 declare
     v_topic  uuid := p_batch->>'topicId';
