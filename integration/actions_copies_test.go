@@ -44,8 +44,13 @@ func (o *operated) openItems(t *testing.T, filter ...string) (places []string) {
 // expireRaw deletes the records of partition 0 before an offset, as retention would.
 func (o *operated) expireRaw(t *testing.T, before int64) {
 	t.Helper()
+	o.expire(t, o.raw[0], before)
+}
+
+func (o *operated) expire(t *testing.T, topic string, before int64) {
+	t.Helper()
 	var offsets kadm.Offsets
-	offsets.AddOffset(o.raw[0], 0, before, -1)
+	offsets.AddOffset(topic, 0, before, -1)
 	deleted, err := o.admin.DeleteRecords(t.Context(), offsets)
 	require.NoError(t, err)
 	require.NoError(t, deleted.Error())

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -65,7 +64,13 @@ func (s *Service) noteDeletedSince(ctx context.Context, r *state.Replay, sel *se
 		if log.From == 0 || i >= len(r.Ranges) || r.Ranges[i].From > log.From+1 { // the log may start with a marker
 			continue
 		}
-		last, err := s.lastDeleted(ctx, r, sel, log)
+		if sel.fromClean { // the ledger knows no offsets of clean
+			r.Notes = append(r.Notes, fmt.Sprintf(expiredNote+" before %d of %s/%d, and the range may have begun among them",
+				log.From, r.Selection.Topic, log.Partition))
+			continue
+		}
+
+		last, err := s.cfg.Store.LastRegistered(ctx, ledger.Partition{Topic: ledger.TopicID(r.TopicID), Partition: log.Partition}, log.From)
 		switch {
 		case err != nil:
 			return err
@@ -77,22 +82,4 @@ func (s *Service) noteDeletedSince(ctx context.Context, r *state.Replay, sel *se
 		}
 	}
 	return nil
-}
-
-// lastDeleted returns the time of the last record before a log's start, or zero. The ledger knows no
-// offsets of clean, so there the start of the retention period stands in, if the range begins earlier.
-func (s *Service) lastDeleted(ctx context.Context, r *state.Replay, sel *selection, log state.Range) (time.Time, error) {
-	if !sel.fromClean {
-		return s.cfg.Store.LastRegistered(ctx, ledger.Partition{Topic: ledger.TopicID(r.TopicID), Partition: log.Partition}, log.From)
-	}
-
-	configs, err := s.settings(ctx, log.Topic)
-	for _, c := range configs {
-		retention, _ := strconv.ParseInt(c.MaybeValue(), 10, 64)
-		oldest := time.UnixMilli(time.Now().UnixMilli() - retention)
-		if c.Key == "retention.ms" && retention > 0 && sel.since.Before(oldest) {
-			return oldest, nil
-		}
-	}
-	return time.Time{}, err
 }
