@@ -94,4 +94,5 @@ func TestTheAuditorsExampleFindsASkippedPart(t *testing.T) {
 	require.Contains(t, prove(received, 1), "'batch.edi': no outcome for part 1 of 3\nfiles received: 3, incomplete: 1\n")
 	require.Contains(t, prove(received.AddDate(0, 0, -1), 0), "files received: 0")
 	require.Contains(t, prove(received.AddDate(0, 0, -9), 1), "cannot be proven")
+	require.Contains(t, prove(received.AddDate(0, 0, 2), 1), "has not begun")
 }

@@ -87,6 +87,8 @@ def main() -> int:
     args = parser.parse_args()
     config = dict(setting.split("=", 1) for setting in args.X)
     since = (args.day - date(1970, 1, 1)).days * DAY_MS
+    if since > time.time() * 1000:
+        sys.exit(f"{args.day} has not begun")
     require_retained(config, [args.intake, *args.outputs], since)
 
     files: dict[str, File] = {}
