@@ -63,6 +63,7 @@ func TestOnePartnersInvoicesAreReplayedAfterRawHasExpired(t *testing.T) {
 
 	require.Contains(t, h.replay(h.clean[0], "typo", 1, nil, "--partner", "ALPAH"), "no record")
 	h.replay(h.clean[0], "unset", 2, nil, "--partner", "")
+	h.replay(h.clean[0], "twice", 2, nil, "--type", "INVOIC", "--type", "ORDERS")
 
 	old := h.delivered()[1]
 	old.Headers = slices.DeleteFunc(old.Headers, func(header kgo.RecordHeader) bool {
@@ -70,6 +71,11 @@ func TestOnePartnersInvoicesAreReplayedAfterRawHasExpired(t *testing.T) {
 	})
 	h.sendPlain(t, h.clean[0], old)
 	h.replay(h.clean[0], "older-release", 0, append(numbers, "R0"), "--partner", "BETA", "--type", "invoic")
+
+	h.expire(t, h.clean[0], 3)
+	said := h.clerk(1, append([]string{"replay", "--topic", h.clean[0], "--since", "2d", "--id", "late"}, selection...)...)
+	require.Contains(t, said, "retention has deleted")
+	require.Equal(t, numbers[1:], h.sentBy("late", "dedup-number"))
 }
 
 //suite:full

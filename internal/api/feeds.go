@@ -54,7 +54,7 @@ func (s *server) feedRoutes() {
 }
 
 func (s *server) waitingFeeds(ctx context.Context, in *waitingFeedsInput) (*output[client.ReviewPage], error) {
-	f, problem := in.filter(clientOf(ctx))
+	f, problem := s.reviewFilter(&in.ReviewInput, clientOf(ctx))
 	if problem != nil {
 		return nil, problem
 	}

@@ -74,9 +74,13 @@ func (in *PartnerInput) filter(c *auth.Client) (f review.Filter, problem *Proble
 	return f, problem
 }
 
-func (in *ReviewInput) filter(c *auth.Client) (review.Filter, *Problem) {
+func (s *server) reviewFilter(in *ReviewInput, c *auth.Client) (review.Filter, *Problem) {
 	if in.Key != "" && strings.Trim(in.Key, " \t\r\n") == "" {
 		return review.Filter{}, invalidField(rules.KeyEmpty, "query.key", "must not be blank")
+	}
+	if s.cfg.Flows.Set.IsUnnumberedType(in.Type, c.Tenants) { // it would select none of that type's items
+		why := "names a type without a number, which its items do not store; select them by partner or key"
+		return review.Filter{}, invalidField(client.CodeQueryMalformed, "query.type", why)
 	}
 
 	f, problem := in.PartnerInput.filter(c)
@@ -89,7 +93,7 @@ func (in *ReviewInput) filter(c *auth.Client) (review.Filter, *Problem) {
 }
 
 func (s *server) review(ctx context.Context, in *reviewInput) (*output[client.ReviewPage], error) {
-	f, problem := in.filter(clientOf(ctx))
+	f, problem := s.reviewFilter(&in.ReviewInput, clientOf(ctx))
 	if problem != nil {
 		return nil, problem
 	}
@@ -132,7 +136,7 @@ func summaryOf(x *ledger.Sighting) string {
 }
 
 func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*output[client.ReviewCounts], error) {
-	f, problem := in.filter(clientOf(ctx))
+	f, problem := s.reviewFilter(&in.ReviewInput, clientOf(ctx))
 	if problem != nil {
 		return nil, problem
 	}

@@ -54,7 +54,7 @@ func (s *server) changedAccountsRoute() {
 
 func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[client.ChangedAccounts], error) {
 	in.Section = "changes"
-	f, problem := in.filter(clientOf(ctx))
+	f, problem := s.reviewFilter(in, clientOf(ctx))
 	if problem != nil {
 		return nil, problem
 	}

@@ -39,13 +39,13 @@ func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*output[c
 	}
 	problem := o.problem()
 	if problem == nil {
-		d.Filter, problem = q.filter(c)
+		d.Filter, problem = s.reviewFilter(&q, c)
 	}
 	if problem != nil {
 		return nil, problem
 	}
 	// Close nothing that the preview has left out, unless the client has no preview.
-	preview, noPreview := q.filter(c.For(auth.RoleRead))
+	preview, noPreview := s.reviewFilter(&q, c.For(auth.RoleRead))
 	previewed := noPreview == nil && slices.Contains(c.Roles, auth.RoleRead)
 	if previewed {
 		d.Filter.Tenants = commonTenants{d.Filter.Tenants, preview.Tenants}

@@ -112,6 +112,8 @@ func (r *releaseCommand) matching(c *cobra.Command, q url.Values) ([]string, err
 		return nil, err
 	case len(items) == 0 && (q.Has("key") || q.Has("feed")): // these name certain files, as a place does
 		return nil, cmp.Or(checkReasonCode(c, r.filter.code), errNoItem)
+	case len(items) == 0 && (q.Has("partner") || q.Has("type")): // their spelling cannot be checked
+		return nil, cmp.Or(checkReasonCode(c, r.filter.code), errNoItem)
 	case len(items) == 0:
 		return nil, cmp.Or(checkReasonCode(c, r.filter.code), r.p.checkTenant(c, r.filter.tenant, r.filter.flow))
 	}

@@ -69,6 +69,7 @@ func newReplay(p *program) *cobra.Command {
 	f.BoolVar(&r.cancel, "cancel", false, "stop the replay named by --id, wherever it runs")
 	f.BoolVar(&r.list, "list", false, "list the running replays, then the newest")
 	r.add(c)
+	refuseRepeats(c, "topic", "tenant", "flow", "key", "partner", "type")
 	suggestNames(c, p)
 	return c
 }

@@ -39,6 +39,7 @@ func (f *reviewFlags) add(c *cobra.Command, p *program) {
 	c.Flags().StringVar(&f.feed, "feed", "", "only the equal or empty files of the feed with this `ID`")
 	f.span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
+	refuseRepeats(c, "tenant", "flow", "partner", "type", "kind", "reason-code", "key", "feed")
 	suggestNames(c, p)
 }
 
@@ -162,8 +163,8 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 	}
 
 	err = list.run(c, r.p, queries...)
-	if err == nil && list.taken == 0 && r.documentType != "" {
-		r.p.note("No open item matches --type %q.", r.documentType)
+	if err == nil && list.taken == 0 && r.partner+r.documentType != "" {
+		r.p.note("No item matches this partner or type; check the spelling.")
 	}
 	if len(queries) > 1 {
 		r.p.note("Answer a feed once: dedup release PLACE --always if each of its files counts, or dedup dismiss PLACE --always if they are repeats.")

@@ -69,6 +69,26 @@ func (s *Set) typedScopes(tenants Tenants) (scopes []string) {
 	return slices.Compact(scopes)
 }
 
+// IsUnnumberedType reports whether some of the tenants have a declared type of this name that has no number.
+// s may be nil.
+func (s *Set) IsUnnumberedType(name string, tenants Tenants) bool {
+	if s == nil {
+		return false
+	}
+
+	for _, t := range s.inUse().types {
+		if t.Numbered() || !strings.EqualFold(t.Name, name) {
+			continue
+		}
+		for _, pattern := range t.patterns {
+			if tenant, _, _ := strings.Cut(pattern, ":"); tenants.narrow(tenant) != "" {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // narrow returns the pattern if it lies within the tenants, or one of theirs that lies within it, or "".
 func (t Tenants) narrow(pattern string) string {
 	if t.Has(pattern) {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,5 +26,6 @@ func TestACallerGetsOnlyItsTenantsTypes(t *testing.T) {
 			}
 		}
 		require.ElementsMatch(t, want, got, glob)
+		require.Equal(t, slices.Contains(want, "of-acme"), set.IsUnnumberedType("OF-ACME", tenants), glob)
 	}
 }
