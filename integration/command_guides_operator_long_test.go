@@ -33,6 +33,39 @@ func loopAndRejection(term *terminal) {
 	term.delivered("clean.as2", 2)
 }
 
+// answerFeeds answers once for a list and once for a loop, and releases a file that the hub cannot open.
+func answerFeeds(term *terminal) {
+	term.install()
+	term.write("stock.csv", "item;stock\n4711;12\n")
+	term.write("order.csv", "order;item\n7;4711\n")
+	send := func(file string) string { return "dedup send " + file + " --scope acme:sftp --sender globex" }
+	placeOf := func(file string) string {
+		return regexp.MustCompile(`raw-ingest\.as2/[0-9/]+`).FindString(term.run(send(file)))
+	}
+
+	term.run(send("stock.csv"))
+	list := placeOf("stock.csv")
+	feed := regexp.MustCompile(`"feed": *"(\w+)"`).FindStringSubmatch(term.run("dedup review -o json"))[1]
+	term.says(list, "dedup review --feed "+feed)
+	term.says("stock.csv", "dedup feeds files "+feed)
+	term.run("dedup release " + list + " --always --reason 'a stock list'")
+	term.says("NEW", send("stock.csv"))
+	term.says(feed, "dedup feeds")
+
+	term.run("dedup feeds forget " + feed + " --reason 'ask again'")
+	term.says("DRIFT", send("stock.csv"))
+	term.run("dedup dismiss --feed " + feed + " --reason 'not needed'")
+
+	term.run(send("order.csv"))
+	term.run("dedup dismiss " + placeOf("order.csv") + " --always --reason 'a loop'")
+	term.says("SEEN", send("order.csv"))
+	term.says("globex", "dedup report --by partner")
+
+	term.run("xz < order.csv > order.xz")
+	term.run("dedup release " + placeOf("order.xz") + " --as-is --reason 'the ERP unpacks it'")
+	term.delivered("clean.as2", 5)
+}
+
 func dailyActions(term *terminal) {
 	term.install()
 	term.says(`"status":"ready"`, "curl -s http://127.0.0.1:8080/readyz")

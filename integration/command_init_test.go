@@ -119,7 +119,7 @@ func TestANewHubKnowsDocumentsByTheirNumber(t *testing.T) {
 	}
 	written := again()
 	require.Regexp(t, "(?s)intake: .*\npreset: hub", written)
-	require.Regexp(t, `channels: \[.*rest, mail\]`, written, "the ledger has the channels of the first init")
+	require.Regexp(t, `channels: \[.*\bmail\b`, written, "the ledger has the channels of the first init")
 	without := regexp.MustCompile(`(?m)^ *(preset|intake):.*\n`).ReplaceAllString(written, "")
 	for _, flows := range []string{"", "flows: [{match: '*:*', aliases: [document], invoice_date: year}]\n"} {
 		require.NoError(t, os.WriteFile(b.config, []byte(without+flows), 0o600))

@@ -76,6 +76,8 @@ fi
 if [ -n "$long" ]; then # for the guides
 	have kcat || need kcat kcat
 	have lftp || need lftp lftp
+	have getmail || need getmail6 getmail6
+	[ -x /usr/lib/dovecot/imap ] || ! have apt-get || need dovecot-imapd dovecot
 	[ -x /usr/lib/openssh/sftp-server ] || ! have apt-get || need openssh-sftp-server openssh
 fi
 
