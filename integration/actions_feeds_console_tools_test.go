@@ -17,7 +17,7 @@ func TestAClerkAnswersOnce(t *testing.T) {
 	d := newDesk(t)
 	d.uploadCopies(13, "webshop/order.csv", shopOrder)
 	d.upload("globex/stock-8.csv", stockList+"B-200;1\n", "globex/stock-9.csv", stockList, "globex/stock-10.csv", stockList, "globex/stock-11.csv", stockList,
-		"initech/prices.csv", prices, "initech/prices.csv", prices, "initech/prices.csv", newPrices,
+		"initech/prices.csv", prices, "initech/prices.csv", prices, "initech/prices.csv", newPrices, "initech/prices.csv", newPrices,
 		"kiosk/order.csv", shopOrder, "<i>depot/done.ok", "", "globex/scans.7z", testwrap.SevenZip())
 	d.uploadCopies(3, "canteen/milk.csv", standing)
 	invoice := string(invoicePayableTo("DE89370400440532013000").Value)

@@ -84,6 +84,14 @@ func TestFeedsAreAnsweredFromTheShell(t *testing.T) {
 	d.decide(0, "dismiss", "--feed", feed)
 	delivered(changed)
 
+	t.Log("a later list with other contents is not dismissed along with the copies")
+	const sold = "item;stock\nA-100;4\n"
+	lists := d.upload("depot/stock.csv", sold, "depot/stock.csv", stockList, "depot/stock.csv", stockList, "depot/stock.csv", sold)
+	require.Contains(t, d.decide(1, "release", lists[1].Place, "--always", "--others=dismiss"), "left open: 1")
+	require.Len(t, d.openItems(), 1)
+	d.decide(0, "release", lists[3].Place)
+	delivered(sold, stockList, sold)
+
 	d.upload("kiosk/order.csv", shopOrder)
 	require.Regexp(t, `kiosk .*shop`, d.as("maria", 0, "review"), "it equals another sender's")
 }

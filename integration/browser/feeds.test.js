@@ -69,9 +69,15 @@ test("the dialog shows the recent files and both risks, and sends the newest lis
 test("all standing orders are sent, but no list behind a newer one", async () => {
   await answer("partner=canteen", "Each one counts", "Send all 2");
   assert.match(await confirm(), /Sent: 2 files/);
-  await answer("partner=initech", "Each one counts");
+  await open("/review?partner=initech");
+  await page.getByRole("link", { name: "2 files waiting" }).click();
+  await page.getByText("2 rows").waitFor();
+  await rows.first().getByRole("link", { name: "prices.csv" }).click();
+  await page.getByRole("button", { name: "Answer once…" }).click();
+  for (const option of ["Each one counts", "dismiss the others"]) await dialog.getByLabel(option).check();
+  await photograph(page, "feed-outdated");
   assert.equal(await dialog.getByLabel("Send it anyway").isChecked(), false);
-  assert.match(await confirm(), /Saved.*Not sent/s);
+  assert.match(await confirm(), /Saved.*Not sent.*Left open.*1 file/s);
 });
 
 test("releasing all of a loop sends one copy, and its answer closes the others", async () => {

@@ -114,13 +114,32 @@ func (r *releaseCommand) runAlways(c *cobra.Command, places []string) error {
 		if err := r.sendFeed(c, server, answer, []string{chosen}); err != nil {
 			return err
 		}
-		return r.dismissOthers(c, server, others)
+		later := laterContents(items, chosen)
+		others = slices.DeleteFunc(others, func(place string) bool { return later[place] })
+		if err := r.dismissOthers(c, server, others); err != nil || len(later) == 0 {
+			return err
+		}
+		return fmt.Errorf("items left open: %d. They came later and have other contents, so the receiver may need them; "+
+			"dedup review --feed %s lists them", len(later), answer.Feed)
 	}
 	err = r.sendFeed(c, server, answer, []string{chosen})
 	if len(others) > 0 {
-		c.PrintErrf("Other files of this feed that still wait: %d. Repeat this with --others send or --others dismiss.\n", len(others))
+		c.PrintErrf("Other files of this feed that still wait: %d. dedup review --feed %s lists them, to release or dismiss.\n", len(others), answer.Feed)
 	}
 	return err
+}
+
+// laterContents returns the places of the items that follow the chosen one and differ from it. If they were
+// dismissed, the receiver would keep an older list.
+func laterContents(items []client.ReviewItem, chosen string) map[string]bool {
+	later := map[string]bool{}
+	at := slices.IndexFunc(items, func(x client.ReviewItem) bool { return x.Place == chosen })
+	for i := at + 1; at >= 0 && i < len(items); i++ {
+		if items[i].Key != items[at].Key {
+			later[items[i].Place] = true
+		}
+	}
+	return later
 }
 
 // itemPlace returns the address under which the queue lists a record, which also has one in duplicates.

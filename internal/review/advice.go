@@ -13,7 +13,7 @@ const (
 	// Without an alias, the ledger cannot tell a correction from another document.
 	compareFirst = "Release a correction. Also release a file if its document number has changed. Dismiss a copy whose changes the receiver does not need."
 	askPartner   = "Ask the partner to correct and resend it, and dismiss these once the resend has arrived."
-	answerOnce   = "To be asked no more, answer once for its feed: \"Each one counts\" (release --always) or \"They are repeats\" (dismiss --always)."
+	answerOnce   = "To be asked no more, choose \"Answer once\" (on the command line, --always)."
 	orAsIs       = " If the receiver can read such a file, you can instead release these as-is: the documents inside are then neither checked nor remembered."
 	allFormats   = "Have an administrator set formats: all, then redrive these. A hub without the preset needs a dedup-key header or the content extractor instead, and splits no package."
 	changeRule   = "If the file is valid, have an administrator change the flow's rule, then redrive these."

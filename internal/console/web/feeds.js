@@ -15,7 +15,7 @@ export const answerNames = { counts: "Each one counts", repeats: "They are repea
 /** What each answer does, and its risk. */
 const meanings = {
   equal: {
-    counts: ["Deliver them. Right for a stock or price list that has not changed.", "If the partner resends an order, it is delivered again."],
+    counts: ["Deliver them. Right for a list that has not changed, or a file that says “nothing today”.", "If the partner resends an order, it is delivered again."],
     repeats: ["Hold them, also those that wait now. Right for a file that is sent in a loop.", "A new order with the same lines is held, and so is a list that returns to an earlier state. Nobody is told."],
   },
   empty: {
@@ -123,30 +123,39 @@ async function isOutdated(place) {
 }
 
 /** Oldest first. @param {string | undefined} feed @param {string} until leaves out what came after the dialog had opened */
-async function waitingPlaces(feed, until) {
-  const places = [];
+async function waitingFiles(feed, until) {
+  /** @type {Api["ReviewItem"][]} */
+  const files = [];
   let cursor = "";
   do {
     const page = await get("/v1/review", { feed, until, cursor, limit: 500 });
-    places.push(...page.items.map((item) => item.place));
+    files.push(...page.items);
     cursor = page.next ?? "";
   } while (cursor);
-  return places;
+  return files;
+}
+
+/** The files that follow the chosen one and differ from it. If they were dismissed, the receiver would keep an older list. @param {Api["ReviewItem"][]} waiting @param {Item} chosen */
+function laterContents(waiting, chosen) {
+  const at = waiting.findIndex((file) => file.place === chosen.place);
+  return at < 0 ? [] : waiting.slice(at + 1).filter((file) => file.key !== waiting[at].key);
 }
 
 /** Deals with the files that waited for "Each one counts". @param {Item} item @param {string} until @param {Attempt} attempt */
 async function sendWaiting(item, until, attempt) {
   const { others, anyway } = attempt.values;
-  const waiting = await waitingPlaces(item.feed, until);
-  const places = others === "send" ? waiting : [item.place ?? ""];
+  const waiting = await waitingFiles(item.feed, until);
+  const places = others === "send" ? waiting.map((file) => file.place) : [item.place ?? ""];
   const action = item.status === "INVALID" ? "redrive" : "release"; // the filter now delivers an empty file
   const withheld = action === "release" && !anyway && places.length > 0 && (await isOutdated(places.at(-1)));
 
   const sent = await sendAll(action, withheld ? [] : places, attempt, { expectState: "open" });
   const results = [withheld ? notice("warn", "Not sent, because a later file has been delivered. Dismiss it if the receiver does not need it.") : outcomeOf("Sent", sent, attempt)];
   if (others === "dismiss" && !sent.some((one) => one.problem)) {
-    const rest = waiting.filter((place) => place !== item.place);
-    results.push(outcomeOf("Dismissed", await sendAll("dismiss", rest, attempt), attempt));
+    const later = new Set(laterContents(waiting, item));
+    const rest = waiting.filter((file) => file.place !== item.place && !later.has(file)).map((file) => file.place);
+    if (rest.length > 0) results.push(outcomeOf("Dismissed", await sendAll("dismiss", rest, attempt), attempt));
+    if (later.size > 0) results.push(notice("warn", `Left open, because they came later and have other contents: ${counted(later.size, "file")}.`));
   }
   return results;
 }
