@@ -147,6 +147,11 @@ func (h *feedHub) repeatsSpareAnotherShopsOrder(tenant string) {
 	require.Equal(h.t, newest["dedup-origin"], rows.Items[0].Place)
 	require.EqualValues(h.t, 3, rows.Items[0].Copies)
 
+	loops, err := h.api.Sightings(h.t.Context(), url.Values{"tenant": {tenant}, "groupBy": {"key"}, "minRepeats": {"2"}})
+	require.NoError(h.t, err)
+	require.Len(h.t, loops.Groups, 1)
+	require.Equal(h.t, "south", loops.Groups[0].Sender)
+
 	done := h.answer(newest, client.AnswerRepeats)
 	require.Equal(h.t, []int64{2, 1}, []int64{done.Dismissed, done.Waiting})
 	require.Equal(h.t, order["dedup-origin"], h.queue("feed=" + done.Feed)[0].Place)
