@@ -34,6 +34,7 @@ func BenchmarkKinds(b *testing.B) {
 	for _, h := range hubs {
 		h.start()
 	}
+	hubs[1].storeAnswers(*storedAnswers)
 
 	var number int64
 	turns := []int{0, 1}
@@ -77,7 +78,8 @@ func (h *hub) measure(files [][]byte, cost *kindCost) {
 
 	processBefore, allBefore := used()
 	for i, file := range files {
-		h.send(h.intake(), fmt.Sprint("tenant", i%scopes, ":as2"), file)
+		h.sent++
+		h.send(h.intake(), fmt.Sprint("tenant", i%scopes, ":as2"), file, uploadHeaders(h.sent)...)
 	}
 	h.receive(len(files))
 

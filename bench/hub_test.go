@@ -28,6 +28,7 @@ type hub struct {
 	b     *testing.B
 	clean *kgo.Client
 	run   *rig.Process
+	sent  int64 // files that measure has sent
 }
 
 // hubBuilds starts the servers, and returns the base and the working tree.
@@ -75,8 +76,9 @@ func (h *hub) start() {
 
 func (h *hub) stop() { require.NoError(h.b, h.run.Terminate(h.b.Context())) }
 
-func (h *hub) send(topic, scope string, value []byte) {
-	r := &kgo.Record{Topic: topic, Key: []byte(scope), Value: value, Partition: topics.Partition([]byte(scope), 0, 0, partitions)}
+func (h *hub) send(topic, scope string, value []byte, headers ...kgo.RecordHeader) {
+	r := &kgo.Record{Topic: topic, Key: []byte(scope), Value: value, Headers: headers}
+	r.Partition = topics.Partition(r.Key, 0, 0, partitions)
 	h.stage.client.Produce(h.b.Context(), r, func(_ *kgo.Record, err error) {
 		if err != nil {
 			h.b.Error(err)
