@@ -3,6 +3,7 @@ package cold_test
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -39,10 +40,28 @@ func (b *bundle) answer(answer string) {
 // The indexes grow by a level, so the pages grow a little faster than the copies.
 const tenTimesLinear = 15
 
-func TestReleasingEqualFilesReadsLinearlyManyPages(t *testing.T) {
+// liveRowsRead counts the rows of all tables. Pages would include dead versions, which stay for as long as any
+// other database on the server has an older transaction.
+func (b *bundle) liveRowsRead(do func()) int {
+	b.Helper()
+	read := func() int {
+		n, err := strconv.Atoi(b.one(`select sum(seq_tup_read + coalesce(idx_tup_fetch, 0)) from pg_stat_user_tables`))
+		require.NoError(b, err)
+		return n
+	}
+	var before int
+	b.rowsRead(func() {
+		before = read()
+		do()
+	})
+	return read() - before
+}
+
+func TestReleasingEqualFilesReadsLinearlyManyRows(t *testing.T) {
 	t.Parallel()
-	pages := func(copies int) int {
+	rows := func(copies int) int {
 		b := setup(t)
+		b.withoutAutovacuum()
 		s := b.session(1, 0)
 		var releases []*state.Resend
 		for _, x := range s.uploadLoop(0, 1+copies)[1:] {
@@ -53,7 +72,7 @@ func TestReleasingEqualFilesReadsLinearlyManyPages(t *testing.T) {
 		}
 
 		b.exec(`analyze`) // while no release is stored, which invites the worst plans
-		read := b.blocksRead(func() {
+		read := b.liveRowsRead(func() {
 			for _, r := range releases {
 				_, err := cold.ActionStore{Ledger: b.l}.Held(t.Context(), r, state.StepLook)
 				require.NoError(t, err)
@@ -67,8 +86,8 @@ func TestReleasingEqualFilesReadsLinearlyManyPages(t *testing.T) {
 		return read
 	}
 
-	few, many := pages(30), pages(300)
-	t.Logf("%d pages for 30 copies, and %d for 300", few, many)
+	few, many := rows(30), rows(300)
+	t.Logf("%d rows for 30 copies, and %d for 300", few, many)
 	require.Less(t, many, tenTimesLinear*few)
 }
 
@@ -76,6 +95,7 @@ func TestALoopIsOneRowAndReadsLinearlyManyPages(t *testing.T) {
 	t.Parallel()
 	for _, answer := range []string{review.NoAnswer, client.AnswerCounts, client.AnswerRepeats} {
 		b := setup(t)
+		b.withoutAutovacuum()
 		s := b.session(1, 0)
 		s.uploadLoop(0, 301)
 		b.answer(answer)
