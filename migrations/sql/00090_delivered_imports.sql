@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 0e552a29151df7cb
+-- functions: af3c14784e802674
 
 -- The copy of an imported document looks for a rejection of its file.
 -- plan: locks dedup_decision SHARE

@@ -25,6 +25,16 @@ begin
             if wanted = 'no' then
                 return;
             end if;
+        elsif p_key like 'file:%' and exists ( -- or the reverse: its copy was released from the row of its import
+            select from (select d.doc from dedup_decision d
+                         where d.kind = 'reject' and d.doc#>>'{rejected,sha256}' = encode(r.payload, 'hex') offset 0) d,
+                        dedup_versions_1(d.doc->>'scope', d.doc->>'key', (d.doc->>'firstSeenAt')::timestamptz) v
+            where (d.doc#>>'{rejected,file,scope}', d.doc#>>'{rejected,file,key}') = (p_scope, p_key)
+              and (d.doc#>>'{rejected,file,first}')::timestamptz = p_first
+              and not v.rejected and v.version = decode(d.doc#>>'{rejected,version}', 'hex'))
+        then
+            wanted := 'no';
+            return;
         end if;
 
         select case when count(*) filter (where d.equal) > (r.facts->>'equalBefore')::bigint then 'no'
