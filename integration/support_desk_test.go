@@ -39,7 +39,8 @@ func (d desk) run() {
 func (d desk) upload(pairs ...string) []send.Result {
 	d.t.Helper()
 	folder := d.t.TempDir()
-	for i := 0; i < len(pairs); i += 2 {
+	require.Zero(d.t, len(pairs)%2, "a name lacks its content")
+	for i := 0; i+1 < len(pairs); i += 2 {
 		path := filepath.Join(folder, fmt.Sprint(i), pairs[i])
 		require.NoError(d.t, os.MkdirAll(filepath.Dir(path), 0o700))
 		require.NoError(d.t, os.WriteFile(path, []byte(pairs[i+1]), 0o600))

@@ -2,6 +2,7 @@ package topics
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -60,7 +61,7 @@ func ReadFacts(output *kgo.Record) (f FileFacts) {
 
 // AddTo gives the facts to an output that has none.
 func (f *FileFacts) AddTo(output *kgo.Record) {
-	w := headerWriter{headers: output.Headers[:len(output.Headers):len(output.Headers)]}
+	w := headerWriter{headers: slices.Clip(output.Headers)}
 	w.facts(f)
 	output.Headers = w.headers
 }

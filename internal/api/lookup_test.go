@@ -64,7 +64,9 @@ func TestBatchEncodingEqualsEncodingJSON(t *testing.T) {
 	require.Equal(t, 17, reflect.TypeFor[client.Verdict]().NumField(), "add new fields to encode.go")
 	require.Equal(t, 6, reflect.TypeFor[client.LookupResult]().NumField(), "add new fields to encode.go")
 	batch := client.BatchResponse{Results: []client.BatchResult{
-		{Problem: newProblem(client.CodeKeyEmpty, "x")}, {Verdict: &client.Verdict{Reason: "alias"}}, {Verdict: &client.Verdict{FirstSHA256: hashA}},
+		{Problem: newProblem(client.CodeKeyEmpty, "x")},
+		{Verdict: &client.Verdict{Reason: "alias"}},
+		{Verdict: &client.Verdict{FirstSHA256: hashA}},
 		{Verdict: &client.Verdict{Process: new(true), Facts: client.Facts{Format: "ubl"}}},
 	}}
 	lookup := client.LookupResponse{Results: []client.LookupResult{{AnsweredBy: answeredCold}}}

@@ -70,7 +70,7 @@ func (l *Ledger) moveRows(ctx context.Context, regs []ledger.Registration, dryRu
 	lines, scopes, formerKeys := int4s(len(regs)), texts(len(regs)), keys(len(regs))
 	for i := range regs {
 		for _, former := range regs[i].FormerKeys {
-			lines.int32(int32(i + 1)) //nolint:gosec // a few chunks at most
+			lines.int32(int32(i + 1))
 			scopes.text(former.Scope)
 			formerKeys.optional(former.Key)
 			formerScopes = append(formerScopes, former.Scope)
