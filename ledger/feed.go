@@ -2,6 +2,8 @@ package ledger
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"strings"
 
 	"dedupledger/internal/docalias"
@@ -30,13 +32,19 @@ func (r *Registration) CopyKey() string {
 	contents := r.Keys[0].Key
 	switch {
 	case d.Kind == docalias.OnceFile:
-		return docalias.CopyKey(contents, "", docalias.SenderOn(r.Account, d.Sender, d.Envelope).ID())
+		return CopyKeyOf(contents, "", docalias.SenderOn(r.Account, d.Sender, d.Envelope).ID())
 	case d.Envelope != "":
-		return docalias.CopyKey(contents, flow, d.Envelope)
+		return CopyKeyOf(contents, flow, d.Envelope)
 	case r.Origin.Attempt != "":
-		return docalias.CopyKey(contents, flow, r.Origin.Client+"/"+r.Origin.Attempt)
+		return CopyKeyOf(contents, flow, r.Origin.Client+"/"+r.Origin.Attempt)
 	}
-	return docalias.CopyKey(contents, flow, cmp.Or(r.Attempt, r.Origin.ID().String()))
+	return CopyKeyOf(contents, flow, cmp.Or(r.Attempt, r.Origin.ID().String()))
+}
+
+// CopyKeyOf returns the key of one transmission of the contents that have a key.
+func CopyKeyOf(contents, flow, transmission string) string {
+	sum := sha256.Sum256([]byte(contents + " " + flow + " " + transmission))
+	return docalias.FilePrefix + hex.EncodeToString(sum[:])
 }
 
 // TakeCopyKey gives a file the key of a delivered copy, in place of that of its contents.

@@ -1,10 +1,6 @@
 package docalias
 
-import (
-	"crypto/sha256"
-	"encoding/hex"
-	"strings"
-)
+import "strings"
 
 // These start the key of a file that has no number of its own. A hash of its contents follows.
 const (
@@ -21,12 +17,6 @@ const (
 
 // IsFile reports whether a key is that of a file without a number.
 func IsFile(key string) bool { return strings.HasPrefix(key, FilePrefix) }
-
-// CopyKey returns the key of one transmission of the contents that have a key.
-func CopyKey(contents, flow, transmission string) string {
-	sum := sha256.Sum256([]byte(contents + " " + flow + " " + transmission))
-	return FilePrefix + hex.EncodeToString(sum[:])
-}
 
 // TransportSender returns the sender that a transport ID names, such as ACME of as2:ACME/4711.
 // The watcher's IDs name none.

@@ -3,8 +3,8 @@ package docalias
 import (
 	"bytes"
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
+	"hash/fnv"
+	"strconv"
 	"strings"
 )
 
@@ -28,8 +28,9 @@ func SenderField(name []byte) string {
 		return field
 	}
 
-	sum := sha256.Sum256(name)
-	hash := "..." + hex.EncodeToString(sum[:6])
+	sum := fnv.New64a() // a sender grants no right, so the hash need not resist forgery
+	_, _ = sum.Write(name)
+	hash := "..." + strconv.FormatUint(sum.Sum64(), 36)
 	for len(field)+len(hash) > maxSender {
 		start = strings.ToValidUTF8(start[:len(start)-1], "")
 		field = Field(strings.Split(start, ":")...)

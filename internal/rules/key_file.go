@@ -120,7 +120,7 @@ func (f *Flow) keyContents(m *msgkey.Message, found *msgkey.Found, c *content, s
 func (f *Flow) keyByTransfer(keyed *ledger.Keyed) {
 	if id := keyed.Document.Envelope; id != "" {
 		_, flow, _ := strings.Cut(f.scope, ":")
-		keyed.Key.Key = docalias.CopyKey(keyed.Key.Key, flow, id)
+		keyed.Key.Key = ledger.CopyKeyOf(keyed.Key.Key, flow, id)
 		return
 	}
 
