@@ -26,6 +26,7 @@ func TestUpgradeDuringARegistration(t *testing.T) {
 	b := newReleasedBundle(t, released.V070, setup{Partitions: 2})
 	old := b.startReleased(t, released.V070, 0, patientStatements)
 
+	b.migrateOnlyTables(t)
 	resume := b.pauseAtScopeInserts(t)
 	b.produce(t, ordersAndResends(1)...)
 	b.migrateDuring(t, "dedup_register_7", resume)
@@ -46,6 +47,7 @@ func TestUpgradeDuringARecovery(t *testing.T) {
 
 	program, err := released.V070.Program(t.Context())
 	require.NoError(t, err)
+	b.migrateOnlyTables(t)
 	resume := b.pauseAtScopeInserts(t)
 	old = b.launchCommand(t, program, "run", patient, patientStatements, "DEDUP_PROCESSOR_SLOT=0")
 	b.migrateDuring(t, "dedup_learn_7", resume)
@@ -82,6 +84,15 @@ func TestUpgradeDuringAPIRequests(t *testing.T) {
 		require.Equal(t, "SEEN", verdictOf(key, "second"))
 	}
 	require.NoError(t, <-migrated)
+}
+
+// migrateOnlyTables stops a migration of release 0.7.0 before it installs the functions. The indexes
+// that it builds first would wait for a paused statement.
+func (b *bundle) migrateOnlyTables(t *testing.T) {
+	t.Helper()
+	b.asOwner(t, fmt.Sprintf("alter table dedup_meta add constraint stalled check (functions_version <= %d)", released.V070.Schema))
+	require.ErrorContains(t, migrations.Up(t.Context(), b.db.OwnerURL, migrations.Options{Retries: 10}), "stalled")
+	b.asOwner(t, "alter table dedup_meta drop constraint stalled")
 }
 
 // pauseAtScopeInserts pauses every statement that inserts into dedup_scope, as a recovery and the
