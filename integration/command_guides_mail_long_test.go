@@ -55,7 +55,7 @@ type mailbox struct {
 
 func startMailbox(term *terminal) *mailbox {
 	t := term.t
-	home, err := os.MkdirTemp("", "mail") //nolint:usetesting // another user cannot enter t.TempDir
+	home, err := os.MkdirTemp("", "mail") // another user cannot enter t.TempDir
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll(home)) })
 	m := &mailbox{terminal: term, home: home}
