@@ -5,6 +5,8 @@ package integration
 import (
 	"bytes"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"regexp"
@@ -113,6 +115,8 @@ func upkeep(term *terminal) {
 	term.install()
 	term.open("operator/routine-work")
 	term.follow("dedup doctor")
+	term.run("dedup months list")
+	term.traceToACollector()
 	term.run("dedup doctor --acls && dedup migrate plan && dedup topics check && " + asOwner + "dedup months ensure && " + asOwner + "dedup migrate up")
 
 	now := strings.TrimSpace(term.run("date +%s"))
@@ -152,6 +156,15 @@ func upkeep(term *terminal) {
 	term.follow("kafka-transactions.sh --bootstrap-server kafka-1:9092 find-hanging")
 	term.follow("kafka-transactions.sh", "4711", fmt.Sprint(open.Offset))
 	term.await("order-2", "dedup topics tail clean.as2")
+}
+
+// traceToACollector restarts the filter with the tracing of the monitoring guide.
+func (term *terminal) traceToACollector() {
+	collector := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	term.t.Cleanup(collector.Close)
+	term.own = append(term.own, "http://collector:4318", collector.URL)
+	term.open("operator/monitoring")
+	term.start(term.find("DEDUP_OTEL_ENDPOINT").line)
 }
 
 // withTokens follows the first step of the server's guide, and restarts the filter.
@@ -232,8 +245,8 @@ func audit(term *terminal) {
 
 	term.follow("python3", "python3 examples", pythonTool(term.t, "python")+" "+inRepository(term.t, "examples"),
 		"=localhost", "="+term.brokers[0], "2026-12-29", "$(date -u +%F)")
-	term.open("engineer/route-by-type")
-	term.follow("dedup replay")
+	term.open("operator/release-and-replay")
+	term.follow("dedup replay --topic clean")
 }
 
 // backUp filters one order, takes a backup, and filters another.
@@ -271,7 +284,7 @@ func restoreAndStaging(term *terminal) {
 	term.start("dedup run")
 	term.send("order-1=a", "order-2=a")
 	term.drained()
-	term.follow("dedup doctor --deep")
+	term.says("no key was accepted twice", "dedup doctor --deep")
 	term.delivered("clean.as2", 2)
 	term.run(asOwner+"dedup copy promote --reason 'it replaces the original'", "@db/dedup", term.local("@db/dedup_restored", nil))
 
@@ -349,7 +362,9 @@ func archiveAndErasure(term *terminal) {
 	term.run("dedup archive verify --head " + regexp.MustCompile(`[0-9a-f]{64}`).FindString(term.run("dedup archive verify")))
 	term.write("invoice.xml", "2019-03")
 	term.compare("search", "hdr:2019-03", term.follow("dedup search"))
-	term.followAll("dedup archive restore", "dedup tenant export", "dedup tenant erase")
+	term.follow("dedup archive restore")
+	term.open("auditor/what-is-stored")
+	term.followAll("dedup tenant export", "dedup tenant erase")
 	term.run("dedup archive expire --reason yearly && dedup archive repair && dedup archive forget --dry-run")
 	term.run("dedup tenant hold acme --name 4711 --reason lawsuit")
 	term.exits(1, "dedup tenant erase acme --keep-archive --reason 'contract ended'")

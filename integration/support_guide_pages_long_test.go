@@ -111,6 +111,7 @@ var notFollowed = regexp.MustCompile(strings.Join([]string{
 	`^(helm|kubectl) `,                  // TestChartOnAnAPIServer has no kubelet, so it runs their equivalents
 	`^docker `,                          // make long-docker
 	`^(make|npm|go install|dedup demo)`, // .ci/run
+	`^go test .* -bench `,               // the methods of the measurements
 }, "|"))
 
 // guides are the pages that the index lists above its reference, the libraries' manuals, the rare
