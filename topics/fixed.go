@@ -28,6 +28,7 @@ type fixedScopes struct {
 // topic's name stands for every group. The error joins a NameError for each problem.
 func (r *Router) WithFixedScopes(all bool, listed map[string]string) (*Router, error) {
 	with := *r
+	with.routes = new(routeCache)
 	with.fixed = fixedScopes{all: all, listed: map[string]Scope{}, cleans: map[string]string{}}
 	var errs []error
 	refuse := func(topic, why string) {
@@ -47,7 +48,7 @@ func (r *Router) WithFixedScopes(all bool, listed map[string]string) (*Router, e
 		}
 	}
 	for _, topic := range with.Listed() {
-		if route, err := with.Route(topic); err != nil {
+		if route, err := with.derive(topic); err != nil {
 			refuse(topic, err.Error())
 		} else {
 			with.fixed.cleans[route.Clean] = topic

@@ -23,6 +23,22 @@ func fixedRouter(t *testing.T, change func(*topics.Names), all bool, listed map[
 	return r.WithFixedScopes(all, listed)
 }
 
+func TestFixedScopesChangeARouteThatWasUsedBefore(t *testing.T) {
+	t.Parallel()
+	const raw = "raw-ingest.orders"
+	plain, err := fixedRouter(t, nil, false, nil)
+	require.NoError(t, err)
+	before, err := plain.Route(raw)
+	require.NoError(t, err)
+
+	fixed, err := plain.WithFixedScopes(false, map[string]string{raw: "shop:orders"})
+	require.NoError(t, err)
+	after, err := fixed.Route(raw)
+	require.NoError(t, err)
+	require.Zero(t, before.Scope)
+	require.Equal(t, topics.Scope{Tenant: "shop", Flow: "orders"}, after.Scope)
+}
+
 func TestListedTopicsStandBesideTheRawPattern(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("o", 249)

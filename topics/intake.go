@@ -24,6 +24,7 @@ func (r *Router) WithIntake(template string) (*Router, error) {
 	}
 	unanchored := syntax.Regexp{Op: syntax.OpConcat, Sub: r.raw.tree.Sub[1 : len(r.raw.tree.Sub)-1]}
 	with := *r
+	with.routes = new(routeCache)
 	with.intake = intake{prefix, suffix, "^" + regexp.QuoteMeta(prefix) + "(?:" + unanchored.String() + ")" + regexp.QuoteMeta(suffix) + "$"}
 	names, err := program(with.intake.pattern)
 	if err != nil {

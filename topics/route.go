@@ -17,10 +17,21 @@ type Route struct {
 	writes                 *regexp.Regexp // duplicates and dead-letters of any scope
 }
 
-// Route derives a raw topic's output names. It compiles regular expressions, so
-// call it once per topic. It repeats New's loop check as a safeguard and checks
-// name lengths, which depend on the raw name. Errors wrap ErrRoute.
+// Route derives a raw topic's output names. It repeats New's loop check as a safeguard
+// and checks name lengths, which depend on the raw name. Errors wrap ErrRoute.
 func (r *Router) Route(raw string) (*Route, error) {
+	if t := r.routes.get(raw); t != nil {
+		return t, nil
+	}
+
+	t, err := r.derive(raw)
+	if err == nil {
+		r.routes.put(t)
+	}
+	return t, err
+}
+
+func (r *Router) derive(raw string) (*Route, error) {
 	t, err := r.name(raw)
 	if err != nil {
 		return nil, err

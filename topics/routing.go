@@ -58,6 +58,7 @@ type Router struct {
 	kinds      kinds
 	fixed      fixedScopes
 	intake     intake
+	routes     *routeCache
 }
 
 // New compiles and validates the names. No output or operator topic may match the
@@ -100,7 +101,8 @@ func New(n Names) (*Router, error) {
 		return nil, errors.Join(errs...)
 	}
 	return &Router{
-		names: n, raw: pattern, duplicates: duplicates, deadLetter: deadLetter, tenant: tenant,
+		routes: new(routeCache),
+		names:  n, raw: pattern, duplicates: duplicates, deadLetter: deadLetter, tenant: tenant,
 		kinds: kinds{clean, names[1].prog, names[2].prog}, // names[0] is the operator topic
 	}, nil
 }
