@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: af3c14784e802674
+-- functions: 2c83be42d26c673f
 
 -- The copy of an imported document looks for a rejection of its file.
 -- plan: locks dedup_decision SHARE

@@ -6,6 +6,7 @@
 create or replace function dedup_close_sent_1() returns integer
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
+set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 set enable_bitmapscan = off
 set jit = off
@@ -42,10 +43,14 @@ begin
               and s.reason is distinct from 'drift.equal_file'
               and (s.reason is distinct from 'drift.reverted' or s.seen_at < (r.doc->>'sentAt')::timestamptz);
         end if;
-        update dedup_resend q set reviewed = true, doc = case when v_release then q.doc || jsonb_build_object('rowKey', v_key) else q.doc end
+        update dedup_resend q set reviewed = true, doc = case
+            when v_release and q.doc->>'rowKey' is null then q.doc || jsonb_build_object('rowKey', v_key) else q.doc end
         where q.id = r.id;
 
         if v_release then
+            -- The receipt names the rejection that it answers, which spares dedup_follow_up_1 the search.
+            update dedup_decision d set item_state = 'repeated'
+            where d.id = (r.doc->>'repeats')::uuid and d.item_state <> 'repeated';
             perform dedup_follow_up_1(r.doc->>'scope', v_key, (r.doc->>'firstSeenAt')::timestamptz);
         end if;
     end loop;

@@ -4,7 +4,7 @@
 --   released  it has rejected a release of this version, which may have been a mistake
 --   replaced  it has a later version
 --   sequence  it is a partial change, and the consumer has a later one, or will not get the order before it
---   followed  it reports a state, by its type or its feed's answer, and the feed has delivered a later file
+--   followed  see dedup_state_caution_1
 --
 --   p_doc, p_key  state.Resend, and the primary key of its row
 create or replace function dedup_caution_1(p_doc jsonb, p_key text) returns text
@@ -43,11 +43,6 @@ begin
         return 'sequence';
     end if;
 
-    if (p_doc#>>'{document,state}')::boolean or exists (
-        select from dedup_feed_answer_1(p_doc->>'account', p_doc#>>'{document,feed}') a where a.answer = 'counts')
-    then
-        return case when dedup_feed_followed_1(p_doc) then 'followed' end;
-    end if;
-    return null;
+    return dedup_state_caution_1(p_doc);
 end
 $$;

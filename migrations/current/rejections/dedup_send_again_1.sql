@@ -8,6 +8,7 @@ declare
     v_id    constant uuid := p_doc->>'repeats';
     v_first constant timestamptz := p_doc->>'firstSeenAt';
     item    dedup_decision;
+    v_alone boolean;
     v_held  jsonb;
     v_how   text;
     v_at    timestamptz;
@@ -17,8 +18,14 @@ begin
     end if;
     select d.* into item from dedup_decision d where d.id = v_id;
 
-    v_held := jsonb_build_object('rowKey', p_doc->'rowKey', 'caution', dedup_caution_1(p_doc, p_doc->>'rowKey'));
-    if p_step = 'send' then
+    -- Usually the message has only its original delivery, and then there is nothing to compare it with.
+    v_alone := item.doc#>'{rejected,released}' = 'false' and not dedup_may_have_versions_1(
+        p_doc->>'scope', p_doc->>'rowKey', v_first, (p_doc->>'id')::uuid);
+
+    v_held := jsonb_build_object('rowKey', p_doc->'rowKey', 'caution', case
+        when v_alone then dedup_state_caution_1(p_doc)
+        else dedup_caution_1(p_doc, p_doc->>'rowKey') end);
+    if p_step = 'send' and v_alone is not true then
         v_held := v_held || jsonb_build_object(
             'follows', dedup_last_corrections_1(p_doc->>'scope', p_doc->>'rowKey', v_first));
     end if;
@@ -36,10 +43,12 @@ begin
         return v_held || jsonb_build_object('how', 'behind');
     end if;
 
-    select * into v_how, v_at from dedup_successor_1(item.doc, coalesce(p_queued_at, 'infinity'));
+    if v_alone is not true then
+        select * into v_how, v_at from dedup_successor_1(item.doc, coalesce(p_queued_at, 'infinity'));
+    end if;
 
     -- Other rules may have given the document another row.
-    if v_how is null then
+    if v_how is null and p_doc->'document' ? 'elsewhere' then
         select 'document', v.at into v_how, v_at
         from jsonb_array_elements(p_doc#>'{document,elsewhere}') o,
              dedup_rows_since_1(o->>'scope', o->>'key', p_doc) d,
