@@ -142,6 +142,43 @@ func TestTheRejectionsOfAnOutageAreSentAgainInOrder(t *testing.T) {
 	}
 }
 
+// The ledger is asked about several rejections at once, so an answer could reach the wrong record.
+//
+//suite:full
+func TestEachRecordOfALargeReleaseGetsItsOwnAnswer(t *testing.T) {
+	t.Parallel()
+	h := newRejectingHub(t)
+	const orders, unrejected, cancelled = 24, 3, 22
+	var sent []message
+	for n := range orders {
+		sent = append(sent, documentIn(n+1, "ORDERS", fmt.Sprintf("220+PO%d+9", n), 1))
+	}
+	var places []string
+	for n, order := range sent {
+		if places = append(places, h.send(order)); n != unrejected {
+			h.reject(places[n])
+		}
+	}
+	h.send(documentIn(orders+1, "ORDERS", fmt.Sprintf("220+PO%d+1", cancelled), 0))
+
+	answer, err := h.api().Release(t.Context(), &client.ReleaseRequest{Places: append([]string{"nowhere"}, places...), Reason: "back"})
+	require.NoError(t, err)
+	require.Equal(t, client.CodeQueryMalformed, answer.Items[0].Problem.Code)
+
+	again := h.delivered()[orders+1:]
+	require.Len(t, again, orders-2)
+	for n, result := range answer.Items[1:] {
+		if n == unrejected || n == cancelled {
+			require.Equal(t, client.CodeActionConflict, result.Problem.Code)
+			continue
+		}
+		require.Equal(t, sent[n].Value, again[0].Value)
+		require.Equal(t, header(again[0], "dedup-id"), result.DedupID)
+		again = again[1:]
+	}
+	h.waiting()
+}
+
 //suite:full
 func TestReplaysKnowRejections(t *testing.T) {
 	t.Parallel()

@@ -82,7 +82,7 @@ func (s *Service) identify(h *held, r *state.Resend) {
 }
 
 // prepare fills in r, whose kind is set, and builds the record to send.
-func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.Record, error) {
+func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend, erased state.Erasures) (*kgo.Record, error) {
 	if r.Repeats != uuid.Nil {
 		if err := identifyRejected(h, r); err != nil {
 			return nil, err
@@ -93,9 +93,7 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	if r.EqualFile && r.Key == "" {
 		return nil, refuse(client.CodeActionConflict, "the answer for its feed holds this empty file, and there is nothing to deliver")
 	}
-	if erased, err := s.cfg.Store.Erasures(ctx); err != nil {
-		return nil, err
-	} else if erased.Cover(h.out.Scope.String(), h.out.FirstSeenAt, h.Timestamp) {
+	if erased.Cover(h.out.Scope.String(), h.out.FirstSeenAt, h.Timestamp) {
 		return nil, refuse(client.CodeActionConflict, "the tenant %s was erased after this record arrived", h.out.Scope.Tenant)
 	}
 	raw, err := s.rawOf(ctx, h, r)

@@ -44,12 +44,13 @@ func (w *wanted) matches(out *topics.Output) bool {
 
 // locate replaces the raw addresses among items with those of their held copies.
 func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
+	if q.Kind == state.KindRelease {
+		s.locateRejected(ctx, q, items)
+	}
+
 	byTopic := map[string][]*wanted{}
 	for i := range items {
 		it := &items[i]
-		if it.Err == nil && q.Kind == state.KindRelease {
-			it.Err = s.locateRejected(ctx, q, it)
-		}
 		if kind := s.cfg.Router.Kind(it.at.Topic); it.Err != nil || kind != topics.KindRaw && kind != topics.KindNone {
 			continue
 		}

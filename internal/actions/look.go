@@ -25,7 +25,11 @@ func (s *Service) Look(ctx context.Context, a *records.Arrival, sum [32]byte) (s
 	if s.identify(h, r); h.Kind != topics.KindDuplicates || r.Raw.Partition != a.Origin.Partition || r.Raw.Offset != a.Origin.Offset {
 		return state.Held{}, records.ErrNotKept // that is another copy with the same bytes
 	}
-	released, err := s.prepare(ctx, h, r)
+	erased, err := s.cfg.Store.Erasures(ctx)
+	if err != nil {
+		return state.Held{}, err
+	}
+	released, err := s.prepare(ctx, h, r, erased)
 	if err != nil {
 		return state.Held{}, err
 	}

@@ -22,21 +22,56 @@ func errBehind() error {
 	return refuse(client.CodeBehindKafka, "PostgreSQL was restarted or restored, and may lack a resend of a rejected record; repeat this when the filter has recovered")
 }
 
-// locateRejected finds out whether the consumer has rejected the record of a release. If so, the
-// release repeats that delivery, and the item gets the address of its record in clean.
-func (s *Service) locateRejected(ctx context.Context, q *Request, it *Item) error {
-	defer records.EndTurn(ctx)
-	rejected, topic, err := s.lastRejection(ctx, it.at)
-	if rejected == nil {
-		return err
+// locateRejected finds out which records of a release the consumer has rejected. Their release repeats
+// that delivery, and their items get the address of its record in clean.
+func (s *Service) locateRejected(ctx context.Context, q *Request, items []Item) {
+	raws := make([]state.Address, len(items))
+	for i := range items {
+		if it := &items[i]; it.Err == nil {
+			raws[i], it.Err = s.rawAddress(ctx, it.at)
+		}
 	}
+
+	last, err := s.cfg.Store.LastRejections(ctx, raws)
+	for i := range items {
+		switch it := &items[i]; {
+		case it.Err != nil:
+		case err != nil:
+			it.Err = err
+		case last[i] != nil:
+			it.Err = s.locateDelivery(ctx, q, it, last[i])
+		}
+	}
+}
+
+// rawAddress returns the address of a raw record, or of an output's raw record.
+func (s *Service) rawAddress(ctx context.Context, at topics.RecordAddress) (state.Address, error) {
+	if s.cfg.Router.Kind(at.Topic) <= topics.KindRaw {
+		return state.Address(at), nil
+	}
+
+	defer records.EndTurn(ctx)
+	h, err := s.readHeld(ctx, at)
+	if err != nil {
+		return state.Address{}, err
+	}
+	raw := state.Address(h.out.Origin)
+	if h.out.TopicID != (ledger.TopicID{}) {
+		raw.Topic = h.out.TopicID.String()
+	}
+	return raw, nil
+}
+
+// locateDelivery makes it the release that repeats a rejected delivery.
+func (s *Service) locateDelivery(ctx context.Context, q *Request, it *Item, rejected *state.LastRejection) error {
+	defer records.EndTurn(ctx)
 	if !q.maySee(rejected.Scope) {
 		return ErrHidden
 	}
 
 	rejected.Repeat(&it.Resend)
 	it.ID = repeatID(&it.Resend)
-	rec, err := s.readRejected(ctx, rejected, topic)
+	rec, err := s.readRejected(ctx, &rejected.RejectedRecord, rejected.RawTopic)
 	if errors.Is(err, records.ErrNotKept) {
 		return refuse(client.CodePayloadExpired, "the rejected record has expired from clean; ask the partner to resend it")
 	} else if err != nil {
@@ -46,30 +81,34 @@ func (s *Service) locateRejected(ctx context.Context, q *Request, it *Item) erro
 	return nil
 }
 
-// lastRejection returns that of a raw or output record, or nil, and the name of its raw topic.
-func (s *Service) lastRejection(ctx context.Context, at topics.RecordAddress) (*state.RejectedRecord, string, error) {
-	if s.cfg.Router.Kind(at.Topic) > topics.KindRaw {
-		h, err := s.readHeld(ctx, at)
-		if err != nil {
-			return nil, "", err
-		}
-		at = h.out.Origin
-		if h.out.TopicID != (ledger.TopicID{}) {
-			at.Topic = h.out.TopicID.String()
+// repeatsPerStatement is small, so that messages with a long history stay within the statement timeout.
+const repeatsPerStatement = 20
+
+// consultRepeats is consult for the items that repeat a rejected delivery. An outage leaves thousands,
+// and a statement for each would cost twice as much. The ledger's refusal replaces that of checkBatch.
+func (s *Service) consultRepeats(ctx context.Context, items []Item, step string) {
+	var due []*Item
+	for i := range items {
+		if items[i].unconsulted {
+			due = append(due, &items[i])
 		}
 	}
 
-	named, err := s.cfg.Store.RawTopics(ctx, state.Address(at))
-	if err != nil || len(named) != 1 { // locate refuses an ambiguous address
-		return nil, "", err
-	}
-	all, err := s.cfg.Store.RejectedRecords(ctx, named[0].ID, at.Offset, at.Offset)
-	for i := range slices.Backward(all) {
-		if all[i].Rejected.Partition == at.Partition {
-			return &all[i], named[0].Name, nil
+	for some := range slices.Chunk(due, repeatsPerStatement) {
+		repeats := make([]*state.Resend, len(some))
+		for i, it := range some {
+			repeats[i] = &it.Resend
+		}
+
+		held, err := s.cfg.Store.HeldRepeats(ctx, repeats, step)
+		for i, it := range some {
+			if err != nil {
+				it.Err = err
+			} else if at, refusal := heed(&it.Resend, &held[i]); refusal != nil {
+				it.DeliveredAt, it.Err = at, refusal
+			}
 		}
 	}
-	return nil, "", err
 }
 
 // readRejected returns the record in clean that the consumer has rejected.

@@ -102,6 +102,11 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 	if err != nil {
 		return time.Time{}, err
 	}
+	return heed(r, &held)
+}
+
+// heed applies the ledger's answer to r, as consult describes.
+func heed(r *state.Resend, held *state.Held) (deliveredAt time.Time, err error) {
 	r.RowKey, r.RegisteredAt, r.VersionOf = held.RowKey, held.RegisteredAt.UTC(), held.VersionOf
 	r.Follows = held.Follows
 	r.Caution = held.Caution

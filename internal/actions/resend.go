@@ -39,6 +39,13 @@ func (q *Request) maySee(scope string) bool {
 	return q.Tenants.AllTenants() || scope != "" && scope != ledger.UnreadableScope && q.Tenants.MayTenant(ledger.Tenant(scope))
 }
 
+func (q *Request) step() string {
+	if q.DryRun {
+		return state.StepLook
+	}
+	return state.StepAsk
+}
+
 // Item is the outcome for one place. State is empty if the record was not queued.
 type Item struct {
 	state.ResendStatus
@@ -47,6 +54,7 @@ type Item struct {
 	DeliveredAt time.Time // if Err says that the payload has gone to clean
 	asked       state.Resend
 	at          topics.RecordAddress
+	unconsulted bool // check has left that to consultRepeats
 }
 
 // Done reports whether the record's output is committed.
@@ -59,7 +67,11 @@ func (it *Item) Done() bool {
 // closes the page expects the records to be sent.
 func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 	confirmed := context.WithoutCancel(ctx) // each step has its own time limit
-	items := s.plan(confirmed, q)
+	erased, err := s.cfg.Store.Erasures(confirmed)
+	if err != nil {
+		return nil, err
+	}
+	items := s.plan(confirmed, q, erased)
 	// A record that was sent stays sent, even if it could not be sent now.
 	if err := s.refresh(confirmed, items, state.Queued, state.Sent); err != nil {
 		return nil, err
@@ -79,19 +91,38 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 		}
 		s.wake()
 	}
-	waiting := func(it Item) bool { return it.Err == nil && !it.Done() }
-	for end := time.Now().Add(q.Wait); slices.ContainsFunc(items, waiting) && time.Now().Before(end); {
-		if err := pause(ctx, 100*time.Millisecond); err != nil {
-			return nil, err
-		}
-		if err := s.refresh(ctx, items, state.Sent, state.Failed); err != nil {
-			return nil, err
-		}
+	if err := s.await(ctx, items, time.Now().Add(q.Wait)); err != nil {
+		return nil, err
 	}
 	return items, s.cfg.Store.CloseReviews(ctx)
 }
 
-func (s *Service) plan(ctx context.Context, q *Request) []Item {
+// await updates the items until each has its outcome, or until end. They are usually committed
+// together, so it polls only the first that waits.
+func (s *Service) await(ctx context.Context, items []Item, end time.Time) error {
+	waiting := func(it Item) bool { return it.Err == nil && !it.Done() }
+	for time.Now().Before(end) {
+		first := slices.IndexFunc(items, waiting)
+		if first < 0 {
+			break
+		}
+
+		for waiting(items[first]) && time.Now().Before(end) {
+			if err := pause(ctx, 100*time.Millisecond); err != nil {
+				return err
+			}
+			if err := s.refresh(ctx, items[first:first+1], state.Sent, state.Failed); err != nil {
+				return err
+			}
+		}
+		if err := s.refresh(ctx, items, state.Sent, state.Failed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Service) plan(ctx context.Context, q *Request, erased state.Erasures) []Item {
 	ctx, cancel := context.WithTimeout(records.KeepBatches(ctx), searchTimeout+kafkaTimeout)
 	defer cancel()
 	items := make([]Item, len(q.Places))
@@ -108,13 +139,17 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 		}
 	}
 	s.locate(ctx, q, items)
+	for i := range items {
+		if it := &items[i]; it.Err == nil {
+			it.Err = s.check(ctx, q, it, erased)
+		}
+		records.EndTurn(ctx)
+	}
+	s.consultRepeats(ctx, items, q.step())
+
 	sources := map[string]error{}
 	for i := range items {
 		it := &items[i]
-		if it.Err == nil {
-			it.Err = s.check(ctx, q, it)
-		}
-		records.EndTurn(ctx)
 		if it.Err == nil && q.Kind == state.KindRedrive {
 			if _, known := sources[it.To.Topic]; !known {
 				sources[it.To.Topic] = s.checkSource(ctx, it.To.Topic, q.WriteToSource)
@@ -132,7 +167,7 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 }
 
 // check makes sure that the record can be sent.
-func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
+func (s *Service) check(ctx context.Context, q *Request, it *Item, erased state.Erasures) error {
 	h, err := s.readHeld(ctx, it.at)
 	if err != nil {
 		return err
@@ -140,7 +175,7 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 	if !q.Tenants.AllTenants() && (h.out.Scope == topics.Scope{} || !q.maySee(h.out.Scope.String())) {
 		return ErrHidden
 	}
-	rec, err := s.prepare(ctx, h, &it.Resend)
+	rec, err := s.prepare(ctx, h, &it.Resend, erased)
 	if h.Kind != heldIn(q.Kind, q.AsIs) && it.Repeats == uuid.Nil {
 		it.ID = uuid.Nil // no stored resend answers for it
 	}
@@ -151,11 +186,12 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 	if err != nil {
 		return err
 	}
-	step := state.StepAsk
-	if q.DryRun {
-		step = state.StepLook
+
+	if it.Repeats != uuid.Nil {
+		it.unconsulted = true
+	} else {
+		it.DeliveredAt, err = s.consult(ctx, &it.Resend, q.step())
 	}
-	it.DeliveredAt, err = s.consult(ctx, &it.Resend, step)
 	if it.AsIs {
 		return err // its documents are not checked
 	}

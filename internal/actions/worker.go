@@ -124,6 +124,11 @@ func (s *Service) fail(ctx context.Context, cause error, queued ...state.ResendS
 
 // resend commits those records of ids that are still queued.
 func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uuid.UUID) error {
+	erased, err := p.cfg.Store.Erasures(ctx)
+	if err != nil {
+		return err
+	}
+
 	var recs []*kgo.Record
 	var receipts []receipt
 	var firsts []int // in recs, by receipt
@@ -133,7 +138,7 @@ func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uui
 			continue
 		}
 		r := &all[i].Resend
-		rec, err := p.load(ctx, r, routes)
+		rec, err := p.load(ctx, r, erased, routes)
 		// Requests can race or follow a restore, so only the fenced sender knows what was released.
 		if n := slices.IndexFunc(all, func(s state.ResendStatus) bool { return s.State == state.Sent && covers(&s, r) }); n >= 0 {
 			err = refuse(client.CodeActionConflict, "this payload was already released to %s", topics.RecordAddress(all[n].To))
@@ -169,7 +174,7 @@ func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uui
 }
 
 // load builds the record of a queued resend. routes caches topic metadata.
-func (s *Service) load(ctx context.Context, r *state.Resend, routes map[[2]string]route) (*kgo.Record, error) {
+func (s *Service) load(ctx context.Context, r *state.Resend, erased state.Erasures, routes map[[2]string]route) (*kgo.Record, error) {
 	h, err := s.readHeld(ctx, topics.RecordAddress(r.Held))
 	if err != nil {
 		return nil, err
@@ -177,7 +182,7 @@ func (s *Service) load(ctx context.Context, r *state.Resend, routes map[[2]strin
 	if h.resendID(r) != r.ID {
 		return nil, refuse(client.CodePayloadExpired, "%s holds another record now", topics.RecordAddress(r.Held))
 	}
-	rec, err := s.prepare(ctx, h, r)
+	rec, err := s.prepare(ctx, h, r, erased)
 	if err != nil {
 		return nil, err
 	}

@@ -13,12 +13,16 @@ import (
 	"dedupledger/ledger"
 )
 
+// The decision d as a state.RejectedRecord, and the time of its delivery.
+const (
+	rejectedRecordSQL = `d.doc || jsonb_build_object('release', (
+    select r.doc from dedup_resend r
+    where r.id = substring(d.doc#>>'{rejected,delivery}' from '^[0-9a-f-]{36}$')::uuid))`
+	rejectedDeliverySQL = `coalesce(d.doc#>>'{rejected,deliveredAt}', d.doc->>'at')::timestamptz`
+)
+
 const rejectedRecordsSQL = `
-select jsonb_agg(
-    d.doc || jsonb_build_object('release', (
-        select r.doc from dedup_resend r
-        where r.id = substring(d.doc#>>'{rejected,delivery}' from '^[0-9a-f-]{36}$')::uuid))
-    order by coalesce(d.doc#>>'{rejected,deliveredAt}', d.doc->>'at')::timestamptz)
+select jsonb_agg(` + rejectedRecordSQL + ` order by ` + rejectedDeliverySQL + `)
 from dedup_decision d
 where (d.doc#>>'{rejected,topic}')::uuid = $1 and (d.doc#>>'{rejected,offset}')::bigint between $2 and $3`
 
@@ -27,6 +31,43 @@ where (d.doc#>>'{rejected,topic}')::uuid = $1 and (d.doc#>>'{rejected,offset}'):
 func (s ActionStore) RejectedRecords(ctx context.Context, topic uuid.UUID, from, to int64) (all []state.RejectedRecord, err error) {
 	err = s.read(ctx, "looking up rejections", rejectedRecordsSQL, []any{topic, from, to}, &all)
 	return all, err
+}
+
+const lastRejectionsSQL = `
+select jsonb_agg((
+    select ` + rejectedRecordSQL + ` || jsonb_build_object('rawTopic', t.name)
+    from (select min(p.topic_id::text)::uuid as id, min(p.topic) as name
+          from dedup_position p
+          where x.topic in (p.topic, p.topic_id::text) and p.partition = x.partition and p.d_offset > x."offset"
+          having count(*) = 1) t,
+         lateral (select d.doc from dedup_decision d
+                  where (d.doc#>>'{rejected,topic}')::uuid = t.id and (d.doc#>>'{rejected,offset}')::bigint = x."offset"
+                  offset 0) d
+    where (d.doc#>>'{rejected,partition}')::integer = x.partition
+    order by ` + rejectedDeliverySQL + ` desc
+    limit 1) order by x.n)
+from rows from (jsonb_to_recordset($1::jsonb) as (topic text, partition integer, "offset" bigint))
+     with ordinality x (topic, partition, "offset", n)`
+
+// LastRejections returns the last rejection of each raw record, whose topic is a name or an ID.
+// It is nil if there is none, or if several topics have had the address.
+func (s ActionStore) LastRejections(ctx context.Context, raws []state.Address) (last []*state.LastRejection, err error) {
+	if len(raws) == 0 {
+		return nil, nil
+	}
+	err = s.run(ctx, "looking up rejections", lastRejectionsSQL, raws, &last)
+	return last, err
+}
+
+const heldRepeatsSQL = `
+select jsonb_agg(dedup_resend_1(x.doc, $1::jsonb->>'step') order by x.n)
+from jsonb_array_elements($1::jsonb->'repeats') with ordinality x (doc, n)`
+
+// HeldRepeats is Held for several releases that repeat rejected deliveries. It is not for
+// state.StepSend, whose locks a statement must take in order.
+func (s ActionStore) HeldRepeats(ctx context.Context, repeats []*state.Resend, step string) (held []state.Held, err error) {
+	err = s.run(ctx, "looking up deliveries", heldRepeatsSQL, map[string]any{"repeats": repeats, "step": step}, &held)
+	return held, err
 }
 
 // The rejected delivery that each payload repeats. A release names the start of its own chain, so the

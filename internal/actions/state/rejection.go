@@ -93,6 +93,12 @@ type RejectedRecord struct {
 	Release *Resend `json:"release"` // if a release had delivered it
 }
 
+// LastRejection is the rejection of a raw record's last rejected delivery.
+type LastRejection struct {
+	RejectedRecord
+	RawTopic string `json:"rawTopic"` // its name
+}
+
 // Repeat makes r the release that sends the rejected delivery again.
 func (d *RejectedRecord) Repeat(r *Resend) {
 	r.Repeats = d.ID

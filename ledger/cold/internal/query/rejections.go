@@ -152,6 +152,7 @@ func markRejected(ctx context.Context, q snapshot, rows []*ledger.Found, events 
 func markSentAgain(ctx context.Context, q snapshot, all []*rejection) error {
 	var scopes, keys []string
 	var firsts []time.Time
+	all = slices.DeleteFunc(all, func(r *rejection) bool { return r.Item == ledger.ActOpen }) // sending it closes its item
 	for _, r := range all {
 		scopes, keys, firsts = append(scopes, r.scope), append(keys, r.key), append(firsts, r.first)
 	}
