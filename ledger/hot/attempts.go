@@ -128,10 +128,12 @@ func (h *Hot) recallCall(now ledger.Clock, keep int, known int64, c *ledger.Requ
 
 // runRecall runs recallSource behind the circuit breaker.
 func (h *Hot) runRecall(ctx context.Context, call invocation) (value string, ordinal int64, err error) {
-	probe, ok := h.circuit.allow()
-	if !ok {
-		return "", 0, ErrCircuitOpen
+	probe, err := h.enter(ctx)
+	if err != nil {
+		return "", 0, err
 	}
+	defer h.leave()
+
 	limited, cancel := context.WithTimeout(ctx, h.timeout+perEntry)
 	defer cancel()
 	reply, err := h.recall.Run(limited, h.client, call.keys, call.args...).Slice()

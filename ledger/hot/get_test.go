@@ -1,12 +1,15 @@
 package hot
 
 import (
+	"context"
+	"net"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"dedupledger/ledger"
 )
@@ -85,6 +88,63 @@ func TestRecallFromAFrozenRedis(t *testing.T) {
 	_, err := h.Recall(t.Context(), keysOf(f))
 	require.ErrorIs(t, err, ErrCircuitOpen)
 	require.NoError(t, r.Continue())
+}
+
+// slowConn delays each command.
+type slowConn struct {
+	net.Conn
+	delay time.Duration
+}
+
+func (c slowConn) Write(p []byte) (int, error) {
+	<-time.After(c.delay)
+	return c.Conn.Write(p)
+}
+
+// Redis answers each request well within the timeout, but the last of a burst waits longer than that for a
+// connection. If it failed, a short stall would send the cheapest requests to PostgreSQL, and keep them there.
+func TestTheWaitForAConnectionIsNoTimeout(t *testing.T) {
+	t.Parallel()
+	const timeout, rounds = 2 * time.Second, 50
+	addr, now := realRedis(t).Addr(), clock()
+	h := open(t, addr, func(c *Config) {
+		c.Timeout = timeout
+		c.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+			return slowConn{conn, timeout / (rounds - 10)}, err
+		}
+	})
+	h.queueWait = time.Hour
+	f := fact(now, "k", 1)
+	remember(t, h, now, f)
+
+	var burst errgroup.Group
+	for n := range rounds * poolSize {
+		burst.Go(func() (err error) {
+			if n%2 == 0 {
+				_, err = h.Recall(t.Context(), keysOf(f))
+			} else {
+				_, _, err = h.RecallAttempt(t.Context(), now, 100, 0, &ledger.Request{Registration: ledger.Registration{Keys: keysOf(f)}})
+			}
+			return err
+		})
+	}
+	require.NoError(t, burst.Wait())
+}
+
+// Requests do not queue without end behind a slow Redis, and their giving up says nothing about Redis.
+func TestTheWaitForAConnectionEnds(t *testing.T) {
+	t.Parallel()
+	h := open(t, realRedis(t).Addr(), func(c *Config) { c.Circuit = Circuit{Errors: 1} })
+	h.queueWait = time.Millisecond
+	for range cap(h.requests) {
+		_, err := h.enter(t.Context())
+		require.NoError(t, err)
+	}
+
+	_, err := h.Recall(t.Context(), keysOf(fact(clock(), "k", 1)))
+	require.ErrorIs(t, err, errBusy)
+	require.False(t, h.CircuitOpen())
 }
 
 // A user without GET is refused, and that opens the circuit at once.

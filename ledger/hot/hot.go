@@ -24,7 +24,7 @@ const (
 	perEntry     = 250 * time.Microsecond
 	dialTimeout  = time.Second
 	ioTimeout    = 5 * time.Second // the outer bound; each call's own deadline is shorter
-	poolSize     = 16
+	poolSize     = 32
 	connLifetime = 30 * time.Minute
 )
 
@@ -74,6 +74,9 @@ type Hot struct {
 	prefix  string
 	compact bool
 
+	requests  chan struct{} // one element for each call between enter and leave
+	queueWait time.Duration
+
 	outdated atomic.Pointer[ledger.OutdatedCache] // nil: no entry is
 
 	redirect *redirector // nil unless Redis may turn out to be a Cluster
@@ -110,6 +113,8 @@ func Open(cfg Config) (*Hot, error) {
 		now:     time.Now,
 		prefix:  cfg.Prefix,
 		compact: cfg.Compact,
+
+		requests: make(chan struct{}, requestConns), queueWait: queueWait,
 
 		addAttempt: redis.NewScript(attemptSource), recall: redis.NewScript(recallSource),
 

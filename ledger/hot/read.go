@@ -17,10 +17,12 @@ func (h *Hot) read(ctx context.Context, names []string) ([]string, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
-	probe, ok := h.circuit.allow()
-	if !ok {
-		return nil, ErrCircuitOpen
+	probe, err := h.enter(ctx)
+	if err != nil {
+		return nil, err
 	}
+	defer h.leave()
+
 	values, err := h.getAll(ctx, names)
 	if values != nil {
 		err = nil

@@ -21,10 +21,12 @@ const linger = time.Minute
 
 // Bid implements ledger.Queue: it reserves free keys and queues their rows in one pipeline.
 func (h *Hot) Bid(ctx context.Context, reservations []ledger.Reservation) []ledger.ReservationResult {
-	probe, ok := h.circuit.allow()
-	if !ok {
-		return slices.Repeat([]ledger.ReservationResult{{Err: ErrCircuitOpen}}, len(reservations))
+	probe, err := h.enter(ctx)
+	if err != nil {
+		return slices.Repeat([]ledger.ReservationResult{{Err: err}}, len(reservations))
 	}
+	defer h.leave()
+
 	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(reservations)-1)*perEntry)
 	defer cancel()
 	calls := make([]invocation, len(reservations))
