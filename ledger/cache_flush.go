@@ -6,6 +6,12 @@ import (
 	"time"
 )
 
+// batch is a flush and its rows.
+type batch struct {
+	flush RepeatFlush
+	of    []*bufferedRow
+}
+
 // flush writes the buffered duplicates of keys, which are in the lane's scope. Unconfirmed
 // batches go first, with their original numbers.
 func (r *Repeats) flush(ctx context.Context, l *lane, keys []Key) error {
