@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -68,6 +69,39 @@ func TestAnEarlierConfigurationTakesWholeRules(t *testing.T) {
 	restarted := l.process(t, first)
 	require.True(t, restarted.filters(t))
 	require.Equal(t, 9*day, restarted.set.Rules()[0].Window.Value, "a window alone needs no activation")
+}
+
+// countingStore counts the queries for the active rules.
+type countingStore struct {
+	*memory
+	queries int
+}
+
+func (s *countingStore) RereadRules(ctx context.Context, known ledger.Rules) (ledger.Rules, error) {
+	s.queries++
+	return s.memory.RereadRules(ctx, known)
+}
+
+func TestRequestsShareAQueryAndStillMakeNoOldKeyAfterANewOne(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, filter := running(t, hubWith())
+		api := l.process(t, hubWith())
+		require.True(t, api.filters(t))
+		store := &countingStore{memory: l}
+		api.Store = store
+
+		for range 100 {
+			require.NoError(t, api.CatchUp(t.Context()))
+		}
+		require.Equal(t, 1, store.queries)
+
+		l.mustActivate(t, hubWith("{match: 'acme:*', lenient: true}"))
+		require.NoError(t, filter.Check(t.Context()))
+		require.NoError(t, api.CatchUp(t.Context()))
+		require.Equal(t, l.active.Fingerprint, filter.Rules.InUse())
+		require.Equal(t, l.active.Fingerprint, api.Rules.InUse())
+	})
 }
 
 func TestAnUpgradedHubFollowsItsFirstChange(t *testing.T) {

@@ -27,16 +27,18 @@ type KeyRules struct {
 	older        []KeyRules // the same configuration from key version 1 on
 	knownFormats *KeyRules  // the same under formats: known, if the ledger decides that setting
 	followed     *atomic.Pointer[following]
-	switching    *sync.Mutex // held while a Watcher changes followed
+	switching    *sync.Mutex                // held while a Watcher changes followed
+	leasedUntil  *atomic.Pointer[time.Time] // see rulesLease
 }
 
 // NewKeyRules extracts the key rules from a configuration.
 func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 	common := KeyRules{
-		rawPattern: c.Topics.Names.Raw,
-		set:        set,
-		followed:   new(atomic.Pointer[following]),
-		switching:  new(sync.Mutex),
+		rawPattern:  c.Topics.Names.Raw,
+		set:         set,
+		followed:    new(atomic.Pointer[following]),
+		switching:   new(sync.Mutex),
+		leasedUntil: new(atomic.Pointer[time.Time]),
 	}
 
 	var all []KeyRules

@@ -51,15 +51,28 @@ func (w *Watcher) Check(ctx context.Context) error {
 	return err
 }
 
-// CatchUp is Check if there was a new activation, and otherwise one small query. It is for work
+// rulesLease is how long CatchUp trusts its last query, so that a request needs none of its own. A running
+// process waits as long before it follows an activation, so no old key is made after the first new one.
+const rulesLease = 50 * time.Millisecond
+
+// CatchUp is Check if there was a new activation, and otherwise at most one small query. It is for work
 // that makes keys without a fencing token.
 func (w *Watcher) CatchUp(ctx context.Context) error {
+	asked := time.Now()
+	if until := w.Rules.leasedUntil.Load(); until != nil && asked.Before(*until) {
+		return nil
+	}
+
 	known := w.Rules.followed.Load().Rules
 	active, err := w.Store.RereadRules(ctx, known)
-	if err != nil || !active.Since.After(known.Since) {
+	if err != nil {
 		return err
 	}
-	return w.Check(ctx)
+	if active.Since.After(known.Since) {
+		return w.Check(ctx)
+	}
+	w.Rules.leasedUntil.Store(new(asked.Add(rulesLease)))
+	return nil
 }
 
 func (w *Watcher) active(ctx context.Context) (ledger.Rules, error) {
@@ -95,6 +108,10 @@ func (w *Watcher) follow(ctx context.Context, read reader) (status, error) {
 		active, err := read(ctx)
 		if err != nil {
 			return status{}, err
+		}
+		activated := !before.Since.IsZero() && active.Since.After(before.Since)
+		if activated && wait.For(ctx, rulesLease) != nil {
+			return status{}, ctx.Err()
 		}
 
 		w.Rules.switching.Lock()
