@@ -33,7 +33,8 @@ var (
 
 // endsInMailHeader reports whether a file is the start of a mail, without the blank line before its body.
 func endsInMailHeader(text []byte) bool {
-	if !headerStart.Match(text[:min(len(text), edge)]) {
+	start := text[:min(len(text), edge)]
+	if !bytes.Contains(start, []byte(": ")) || !headerStart.Match(start) { // the pattern is slow
 		return false
 	}
 	hasBody := bytes.Contains(text, []byte("\n\n")) || bytes.Contains(text, []byte("\n\r\n"))

@@ -36,15 +36,35 @@ func AfterMailboxLines(data []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		rest := data
 		for range maxMailboxLines {
-			end := bytes.IndexAny(head(rest, MaxMailboxBytes), "\r\n")
+			end := lineEnd(head(rest, MaxMailboxBytes))
 			if end < 0 || hasPrefix(rest, "--") { // a MIME part is not the whole payload
 				return
 			}
-			if rest = bytes.TrimLeft(rest[end:], " \t\r\n"); !yield(rest) {
+			if rest = skipSpace(rest[end:]); !yield(rest) {
 				return
 			}
 		}
 	}
+}
+
+// lineEnd returns the index of the first CR or LF, or -1. Like skipSpace it runs many times for each
+// text file, and package bytes would build a set of characters each time.
+func lineEnd(data []byte) int {
+	lf := bytes.IndexByte(data, '\n')
+	if lf >= 0 {
+		data = data[:lf]
+	}
+	if cr := bytes.IndexByte(data, '\r'); cr >= 0 {
+		return cr
+	}
+	return lf
+}
+
+func skipSpace(data []byte) []byte {
+	for len(data) > 0 && (data[0] == ' ' || data[0] == '\t' || data[0] == '\r' || data[0] == '\n') {
+		data = data[1:]
+	}
+	return data
 }
 
 // Detect returns the syntax of a text, or "", and the mailbox lines before its first segment.
