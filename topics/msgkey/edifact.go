@@ -209,15 +209,21 @@ func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
 // number, and 0065, the message type. ISO 9735: 0062 with S009 is unique within
 // its group, so version 2 also adds a field for every UNG.
 func (s *service) appendMessages(key, data []byte, with *settings) []byte {
-	for tag, segment := range s.Segments(&data) {
-		switch {
-		case string(tag[:]) == "UNG" && with.edifactGroups():
-			key = s.appendGroup(key, segment)
-		case string(tag[:]) == "UNH" && with.EDIFACTMessages:
-			key = s.appendMessage(key, segment)
+	for {
+		data = s.SkipBlanks(s.skipUserSegments(data))
+		end, ok := s.SegmentEnd(data)
+		if !ok {
+			return key
 		}
+
+		switch tag, _ := s.Tag(data); {
+		case string(tag[:]) == "UNG" && with.edifactGroups():
+			key = s.appendGroup(key, data[:end+1])
+		case string(tag[:]) == "UNH" && with.EDIFACTMessages:
+			key = s.appendMessage(key, data[:end+1])
+		}
+		data = data[end+1:]
 	}
-	return key
 }
 
 // appendMessage adds the first components of elements 1 and 2.
