@@ -77,20 +77,22 @@ func (p part) contentID() []byte { return withoutBrackets(headerField(p.header, 
 // decoded takes the transfer encoding off a body; one that has any may have at
 // most limit octets. ok is false if it is malformed or unknown.
 func (p part) decoded(limit int) (body []byte, ok bool) {
-	if p.encoding() == identity {
+	switch encoding := p.encoding(); {
+	case encoding == identity:
 		return p.body, true
-	}
-	from, ok := p.reader()
-	if !ok || len(p.body) > limit {
+	case len(p.body) > limit:
 		return nil, false
-	}
-	if p.encoding() == base64Encoding {
+	case encoding == base64Encoding:
 		// This is faster, but only the stream accepts some padding inside the body.
 		if decoded, err := base64.StdEncoding.AppendDecode([]byte{}, p.body); err == nil {
 			return decoded, true
 		}
 	}
 
+	from, ok := p.reader()
+	if !ok {
+		return nil, false
+	}
 	all := bytes.NewBuffer(make([]byte, 0, len(p.body)+bytes.MinRead))
 	_, err := all.ReadFrom(from)
 	return all.Bytes(), err == nil

@@ -198,6 +198,9 @@ func parameter(contentType []byte, name string) []byte {
 			return value
 		}
 	}
+	if !bytes.Contains(bytes.ToLower(contentType), []byte(name)) { // spares the slow parser
+		return nil
+	}
 	// Continued or encoded (RFC 2231): boundary*0=, boundary*=.
 	_, all, err := mime.ParseMediaType(string(contentType))
 	if err != nil {
