@@ -2,7 +2,6 @@ package msgkey
 
 import (
 	"bufio"
-	"bytes"
 	"io"
 )
 
@@ -156,4 +155,4 @@ func isBareEnvelope(data []byte) bool {
 	return c.read(data) && !c.content
 }
 
-func isBlank(text []byte) bool { return len(bytes.TrimLeft(text, outerBlanks)) == 0 }
+func isBlank(text []byte) bool { return len(skipBlanks(text)) == 0 }

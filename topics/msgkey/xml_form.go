@@ -142,16 +142,13 @@ func (c *canonicalXML) namespace(w *walker, prefix []byte) {
 	}
 	var space []byte
 	plain := true
-	if b := w.lookUp(prefix); b != nil {
+	if b := innermost(w.bound, prefix); b != nil {
 		space, plain = b.space, b.plain
 	}
 	c.budget -= int64(len(space))
 	var above []byte
-	for _, b := range slices.Backward(c.rendered) {
-		if bytes.Equal(b.prefix, prefix) {
-			above = b.space
-			break
-		}
+	if b := innermost(c.rendered, prefix); b != nil {
+		above = b.space
 	}
 	if bytes.Equal(above, space) {
 		return

@@ -91,10 +91,10 @@ func (w *walker) spaceID(space []byte) int {
 	return len(w.bound) + 1
 }
 
-// lookUp finds the innermost binding of a prefix.
-func (w *walker) lookUp(prefix []byte) *binding {
-	for i := len(w.bound) - 1; i >= 0; i-- {
-		if b := &w.bound[i]; string(b.prefix) == string(prefix) {
+// innermost finds the last binding of a prefix.
+func innermost(all []binding, prefix []byte) *binding {
+	for i := len(all) - 1; i >= 0; i-- {
+		if b := &all[i]; string(b.prefix) == string(prefix) {
 			return b
 		}
 	}
@@ -103,7 +103,7 @@ func (w *walker) lookUp(prefix []byte) *binding {
 
 // resolve gives the namespace name of an element's prefix.
 func (w *walker) resolve(prefix []byte) (space []byte, ok bool) {
-	if b := w.lookUp(prefix); b != nil {
+	if b := innermost(w.bound, prefix); b != nil {
 		return b.space, true
 	}
 	return nil, len(prefix) == 0 || string(prefix) == "xml"
@@ -122,7 +122,7 @@ func (w *walker) resolveAttributes() bool {
 			a.space = xmlSpaceID
 			continue
 		}
-		b := w.lookUp(prefix)
+		b := innermost(w.bound, prefix)
 		if b == nil {
 			return false
 		}
