@@ -3,6 +3,7 @@ package acl_test
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,9 +19,12 @@ func TestDocumentedCommands(t *testing.T) {
 	require.NoError(t, err)
 	raw := acl.Prefix("raw-ingest.")
 	outputs := []acl.Name{acl.Prefix("clean."), acl.Named("duplicates"), acl.Named("dead-letter")}
+	intake, operator := acl.Prefix("intake."), acl.Named("dedup-operator")
+	splitGroup := acl.Member("dedup-ledger-split")[:1] // the filter's prefix covers its transactional IDs
+	receipts := acl.Output(operator)[:2]               // Read and Write
 	for who, rights := range map[string]acl.List{
-		"User:dedup":        acl.Filter([]acl.Name{raw}, outputs, "dedup-ledger"),
-		"User:dedup-topics": acl.Ensure(append([]acl.Name{raw}, outputs...)),
+		"User:dedup":        slices.Concat(acl.Filter([]acl.Name{raw}, outputs, "dedup-ledger"), acl.Split(intake, raw), splitGroup, receipts),
+		"User:dedup-topics": acl.Ensure(slices.Concat([]acl.Name{raw}, outputs, []acl.Name{intake, operator})),
 	} {
 		block := "```sh\n"
 		for _, line := range (acl.Principal{Name: who, Bootstrap: "kafka:9092"}).Commands(rights) {
