@@ -80,6 +80,7 @@ func dailyActions(term *terminal) {
 	term.run("dedup status && dedup review --by reason && dedup healthcheck -c dedup.yaml")
 	term.says("order-1", "dedup explain duplicates/3/1290", "3/1290", "0/0")
 	term.says("raw-ingest.as2/0/1", "dedup review --closed --since 2d --limit 0")
+	term.says("raw-ingest.as2/0/1", "dedup explain order-1")
 
 	term.open("operator/release-and-replay")
 	term.follow("dedup release raw-ingest.as2/0/2")
