@@ -11,10 +11,13 @@ import (
 
 func TestMemoryLimit(t *testing.T) {
 	t.Parallel()
-	require.EqualValues(t, 64<<20, serveGC().memoryLimit(10<<20, math.MaxInt64))
-	require.EqualValues(t, 225<<20, serveGC().memoryLimit(150<<20, math.MaxInt64), "room beside what is in use")
-	require.EqualValues(t, 200<<20, serveGC().memoryLimit(150<<20, 200<<20), "GOMEMLIMIT")
-	require.EqualValues(t, 72<<20, serveGC().memoryLimit(40<<20, math.MaxInt64), "room for the runtime beside a small heap")
+	require.EqualValues(t, 64<<20, serveGC().memoryLimit(10<<20, 0, math.MaxInt64))
+	require.EqualValues(t, 225<<20, serveGC().memoryLimit(150<<20, 0, math.MaxInt64), "room beside what is in use")
+	require.EqualValues(t, 200<<20, serveGC().memoryLimit(150<<20, 0, 200<<20), "GOMEMLIMIT")
+	require.EqualValues(t, 72<<20, serveGC().memoryLimit(40<<20, 0, math.MaxInt64), "room for the runtime beside a small heap")
+	require.EqualValues(t, 64<<20, serveGC().memoryLimit(10<<20, 1<<20, math.MaxInt64), "the stacks of a quiet server")
+	require.EqualValues(t, 220<<20, serveGC().memoryLimit(20<<20, 8<<20, math.MaxInt64), "room while requests queue up")
+	require.EqualValues(t, 376<<20, serveGC().memoryLimit(20<<20, 100<<20, math.MaxInt64), "that room has a bound")
 }
 
 func TestTheLimitFollowsEachCollection(t *testing.T) {
