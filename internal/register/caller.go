@@ -15,11 +15,11 @@ import (
 
 // An early flush starts at so many buffered duplicates, or keys. Larger flushes cost PostgreSQL less
 // overall, but on a small server they take a core from the requests until calls to Redis time out.
-const earlyFlush, earlyKeys = 2000, 20
+const earlyFlush, earlyKeys = 2000, 80
 
 // A flush costs PostgreSQL as much as 40 further keys. If keys come more slowly than this, one flush
 // a second is short enough, and disturbs fewer requests than many small ones.
-const earlyWithin = 20 * time.Millisecond
+const earlyWithin = 80 * time.Millisecond
 
 // Store is PostgreSQL.
 type Store interface {
