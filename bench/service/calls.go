@@ -90,16 +90,21 @@ func singleCalls(ctx context.Context, s *stage, o options) (err error) {
 	}
 	syscall.Sync() // or commits wait for what the builds have written
 
+	order := make([]int, len(all))
+	for i := range order {
+		order[i] = i
+	}
 	for _, rate := range o.calls.rates {
 		say("single calls at %d a second, %s of each", rate, o.lasts)
 		measured := make([]figures, len(all))
 		for left := o.lasts; left > 0; left -= turn {
-			for i, one := range all {
+			for _, i := range order {
 				s.wires.hangUp()
-				if err := one.takeTurn(ctx, rate/one.slower, min(turn, left), &measured[i]); err != nil {
+				if err := all[i].takeTurn(ctx, rate/all[i].slower, min(turn, left), &measured[i]); err != nil {
 					return err
 				}
 			}
+			slices.Reverse(order) // a turn suffers from what the one before it has left to do
 		}
 		if err := printCalls(rate, all, measured); err != nil {
 			return err
