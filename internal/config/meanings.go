@@ -108,7 +108,7 @@ func meanings() map[string]string {
 		"redis.tls.key_file":   "Private key of the client certificate",
 		"redis.prefix":         "Prefix of every Redis key, followed by the ledger ID",
 		"redis.ttl_cap":        "Maximum TTL of a cache entry; 0 keeps it until its window ends. A cap saves memory and changes no verdict",
-		"redis.timeout":        "Time limit for a Redis request. The filter's lookup of a batch gets 0.05 ms more per key",
+		"redis.timeout":        "Time limit for a Redis request. The API first waits up to 500 ms for a free connection. The filter's lookup of a batch gets 0.05 ms more per key",
 		"redis.circuit.errors": "Errors that open the circuit breaker, once no call has succeeded for as many timeouts or about a second",
 		"redis.circuit.open":   "How long the open circuit breaker bypasses Redis",
 		"redis.fast_queue":     "Maximum `durability: fast` registrations queued for PostgreSQL. Further requests are handled as `strict`",
