@@ -13,6 +13,7 @@ import (
 	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -148,6 +149,9 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if err := out.store(ctx, l, c, &active, o.Actor, o.Reason); err != nil {
 		return nil, fmt.Errorf("activating the rules: %w", err)
 	}
+
+	// The operator's next request must meet the new rules. They are active even if this is interrupted.
+	_ = wait.For(ctx, rulesLease)
 	return out, nil
 }
 

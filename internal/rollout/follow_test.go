@@ -82,12 +82,10 @@ func (s *countingStore) RereadRules(ctx context.Context, known ledger.Rules) (le
 	return s.memory.RereadRules(ctx, known)
 }
 
-func TestRequestsShareAQueryAndStillMakeNoOldKeyAfterANewOne(t *testing.T) {
+func TestRequestsShareAQueryUntilAnActivationReturns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		l, filter := running(t, hubWith())
-		api := l.process(t, hubWith())
-		require.True(t, api.filters(t))
+		l, api := running(t, hubWith())
 		store := &countingStore{memory: l}
 		api.Store = store
 
@@ -97,6 +95,24 @@ func TestRequestsShareAQueryAndStillMakeNoOldKeyAfterANewOne(t *testing.T) {
 		require.Equal(t, 1, store.queries)
 
 		l.mustActivate(t, hubWith("{match: 'acme:*', lenient: true}"))
+		require.NoError(t, api.CatchUp(t.Context()))
+		require.Equal(t, l.active.Fingerprint, api.Rules.InUse())
+	})
+}
+
+func TestTheAPIMakesNoOldKeyAfterAFilterHasFollowed(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, filter := running(t, hubWith())
+		api := l.process(t, hubWith())
+		require.True(t, api.filters(t))
+		before := l.active
+		l.mustActivate(t, hubWith("{match: 'acme:*', lenient: true}"))
+		after := l.active
+
+		l.active = before
+		require.NoError(t, api.CatchUp(t.Context()))
+		l.active = after // committed, while the command has not returned yet
 		require.NoError(t, filter.Check(t.Context()))
 		require.NoError(t, api.CatchUp(t.Context()))
 		require.Equal(t, l.active.Fingerprint, filter.Rules.InUse())
