@@ -23,6 +23,10 @@ import (
 
 var bed testbed.Bed
 
+// redisTimeout replaces the default of 50 ms, which a busy machine exceeds. A process that could not
+// write a rejected row's tombstone then ends with exit code 1.
+const redisTimeout = "10s"
+
 func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
 // hub is a running filter for a topic of documents and one of rows.
@@ -48,7 +52,10 @@ func startHub(t *testing.T, program, debezium string, env ...string) hub {
 	p := rig.Program{Path: program, Config: filepath.Join(t.TempDir(), "dedup.yaml")}.With(env...)
 	require.NoError(t, p.Install(t.Context(), rig.Config{
 		ID: id, Brokers: bed.KafkaBrokers, Redis: []string{bed.RedisAddr}, Postgres: db.AppURL, Partitions: 2,
-		Settings: rig.Settings{"topics.scopes": fmt.Sprintf(`{%s: "shop:rows"}`, h.rows), "processor.sessions": "1", "processor.batch_records": "100"},
+		Settings: rig.Settings{
+			"topics.scopes": fmt.Sprintf(`{%s: "shop:rows"}`, h.rows), "processor.sessions": "1", "processor.batch_records": "100",
+			"redis.timeout": redisTimeout,
+		},
 		Flows: fmt.Sprintf(`- {match: %q, aliases: [document]}
 			- {match: %q, aliases: [document], on_drift: pass}
 			- {match: "shop:rows", %s}`, reviewed, passed, debezium),
