@@ -47,6 +47,9 @@ func TestHalvingLeavesOtherPartitionsFullBatches(t *testing.T) {
 	}
 	b.produce(t, messages...)
 	f := b.start(t, 0, oneSession)
+	for found := range refused { // each takes a dozen sessions, so a busy machine needs minutes for all
+		f.awaitMetric(t, "dedup_invalid_total", nil, func(v float64) bool { return v > float64(found) })
+	}
 	b.check(t)
 	require.Equal(t, map[string]int{"NEW": len(messages) - refused, "INVALID": refused}, b.statuses(t))
 	batches, err := f.metric(t.Context(), "dedup_batch_records_count")
