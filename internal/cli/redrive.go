@@ -76,7 +76,7 @@ func (r *redriveCommand) run(c *cobra.Command, places []string) error {
 	q := client.RedriveRequest{ReasonCode: r.code, Tenant: r.tenant, Since: times.Get("since"), Until: times.Get("until"), Reason: r.why(), DryRun: r.dry}
 	q.WriteToSource, q.ExpectState = r.toSource, r.expect
 	for {
-		if q.Cursor, err = r.post(c, redriveCall(&q)); err != nil || q.Cursor == "" {
+		if q.Cursor, err = r.post(c, r.withRest(redriveCall(&q), r.byPlace)); err != nil || q.Cursor == "" {
 			if err == nil && len(r.all.Items) == 0 {
 				err = cmp.Or(checkReasonCode(c, r.code), r.p.checkTenant(c, r.tenant, ""))
 			}

@@ -176,10 +176,15 @@ func (r *releaseCommand) request(places []string, dry bool) resendCall {
 	}
 }
 
+func (r *releaseCommand) requestAll(places []string, dry bool) resendCall {
+	byPlace := func(some []string) resendCall { return r.request(some, dry) }
+	return r.withRest(byPlace(places), byPlace)
+}
+
 // checked releases the records that a dry run has cleared.
 func (r *releaseCommand) checked(c *cobra.Command, places []string) resendCall {
 	return func(ctx context.Context, server *apiClient) (*client.ResendResponse, error) {
-		results, err := r.request(places, true)(ctx, server)
+		results, err := r.requestAll(places, true)(ctx, server)
 		if err != nil {
 			return nil, err
 		}
@@ -193,7 +198,7 @@ func (r *releaseCommand) checked(c *cobra.Command, places []string) resendCall {
 		if r.dry || len(cleared) == 0 {
 			return results, nil
 		}
-		sent, err := r.request(cleared, false)(ctx, server)
+		sent, err := r.requestAll(cleared, false)(ctx, server)
 		for i := 0; err == nil && i < len(into); i++ {
 			*into[i] = sent.Items[i]
 		}

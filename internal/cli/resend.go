@@ -116,7 +116,7 @@ func (r *resendCommand) post(c *cobra.Command, send resendCall) (next string, er
 
 func (r *resendCommand) places(c *cobra.Command, places []string) error {
 	for some := range slices.Chunk(places, placesPerRequest) {
-		if _, err := r.post(c, r.byPlace(some)); err != nil {
+		if _, err := r.post(c, r.withRest(r.byPlace(some), r.byPlace)); err != nil {
 			return r.finish(c, err)
 		}
 	}

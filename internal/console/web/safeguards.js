@@ -34,9 +34,7 @@ export function changedAccounts(items) {
     const all = [];
     while (all.length < items.length && report(loading(`Checking bank accounts: ${number(all.length)} of ${number(items.length)}…`))) {
       const places = items.slice(all.length, all.length + CHECKED_AT_ONCE).map((item) => item.place);
-      all.push(...(await post("/v1/release", { places, reason: "dry run", dryRun: true })).items);
-      const outage = all.find((r) => (r.problem?.status ?? 0) >= 500)?.problem;
-      if (outage) throw new Error(describe(outage));
+      all.push(...(await checkFirst(places)));
     }
     for (const r of all) if (r.bankAccount === "changed" || (r.bankAccount === "unchecked" && items.length > 1)) risky.add(r.place);
     const named = all.map((r, i) => ({ ...r, name: items[i].partner ? messageName(items[i]) : r.place }));
@@ -57,6 +55,15 @@ export function changedAccounts(items) {
 
   const guard = { warning, box, risky, excluded, check, why: "because the bank account has changed or could not be checked" };
   return guard;
+}
+
+/** Returns the results of as many records as the server had time for, and fails if that is none. @param {Item["place"][]} places */
+async function checkFirst(places) {
+  const { items } = await post("/v1/release", { places, reason: "dry run", dryRun: true });
+  const failed = items.findIndex((r) => (r.problem?.status ?? 0) >= 500);
+  const outage = failed === 0 && items[0].problem;
+  if (outage) throw new Error(describe(outage));
+  return failed < 0 ? items : items.slice(0, failed);
 }
 
 /** @param {string} title @param {{name: string, caution?: string}[]} results */
