@@ -3,6 +3,7 @@ package integration
 import (
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -67,6 +68,25 @@ func TestReleaseAsIs(t *testing.T) {
 	d.decide(0, "release", first)
 	require.Equal(t, []string{archive, lot, archive, archive}, d.received())
 	require.Len(t, d.openItems(), 7)
+}
+
+// Viewers repair wrong offsets, so the partner would only send the same file again.
+//
+//suite:full
+func TestAPDFThatTheHubCannotReadIsReleasedUnlessItIsCutOff(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	pdf := strings.Replace(testwrap.FacturX(1, testwrap.Invoice(1, "DE1")), "\n", "\n% moves every object\n", 1)
+	mail, cut := testwrap.Mail(1, "", pdf), pdf[:len(pdf)-20]
+	sent := d.upload("globex/a.pdf", pdf, "globex/a.eml", mail, "globex/cut.pdf", cut,
+		"globex/cut.eml", testwrap.Mail(1, "", cut), "globex/cut.pdf.gz", testwrap.Gzip(1, cut))
+
+	d.shows("as-is", "explain", sent[0].Place)
+	for _, file := range sent[2:] {
+		require.Contains(t, d.decide(1, "release", file.Place, "--as-is"), "cut off")
+	}
+	d.decide(0, "release", sent[0].Place, sent[1].Place, "--as-is")
+	require.Equal(t, []string{pdf, mail}, d.received())
 }
 
 //suite:full

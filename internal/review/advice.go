@@ -68,6 +68,7 @@ var advices = []struct {
 	{codes(`avro\..*|.*protobuf`), Advice{"The value cannot be decoded with its schema", "Check schema_registry.url and the producer's serializer, or take the key from a header. Then redrive these."}},
 	{codes(`container\..*`), Advice{"The container is too large or too deeply nested to open", "Have it sent unpacked, then dismiss these." + orAsIs}},
 	{codes(`.*\.(encrypted|detached)`), Advice{"The content is encrypted or not included", "Have the gateway decrypt it and send the content, then dismiss these." + orAsIs}},
+	{codes(`pdf\.broken`), Advice{"The PDF is damaged, or written in a way that the hub cannot read", askPartner + orAsIs}},
 	{codes(`pdf\.no_invoice`), Advice{"The PDF has no embedded invoice", allFormats}},
 	{codes(`.*\.(unb_unterminated|isa_truncated|no_unz|no_iea)`), Advice{"An interchange ends before its trailer", "Ask the partner to resend the complete file, and dismiss these once it has arrived."}},
 	{codes(`.*\.(.*truncated|no_end|no_trailer)`), Advice{"The file ends before its trailer", "Ask the partner to resend the complete file, and dismiss these once it has arrived."}},

@@ -12,6 +12,7 @@ var unopened = codes(strings.Join([]string{
 	`p7m\.(compressed|detached)`,
 	`xml\.(dtd_forbidden|too_deep)`,
 	`pdf\.no_invoice`,
+	`pdf\.broken`, // viewers read much that the hub does not
 	`edifact\.interactive`,
 	`key\.not_found`,
 }, "|"))

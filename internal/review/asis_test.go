@@ -23,7 +23,7 @@ func TestNoAdviceEndsSplittingOrIsRefused(t *testing.T) {
 		if strings.Contains(advice, "as-is") {
 			require.True(t, review.Unopened(code), code)
 		}
-		if review.Unopened(code) {
+		if review.Unopened(code) && code != string(msgkey.PDFBroken) { // the release finds a cut in the PDF itself
 			require.NotRegexp(t, "broken|truncated|no_trailer|incomplete|malformed", code)
 		}
 	}

@@ -59,6 +59,9 @@ func openPDF(value []byte, b *budget) Opened {
 	return Opened{Code: code, Refused: code != msgkey.PDFNoInvoice && f.mayHaveAttachment(), otherData: found.otherData}
 }
 
+// IsCutPDF reports whether a PDF has lost its end.
+func IsCutPDF(file []byte) bool { return !isComplete(file) }
+
 // isComplete reports that data ends with a revision, and not within the next one.
 func isComplete(data []byte) bool {
 	data = bytes.TrimRight(data, blanks)

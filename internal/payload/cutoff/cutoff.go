@@ -15,6 +15,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/text/encoding/charmap"
 
+	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/topics/msgkey"
 )
@@ -42,6 +43,8 @@ func Is(file []byte) bool {
 		return isCutGzip(file)
 	case starts("PK\x03\x04"):
 		return isCutZIP(file)
+	case container.IsPDF(file):
+		return container.IsCutPDF(file)
 	case isTar(file):
 		return isCutTar(file)
 	case isCMS(file):

@@ -33,6 +33,7 @@ func TestEveryCutIsFound(t *testing.T) {
 		"gzip":         {testwrap.Gzip(1, order), 3, 0},
 		"ZIP":          {testwrap.ZIP(1, order), 4, 0},
 		"tar":          {testwrap.Tar(1, order), 265, 512},
+		"PDF":          {testwrap.FacturX(1, order), 5, 1},
 		"CMS":          {"\x30\x11" + enveloped + "\xA0\x04data", 11, 0},
 		"streamed CMS": {"\x30\x80" + enveloped + "\xA0\x80data\x00\x00\x00\x00", 11, 0},
 
