@@ -131,15 +131,24 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 		return c, nil
 	}
 	rulesOf := earlierRulesOf(history)
+	unchanged := map[string]bool{} // scopes in which only the rules of single partners have changed
 	for i := range items {
 		it := &items[i]
-		for _, rules := range rulesOf(it.reg.Account) {
+		earlier := rulesOf(it.reg.Account)
+		if len(earlier) == 0 || len(it.keyGlobs) == 0 && unchanged[it.reg.Account] {
+			continue
+		}
+
+		for _, rules := range earlier {
 			if !rules.Concern(it.keyGlobs) || !rules.Differ(it.reg.Account) {
 				continue
 			}
 			if err := c.addEarlier(ctx, it, rules); err != nil {
 				return nil, err
 			}
+		}
+		if !it.rulesChanged {
+			unchanged[it.reg.Account] = true
 		}
 	}
 	return c, nil

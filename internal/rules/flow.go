@@ -134,7 +134,7 @@ func (f *Flow) choose(c chosen, key string, among bitset) chosen {
 	f.trace.note(key)
 	s := f.set
 	for at := s.keys.find(key); at >= 0; at = s.keys.entries[at].parent {
-		s.keys.entries[at].each(among, func(rule int) bool {
+		s.keys.each(at, among, func(rule int) bool {
 			if c.before(rule) {
 				return false
 			}

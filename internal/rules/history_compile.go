@@ -18,18 +18,20 @@ type source struct {
 // historyCompiler compiles replaced sets. Each makes the keys of its own time, and takes windows
 // and all other settings from today's rules. A rule or type is compiled once for all sets.
 type historyCompiler struct {
-	today  source
-	rules  map[string]compiled   // by entry.id
-	types  map[string]scopedType // likewise
-	others map[msgkey.Version][]compiled
+	today   source
+	readers *readers
+	rules   map[string]compiled    // by entry.id
+	types   map[string]*scopedType // likewise
+	others  map[msgkey.Version][]compiled
 }
 
 func newHistoryCompiler(today source, inUse *Set) *historyCompiler {
 	c := &historyCompiler{
-		today:  today,
-		rules:  map[string]compiled{},
-		types:  map[string]scopedType{},
-		others: map[msgkey.Version][]compiled{},
+		today:   today,
+		readers: inUse.readers,
+		rules:   map[string]compiled{},
+		types:   map[string]*scopedType{},
+		others:  map[msgkey.Version][]compiled{},
 	}
 	for _, t := range inUse.types { // with their accounts
 		c.types[newEntry(typeRule(t.Declaration)).id] = t
@@ -50,7 +52,7 @@ func (c *historyCompiler) compile(was entries, patterns []string) (*Set, topics.
 		return nil, input, err
 	}
 
-	s := &Set{version: version, preset: outside.Preset().under(version)}
+	s := &Set{version: version, preset: outside.Preset().under(version), readers: c.readers}
 	for _, e := range was.reaching(patterns) {
 		if err := c.add(s, e); err != nil {
 			return nil, input, err
@@ -107,14 +109,14 @@ func (c *historyCompiler) rule(e *entry) (compiled, error) {
 	return c.rules[e.id], nil
 }
 
-func (c *historyCompiler) declaredType(e *entry) (scopedType, error) {
+func (c *historyCompiler) declaredType(e *entry) (*scopedType, error) {
 	if t, known := c.types[e.id]; known {
 		return t, nil
 	}
 
 	types, problems := compileTypes(KeyRules{e.KeyRule}.types())
 	if len(problems) > 0 {
-		return scopedType{}, problems
+		return nil, problems
 	}
 	c.types[e.id] = types[0]
 	return types[0], nil

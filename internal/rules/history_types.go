@@ -114,7 +114,7 @@ type typeUse struct {
 func (m KeyRules) typeUses() map[string]typeUse {
 	types, _ := compileTypes(m.types()) // checked when the rules were compiled
 	for _, t := range doctype.Builtin() {
-		types = append(types, scopedType{t, []string{AllScopes}})
+		types = append(types, &scopedType{t, []string{AllScopes}})
 	}
 
 	uses := map[string]typeUse{}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"maps"
 	"math/bits"
 	"slices"
 	"strings"
@@ -26,12 +27,14 @@ const manyRules = 32
 type prefixIndex struct {
 	prefixes []string
 	entries  []prefixEntry
+	rules    []int          // the rule numbers of one entry after another, each ascending
+	many     map[int]bitset // the same by entry, where it has more than manyRules
 }
 
+// prefixEntry has no pointers for the GC to scan, because every replaced set has its own index.
 type prefixEntry struct {
-	parent int    // or -1
-	few    []int  // rule numbers, ascending
-	many   bitset // the same, where there are more than manyRules
+	parent   int // or -1
+	from, to int // in prefixIndex.rules
 }
 
 // newKeyIndex indexes each alternative by prefix, or by n-gram if many share its prefix.
@@ -66,20 +69,17 @@ func newPrefixIndex(keys []glob) prefixIndex {
 			}
 		}
 	}
-	x := prefixIndex{}
-	for p := range rules {
-		x.prefixes = append(x.prefixes, p)
-	}
-	slices.Sort(x.prefixes)
+	x := prefixIndex{prefixes: slices.Sorted(maps.Keys(rules)), many: map[int]bitset{}}
 	for i, p := range x.prefixes {
-		e := prefixEntry{parent: x.beginning(p, i-1), few: rules[p]}
-		if len(e.few) > manyRules {
-			e.many = newBitset(len(keys))
-			for _, rule := range e.few {
-				e.many.add(rule)
+		from := len(x.rules)
+		x.rules = append(x.rules, rules[p]...)
+		x.entries = append(x.entries, prefixEntry{parent: x.beginning(p, i-1), from: from, to: len(x.rules)})
+		if len(rules[p]) > manyRules {
+			x.many[i] = newBitset(len(keys))
+			for _, rule := range rules[p] {
+				x.many[i].add(rule)
 			}
 		}
-		x.entries = append(x.entries, e)
 	}
 	return x
 }
@@ -101,18 +101,18 @@ func (x *prefixIndex) beginning(key string, at int) int {
 	return at
 }
 
-// each calls visit with the rules of entry e that are also in among, in
+// each calls visit with the rules of entry at that are also in among, in
 // ascending order, until it answers false.
-func (e *prefixEntry) each(among bitset, visit func(rule int) bool) {
-	if e.many == nil {
-		for _, rule := range e.few {
+func (x *prefixIndex) each(at int, among bitset, visit func(rule int) bool) {
+	if e := x.entries[at]; e.to-e.from <= manyRules {
+		for _, rule := range x.rules[e.from:e.to] {
 			if among.has(rule) && !visit(rule) {
 				return
 			}
 		}
 		return
 	}
-	for w, word := range e.many {
+	for w, word := range x.many[at] {
 		for word &= among[w]; word != 0; word &= word - 1 {
 			if !visit(w*64 + bits.TrailingZeros64(word)) {
 				return

@@ -83,9 +83,8 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 		return flow.refused(code)
 	}
 	if s.changedKeys != nil {
-		traced := *flow
-		traced.trace = &keyTrace{changed: s.changedKeys}
-		flow = &traced
+		flow = s.changedKeys.traced(flow)
+		defer s.changedKeys.flows.Put(flow)
 	}
 
 	m := messages.Get().(*msgkey.Message)

@@ -1,6 +1,9 @@
 package rules
 
-import "slices"
+import (
+	"slices"
+	"sync"
+)
 
 // A rule with key applies to one partner, usually in every scope. If none of a record's keys matches
 // its glob, the record is read in the same way with and without that rule. So after such a rule
@@ -17,6 +20,7 @@ type changedKeys struct {
 	all      bitset
 	prefixes prefixIndex
 	grams    *gramIndex
+	flows    sync.Pool // the copies that traced returns
 }
 
 // newChangedKeys returns nil if there are no patterns.
@@ -59,6 +63,17 @@ func (f *followed) traceChangedKeys() {
 	}
 }
 
+// traced returns a copy of a flow that notes the keys of one record. It is too large to allocate for each.
+func (c *changedKeys) traced(f *Flow) *Flow {
+	traced, reused := c.flows.Get().(*Flow)
+	if !reused {
+		traced = new(Flow)
+	}
+	*traced = *f
+	traced.trace = &keyTrace{changed: c}
+	return traced
+}
+
 // keyTrace collects the changed globs that the keys of one record match. A nil trace collects nothing.
 type keyTrace struct {
 	changed *changedKeys
@@ -78,7 +93,7 @@ func (t *keyTrace) note(key string) {
 		}
 	}
 	for at := c.prefixes.find(key); at >= 0; at = c.prefixes.entries[at].parent {
-		c.prefixes.entries[at].each(c.all, func(i int) bool {
+		c.prefixes.each(at, c.all, func(i int) bool {
 			try(i)
 			return true
 		})

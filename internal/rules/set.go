@@ -17,14 +17,13 @@ const maxRules = 4096
 
 // Set is a compiled list of rules. It is safe for concurrent use.
 type Set struct {
-	rules  []compiled // in order, ending with the defaults
-	keys   prefixIndex
-	grams  *gramIndex
-	flows  cache[*Flow]
-	chains cache[*chains] // by deciding rules, which most scopes share
+	rules   []compiled // in order, ending with the defaults
+	keys    prefixIndex
+	grams   *gramIndex
+	flows   cache[*Flow]
+	readers *readers
 
-	types       []scopedType
-	catalogs    cache[*doctype.Catalog]              // by the names of the types that apply
+	types       []*scopedType
 	recentTypes atomic.Pointer[map[string]time.Time] // set by Follow
 	formerTypes []replacedSet                        // likewise: the replaced rules that declare types
 	movesTypes  bool                                 // a rule has one in document_classes
@@ -49,6 +48,13 @@ type Set struct {
 
 	shared  namespaces // that a flow with entry: both may feed
 	claimed namespaces // that a flow with durability: fast may feed
+}
+
+// readers are compiled once for all flows with equal settings, in a set and in those that it has
+// replaced. They are large and full of pointers, so copies would slow every tenant through the GC.
+type readers struct {
+	chains   cache[*chains]          // by extractors and their options
+	catalogs cache[*doctype.Catalog] // by key version and types
 }
 
 // compiled is a pointer, so that replaced sets can share their rules.
@@ -105,7 +111,7 @@ func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set
 	p = p.under(v)
 	all := source{own, builtinRules, p}.rules(v)
 	types, problems := compileTypes(p.Types)
-	s := &Set{version: v, preset: p, types: types}
+	s := &Set{version: v, preset: p, types: types, readers: new(readers)}
 	for i := range all {
 		c := checker{rule: &all[i]}
 		s.rules = append(s.rules, c.compile())
@@ -243,7 +249,8 @@ func (s *Set) resolve(scope string) *Flow {
 	windows.apply(f, s.rules)
 	f.with = with.of(s.rules)
 	f.with.Version = s.version
-	shared := s.chains.get(fmt.Append(nil, with, chain, aliases), func(string) *chains { return f.compileChains() })
+	settings := fmt.Appendf(nil, "%#v %q %q", f.with, f.Extractors, f.Aliases)
+	shared := s.readers.chains.get(settings, func(string) *chains { return f.compileChains() })
 	f.chain, f.aliases, f.formats, f.sbdh = shared.key, shared.aliases, shared.formats, shared.sbdh
 	f.transports = shared.transports
 	f.builtinExtractors = s.rules[chain].At == builtinPlace()

@@ -352,7 +352,7 @@ func TestCacheIsBoundedAndKeepsWhatIsUsed(t *testing.T) {
 	}
 	wg.Wait()
 	require.LessOrEqual(t, len(s.flows.young)+len(s.flows.old), 2*generation)
-	require.Len(t, s.chains.young, 2, "one per combination of deciding rules")
+	require.Len(t, s.readers.chains.young, 2, "one per combination of settings")
 }
 
 func TestNoAllocationOnRepeatedUse(t *testing.T) { //nolint:paralleltest // counts allocations of the process

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,7 +17,7 @@ type scopedType struct {
 	patterns []string
 }
 
-func compileTypes(declared []doctype.Declaration) (all []scopedType, problems setting.Problems) {
+func compileTypes(declared []doctype.Declaration) (all []*scopedType, problems setting.Problems) {
 	types, problems := doctype.Compile(declared)
 	for _, t := range types {
 		globs := t.Settings["match"]
@@ -24,7 +25,7 @@ func compileTypes(declared []doctype.Declaration) (all []scopedType, problems se
 			globs = []string{AllScopes}
 		}
 
-		scoped := scopedType{Type: t}
+		scoped := &scopedType{Type: t}
 		for _, match := range globs {
 			c := checker{rule: &Rule{Match: builtin(match)}}
 			c.compile()
@@ -74,14 +75,14 @@ func (s *Set) catalogOf(f *Flow) *doctype.Catalog {
 	}
 
 	var types []*doctype.Type
-	var names []byte
+	id := fmt.Append(nil, s.version)
 	for _, t := range s.types {
 		if slices.ContainsFunc(t.patterns, func(p string) bool { return wildcard(p, f.scope) }) {
 			types = append(types, t.Type)
-			names = append(names, t.Name+" "...)
+			id = fmt.Appendf(id, " %p", t.Type) // an edited type keeps its name
 		}
 	}
-	return s.catalogs.get(names, func(string) *doctype.Catalog { return doctype.NewCatalogAt(s.version, types) })
+	return s.readers.catalogs.get(id, func(string) *doctype.Catalog { return doctype.NewCatalogAt(s.version, types) })
 }
 
 // Types returns the types of a tenant:flow. It returns nil if none apply, or if s is nil.
