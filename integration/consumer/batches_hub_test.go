@@ -87,15 +87,8 @@ func (h *batchHub) server() string { return "--server=" + h.filter.URL }
 
 func (h *batchHub) start(t *testing.T) *rig.Process {
 	t.Helper()
-	filter, err := h.Serve(filepath.Join(t.TempDir(), "log"), "run")
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		if require.NoError(t, filter.Kill()); t.Failed() {
-			t.Log(filter.Log())
-		}
-	})
-	h.filter = filter
-	return filter
+	h.filter = runFilter(t, h.Program)
+	return h.filter
 }
 
 // send produces a file with headers, given as names and values.

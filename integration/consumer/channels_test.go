@@ -55,19 +55,6 @@ func (h *channelHub) with(path string, env ...string) rig.Program {
 	return rig.Program{Path: path, Config: h.config, Env: env}
 }
 
-func runFilter(t *testing.T, p rig.Program) *rig.Process {
-	t.Helper()
-	filter, err := p.Serve(filepath.Join(t.TempDir(), "log"), "run")
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		require.NoError(t, filter.Kill())
-		if t.Failed() {
-			t.Log(filter.Log())
-		}
-	})
-	return filter
-}
-
 // pass produces records, and returns all of clean once they are decided.
 func (h *channelHub) pass(t *testing.T, records ...*kgo.Record) []*kgo.Record {
 	t.Helper()

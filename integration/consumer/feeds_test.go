@@ -24,7 +24,6 @@ func newFeedHub(t *testing.T) *feedHub {
 	t.Helper()
 	h := &feedHub{lifeHub: newFileHub(t)}
 	h.run()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	return h
 }
 

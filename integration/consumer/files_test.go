@@ -165,7 +165,6 @@ func TestTypesChangeBetweenAFileAndItsResend(t *testing.T) {
 	const isNew, seen, equal = "NEW ", "SEEN ", "DRIFT drift.equal_file"
 	h := newFileHub(t)
 	h.start()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	declare := func(types string) {
 		require.NoError(t, h.filter.Terminate(t.Context()))
 		c := h.config()
@@ -205,7 +204,6 @@ func TestTransportIDsStayKnownWhenAFlowBecomesAChannel(t *testing.T) {
 	t.Parallel()
 	h := newFileHub(t)
 	h.vanJoins = 1
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	files := []transmission{{"van", 1, "item;3"}, {"sftp", 2, "item;3"}}
 
 	h.startRound(0)
@@ -223,7 +221,6 @@ func TestOneFilesLoopIsDismissedAtOnce(t *testing.T) {
 	t.Parallel()
 	h := newFileHub(t)
 	h.start()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	require.NoError(t, h.filter.Ready(t.Context()))
 
 	h.produceRecords(transmission{"sftp", 0, "loop"}.record())
@@ -248,7 +245,6 @@ func TestKeysWithoutANumberAreReopenedOnTheirChannel(t *testing.T) {
 	t.Parallel()
 	h := newFileHub(t)
 	h.start()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	require.NoError(t, h.filter.Ready(t.Context()))
 
 	for _, contents := range []string{"item;3", "STX=ANA:1+501:A+502:B+261102:093000+1++INVFIL'MHD=1+INVOIC:9'MTR=2'END=1'"} {

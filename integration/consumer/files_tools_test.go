@@ -27,7 +27,6 @@ func TestAHubOf070TakesUnknownFilesOnlyWhenItAsks(t *testing.T) {
 	h := &lifeHub{t: t}
 	h.install(old)
 	h.start()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	require.Equal(t, []string{isNew, dead, isNew}, h.outcomes(first, upload, tradacoms("as2", 1, 1)))
 	require.NoError(t, h.filter.Terminate(t.Context()))
 
@@ -60,7 +59,6 @@ func TestARejectedPaymentOf070ArrivesOnceMore(t *testing.T) {
 	h := &lifeHub{t: t}
 	h.install(old)
 	h.start()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	require.Equal(t, []string{"NEW "}, h.outcomes(first))
 	require.NoError(t, h.filter.Terminate(t.Context()))
 

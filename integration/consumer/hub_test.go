@@ -29,6 +29,25 @@ const redisTimeout = "10s"
 
 func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
+// patientAPI keeps the API from taking a busy machine for an outage.
+func patientAPI() []string {
+	return []string{"DEDUP_HTTP_CALL_TIMEOUT=1m", "DEDUP_HTTP_SEARCH_TIMEOUT=1m"}
+}
+
+// runFilter starts a filter that ends with the test at the latest.
+func runFilter(t *testing.T, p rig.Program) *rig.Process {
+	t.Helper()
+	filter, err := p.With(patientAPI()...).Serve(filepath.Join(t.TempDir(), "log"), "run")
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		require.NoError(t, filter.Kill())
+		if t.Failed() {
+			t.Log(filter.Log())
+		}
+	})
+	return filter
+}
+
 // hub is a running filter for a topic of documents and one of rows.
 type hub struct {
 	id              rig.ID
@@ -60,14 +79,7 @@ func startHub(t *testing.T, program, debezium string, env ...string) hub {
 			- {match: %q, aliases: [document], on_drift: pass}
 			- {match: "shop:rows", %s}`, reviewed, passed, debezium),
 	}, db.OwnerURL, h.documents))
-	filter, err := p.Serve(filepath.Join(t.TempDir(), "log"), "run")
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		require.NoError(t, filter.Kill())
-		if t.Failed() {
-			t.Log(filter.Log())
-		}
-	})
+	runFilter(t, p)
 	h.program = p
 	return h
 }

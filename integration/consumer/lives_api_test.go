@@ -37,7 +37,6 @@ func TestActivationsSayWhatBecomesOfTheAPIsDocuments(t *testing.T) {
 		return *v.Process
 	}
 	activate()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	require.True(t, passes(invoiceTo, "sftp", "1", 20) && passes(invoiceTo, "sftp", "2", 20) && passes(purchaseOrders, "sftp", "3", 20))
 
 	require.Contains(t, activate(), "Still observed: acme:sftp")

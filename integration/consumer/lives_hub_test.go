@@ -166,11 +166,7 @@ func (h *lifeHub) importHistory() {
 // serve runs a filter for one round of copies and releases.
 func (h *lifeHub) serve() {
 	h.start()
-	defer func() {
-		if require.NoError(h.t, h.filter.Terminate(h.t.Context())); h.t.Failed() {
-			h.t.Log(h.filter.Log())
-		}
-	}()
+	defer func() { require.NoError(h.t, h.filter.Terminate(h.t.Context())) }()
 	h.sendCopies()
 	api, err := client.New(h.filter.URL, client.Options{Timeout: hung.Limit})
 	require.NoError(h.t, errors.Join(err, h.filter.Ready(h.t.Context())))
@@ -179,11 +175,7 @@ func (h *lifeHub) serve() {
 	}
 }
 
-func (h *lifeHub) start() {
-	var err error
-	h.filter, err = h.program.Serve(filepath.Join(h.t.TempDir(), "log"), "run")
-	require.NoError(h.t, err)
-}
+func (h *lifeHub) start() { h.filter = runFilter(h.t, h.program) }
 
 // rejectSome gives back deliveries that are no duplicates, and repeats some earlier rejections.
 func (h *lifeHub) rejectSome(api *client.Client) {

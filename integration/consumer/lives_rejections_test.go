@@ -277,7 +277,6 @@ func TestRejectionsAreFollowedUp(t *testing.T) {
 func TestARejectedVersionYieldsToAnotherRowOfItsChunk(t *testing.T) {
 	t.Parallel()
 	h := newFileHub(t)
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	order := func(flow string, function, quantity int) *kgo.Record {
 		file := edifact("ORDERS", envelope{control: quantity}, fmt.Sprint("BGM+220+A+", function), fmt.Sprint("QTY+21:", quantity))
 		return &kgo.Record{Key: []byte("acme:" + flow), Value: file}
@@ -302,7 +301,6 @@ func TestAReleaseStaysTheLastVersionAfterARestore(t *testing.T) {
 	h.activate()
 	backup := h.copyOf(h.db, h.db.Name+"_backup")
 	h.start()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	require.NoError(t, h.filter.Ready(t.Context()))
 	order := func(quantity int) string {
 		file := edifact("ORDERS", envelope{control: 1 + len(h.sent)}, "BGM+220+A+9", fmt.Sprint("QTY+21:", quantity))

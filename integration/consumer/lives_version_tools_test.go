@@ -97,7 +97,6 @@ func TestWhatRelease060StoredIsKnownUnderKeyVersion5(t *testing.T) {
 	h := &lifeHub{t: t}
 	h.install(old)
 	h.start()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	require.Equal(t, []string{isNew}, h.verdicts(timedOrder("A", 9, 20, 9)))
 	require.Equal(t, []string{version, changed, isNew, isNew, changed, isNew}, h.verdicts(storedBy060(1)...))
 	h.command("dismiss", h.id.Raw("edi")+"/0/2", "--reason", "a mistake", "--server", h.filter.URL)
@@ -146,7 +145,6 @@ func TestWhatRelease070StoredIsKnownInAnyWrapper(t *testing.T) {
 	h := &lifeHub{t: t}
 	h.install(old)
 	h.start()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	expect := func(status string, files ...string) {
 		t.Helper()
 		for i, file := range files {

@@ -20,7 +20,6 @@ func olderTypesHub(t *testing.T, release released.Release, formats string) *type
 
 	h := &typesHub{lifeHub: &lifeHub{t: t, items: map[int64]bool{}}, formats: formats}
 	h.install(path)
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	return h
 }
 

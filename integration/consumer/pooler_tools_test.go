@@ -44,7 +44,6 @@ func TestAHubLivesBehindPgBouncerInTransactionMode(t *testing.T) {
 	h.install(path)
 	h.usePooler()
 	h.declare()
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	ask := func(args ...string) string { return h.command(append(args, "--server", h.filter.URL)...) }
 
 	t.Log("an invoice with a dedup-key, its resend and its correction")

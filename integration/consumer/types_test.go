@@ -36,7 +36,6 @@ func newTypesHub(t *testing.T, formats string, types ...string) *typesHub {
 	h := &typesHub{lifeHub: &lifeHub{t: t, items: map[int64]bool{}}, formats: formats}
 	h.install(path)
 	h.declare(types...)
-	t.Cleanup(func() { require.NoError(t, h.filter.Kill()) })
 	return h
 }
 

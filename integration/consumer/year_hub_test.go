@@ -39,10 +39,11 @@ type changingHub struct {
 
 const copyHeader = "copy"
 
-func startChangingHub(tb testing.TB, types []string) *changingHub {
+func startChangingHub(tb testing.TB, types, env []string) *changingHub {
 	tb.Helper()
 	h := &changingHub{tb: tb, outputs: map[string]chan *kgo.Record{}}
 	h.install(types)
+	h.program = h.program.With(env...)
 
 	h.startFilter(0)
 	h.startFilter(1)

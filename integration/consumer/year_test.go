@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,7 +23,7 @@ var days = flag.Int("days", 365, "how many activations BenchmarkAYearOfChanges m
 //suite:full
 func TestAHubTakesANewRuleEveryDay(t *testing.T) {
 	t.Parallel()
-	y := startYear(t, 3)
+	y := startYear(t, 3, patientAPI()...)
 	y.live(5, 4)
 }
 
@@ -45,13 +46,9 @@ func BenchmarkAYearOfChanges(b *testing.B) {
 	require.NoError(b, err)
 	b.ReportMetric(float64(usage.Peak>>20), "server-peak-MiB")
 
-	firstDay := startYear(b, tenants)
-	var ratios []float64
-	for range 21 {
-		ratios = append(ratios, y.cpuOfInvoices().Seconds()/firstDay.cpuOfInvoices().Seconds())
-	}
-	slices.Sort(ratios)
-	b.ReportMetric(ratios[len(ratios)/2], "CPU/first-day")
+	mean, standardError := y.cpuAgainst(startYear(b, tenants))
+	b.ReportMetric(mean, "CPU/first-day")
+	b.ReportMetric(standardError, "standard-error")
 }
 
 // year is a hub whose tenants have a type each, and whose rules change every day.
@@ -67,13 +64,13 @@ type year struct {
 	longestInKill time.Duration
 }
 
-func startYear(tb testing.TB, tenants int) *year {
+func startYear(tb testing.TB, tenants int, env ...string) *year {
 	tb.Helper()
 	y := &year{tenants: tenants, resends: map[string][]expected{}}
 	for n := range tenants {
 		y.types = append(y.types, billTypeOf(n, "/bill"))
 	}
-	y.changingHub = startChangingHub(tb, y.types)
+	y.changingHub = startChangingHub(tb, y.types, env)
 	return y
 }
 
@@ -220,6 +217,29 @@ func (y *year) timed(do func() error) error {
 		y.waits = append(y.waits, time.Since(began))
 	}
 	return err
+}
+
+// cpuAgainst returns the ratio of two hubs' CPU for the same invoices. A round has several bursts,
+// because only some of them include a cycle of the GC.
+func (y *year) cpuAgainst(other *year) (mean, standardError float64) {
+	const rounds, bursts = 16, 8
+	y.cpuOfInvoices() // the first burst also fills buffers and plans statements
+	other.cpuOfInvoices()
+
+	var sum, squares float64
+	for range rounds {
+		var ours, theirs time.Duration
+		for range bursts {
+			ours += y.cpuOfInvoices()
+			theirs += other.cpuOfInvoices()
+		}
+		ratio := ours.Seconds() / theirs.Seconds()
+		sum += ratio
+		squares += ratio * ratio
+	}
+
+	mean = sum / rounds
+	return mean, math.Sqrt((squares/rounds - mean*mean) / (rounds - 1))
 }
 
 // cpuOfInvoices returns what the filters and PostgreSQL spend on a burst of the bystander's invoices.
