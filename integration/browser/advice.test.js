@@ -66,6 +66,7 @@ test("a group is released as advised, except for a changed account", async () =>
   await page.getByLabel("By reason").getByRole("link", { name: /Release these/ }).click();
   // The server runs out of time after five records of the first request.
   await page.route("**/v1/release", async (route) => {
+    /** @type {{items: {place: string}[]}} */
     const json = await (await route.fetch()).json();
     const problem = { status: 503, code: "records.unavailable" };
     json.items = json.items.map((item, i) => (i < 5 ? item : { place: item.place, problem }));
