@@ -139,7 +139,7 @@ func (s *server) rejectProblem(ctx context.Context, err error) *Problem {
 	case errors.Is(err, state.ErrNoSuchFile):
 		return newProblem(client.CodeNotFound, "No delivery of your tenants has this content. Use the file exactly as the consumer got it; a batch is delivered as single documents.")
 	case errors.Is(err, ledger.ErrNotFound):
-		return newProblem(client.CodeNotFound, "The ledger knows no record of this key that went to clean.")
+		return newProblem(client.CodeNotFound, "The ledger knows no record of this key that went to clean. To take back a registration through the API, use POST /v1/withdraw.")
 	case errors.Is(err, state.ErrNotDelivered):
 		return newProblem(client.CodeActionConflict, "This record was not delivered, or only as an observed resend. Reject the delivered copy, which dedup search shows.")
 	case errors.Is(err, state.ErrWindowEnded):

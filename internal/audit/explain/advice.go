@@ -21,7 +21,7 @@ func Advice(code string) string {
 		msgkey.ContainerTooComplex: "The container has more parts than the filter reads. Take the document out" + orKey,
 		msgkey.P7MCompressed:       "AS2 has compressed the file. Have the gateway unpack it and send it again.",
 		msgkey.GzipBroken:          "The gzip file" + damaged,
-		msgkey.PDFBroken:           "The PDF" + damaged,
+		msgkey.PDFBroken:           "The PDF is cut off, damaged, or written in a way that the filter cannot read. Unless it is cut off, it can be released as-is.",
 		msgkey.P7MBroken:           "The signed file" + damaged,
 		msgkey.PDFEncrypted:        "The PDF is encrypted. Decrypt it" + orKey,
 		msgkey.P7MEncrypted:        "The payload is encrypted (CMS). Decrypt it" + orKey,
