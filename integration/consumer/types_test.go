@@ -198,6 +198,28 @@ func TestADeclaredDocumentGetsAllThatABuiltinOneHas(t *testing.T) {
 }
 
 //suite:full
+func TestAChangedAccountIsCaughtAfterAMoveBetweenMoneyAndVersions(t *testing.T) {
+	t.Parallel()
+	h := newTypesHub(t, "all", billType)
+	expect := func(want string, number, account int) {
+		t.Helper()
+		n := len(h.sent) + 1
+		invoice := edifact("INVOIC", envelope{control: n},
+			fmt.Sprintf("BGM+380+R-%d+9", number), "DTM+137:20261201:102", fmt.Sprint("FII+RB+", account))
+		h.expect(want, string(invoice))
+		h.expect(want, jsonBill(number, account, n))
+	}
+
+	for number, class := range []string{"versions", "money"} {
+		expect("clean", number, 100+number)
+		h.flows = fmt.Sprintf(`- {match: "*:*", key: "{edifact:ALPHA,document:TARN}/*", document_classes: [INVOIC=%s, bill=%[1]s]}`, class)
+		h.declare(billType)
+		expect("held", number, 100+number)
+		expect("review", number, 666+number)
+	}
+}
+
+//suite:full
 func TestARejectedFileIsSentAgainAlthoughItWasImportedForItsType(t *testing.T) {
 	t.Parallel()
 	for _, formats := range []string{"all", "known"} {

@@ -47,7 +47,7 @@ func (a *Activation) printDocuments(w io.Writer) {
 	if len(a.Groups) > 0 || len(a.Enforced)+len(a.StillObserved) == 0 && (a.KeyVersion == 0 || len(a.Differences) > 0) {
 		_, _ = fmt.Fprintln(w, "Where a document's key changes, another payload under its old key goes to review, also through the API.\n"+
 			"If the old key joined different documents, name the flows with --wrong-keys, so that those pass.\n"+
-			"For a type that changes its class, or a message without a number, another payload under a changed key is NEW.")
+			"For a type that moves to or from once or state, or a message without a number, another payload under a changed key is NEW.")
 	}
 }
 

@@ -65,6 +65,8 @@ type reading struct {
 	document msgkey.Found // the alias of that name
 	aliases  []string
 	envelope string // the key that has chosen a numbered document's class
+	identity string // that document's key, unshortened
+	money    bool   // its class
 	idoc     bool   // the key is that of an IDoc
 	number   string // the key that asEnvelope has replaced, or ""
 }

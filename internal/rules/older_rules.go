@@ -68,8 +68,9 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 
 	var todaysKey string // empty unless both sets have the preset
 	var todaysAliases []string
+	readToday := reading{noHash: true}
 	if s.preset.Hub {
-		today := s.active.keyRecord(&reading{noHash: true}, of, value, header)
+		today := s.active.keyRecord(&readToday, of, value, header)
 		was.Observe = today.Observe // s has the mode of its own time
 		was.Previous = nil
 		if docalias.IsFile(was.Key.Key) {
@@ -82,8 +83,9 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 	}
 	replaced := func(key string) bool { return todaysKey != "" && todaysKey != key }
 
-	if replaced(was.Key.Key) && docalias.Is(was.Key.Key) && !sameClasses(then, now, cmp.Or(read.envelope, was.Key.Key)) {
-		return // the type has another class, because its number did not tell its documents apart
+	reclassed := replaced(was.Key.Key) && docalias.Is(was.Key.Key) && !sameClasses(then, now, cmp.Or(read.envelope, was.Key.Key))
+	if reclassed && !readToday.knownByNumber() {
+		return // the type has become once or state, because its number did not tell its documents apart
 	}
 
 	presetChanged := s.preset.Hub != s.active.preset.Hub
@@ -108,6 +110,12 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 		}
 		lookFirst(was, lookup)
 	}
+}
+
+// knownByNumber reports whether a document has the class money or versions.
+func (r *reading) knownByNumber() bool {
+	key, _ := docalias.Parse(r.identity)
+	return r.money || key.Function == docalias.AnyVersion
 }
 
 // sameClasses reports whether two flows sort the document types of a record's partner into the same classes.
