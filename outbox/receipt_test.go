@@ -207,7 +207,8 @@ func TestMalformedReceiptsChangeNothing(t *testing.T) {
 		ta1("000000001", ""):              "TA104",
 		contrl(""):                        "lacks UCI",
 		contrl("UCI+000000001+A+B'"):      "action code",
-		mdn("", "processed"):              "Original-Message-ID",
+		mdn(strings.Repeat("x", 999), "processed"): "Original-Message-ID",
+		mdn("", "processed"):                       "Original-Message-ID",
 	}
 	for _, whole := range []string{ack, control, strings.TrimSpace(report)} {
 		for n := 1; n < len(whole)-1; n++ {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
@@ -21,9 +22,14 @@ import (
 var (
 	replayID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 	topicName    = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
-	factText     = regexp.MustCompile(`^\PC{0,200}$`)
+	control      = regexp.MustCompile(`\pC`)
 	offsetsRange = regexp.MustCompile(`^(\d{1,9}):(\d{1,18})-(\d{1,18})$`)
 )
+
+// isFactText reports whether s can be a partner or a type.
+func isFactText(s string) bool {
+	return utf8.RuneCountInString(s) <= 200 && !control.MatchString(s)
+}
 
 // selection is a parsed client.ReplaySelection.
 type selection struct {
@@ -64,7 +70,7 @@ func parseSelection(in *client.ReplaySelection, router *topics.Router) (s *selec
 	default:
 		return nil, invalid("%.300q is not a raw topic, whose name must match %s, nor a clean topic", in.Topic, router.Pattern())
 	}
-	if !factText.MatchString(in.Partner) || !factText.MatchString(in.Type) {
+	if !isFactText(in.Partner) || !isFactText(in.Type) {
 		return nil, invalid("a partner or a type has at most 200 characters, and no control characters")
 	}
 	if kind := router.Kind(s.to); !topicName.MatchString(s.to) || s.to == router.Operator() || kind != topics.KindClean && kind != topics.KindNone {

@@ -21,7 +21,7 @@ func (x *interchange) takeEDIFACT(seg *edi.Segment) error {
 			x.open = &Receipt{Kind: CONTRL, Level: levelContent}
 		}
 	case tag == "UCI":
-		if x.open.Reference != "" || !printable.MatchString(seg.Element(1)) {
+		if x.open.Reference != "" || !isReference(seg.Element(1)) {
 			return errors.New("segment UCI is repeated or lacks the control reference")
 		}
 		x.open.Reference, x.open.subject = seg.Element(1), parties{seg.Element(2), seg.Element(3), partiesOf(x.header).test}

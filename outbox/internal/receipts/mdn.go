@@ -142,7 +142,7 @@ func readReport(fields textproto.MIMEHeader) (Receipt, error) {
 	r := Receipt{Kind: MDN, Reference: strings.Trim(fields.Get("Original-Message-ID"), "<> \t"), Level: levelTransfer}
 	m := disposition.FindStringSubmatch(strings.TrimSpace(comment.ReplaceAllString(fields.Get("Disposition"), "")))
 	switch {
-	case !printable.MatchString(r.Reference):
+	case !isReference(r.Reference):
 		return r, errors.New("the MDN has no Original-Message-ID")
 	case m == nil || len(fields.Values("Disposition")) > 1:
 		return r, errors.New("the MDN has no Disposition of type processed or failed")

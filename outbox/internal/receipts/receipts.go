@@ -129,9 +129,14 @@ func partiesOf(header *edi.Segment) parties {
 }
 
 var (
-	printable = regexp.MustCompile(`^[!-~][ -~]{0,997}$`)
+	printable = regexp.MustCompile(`^[!-~][ -~]*$`)
 	notInCode = regexp.MustCompile(`[^a-z0-9_-]+`)
 )
+
+// isReference reports whether s can name a message. A line of a mail's header has at most 998 characters.
+func isReference(s string) bool {
+	return len(s) <= 998 && printable.MatchString(s)
+}
 
 // code joins parts to a reject code, such as "ta1.022".
 func code(parts ...string) string {
