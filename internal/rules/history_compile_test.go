@@ -34,6 +34,8 @@ func TestFlowsShareEqualExtractorsAndTypesAcrossSets(t *testing.T) {
 	sets := s.followed.Load()
 	today, replaced, oldest := sets.set, sets.replaced[0].set, sets.replaced[1].set
 
+	require.Empty(t, replaced.keys.entries, "no record has needed this set")
+
 	flow := func(in *Set, scope string) *Flow {
 		f, known := in.Flow(scope)
 		require.True(t, known)

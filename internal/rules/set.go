@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,10 +19,13 @@ const maxRules = 4096
 // Set is a compiled list of rules. It is safe for concurrent use.
 type Set struct {
 	rules   []compiled // in order, ending with the defaults
-	keys    prefixIndex
-	grams   *gramIndex
 	flows   cache[*Flow]
 	readers *readers
+
+	// The first flow builds these, because most replaced sets never get a record.
+	keysIndexed sync.Once
+	keys        prefixIndex
+	grams       *gramIndex
 
 	types       []*scopedType
 	recentTypes atomic.Pointer[map[string]time.Time] // set by Follow
@@ -129,18 +133,24 @@ func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set
 
 // index completes a set whose rules are compiled, and ends them with the defaults.
 func (s *Set) index() {
-	keys := make([]glob, len(s.rules))
 	for i := range s.rules {
-		if keys[i] = s.rules[i].key; s.rules[i].Mode.Set && !s.rules[i].keyed {
+		if s.rules[i].Mode.Set && !s.rules[i].keyed {
 			s.modes = append(s.modes, i)
 		}
 		s.movesTypes = s.movesTypes || slices.ContainsFunc(s.rules[i].DocumentClasses.Value, doctype.IsName)
 		s.keyedNamespaces = s.keyedNamespaces || s.rules[i].keyed && s.rules[i].Namespace.Set
 	}
-	s.keys, s.grams = newKeyIndex(keys)
 
 	last := s.preset.apply([]Rule{defaults(s.version)})[0]
 	s.rules = append(s.rules, compiled{&checkedRule{Rule: last}})
+}
+
+func (s *Set) indexKeys() {
+	keys := make([]glob, len(s.rules)-1) // without the defaults
+	for i := range keys {
+		keys[i] = s.rules[i].key
+	}
+	s.keys, s.grams = newKeyIndex(keys)
 }
 
 // Rules are the rules in use in order of precedence, the built-in ones included.
@@ -215,6 +225,8 @@ func (s *Set) flowOf(scope []byte) (*Flow, bool) {
 
 // resolve reads all rules for a scope; nil means that it is unknown.
 func (s *Set) resolve(scope string) *Flow {
+	s.keysIndexed.Do(s.indexKeys)
+
 	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), hashed: newBitset(len(s.rules)), chosen: noneChosen()}
 	chain, aliases, known, with, hash := unset, unset, false, noOptions(), hashRules{unset, unset}
 	entry, durability, missing, windows := unset, unset, unset, windowRules{unset, unset}
