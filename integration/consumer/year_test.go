@@ -222,16 +222,23 @@ func (y *year) timed(do func() error) error {
 // cpuAgainst returns the ratio of two hubs' CPU for the same invoices. A round has several bursts,
 // because only some of them include a cycle of the GC.
 func (y *year) cpuAgainst(other *year) (mean, standardError float64) {
-	const rounds, bursts = 16, 8
-	y.cpuOfInvoices() // the first burst also fills buffers and plans statements
-	other.cpuOfInvoices()
+	const rounds, bursts = 24, 8
+
+	// One for each partition. If a hub had rows from only one, PostgreSQL would append them all to
+	// the index of origins, which is cheaper whatever the rules are.
+	bystanders := []string{"bystander", "outsider"}
+	for _, tenant := range bystanders { // the first burst also fills buffers and plans statements
+		y.cpuOfInvoices(tenant)
+		other.cpuOfInvoices(tenant)
+	}
 
 	var sum, squares float64
 	for range rounds {
 		var ours, theirs time.Duration
-		for range bursts {
-			ours += y.cpuOfInvoices()
-			theirs += other.cpuOfInvoices()
+		for i := range bursts {
+			tenant := bystanders[i%len(bystanders)]
+			ours += y.cpuOfInvoices(tenant)
+			theirs += other.cpuOfInvoices(tenant)
 		}
 		ratio := ours.Seconds() / theirs.Seconds()
 		sum += ratio
@@ -242,15 +249,15 @@ func (y *year) cpuAgainst(other *year) (mean, standardError float64) {
 	return mean, math.Sqrt((squares/rounds - mean*mean) / (rounds - 1))
 }
 
-// cpuOfInvoices returns what the filters and PostgreSQL spend on a burst of the bystander's invoices.
-func (y *year) cpuOfInvoices() (sum time.Duration) {
+// cpuOfInvoices returns what the filters and PostgreSQL spend on a burst of a tenant's invoices.
+func (y *year) cpuOfInvoices(tenant string) (sum time.Duration) {
 	invoices := make([]expected, 5000)
 	for i := range invoices {
 		invoices[i] = y.nextInvoice()
 	}
 
 	before := y.cpu()
-	require.NoError(y.tb, y.send("bystander", invoices...))
+	require.NoError(y.tb, y.send(tenant, invoices...))
 	for pid, used := range y.cpu() {
 		sum += used - before[pid]
 	}
