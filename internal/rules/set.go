@@ -82,11 +82,14 @@ func (p Preset) New(own []Rule, builtinRules bool) (*Set, error) {
 			Why: fmt.Sprintf("%d rules; at most %d. Combine partners in one rule with {a,b}", len(own), maxRules),
 		}}
 	}
+
+	// Types are the same under every key version, and a hub can have hundreds.
+	types, typeProblems := compileTypes(p.under(msgkey.CurrentVersion()).Types)
 	var versions []*Set
 	for v := msgkey.Version1; v <= msgkey.CurrentVersion(); v++ {
-		s, err := compileSet(own, builtinRules, v, p)
-		if err != nil {
-			return nil, err
+		s, problems := compileRules(source{own, builtinRules, p.under(v)}, v, types)
+		if problems = slices.Concat(typeProblems, problems); len(problems) > 0 {
+			return nil, problems
 		}
 		versions = append(versions, s)
 	}
@@ -113,9 +116,18 @@ func (p Preset) under(v msgkey.Version) Preset {
 
 func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set, error) {
 	p = p.under(v)
-	all := source{own, builtinRules, p}.rules(v)
-	types, problems := compileTypes(p.Types)
-	s := &Set{version: v, preset: p, types: types, readers: new(readers)}
+	types, typeProblems := compileTypes(p.Types)
+	s, problems := compileRules(source{own, builtinRules, p}, v, types)
+	if problems = slices.Concat(typeProblems, problems); len(problems) > 0 {
+		return nil, problems
+	}
+	return s, nil
+}
+
+func compileRules(from source, v msgkey.Version, types []*scopedType) (*Set, setting.Problems) {
+	var problems setting.Problems
+	all := from.rules(v)
+	s := &Set{version: v, preset: from.preset, types: types, readers: new(readers)}
 	for i := range all {
 		c := checker{rule: &all[i]}
 		s.rules = append(s.rules, c.compile())

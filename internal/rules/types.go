@@ -48,7 +48,7 @@ func (p Preset) checkTypes(own []Rule) (problems setting.Problems) {
 		return setting.Problems{{At: p.Types[0].At, Path: doctype.Section, Why: why}}
 	}
 
-	types, _ := doctype.Compile(p.Types) // compileSet has checked them
+	types, _ := doctype.Compile(p.Types) // New has checked them
 	catalog := doctype.NewCatalog(types)
 	for i := range own {
 		moves := own[i].DocumentClasses
