@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dedupledger/internal/doctype"
 	"dedupledger/internal/setting"
 	"dedupledger/topics/msgkey"
 )
@@ -29,8 +30,8 @@ func (s *Set) Unreachable() (warnings setting.Problems) {
 		}
 		for _, a := range r.key {
 			warn("key", r.Key, shapes.impossible(a.prefix+a.rest))
-			if scheme, _, literal := strings.Cut(a.prefix, ":"); literal && s.onlyAlias(scheme) {
-				warn("key", r.Key, "matches only primary keys, and "+scheme+" is only in aliases; an alias has the settings of its primary key")
+			if scheme, _, literal := strings.Cut(a.prefix, ":"); literal {
+				warn("key", r.Key, s.wrongScheme(&r.Rule, scheme))
 			}
 			if r.Namespace.Value != "" && r.WithDate.Value && !strings.HasSuffix(a.rest, "*") {
 				warn("key", r.Key, "does not match the key with its date, by which recovery and the API choose the namespace; end it with *")
@@ -44,6 +45,17 @@ func (s *Set) Unreachable() (warnings setting.Problems) {
 		}
 	}
 	return warnings
+}
+
+// wrongScheme says why a rule cannot apply in full to the keys of a scheme, or returns "".
+func (s *Set) wrongScheme(r *Rule, scheme string) string {
+	if !s.preset.Hub || scheme != msgkey.Document {
+		return unless(!s.onlyAlias(scheme), "matches only primary keys, and "+scheme+" is only in aliases; an alias has the settings of its primary key")
+	}
+
+	// The preset makes that key the primary one, but only after the class is chosen.
+	movesMessage := slices.ContainsFunc(r.DocumentClasses.Value, func(move string) bool { return !doctype.IsName(move) })
+	return unless(!movesMessage, "selects no class for an EDIFACT, X12, UBL or cXML message; name the envelope's sender, as in edifact:ACME:14/* or x12:ZZ:ACME/*")
 }
 
 // onlyAlias reports that some rule makes aliases of a scheme, and none primary keys.

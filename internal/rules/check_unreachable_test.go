@@ -91,3 +91,17 @@ func TestXMLPathsInARule(t *testing.T) {
 	_, err := New([]Rule{rule(t, 0, "match=a:b xml_paths=[]"), rule(t, 1, text)}, true)
 	require.ErrorContains(t, err, "without paths")
 }
+
+func TestADocumentGlobSelectsAllButAMessagesClass(t *testing.T) {
+	t.Parallel()
+	warnings := func(settings string) string {
+		s, err := Preset{Hub: true}.New([]Rule{rule(t, 0, "match=*:* key=document:ACME:14/* "+settings)}, true)
+		require.NoError(t, err)
+		if all := s.Unreachable(); len(all) > 0 {
+			return all.Error()
+		}
+		return ""
+	}
+	require.Empty(t, warnings("on_drift=pass"))
+	require.Contains(t, warnings("document_classes=[ORDERS=state]"), "edifact:")
+}
