@@ -89,7 +89,7 @@ func (s *server) decode(ctx context.Context, scope topics.Scope, rec *kgo.Record
 	}
 	r, err := s.cfg.Decode(ctx, scope, rec, o)
 	if err != nil {
-		s.log.ErrorContext(ctx, "A document's key could not be determined", "request_id", requestInfoOf(ctx).id, "error", err)
+		s.log.ErrorContext(ctx, "PostgreSQL or the Schema Registry failed while a document was read", "request_id", requestInfoOf(ctx).id, "error", err)
 		return r, newProblem(client.CodeLedgerUnavailable, "PostgreSQL or the Schema Registry did not answer. Nothing was registered. Retry with the same attempt.")
 	}
 	if len(r.Keys) == 0 && !r.IsHeldEmptyFile() {
