@@ -234,3 +234,54 @@ func restoreAnImport(t *testing.T, h *typesHub, losesImport bool) {
 	}
 	require.Zero(t, h.countRows("dedup_decision where item_state = 'open'"))
 }
+
+//suite:full
+func TestAnImportTeachesTheCorrectedNumberOfAType(t *testing.T) {
+	t.Parallel()
+	const export = "{name: export, members: [id, no], class: money, accounts: /to, "
+	file := func(id, number, account int) string {
+		return fmt.Sprintf(`{"id": "E-%d", "no": "N-%d", "to": "%d"}`, id, number, account)
+	}
+	h := newTypesHub(t, "all", export+"number: /id}")
+	first := h.deliver(file(1, 1, 100), "m1")
+	rejected := h.deliver(file(2, 2, 100), "m2")
+	h.deliver(file(3, 3, 100), "m3")
+	h.expect("review", file(3, 3, 101), "m4")
+	h.release(h.last)
+
+	h.declare(export + "number: /no, ignore: /id}")
+	h.importFiles(file(1, 1, 100), file(2, 2, 100), file(3, 3, 100), file(3, 3, 101))
+	require.Equal(t, 3, h.countRows("dedup_ledger where alias_of is null"))
+
+	h.expect("held", file(1, 1, 100), "m1")
+	h.expect("held", file(11, 1, 100), "n1")
+	h.expect("review", file(12, 1, 666), "n2")
+	require.Equal(t, first["dedup-id"], h.release(h.last)["dedup-version-of"])
+
+	h.act("reject", rejected)
+	h.act("dismiss", rejected)
+	h.deliver(file(2, 2, 100), "n3")
+	h.expect("held", file(2, 2, 100), "n4")
+
+	h.expect("held", file(3, 3, 101), "n5")
+	h.expect("held|review", file(14, 3, 101), "n6")
+}
+
+//suite:full
+func TestAnEqualFileIsAResendOnceItsNumberIsImported(t *testing.T) {
+	t.Parallel()
+	h := newTypesHub(t, "all")
+	first := h.deliver(jsonBill(1, 100, 1), "m1")
+	h.expect("review", jsonBill(1, 100, 1), "m2")
+	item := h.last
+
+	h.declare(billType)
+	h.importFiles(jsonBill(1, 100, 1))
+	h.act("reject", first)
+	h.deliver(jsonBill(1, 100, 1), "m3")
+
+	said, err := h.program.Command(t.Context(), "release", item["dedup-origin"], "--reason", "test", "--server", h.filter.URL)
+	require.Contains(t, fmt.Sprint(said, err), "--again")
+	require.Zero(t, h.countRows("dedup_sighting where state = 'open'"))
+	h.expect("held", jsonBill(1, 100, 2), "m4")
+}

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 2c83be42d26c673f
+-- functions: e83636c9ff12d56c
 
 -- The copy of an imported document looks for a rejection of its file.
 -- plan: locks dedup_decision SHARE

@@ -53,6 +53,12 @@ begin
     if e.reason = 'drift.rejected' then
         v_held := v_held || jsonb_build_object('caution', dedup_caution_1(p_doc, v_row_key));
     end if;
+    -- An import has given the file's row a number since, so the copy is a resend of that document.
+    if p_doc ? 'equalFile' and p_doc->>'key' like 'file:%' and dedup_numbered_1(v_row_key) then
+        if not p_doc ? 'again' and dedup_nothing_stands_1(v_scope, v_row_key, v_first) is null then
+            p_doc := p_doc - 'equalFile';
+        end if;
+    end if;
     if p_doc ? 'equalFile' then -- a message of its own, whatever else was delivered
         if p_step = 'look' then
             v_held := v_held || jsonb_build_object('caution', dedup_copy_caution_1(p_doc, e.place, e.seen_at));
