@@ -42,6 +42,8 @@ type Activation struct {
 	Lost        int64       `json:"lost"`     // live keys that the new rules cannot match
 	Unsure      int64       `json:"unsure"`   // live keys whose resend may get a different key
 	Groups      []LostGroup `json:"groups,omitempty"`
+	// OtherDifferences are those of the settings that make no key.
+	OtherDifferences []string `json:"otherDifferences,omitempty"`
 	// PreviousUntil is when the filter stops looking up the keys of the replaced rules.
 	PreviousUntil time.Time `json:"previousKeysUntil,omitzero"`
 	// Replaced counts the sets of rules that it looks up.
@@ -63,12 +65,15 @@ type Activation struct {
 	StillObserved []string `json:"stillObserved,omitempty"`
 	// AddedTypes are the new document types of a ledger that is in use.
 	AddedTypes []string `json:"addedTypes,omitempty"`
+	// RenumberedTypes take their number, series or issuer from other fields than before.
+	RenumberedTypes []string `json:"renumberedTypes,omitempty"`
 	// KeyGlobs are the keys of the changed rules for single partners. Live keys are not counted by them.
 	KeyGlobs []string `json:"keyGlobs,omitempty"`
 	// Restart names the changed settings for which running processes stop until they are restarted.
 	Restart []string `json:"restartFor,omitempty"`
 
 	afterRestart                []string // what running processes go on without
+	otherFile                   bool     // the flows or types differ, if only in settings that make no key
 	dryRun, movesPreset, preset bool
 	formats                     string // what the activation says about that setting
 }
@@ -104,25 +109,27 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if err != nil {
 		return nil, fmt.Errorf("reading the active rules: %w", err)
 	}
+	theirs, _ := rules.ParseKeyRules(active.Text) // newChange reports rules that cannot be read
 	if !active.Empty {
-		theirs, _ := rules.ParseKeyRules(active.Text) // newChange reports rules that cannot be read
 		ours = ours.withFormatsOf(theirs)
 	}
 	out := &Activation{Fingerprint: ours.Fingerprint, Was: active.Fingerprint, dryRun: o.DryRun}
-	if active.Fingerprint == ours.Fingerprint && len(o.WrongKeys) == 0 {
-		return out, nil // already active
+	alreadyActive := active.Fingerprint == ours.Fingerprint && theirs.HasFileOf(set)
+	if alreadyActive && len(o.WrongKeys) == 0 {
+		return out, nil
 	}
 	c, err := newChange(ours, &active, o.Force)
 	if err != nil {
 		return nil, err
 	}
-	if history := c.was.History(time.Now()); active.Fingerprint == ours.Fingerprint && !declaresMore(history, o.WrongKeys) {
+	if history := c.was.History(time.Now()); alreadyActive && !declaresMore(history, o.WrongKeys) {
 		return out, nil // no replaced key is left to declare wrong
 	}
 	c.wrong, out.WrongKeys = o.WrongKeys, o.WrongKeys
 	if c.usage, err = l.Usage(ctx); err != nil {
 		return nil, err
 	}
+	out.OtherDifferences, out.otherFile = set.OtherDifferences(theirs), !alreadyActive
 	out.Added = c.added()
 	out.noteRollout(c)
 	out.Omitted = slices.DeleteFunc(slices.Sorted(slices.Values(c.usage.Topics)), ours.reads)
@@ -198,6 +205,7 @@ func (a *Activation) plan(c *change) (ledger.Rules, error) {
 	a.noteFormats(c)
 	if c.was != nil {
 		a.AddedTypes = c.ours.definition.TypesBeyond(c.was)
+		a.RenumberedTypes = c.ours.definition.Renumbered(c.was)
 	}
 	a.Warnings = slices.Concat(c.risks, c.resends, c.limits())
 	return stored.rules(), nil
@@ -231,13 +239,11 @@ const shownGroups = 20
 // Print writes the result as text.
 func (a *Activation) Print(w io.Writer) error {
 	if a.Was == a.Fingerprint && len(a.WrongKeys) == 0 {
-		_, err := fmt.Fprintf(w, "the key rules of this configuration (fingerprint %s) are the active ones\n"+
-			"If you have changed only other settings, such as a window, restart the processes.\n", a.Fingerprint)
-		return err
+		return a.printSameKeys(w)
 	}
 	t := table.New(w) // Flush returns any write error
 	_, _ = fmt.Fprintf(t, "fingerprint %s, previously active: %s\n", a.Fingerprint, cmp.Or(a.Was, "none"))
-	for _, d := range a.Differences {
+	for _, d := range slices.Concat(a.Differences, a.OtherDifferences) {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
 	_, _ = fmt.Fprintf(t, "%d live keys: %d will not be found by these rules, %d may get a different key\n", a.Live, a.Lost, a.Unsure)
@@ -264,6 +270,22 @@ func (a *Activation) Print(w io.Writer) error {
 	a.printLookup(t)
 	if len(a.Omitted) > 0 {
 		_, _ = fmt.Fprintf(t, "warning: this configuration will not filter %s; to keep a topic, list it in topics.scopes or match it with topics.raw\n", someOf(a.Omitted))
+	}
+	a.printRollout(t)
+	return t.Flush()
+}
+
+func (a *Activation) printSameKeys(w io.Writer) error {
+	t := table.New(w) // Flush returns any write error
+	_, _ = fmt.Fprintf(t, "the key rules of this configuration (fingerprint %s) are the active ones\n", a.Fingerprint)
+	if !a.otherFile {
+		_, _ = fmt.Fprintln(t, "So are its flows and types. A change of any other setting needs a restart.")
+		return t.Flush()
+	}
+
+	_, _ = fmt.Fprintln(t, "Its flows or types differ in settings that make no key.")
+	for _, d := range a.OtherDifferences {
+		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
 	a.printRollout(t)
 	return t.Flush()
@@ -304,6 +326,10 @@ func (a *Activation) printLookup(w io.Writer) {
 	if len(a.AddedTypes) > 0 {
 		_, _ = fmt.Fprintf(w, "New types: %s. Their earlier files are known by content, but not by number, so a changed copy can pass once.\n"+
 			"To prevent that, import those files with dedup import --documents.\n", someOf(a.AddedTypes))
+	}
+	if len(a.RenumberedTypes) > 0 {
+		_, _ = fmt.Fprintf(w, "Earlier documents of %s are known only by the old fields, so a copy with other values in those can pass once.\n"+
+			"To prevent that, import those files with dedup import --documents.\n", someOf(a.RenumberedTypes))
 	}
 	for _, warning := range a.Warnings {
 		_, _ = fmt.Fprintf(w, "warning: %s\n", warning)

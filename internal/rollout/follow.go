@@ -40,11 +40,13 @@ func (m *KeyRules) relationTo(active *ledger.Rules) relation {
 
 	theirs := readable(active)
 	same := active.Fingerprint == m.Fingerprint || m.Outdated(active) || m.sameKeys(theirs)
+	activated := !was.Since.IsZero() && active.Since.After(was.Since)
+	otherFile := activated && theirs.HasFile() && !theirs.HasFileOf(m.set)
 
 	// A process that has taken the ledger's flows goes on doing so: a later file can have this
 	// one's key rules again, with another mode or window.
 	switch {
-	case same && was.relation == sameRules:
+	case same && was.relation == sameRules && !otherFile:
 		return sameRules
 	case m.lostBy(active):
 		return otherRules

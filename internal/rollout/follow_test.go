@@ -219,3 +219,47 @@ func TestRulesThatCannotBeUsedStopAProcess(t *testing.T) {
 		require.ErrorContains(t, p.Check(t.Context()), "cannot use the active rules")
 	}
 }
+
+func TestAnActivationAppliesSettingsThatMakeNoKey(t *testing.T) {
+	t.Parallel()
+	const partner = "{match: '*:*', key: 'x12:ZZ:P/*', with_date: true"
+	enforced, observed := hubWith(partner+"}"), hubWith(partner+", mode: observe}")
+	l, p := running(t, hubWith())
+	first := l.process(t, hubWith())
+
+	for i, config := range []string{observed, enforced, observed, enforced} {
+		a, err := l.activate(t, config, false)
+		require.NoError(t, err)
+		require.True(t, a.Activated)
+		require.Regexp(t, "x12:ZZ:P/.*mode observe", printed(t, a))
+		if i == 0 { // from here on, its own file has the active key rules
+			p = l.process(t, observed)
+			require.True(t, p.filters(t))
+		}
+
+		require.NoError(t, p.Check(t.Context()))
+		require.True(t, first.filters(t))
+		require.Equal(t, config == observed, len(p.set.Observing()) > 0)
+		require.Equal(t, config == observed, len(first.set.Observing()) > 0)
+
+		again, err := l.activate(t, "\n"+config, false)
+		require.NoError(t, err)
+		require.False(t, again.Activated, "only the lines have moved")
+	}
+}
+
+func TestTheFirstStartStoresSettingsThatMakeNoKey(t *testing.T) {
+	t.Parallel()
+	const bill = "{name: bill, root: Bill, class: money, number: /Bill/No"
+	l, p := running(t, withTypes(bill+", accounts: /Bill/To}"))
+
+	a, err := l.activate(t, withTypes(bill+", accounts: /Bill/To}"), false)
+	require.NoError(t, err)
+	require.False(t, a.Activated)
+
+	a, err = l.activate(t, withTypes(bill+", accounts: /Bill/IBAN}"), false)
+	require.NoError(t, err)
+	require.Regexp(t, "bill.*/Bill/IBAN.*/Bill/To", printed(t, a))
+	require.NoError(t, p.Check(t.Context()))
+	require.Equal(t, "/Bill/IBAN", p.set.Preset().Types[0].Value("accounts"))
+}

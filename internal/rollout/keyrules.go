@@ -56,6 +56,11 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 	}
 
 	latest := all[len(all)-1]
+	first, err := latest.with(latest.definition.WithFile(set)) // as an empty ledger gets them
+	if err != nil {
+		return KeyRules{}, err
+	}
+	latest.text = first.text
 	latest.followed.Store(&following{Rules: latest.rules()})
 	return latest, nil
 }

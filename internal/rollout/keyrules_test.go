@@ -95,7 +95,9 @@ func TestAdviceDoesNotUndoAnActivation(t *testing.T) {
 	t.Parallel()
 	_, _, old := configured(t, "flows:\n  - {match: 'acme:*', extractors: [header, edifact]}\n")
 	_, _, changed := configured(t, "flows:\n  - {match: 'acme:*', extractors: [header, x12]}\n")
-	before, after := old.rules(), changed.rules()
+	withoutFile, err := changed.with(changed.definition) // as older releases store them
+	require.NoError(t, err)
+	before, after := old.rules(), withoutFile.rules()
 	before.Since = time.Date(2026, 11, 30, 14, 0, 0, 0, time.UTC)
 	after.Since = before.Since.Add(time.Hour)
 	require.Contains(t, changed.Mismatch(&before), "config activate", "a new process waits for the activation")

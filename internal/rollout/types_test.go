@@ -99,3 +99,19 @@ func TestOnlyARecentTypeLooksForUnknownFiles(t *testing.T) {
 	require.Equal(t, []string{"b", "c"}, lookingUp(time.Now()))
 	require.Empty(t, lookingUp(time.Now().AddDate(2, 0, 0)))
 }
+
+func TestAnotherNumberAdvisesAnImport(t *testing.T) {
+	t.Parallel()
+	const bill = "{name: bill, members: bill, class: money, "
+	for fields, want := range map[string]bool{
+		"number: /no}":                true,
+		"number: /id, issuer: /from}": true,
+		"number: /id, series: /kind}": true,
+		"number: /id, ignore: /at}":   false,
+	} {
+		l, _ := running(t, withTypes(bill+"number: /id}"))
+		a, err := l.activate(t, withTypes(bill+fields), false)
+		require.NoError(t, err)
+		require.Equal(t, want, strings.Contains(printed(t, a), "dedup import"), fields)
+	}
+}

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,17 +19,55 @@ type File struct {
 
 // WithFile returns a copy that has the whole rules of s, a set from New. Its fingerprint is the same.
 func (m KeyRules) WithFile(s *Set) KeyRules {
-	var whole KeyRules
+	m = slices.Clone(m)
+	m[0].File = &File{BuiltinRules: s.builtinRules, Entries: s.wholeRules().entries().diff(m.entries())}
+	return m
+}
+
+// wholeRules returns the configured types and flows with all their settings.
+func (s *Set) wholeRules() (whole KeyRules) {
 	for _, d := range s.preset.Types {
 		whole = append(whole, wholeType(d))
 	}
 	for i := range s.own {
 		whole = append(whole, s.own[i].entry(func(Text) bool { return true }))
 	}
+	return whole
+}
 
-	m = slices.Clone(m)
-	m[0].File = &File{BuiltinRules: s.builtinRules, Entries: whole.entries().diff(m.entries())}
-	return m
+// wholeRules returns what WithFile has stored.
+func (m KeyRules) wholeRules() KeyRules { return m[0].File.Entries.apply(m.entries()).keyRules() }
+
+// HasFileOf reports whether the stored flows and types are those of s, wherever they are written.
+func (m KeyRules) HasFileOf(s *Set) bool {
+	return m.HasFile() && m.wholeRules().equal(s.wholeRules())
+}
+
+// OtherDifferences is KeyRules.Differences for the settings that make no key.
+func (s *Set) OtherDifferences(active KeyRules) []string {
+	if !active.HasFile() {
+		return nil
+	}
+	return s.otherSettings(s.wholeRules()).Differences(s.otherSettings(active.wholeRules()))
+}
+
+// otherSettings returns the entries that have settings outside the key rules, with only those.
+func (s *Set) otherSettings(whole KeyRules) (others KeyRules) {
+	for _, r := range whole {
+		makesKeys := func(name string, _ []string) bool {
+			if isType(r) {
+				return name != typeAccounts
+			}
+			return slices.Contains(keySettings(), name) || name == "mode" && s.preset.Hub && r.Key == ""
+		}
+
+		other := r
+		other.Set = maps.Clone(r.Set)
+		if maps.DeleteFunc(other.Set, makesKeys); len(other.Set) > 0 {
+			others = append(others, other)
+		}
+	}
+	return others
 }
 
 // HasFile reports whether Set.Adopt can use the rules. Older releases store only the key rules.
@@ -38,7 +77,7 @@ func (m KeyRules) HasFile() bool { return m.versioned() && m[0].File != nil }
 // channels of the activated one in place of its own.
 func (s *Set) Adopt(active KeyRules, now time.Time) error {
 	file := active[0].File
-	whole := file.Entries.apply(active.entries()).keyRules()
+	whole := active.wholeRules()
 	if len(whole) < len(file.Entries) {
 		return errors.New("the stored flows are damaged")
 	}

@@ -13,10 +13,13 @@ import (
 // typePrefix keeps the settings of a type apart from those of rules, which also have a namespace.
 const typePrefix = "type."
 
+// typeAccounts is the only setting of a type that makes no key.
+const typeAccounts = typePrefix + "accounts"
+
 // typeRule is a declaration's entry in the key rules. Accounts make no key, so they need no activation.
 func typeRule(d doctype.Declaration) KeyRule {
 	r := wholeType(d)
-	delete(r.Set, typePrefix+"accounts")
+	delete(r.Set, typeAccounts)
 	return r
 }
 
@@ -133,6 +136,22 @@ func (m KeyRules) TypesBeyond(o KeyRules) (names []string) {
 	for _, d := range m.types() {
 		if !slices.ContainsFunc(o, func(r KeyRule) bool { return r.Path == d.Path }) {
 			names = append(names, d.Value("name"))
+		}
+	}
+	return names
+}
+
+// Renumbered returns the types that take their number, series or issuer from other fields than in was.
+func (m KeyRules) Renumbered(was KeyRules) (names []string) {
+	for _, r := range m {
+		at := slices.IndexFunc(was, func(o KeyRule) bool { return o.Path == r.Path })
+		if !isType(r) || at < 0 {
+			continue
+		}
+
+		differs := func(name string) bool { return !slices.Equal(r.Set[typePrefix+name], was[at].Set[typePrefix+name]) }
+		if differs("number") || differs("series") || differs("issuer") {
+			names = append(names, r.Set[typePrefix+"name"]...)
 		}
 	}
 	return names
