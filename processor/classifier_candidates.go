@@ -157,23 +157,9 @@ func needsOwnKey(own *ledger.Registration, earlier *ledger.Keyed) bool {
 		return false
 	}
 
-	if len(own.Keys) > 0 && hasOtherNumber(earlier.Key.Key, own.Keys[0].Key) {
-		return true
-	}
-
 	scheme, _, _ := strings.Cut(earlier.Key.Key, ":")
 	byTransmission := slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.SBDH, msgkey.IDoc}, scheme)
 	return docalias.IsFile(earlier.Key.Key) || byTransmission && !slices.ContainsFunc(earlier.Aliases, ledger.IsDocumentKey)
-}
-
-// hasOtherNumber reports whether an edited type takes a document's number, series or issuer from other fields.
-func hasOtherNumber(earlierKey, key string) bool {
-	was, hadNumber := docalias.Parse(earlierKey)
-	is, hasNumber := docalias.Parse(key)
-	if !hadNumber || !hasNumber || is.Recipient != docalias.NoRecipient { // a declared type has none
-		return false
-	}
-	return was.Sender != is.Sender || was.Type != is.Type || was.Number != is.Number
 }
 
 // fallsBackTo reports whether a record's look-ups have an IDoc's key in its own flow, where it was

@@ -235,36 +235,30 @@ func restoreAnImport(t *testing.T, h *typesHub, losesImport bool) {
 	require.Zero(t, h.countRows("dedup_decision where item_state = 'open'"))
 }
 
+// An import under the new number must not give a delivery a row that lacks its rejection.
+//
 //suite:full
-func TestAnImportTeachesTheCorrectedNumberOfAType(t *testing.T) {
+func TestARejectionOutlastsACorrectedNumberAndAnImport(t *testing.T) {
 	t.Parallel()
-	const export = "{name: export, members: [id, no], class: money, accounts: /to, "
-	file := func(id, number, account int) string {
-		return fmt.Sprintf(`{"id": "E-%d", "no": "N-%d", "to": "%d"}`, id, number, account)
-	}
+	const export = "{name: export, members: [id, no], class: money, ignore: /at, "
+	file := func(n, at int) string { return fmt.Sprintf(`{"id": "E-%d", "no": "N-%[1]d", "at": %d}`, n, at) }
 	h := newTypesHub(t, "all", export+"number: /id}")
-	first := h.deliver(file(1, 1, 100), "m1")
-	rejected := h.deliver(file(2, 2, 100), "m2")
-	h.deliver(file(3, 3, 100), "m3")
-	h.expect("review", file(3, 3, 101), "m4")
-	h.release(h.last)
+	first, second := h.deliver(file(1, 1), "m1"), h.deliver(file(2, 1), "m2")
+	h.declare(export + "number: /no}")
 
-	h.declare(export + "number: /no, ignore: /id}")
-	h.importFiles(file(1, 1, 100), file(2, 2, 100), file(3, 3, 100), file(3, 3, 101))
-	require.Equal(t, 3, h.countRows("dedup_ledger where alias_of is null"))
+	t.Log("the archive has another copy than the delivered one")
+	h.importFiles(file(1, 2))
+	h.act("reject", first)
+	h.act("dismiss", first)
+	h.deliver(file(1, 3), "n1")
 
-	h.expect("held", file(1, 1, 100), "m1")
-	h.expect("held", file(11, 1, 100), "n1")
-	h.expect("review", file(12, 1, 666), "n2")
-	require.Equal(t, first["dedup-id"], h.release(h.last)["dedup-version-of"])
-
-	h.act("reject", rejected)
-	h.act("dismiss", rejected)
-	h.deliver(file(2, 2, 100), "n3")
-	h.expect("held", file(2, 2, 100), "n4")
-
-	h.expect("held", file(3, 3, 101), "n5")
-	h.expect("held|review", file(14, 3, 101), "n6")
+	t.Log("a restore loses the import")
+	backup := h.backUp("_before")
+	h.importFiles(file(2, 1))
+	h.act("reject", second)
+	h.act("dismiss", second)
+	h.restoreAndStart(backup)
+	h.deliver(file(2, 3), "n2")
 }
 
 //suite:full

@@ -328,8 +328,8 @@ func (a *Activation) printLookup(w io.Writer) {
 			"To prevent that, import those files with dedup import --documents.\n", someOf(a.AddedTypes))
 	}
 	if len(a.RenumberedTypes) > 0 {
-		_, _ = fmt.Fprintf(w, "Earlier documents of %s are known only by the old fields, so a copy with other values in those can pass once.\n"+
-			"To prevent that, import those files with dedup import --documents.\n", someOf(a.RenumberedTypes))
+		_, _ = fmt.Fprintf(w, "Earlier documents of %s are known only by the old fields, so a copy in which those fields differ passes once.\n"+
+			"An import does not prevent that.\n", someOf(a.RenumberedTypes))
 	}
 	for _, warning := range a.Warnings {
 		_, _ = fmt.Fprintf(w, "warning: %s\n", warning)

@@ -100,7 +100,7 @@ func TestOnlyARecentTypeLooksForUnknownFiles(t *testing.T) {
 	require.Empty(t, lookingUp(time.Now().AddDate(2, 0, 0)))
 }
 
-func TestAnotherNumberAdvisesAnImport(t *testing.T) {
+func TestAnotherNumberWarnsOfEarlierDocuments(t *testing.T) {
 	t.Parallel()
 	const bill = "{name: bill, members: bill, class: money, "
 	for fields, want := range map[string]bool{
@@ -112,6 +112,6 @@ func TestAnotherNumberAdvisesAnImport(t *testing.T) {
 		l, _ := running(t, withTypes(bill+"number: /id}"))
 		a, err := l.activate(t, withTypes(bill+fields), false)
 		require.NoError(t, err)
-		require.Equal(t, want, strings.Contains(printed(t, a), "dedup import"), fields)
+		require.Equal(t, want, strings.Contains(printed(t, a), "old fields"), fields)
 	}
 }

@@ -16,7 +16,7 @@ const typePrefix = "type."
 // typeAccounts is the only setting of a type that makes no key.
 const typeAccounts = typePrefix + "accounts"
 
-// typeRule is a declaration's entry in the key rules. Accounts make no key, so they need no activation.
+// typeRule is a declaration's entry in the key rules.
 func typeRule(d doctype.Declaration) KeyRule {
 	r := wholeType(d)
 	delete(r.Set, typeAccounts)
