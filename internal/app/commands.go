@@ -139,7 +139,7 @@ func withImportGuard[T any](
 		return nil, err
 	}
 	defer l.Close()
-	guard := &rollout.ImportGuard{Store: l, Ledger: l, Rules: &ours, Interval: rulesInterval, DryRun: dryRun}
+	guard := &rollout.ImportGuard{Store: l, ImportLedger: l, Rules: &ours, Interval: rulesInterval, DryRun: dryRun}
 	if err := guard.Check(ctx); err != nil {
 		return nil, ExplainPostgres(cfg.Postgres, err)
 	}

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"dedupledger/internal/docalias"
-	"dedupledger/internal/payload/diff"
+	"dedupledger/internal/visible"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -125,7 +125,7 @@ func Decoded(field string) string {
 
 // SourceName returns ledger.Document.Name for people, without characters that could hide or reorder others.
 func SourceName(fields string) string {
-	return diff.Visible(Decoded(strings.ReplaceAll(fields, "/", ", ")))
+	return visible.Text(Decoded(strings.ReplaceAll(fields, "/", ", ")))
 }
 
 // Channel replaces a scope that channels share with the copy's own, or with the tenant if flow is "".

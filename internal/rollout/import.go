@@ -8,16 +8,21 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/command/importer"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
+
+// ImportLedger is what an import needs of PostgreSQL.
+type ImportLedger interface {
+	Import(ctx context.Context, in *ledger.Import) ([]ledger.Imported, error)
+	Repair(ctx context.Context, a ledger.Action, changes []ledger.Change) error
+}
 
 // ImportGuard allows imports only while Rules can follow the active ones, since the filter would
 // never match keys made by other rules. On an empty ledger it activates Rules, so that the
 // imported keys have known rules.
 type ImportGuard struct {
-	importer.Ledger
+	ImportLedger
 	Store
 	Rules    *KeyRules
 	Interval time.Duration
@@ -30,7 +35,7 @@ func (r *ImportGuard) Import(ctx context.Context, in *ledger.Import) ([]ledger.I
 	if err := r.Recheck(ctx); err != nil {
 		return nil, err
 	}
-	return r.Ledger.Import(ctx, in)
+	return r.ImportLedger.Import(ctx, in)
 }
 
 // Recheck calls Check once per Interval, because the rules can change during a long import.

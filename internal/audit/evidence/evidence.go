@@ -15,6 +15,7 @@ import (
 	"dedupledger/internal/payload/split"
 	"dedupledger/internal/review"
 	"dedupledger/internal/rules"
+	"dedupledger/internal/visible"
 	"dedupledger/ledger"
 )
 
@@ -65,7 +66,7 @@ type fact struct{ Name, Value string }
 var pageHTML string
 
 var pageTemplate = template.Must(template.New("").Funcs(template.FuncMap{
-	"text":   diff.Visible,
+	"text":   visible.Text,
 	"odd":    func(i int) bool { return i%2 == 1 },
 	"policy": func() string { return Policy },
 }).Parse(pageHTML))

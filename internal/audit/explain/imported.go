@@ -8,6 +8,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/payload/diff"
 	"dedupledger/internal/review"
+	"dedupledger/internal/visible"
 	"dedupledger/ledger"
 )
 
@@ -37,7 +38,7 @@ func ImportOf(e *ledger.Event) *ImportedError {
 
 func importOf(origin *ledger.Origin, name, accounts string) *ImportedError {
 	// Release 0.7.0 stored the file's name only as the attempt.
-	file := cmp.Or(review.SourceName(name), diff.Visible(origin.Attempt))
+	file := cmp.Or(review.SourceName(name), visible.Text(origin.Attempt))
 	if origin.Gate != ledger.IngressImport || origin.Client == ledger.ReleaseClient || file == "" {
 		return nil
 	}

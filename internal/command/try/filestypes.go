@@ -13,6 +13,7 @@ import (
 	"dedupledger/internal/doctype"
 	"dedupledger/internal/payload/diff"
 	"dedupledger/internal/review"
+	"dedupledger/internal/visible"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -73,7 +74,7 @@ func (t *fileTrial) nameType(d *Document, value []byte) {
 func typeInKey(key string) string {
 	if a, ok := docalias.Parse(key); ok && !docalias.IsBatch(key) && !strings.Contains(key, "~") {
 		name, _, _ := strings.Cut(a.Type, ":")
-		return diff.Visible(review.Decoded(name))
+		return visible.Text(review.Decoded(name))
 	}
 
 	switch scheme, _, _ := strings.Cut(key, ":"); scheme {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/payload/container"
+	"dedupledger/internal/visible"
 )
 
 const (
@@ -215,7 +216,7 @@ func FuzzCompare(f *testing.F) {
 		require.NotEmpty(t, r.Summary())
 		opened(Complete([]byte(resent))).Covers(opened([]byte(original)))
 		for _, c := range r.Changes {
-			require.Equal(t, c.String()+c.Where, Visible(c.String()+c.Where))
+			require.Equal(t, c.String()+c.Where, visible.Text(c.String()+c.Where))
 		}
 	})
 }

@@ -4,15 +4,14 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"strings"
-	"unicode"
 	"unicode/utf8"
-
-	"dedupledger/internal/payload/edi"
 
 	"golang.org/x/text/encoding/charmap"
 	utf "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/visible"
 )
 
 // maxLine wraps longer lines, in characters.
@@ -25,7 +24,7 @@ func lines(text string) (all []string) {
 			all = append(all, "")
 		}
 		for piece := range slices.Chunk([]rune(l), maxLine) {
-			all = append(all, Visible(string(piece)))
+			all = append(all, visible.Text(string(piece)))
 		}
 	}
 	return all
@@ -66,17 +65,4 @@ func decode(payload []byte) (text string, ok bool) {
 	// Higher control characters occur as EDI separators.
 	binary := slices.ContainsFunc(decoded, func(b byte) bool { return b < '\a' })
 	return string(decoded), err == nil && !binary
-}
-
-// Visible spells out characters that would hide a change or reorder the line.
-func Visible(line string) string {
-	var b strings.Builder
-	for _, r := range line {
-		if unicode.IsPrint(r) || r == '\t' {
-			b.WriteRune(r)
-		} else {
-			fmt.Fprintf(&b, "⟨U+%04X⟩", r)
-		}
-	}
-	return b.String()
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/visible"
 )
 
 // Limits of what a change shows, in characters and in steps of its path.
@@ -120,10 +121,10 @@ func trail(names []string) string {
 func shorten(text string, limit int) string {
 	for i := range text {
 		if limit--; limit < 0 {
-			return Visible(text[:i]) + "…"
+			return visible.Text(text[:i]) + "…"
 		}
 	}
-	return Visible(text)
+	return visible.Text(text)
 }
 
 // newChange cuts long values so that their first difference stays in sight.
