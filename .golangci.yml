@@ -183,13 +183,13 @@ linters:
         text: net\.Listen
       # Tests and what starts services for them: fixed inputs, child processes
       # that outlive a context, files of their own, seeded randomness.
-      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/devservices/|^bench/
+      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/dev/devservices/|^bench/
         linters: [gosec]
         text: G101|G115|G122|G204|G301|G302|G304|G306|G402|G404|G702|G703
-      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/devservices/|^bench/
+      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/dev/devservices/|^bench/
         linters: [noctx]
         text: exec\.Command
-      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/devservices/|^bench/
+      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/dev/devservices/|^bench/
         linters: [errcheck]
         text: \.Close|os\.Remove
       # A test's helper may have a parameter that all its callers agree on.

@@ -20,7 +20,7 @@ export CGO_ENABLED ?= 0
 LESS_GC := -toolexec 'env GOGC=400'
 
 # Test brokers are short-lived: the JVM's optimising compiler costs more than it saves.
-WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run $(LESS_GC) ./internal/devservices/cmd/with-services --
+WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run $(LESS_GC) ./internal/dev/devservices/cmd/with-services --
 # Tests create hundreds of topics and databases, which is faster in memory. Benchmarks use the disk.
 RAM_DISK := $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8000000 { print "/dev/shm" }')
 test test-race test-full test-tools test-slow long-releases controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
@@ -47,13 +47,13 @@ demo: ## show the filter at work on built-in services; ARGS=./inbox filters your
 
 .PHONY: services
 services: ## install native Kafka, Redis, PostgreSQL and the test tools, or list what is missing
-	@internal/devservices/install.sh
+	@internal/dev/devservices/install.sh
 
 # Tests that stop a server start their own, from Docker or natively.
 .PHONY: servers
 servers:
 	@if [ "$$DEDUP_TEST_SERVICES" = native ] || { [ -z "$$DEDUP_TEST_SERVICES" ] && ! docker version >/dev/null 2>&1; }; then \
-		internal/devservices/install.sh --servers; fi
+		internal/dev/devservices/install.sh --servers; fi
 
 .PHONY: services-if-needed
 services-if-needed: $(if $(DEDUP_TEST_KAFKA)$(DEDUP_TEST_REDIS)$(DEDUP_TEST_POSTGRES),,servers)
@@ -101,7 +101,7 @@ test-full: services example-dependencies $(NPM) ## run test-tools and all else t
 
 .PHONY: test-slow
 test-slow: ## run the tests with the build tag long
-	@internal/devservices/install.sh --long
+	@internal/dev/devservices/install.sh --long
 	@$(MAKE) --no-print-directory example-dependencies
 	examples/node/build-kafka.sh
 	@$(WITH_SERVICES) $(SUITE) long -p 1 $(TESTFLAGS)
@@ -110,7 +110,7 @@ test-slow: ## run the tests with the build tag long
 .PHONY: test-matrix
 test-matrix: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 test-matrix: ## run kill -9 tests on each supported version of Kafka, PostgreSQL, Redis and Valkey
-	@GO='$(GO)' TESTFLAGS='$(TESTFLAGS)' internal/devservices/matrix.sh $(ARGS)
+	@GO='$(GO)' TESTFLAGS='$(TESTFLAGS)' internal/dev/devservices/matrix.sh $(ARGS)
 
 # Keep each part under 20 minutes on two cores. It can be run alone: make long-packages
 LONG_PARTS := long-integration long-packages long-releases long-race-integration long-race-packages long-controls-program long-controls-packages long-fuzz-keys long-fuzz-rest long-schemathesis long-docker
@@ -221,7 +221,7 @@ COUNT ?= 6
 .PHONY: bench-keys
 bench-keys: ## measure keys and hashes per core, and the look-up of a rule, COUNT (6) times
 	@out=$$(mktemp); trap 'rm -f "$$out"' EXIT; \
-	$(GO) test -run '^$$' -bench . -benchmem -count $(COUNT) ./topics/msgkey ./internal/rules | tee "$$out" >&2; \
+	$(GO) test -run '^$$' -bench . -benchmem -count $(COUNT) ./topics/msgkey ./internal/keys/rules | tee "$$out" >&2; \
 	! grep -q '^FAIL' "$$out" && $(GO) run $(BENCHSTAT) -filter '.unit:(B/s OR sec/op OR allocs/op)' "$$out"
 
 # A test of each kind, where services stop, start, are killed, frozen and put
@@ -231,7 +231,7 @@ TestPostgresPutBackUnderARunningFilter|TestBrokerRestarts|TestCommitAnsweredWith
 
 .PHONY: docker-slice
 docker-slice: ## run a slice of the tests with services in containers
-	$(GO) test -tags docker -count=1 ./internal/devservices/docker
+	$(GO) test -tags docker -count=1 ./internal/dev/devservices/docker
 	DEDUP_TEST_SERVICES=docker $(WITH_SERVICES) \
 		$(GO) test -count=1 -timeout 15m -run '^($(DOCKER_SLICE))$$' ./integration
 

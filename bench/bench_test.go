@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/rig"
-	"dedupledger/internal/rules"
+	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

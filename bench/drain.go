@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // stuckAfter without progress is a fault, not slowness.

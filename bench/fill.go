@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/topics"
 )
 

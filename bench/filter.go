@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 // setting is one repetition of the filter: its own database, group and outputs.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/wait"
+	"dedupledger/internal/base/wait"
 	"dedupledger/topics"
 )
 

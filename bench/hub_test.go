@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/topics"
 )
 

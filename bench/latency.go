@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 const (

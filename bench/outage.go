@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // outageEvery is between two looks at what is committed: pauses are exact to it

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/rules"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 

@@ -8,8 +8,8 @@ import (
 	"runtime"
 	"runtime/pprof"
 
-	"dedupledger/internal/app"
 	"dedupledger/internal/config"
+	"dedupledger/internal/program/app"
 )
 
 // allocationRate is one sample in so many bytes: fine enough for a drain that

@@ -12,7 +12,7 @@ import (
 
 	"dedupledger/bench/traffic"
 	"dedupledger/client"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // runReplay filters the topic, then replays a tenth of it, all of it, and all of it again

@@ -17,8 +17,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/ledger"
 )
 

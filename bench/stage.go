@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/command/doctor"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/program/command/doctor"
 )
 
 // stage is what all phases share: the services, the filled topic, the program.

@@ -15,7 +15,7 @@ import (
 
 	"dedupledger/inbox"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/outbox"
 )
 

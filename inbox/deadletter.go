@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/inbox/marks"
-	"dedupledger/internal/library"
+	"dedupledger/internal/base/library"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"dedupledger/inbox/marks"
-	"dedupledger/internal/library"
+	"dedupledger/internal/base/library"
 )
 
 //go:embed migrations/*.sql

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"dedupledger/inbox/marks"
-	"dedupledger/internal/library"
+	"dedupledger/internal/base/library"
 )
 
 // maxLostConnections stops a record that itself breaks the connection, for example by

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/processor"
 	"dedupledger/topics/acl"
 )

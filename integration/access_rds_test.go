@@ -19,8 +19,8 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/pki"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/pki"
 	"dedupledger/ledger/cold"
 )
 

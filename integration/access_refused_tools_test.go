@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/pki"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/pki"
 )
 
 // TestRedisAccessRefused: the filter works without Redis, and says why it does.

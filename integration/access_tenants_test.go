@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/api"
+	"dedupledger/internal/feature/api"
 )
 
 const allRoles = "[register, read, operate, payload]"

@@ -15,8 +15,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/devservices/pki"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices/pki"
 )
 
 // tokenEntry is a line of a tokens file.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/topics/acl"
 )
 

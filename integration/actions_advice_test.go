@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
-	"dedupledger/internal/payload/split"
+	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 )
 

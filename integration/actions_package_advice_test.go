@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/dev/testwrap"
-	"dedupledger/internal/payload/split"
-	"dedupledger/internal/review"
+	"dedupledger/internal/keys/split"
 )
 
 // twoOrders is a batch with the orders n and n+1, whose trailer counts claimed messages.

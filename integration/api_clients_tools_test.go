@@ -61,7 +61,7 @@ var types = regexp.MustCompile(`: (?:string|number|Promise<DedupResult>)`)
 func runNode(t *testing.T, url, token string, calls ...[]any) (told []map[string]any) {
 	t.Helper()
 	node, err := exec.LookPath("node")
-	require.NoError(t, err, "the test of the TypeScript function needs Node: internal/devservices/install.sh installs it")
+	require.NoError(t, err, "the test of the TypeScript function needs Node: internal/dev/devservices/install.sh installs it")
 	file := filepath.Join(t.TempDir(), "service.mjs")
 	require.NoError(t, os.WriteFile(file, []byte(types.ReplaceAllString(checkAndRegister, "")+around), 0o600))
 	args, err := json.Marshal(calls)

@@ -6,7 +6,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/command/doctor"
+	"dedupledger/internal/program/command/doctor"
 	"dedupledger/ledger/cold"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/inbox"
-	"dedupledger/internal/command/doctor"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/program/command/doctor"
 	"dedupledger/outbox"
 	"dedupledger/topics/acl"
 )

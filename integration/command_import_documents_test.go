@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
-	"dedupledger/internal/command/try"
+	"dedupledger/internal/program/command/try"
 	"dedupledger/ledger"
 )
 

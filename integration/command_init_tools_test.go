@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/pki"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/pki"
 )
 
 func TestInitWithTLSAndLogins(t *testing.T) {

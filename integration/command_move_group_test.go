@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
-	"dedupledger/internal/command/movegroup"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/program/command/movegroup"
 	"dedupledger/topics/acl"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/base/wait"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/rig"
-	"dedupledger/internal/wait"
 )
 
 // BenchmarkWatcher sends b.N invoices of 2 KB with plain send and with --watch: -benchtime 100000x.

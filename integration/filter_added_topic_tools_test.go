@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 func TestANewTopicWithoutACLsStopsNoFilter(t *testing.T) {

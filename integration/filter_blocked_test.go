@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/topics/acl"
 )
 

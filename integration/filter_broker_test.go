@@ -9,13 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // TestBrokerRestarts: the broker goes away while the filter is at rest, and
 // comes back at its address with its log. The filter goes on by itself; what was
 // seen before stays seen. A lone broker that goes away in the middle of a
-// transaction can leave it open for ever (internal/command/admin).
+// transaction can leave it open for ever (internal/program/command/admin).
 //
 //suite:full
 func TestBrokerRestarts(t *testing.T) {

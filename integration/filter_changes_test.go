@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/changes"
+	"dedupledger/internal/core/changes"
 )
 
 const changeStreamRule = `- {match: "shop:orders", extractors: [debezium], window_clock: record}`

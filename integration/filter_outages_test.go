@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // orders are n different messages of one flow, by their record key in one

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // patient lets the filter wait for Redis on a busy machine: a batch of facts that

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/proxy"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // requireFailure: exit 1, one sentence that says what to do.

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/command/try"
+	"dedupledger/internal/program/command/try"
 	"dedupledger/topics"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 func operateOnOwnPostgres(t *testing.T, s setup) (*operated, *devservices.Postgres) {

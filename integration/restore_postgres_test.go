@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // bundleOnOwnPostgres is a bundle with a PostgreSQL server that no other test uses.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // production has filtered a message and a changed copy of it, and is stopped.

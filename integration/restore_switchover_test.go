@@ -13,7 +13,7 @@ import (
 
 	"dedupledger/integration/proxy"
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // at returns the database as it is reached at another host and port.

@@ -14,7 +14,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/topics/acl"
 )
 

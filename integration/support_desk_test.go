@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/command/send"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/program/command/send"
 	"dedupledger/topics/acl"
 )
 

@@ -63,7 +63,7 @@ const openAS2Config = `<openas2>
 func (term *terminal) startOpenAS2(recipients ...string) string {
 	term.t.Helper()
 	jars := shared.services.Tool("kafka") + "/openas2"
-	require.DirExists(term.t, jars, "run internal/devservices/install.sh --long")
+	require.DirExists(term.t, jars, "run internal/dev/devservices/install.sh --long")
 	address := freeAddress(term.t)
 	_, port, err := net.SplitHostPort(address)
 	require.NoError(term.t, err)

@@ -19,10 +19,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
 )
 
 // seeded is a source of randomness whose seed is printed, so that what went

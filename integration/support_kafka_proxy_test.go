@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/proxy"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
 )
 
 const maxFrame = 128 << 20

@@ -12,9 +12,9 @@ import (
 	"dedupledger/integration/leaks"
 	"dedupledger/integration/ledgerdb"
 	"dedupledger/integration/program"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/docker"
+	"dedupledger/internal/dev/rig"
 )
 
 // shared is what all tests of a run use. TestMain sets it before the first test

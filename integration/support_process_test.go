@@ -13,9 +13,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 const (

@@ -18,9 +18,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // terminal is a shell in which a reader follows the manual. The pages' topics, roles and
@@ -85,7 +85,7 @@ func programs(t *testing.T) string {
 	require.NoError(t, err)
 	require.NoError(t, os.Symlink(binary, filepath.Join(folder, "dedup")))
 	jars := shared.services.Tool("kafka")
-	require.DirExists(t, jars+"/tools", "run internal/devservices/install.sh --long")
+	require.DirExists(t, jars+"/tools", "run internal/dev/devservices/install.sh --long")
 	for name, class := range map[string]string{
 		"configs": "kafka.admin.ConfigCommand", "topics": "org.apache.kafka.tools.TopicCommand",
 		"transactions": "org.apache.kafka.tools.TransactionsCommand", "consumer-groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",

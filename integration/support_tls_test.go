@@ -10,8 +10,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/pki"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/pki"
 )
 
 const (

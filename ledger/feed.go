@@ -6,7 +6,7 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 // Reason codes of the equal or empty files that the answer for their feed has decided.

@@ -1,6 +1,6 @@
 package ledger
 
-import "dedupledger/internal/docalias"
+import "dedupledger/internal/core/docalias"
 
 // Verdict is the ledger's decision on a record.
 type Verdict uint8

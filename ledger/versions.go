@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 // SharedNamespace follows the tenant in the ledger scope where its channels keep their numbered

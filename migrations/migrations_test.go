@@ -19,7 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/integration/deadlock"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/migrations"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"dedupledger/internal/library"
+	"dedupledger/internal/base/library"
 )
 
 // pause is a failure of the destination.

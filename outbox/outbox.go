@@ -17,7 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"dedupledger/internal/library"
+	"dedupledger/internal/base/library"
 )
 
 // MaxPayload is the size limit of a payload in bytes.

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/semaphore"
 
-	"dedupledger/internal/library"
+	"dedupledger/internal/base/library"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"dedupledger/internal/library"
+	"dedupledger/internal/base/library"
 )
 
 const (

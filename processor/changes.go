@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/changes"
-	"dedupledger/internal/kafkarange"
+	"dedupledger/internal/core/changes"
+	"dedupledger/internal/core/kafkarange"
 	"dedupledger/ledger"
 )
 

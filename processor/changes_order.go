@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/changes"
+	"dedupledger/internal/core/changes"
 	"dedupledger/ledger"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/plugin/kprom"
 	"github.com/twmb/franz-go/plugin/kslog"
 
-	"dedupledger/internal/kafkarange/resume"
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/topics/fetchbudget"
 	"dedupledger/topics/laterequest"
 )

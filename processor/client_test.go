@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

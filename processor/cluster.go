@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"dedupledger/internal/kafkarange/resume"
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

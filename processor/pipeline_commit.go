@@ -8,7 +8,7 @@ import (
 	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/kafkarange/resume"
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/topics"
 )
 

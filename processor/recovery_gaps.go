@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/kafkarange"
+	"dedupledger/internal/core/kafkarange"
 	"dedupledger/ledger"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/kafkarange"
+	"dedupledger/internal/core/kafkarange"
 	"dedupledger/ledger"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/kafkarange/resume"
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

@@ -3,7 +3,7 @@ package processor
 import (
 	"github.com/google/uuid"
 
-	"dedupledger/internal/kafkarange"
+	"dedupledger/internal/core/kafkarange"
 	"dedupledger/ledger"
 )
 

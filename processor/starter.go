@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"dedupledger/internal/kafkarange/resume"
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // backlog is how many messages the filter's own rate is measured by; the first third

@@ -13,7 +13,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // callOptions choose what the phase "calls" measures.

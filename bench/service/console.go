@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
 )
 
 const (

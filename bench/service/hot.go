@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // seen: keys of the batches once more. At their rate Redis may have been told only most.

@@ -14,8 +14,8 @@ import (
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 // hub is `dedup serve` of one build, with the preset and a ledger of its own.

@@ -9,7 +9,7 @@ import (
 	// The public CAs, for systems that have none, such as the image.
 	_ "golang.org/x/crypto/x509roots/fallback"
 
-	"dedupledger/internal/cli"
+	"dedupledger/internal/program/cli"
 )
 
 // version is set by the build: -ldflags "-X main.version=...". Otherwise the commit

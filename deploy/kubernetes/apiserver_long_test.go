@@ -21,8 +21,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/pki"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/pki"
 )
 
 // cluster is a kube-apiserver with etcd on loopback. It has no controllers and no nodes.

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
-	"dedupledger/internal/setting"
 )
 
 const threeAddresses = "--set=config.kafka.brokers={kafka:9092},config.redis.addrs={redis:6379},config.postgres.url=postgres://me@db/dedup"

@@ -16,7 +16,7 @@ import (
 	"dedupledger/internal/config"
 )
 
-// closing is the longest that internal/app takes to close what is open.
+// closing is the longest that internal/program/app takes to close what is open.
 const closing = 10 * time.Second
 
 type sayer func(wrong bool, format string, args ...any)

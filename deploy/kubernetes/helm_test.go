@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 const (
@@ -27,7 +27,7 @@ func tool(t *testing.T, folder, name string) string {
 	if err != nil {
 		path, err = exec.LookPath(name)
 	}
-	require.NoError(t, err, "run internal/devservices/install.sh --long")
+	require.NoError(t, err, "run internal/dev/devservices/install.sh --long")
 	return path
 }
 

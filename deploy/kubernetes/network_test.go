@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/base/connect"
 	"dedupledger/internal/config"
-	"dedupledger/internal/connect"
 )
 
 func selects(selector, labels map[string]string) bool {

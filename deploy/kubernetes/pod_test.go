@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/config"
-	"dedupledger/internal/devservices/pki"
+	"dedupledger/internal/dev/devservices/pki"
 )
 
 // pod is a pod template, named after its object.

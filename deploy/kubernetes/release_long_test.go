@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/program"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // release is the chart in one namespace. It stands in for the Job controller and the kubelet,

@@ -18,8 +18,8 @@ import (
 
 	"dedupledger/integration/invariants"
 	"dedupledger/integration/program"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/devservices"
 )
 
 const (

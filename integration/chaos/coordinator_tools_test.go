@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
-	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/config/clients"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 // No partition starts before the filter has read its group's offsets with such a client.

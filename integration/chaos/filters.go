@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // crew are the filters of a campaign: one for each way at most. A filter that ends

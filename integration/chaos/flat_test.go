@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // lived is a made-up life of a spared filter, a sample a second.

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 func killBroker(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {

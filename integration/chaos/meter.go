@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // meter looks at the memory, the file descriptors and the goroutines of the filters.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // Faults that end by an operator's word.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // shortWindow is that of the flows named short.

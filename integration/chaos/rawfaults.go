@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/rig"
 )
 
 // Faults of the raw topics themselves.

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 const intakePrefix = "intake."

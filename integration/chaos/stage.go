@@ -22,8 +22,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/integration/proxy"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 const (

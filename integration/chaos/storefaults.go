@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 func (c *campaign) anyRedis(rng *rand.Rand) *devservices.Redis {

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 // idHeader names each record: raw is read back, and what the sender knows of a

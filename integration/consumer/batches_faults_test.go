@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/payload/split"
+	"dedupledger/internal/keys/split"
 )
 
 // addRule puts a rule before the others.

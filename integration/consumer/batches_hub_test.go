@@ -17,7 +17,7 @@ import (
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/topics"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"dedupledger/integration/testbed"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/payload/split"
+	"dedupledger/internal/keys/split"
 )
 
 // stagedHub sends numbered files, which all go to one intake partition.

@@ -18,9 +18,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/payload/split"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/keys/split"
 )
 
 //suite:full

@@ -16,7 +16,7 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 const withPreset = "DEDUP_PRESET=hub"

@@ -12,7 +12,7 @@ import (
 	"dedupledger/integration/invariants"
 	"dedupledger/integration/program"
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // Release 0.5.0 pays again on another channel and after 75 days, and calls a clerk after a counter's reset.

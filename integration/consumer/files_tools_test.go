@@ -49,7 +49,7 @@ func TestAHubOf070TakesUnknownFilesOnlyWhenItAsks(t *testing.T) {
 // Release 0.7.0 knew a payment file only by its Message-ID, so its resend under a new one gets another row.
 func TestARejectedPaymentOf070ArrivesOnceMore(t *testing.T) {
 	t.Parallel()
-	sample, err := os.ReadFile("../../internal/rules/testdata/types/pain.001.xml")
+	sample, err := os.ReadFile("../../internal/keys/rules/testdata/types/pain.001.xml")
 	require.NoError(t, err)
 	first := transmission{"as2", 1, string(sample)}
 	regenerated := transmission{"as2", 2, strings.ReplaceAll(first.contents, "09:30", "10:30")}

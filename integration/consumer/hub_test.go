@@ -18,7 +18,7 @@ import (
 
 	"dedupledger/integration/testbed"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 var bed testbed.Bed

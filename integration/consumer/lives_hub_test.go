@@ -19,9 +19,9 @@ import (
 	"dedupledger/client"
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // lifeHub takes its tenants through their lives. One partition keeps the order across channels.

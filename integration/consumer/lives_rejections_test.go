@@ -15,8 +15,8 @@ import (
 	"dedupledger/client"
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
 )
 
 // The laws of rejections.

@@ -25,7 +25,7 @@ func olderTypesHub(t *testing.T, release released.Release, formats string) *type
 
 func TestAPaymentThatWasRejectedUnder070PassesAfterItsImport(t *testing.T) {
 	t.Parallel()
-	sample, err := os.ReadFile("../../internal/rules/testdata/types/pain.001.xml")
+	sample, err := os.ReadFile("../../internal/keys/rules/testdata/types/pain.001.xml")
 	require.NoError(t, err)
 	payment := string(sample)
 

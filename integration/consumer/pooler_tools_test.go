@@ -13,8 +13,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/program"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
 )
 
 // usePooler follows the manual's recipe for PgBouncer in transaction mode. Each transaction gets

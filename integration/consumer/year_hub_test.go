@@ -19,7 +19,7 @@ import (
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // changingHub has two filters and an API server, which only ever read the first day's file.

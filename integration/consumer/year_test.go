@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/wait"
+	"dedupledger/internal/base/wait"
 )
 
 var days = flag.Int("days", 365, "how many activations BenchmarkAYearOfChanges makes")

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/rules"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"
 	"dedupledger/topics"

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // A named statement of one command would stay on the server connection and collide with the next.

@@ -15,7 +15,7 @@ import (
 
 	"dedupledger/inbox"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/outbox"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 var bed testbed.Bed

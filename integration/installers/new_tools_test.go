@@ -14,8 +14,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 const (

@@ -19,10 +19,10 @@ import (
 	"dedupledger/integration/invariants"
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/command/send"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/program/command/send"
 )
 
 var bed testbed.Bed

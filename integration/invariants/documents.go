@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 // DocumentKey is the key that preset: hub gives the Order with this control reference, in any envelope.

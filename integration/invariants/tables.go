@@ -50,7 +50,7 @@ type gap struct {
 
 // mark marks what lies in the gap. The gap of a topic that was made again under its
 // name begins behind the last record that was accepted: repeats behind that may
-// have their outputs (internal/command/admin).
+// have their outputs (internal/program/command/admin).
 func (o *Observation) mark(g gap) {
 	repeats := map[Place]bool{}
 	for _, out := range o.Outputs {

@@ -17,11 +17,11 @@ const (
 	integration = "./integration"
 	unit        = "./processor"
 	cold        = "./ledger/cold"
-	rulesOf     = "./internal/rules"
+	rulesOf     = "./internal/keys/rules"
 	contract    = "./ledger"
 	bothTiers   = "./ledger/ledgertest"
 	crash       = "./integration/crash"
-	splitStage  = "./internal/intake"
+	splitStage  = "./internal/feature/intake"
 	verdicts    = "./integration/verdicts"
 	presetCase  = "TestCases/8-preset.txt/"
 	everyStep   = "TestCrashAtEveryStep"
@@ -30,43 +30,43 @@ const (
 var controls = []control{
 	{
 		name:    "split stage: all parts of a file have one number",
-		file:    "internal/intake/file.go",
+		file:    "internal/feature/intake/file.go",
 		changes: []change{{`split.Position(i+1, `, `split.Position(1, `}},
 		in:      splitStage, test: "TestPartsShareNoKey", says: `should have \d item`,
 	},
 	{
 		name:    "split stage: a restored position counts, although the group is further",
-		file:    "internal/intake/position.go",
+		file:    "internal/feature/intake/position.go",
 		changes: []change{{`p.W = row.W.Max(at);`, `p.W = row.W;`}},
 		in:      integration, test: "TestPostgresPutBackBetween/stopped", says: `was split twice`,
 	},
 	{
 		name:    "packages: attachments are hashed in the reverse order",
-		file:    "internal/payload/container/inspect.go",
+		file:    "internal/keys/container/inspect.go",
 		changes: []change{{`return slices.Concat(digests...)`, `slices.Reverse(digests); return slices.Concat(digests...)`}},
 		in:      rulesOf, test: "TestAPackageKeepsItsKeysHashAndParts", says: `key version \d has changed`,
 	},
 	{
 		name:    "packages: an attachment has another digest",
-		file:    "internal/payload/container/inspect.go",
+		file:    "internal/keys/container/inspect.go",
 		changes: []change{{`sum := sha256.Sum256(it.Content)`, `sum := sha256.Sum224(it.Content)`}},
 		in:      rulesOf, test: "TestAPackageKeepsItsKeysHashAndParts", says: `key version \d has changed`,
 	},
 	{
 		name:    "packages: unknown files are hashed in the order of their package",
-		file:    "internal/payload/container/inspect.go",
+		file:    "internal/keys/container/inspect.go",
 		changes: []change{{`slices.SortFunc(c.Files, bytes.Compare)`, ``}},
 		in:      rulesOf, test: "TestAPackageKeepsItsKeysHashAndParts", says: `key version \d has changed`,
 	},
 	{
 		name:    "preset: each channel keeps its own documents",
-		file:    "internal/rules/key_channels.go",
+		file:    "internal/keys/rules/key_channels.go",
 		changes: []change{{`= ledger.SharedScope(f.scope),`, `= f.scope,`}},
 		in:      integration, test: "TestOneKeyInTwoTopicsAndTwoProcesses", says: `law 2: .* are both in clean`,
 	},
 	{
 		name:    "preset: an undeclared change passes as a version",
-		file:    "internal/rules/key_document.go",
+		file:    "internal/keys/rules/key_document.go",
 		changes: []change{{`if c.Declared && keyed.OnDrift`, `if keyed.OnDrift`}},
 		in:      crash, test: everyStep, says: `doubled: law 2: .* "correction"`,
 	},
@@ -183,7 +183,7 @@ var controls = []control{
 	},
 	{
 		name: "a setting that makes keys left out of the fingerprint",
-		file: "internal/rules/keyrules.go",
+		file: "internal/keys/rules/keyrules.go",
 		changes: []change{{
 			`"namespace", "lenient", "with_date",`, `"namespace", "lenient",`,
 		}},
@@ -191,37 +191,37 @@ var controls = []control{
 	},
 	{
 		name:    "the primary key registered as an alias, too",
-		file:    "internal/rules/key_aliases.go",
+		file:    "internal/keys/rules/key_aliases.go",
 		changes: []change{{`if key != primary.Key && !slices.Contains`, `if !slices.Contains`}},
 		in:      rulesOf, test: "TestAliases", says: `the primary is no alias|dated, as the primary is`,
 	},
 	{
 		name:    "one key registered as two aliases",
-		file:    "internal/rules/key_aliases.go",
+		file:    "internal/keys/rules/key_aliases.go",
 		changes: []change{{`!slices.Contains(keys, key)`, `!slices.Contains(keys[:0], key)`}},
 		in:      rulesOf, test: "TestAliases", says: `one key of two`,
 	},
 	{
 		name:    "aliases without the date that the key has",
-		file:    "internal/rules/key_aliases.go",
+		file:    "internal/keys/rules/key_aliases.go",
 		changes: []change{{`if d.WithDate { // or`, `if d.WithDate && f == nil { // or`}},
 		in:      rulesOf, test: "TestAliases", says: `dated, as the primary is`,
 	},
 	{
 		name:    "the chain of a flow made without the options of its rules",
-		file:    "internal/rules/set.go",
+		file:    "internal/keys/rules/set.go",
 		changes: []change{{`c.key, _ = f.with.NewChain(`, `c.key, _ = msgkey.NewChain(`}},
 		in:      rulesOf, test: "TestEachOptionMakesKeys", says: `Not equal`,
 	},
 	{
 		name:    "the chains of aliases made without the options of their rules",
-		file:    "internal/rules/set.go",
+		file:    "internal/keys/rules/set.go",
 		changes: []change{{`alone, _ := f.with.NewChain(`, `alone, _ := msgkey.NewChain(`}},
 		in:      rulesOf, test: "TestEachOptionMakesKeys", says: `Not equal`,
 	},
 	{
 		name:    "a chain emptied by an earlier rule's list of no pointers",
-		file:    "internal/rules/set.go",
+		file:    "internal/keys/rules/set.go",
 		changes: []change{{`problems = append(problems, emptied(s.rules)...)`, `emptied(s.rules)`}},
 		in:      rulesOf, test: "TestEveryChainIsWhole", says: `needs at least one`,
 	},
@@ -233,7 +233,7 @@ var controls = []control{
 	},
 	{
 		name: "a filter that runs on when other rules are made active",
-		file: "internal/app/filter.go",
+		file: "internal/program/app/filter.go",
 		changes: []change{{
 			`leave(); cancel(errDeactivated)`, ``,
 		}},
@@ -249,7 +249,7 @@ var controls = []control{
 	},
 	{
 		name: "each identical copy released",
-		file: "internal/actions/worker.go",
+		file: "internal/feature/actions/worker.go",
 		changes: []change{
 			{`s.State == state.Sent && covers(&s, r)`, `s.State == state.Failed && covers(&s, r)`},
 			{`_, err = p.consult(ctx, r, state.StepSend)`, `_ = p.consult`}, // the ledger's record of deliveries would refuse it too
@@ -518,9 +518,9 @@ var controls = []control{
 	},
 	{
 		name:    "the transactions of other groups count as abandoned",
-		file:    "internal/kafkarange/resume/abandoned.go",
+		file:    "internal/core/kafkarange/resume/abandoned.go",
 		changes: []change{{"`-\\d+-\\d+$`", "`-.*`"}},
-		in:      "./internal/kafkarange/resume", test: "TestSessionIDsAreOfOneGroup", says: `hub.a-1-0-0`,
+		in:      "./internal/core/kafkarange/resume", test: "TestSessionIDsAreOfOneGroup", says: `hub.a-1-0-0`,
 	},
 	{
 		name: "no row before the first poll",
@@ -610,7 +610,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name: "Kafka's password read once",
-		file: "internal/connect/clients/kafka.go",
+		file: "internal/config/clients/kafka.go",
 		changes: []change{{
 			`	return func(context.Context) (scram.Auth, error) {
 		password, err := s.Password.Reveal()
@@ -629,7 +629,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "connections to Kafka live for ever",
-		file:    "internal/connect/lifetime.go",
+		file:    "internal/base/connect/lifetime.go",
 		changes: []change{{`if age > 2*a.limit || age > a.limit && a.awaited == 0 {`, `if false {`}},
 		in:      integration, test: "TestSecretsRotated", says: `kafka_write_errors_total\[\] is [0-4]\b`,
 	},
@@ -662,7 +662,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name: "rights on the topics of tenants not looked at",
-		file: "internal/monitor/acls.go",
+		file: "internal/feature/watch/monitor/acls.go",
 		changes: []change{{`	return append(layout.Lacks(need), r.onScopes(all, names)...), nil`, `	r.onScopes(all, names)
 	return layout.Lacks(need), nil`}},
 		in: integration, test: "TestRightOnATenantsTopic/WRITE", says: `/readyz does not say "lacks WRITE`,
@@ -675,7 +675,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "the rights of the slot of the start looked after",
-		file:    "internal/app/slot.go",
+		file:    "internal/program/app/slot.go",
 		changes: []change{{`		s.number.Store(int64(slot))`, ``}},
 		in:      integration, test: "TestRightsOfTheNextSlot", says: `/readyz does not say "lacks WRITE`,
 	},
@@ -701,19 +701,19 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "an alias without its key passed over by doctor",
-		file:    "internal/command/doctor/deep.go",
+		file:    "internal/program/command/doctor/deep.go",
 		changes: []change{{`where p.alias_of is not null and not exists (`, `where p.alias_of = '' and not exists (`}},
 		in:      integration, test: "TestDoctorTellsLedgerAndRedis", says: `is the alias of a key|hdr:alone`,
 	},
 	{
 		name:    "an import by other rules than the active ones",
-		file:    "internal/rollout/import.go",
+		file:    "internal/config/rollout/import.go",
 		changes: []change{{`if why := r.Rules.Mismatch(&active); why != "" {`, `if why := r.Rules.Mismatch(&active); why == "never" {`}},
 		in:      integration, test: "TestImportByTheActiveRules", says: `Not equal`,
 	},
 	{
 		name: "an import on an empty ledger leaves the rules unset",
-		file: "internal/rollout/import.go",
+		file: "internal/config/rollout/import.go",
 		changes: []change{{`		if r.DryRun {
 			return nil`, `		if r.DryRun || active.Empty {
 			return nil`}},
@@ -751,15 +751,15 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "a dry import writes",
-		file:    "internal/command/importer/run.go",
+		file:    "internal/program/command/importer/run.go",
 		changes: []change{{`DryRun: w.DryRun, Lines: c.lines`, `DryRun: false, Lines: c.lines`}},
-		in:      "./internal/command/importer", test: "TestADryRunCountsAsTheImport", says: `should have`,
+		in:      "./internal/program/command/importer", test: "TestADryRunCountsAsTheImport", says: `should have`,
 	},
 	{
 		name:    "a dry import forgets the lines before",
-		file:    "internal/command/importer/run.go",
+		file:    "internal/program/command/importer/run.go",
 		changes: []change{{`			s = w.repeats.look(&c.lines[i], s)`, `			_ = w.repeats.look(&c.lines[i], s)`}},
-		in:      "./internal/command/importer", test: "TestADryRunCountsAsTheImport", says: `Not equal`,
+		in:      "./internal/program/command/importer", test: "TestADryRunCountsAsTheImport", says: `Not equal`,
 	},
 	{
 		name:    "a caller answered although a partition learns",
@@ -781,7 +781,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "a restore undoes decisions",
-		file:    "internal/app/filter.go",
+		file:    "internal/program/app/filter.go",
 		changes: []change{{` Preparer: a,`, ``}},
 		in:      integration, test: "TestRestoreKeepsAReopen", says: `Not equal`,
 	},
@@ -793,7 +793,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "a fact answers a caller of a scope that records feed by another rule",
-		file:    "internal/rules/shared.go",
+		file:    "internal/keys/rules/shared.go",
 		changes: []change{{`	return n[name].match(space)`, `	return n[name].match("")`}},
 		in:      integration, test: "TestServeSharedScope", says: `actual +: "hot"`,
 	},
@@ -857,7 +857,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name: "repeats that Redis answered left uncounted at a stop",
-		file: "internal/register/caller.go",
+		file: "internal/feature/api/register/caller.go",
 		changes: []change{{`	o.OnStop("repeats that Redis answered", repeats.Close)
 `, `	o.OnStop("repeats that Redis answered", func(context.Context) error { return nil })
 `}},
@@ -871,15 +871,15 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "a caller asks about another tenant",
-		file:    "internal/api/scope.go",
+		file:    "internal/feature/api/scope.go",
 		changes: []change{{`	if !c.MayTenant(scope.Tenant) {`, `	if !c.MayTenant(scope.Tenant) && scope.Tenant == "" {`}},
-		in:      "./internal/api", test: "TestTenantsAreApart", says: `Not equal|should not contain`,
+		in:      "./internal/feature/api", test: "TestTenantsAreApart", says: `Not equal|should not contain`,
 	},
 	{
 		name:    "gaps told to clients of a tenant",
-		file:    "internal/api/gaps.go",
+		file:    "internal/feature/api/gaps.go",
 		changes: []change{{`	if !c.AllTenants() {`, `	if !c.AllTenants() && c.Name == "" {`}},
-		in:      "./internal/api", test: "TestTenantsAreApart", says: `Not equal|should not contain`,
+		in:      "./internal/feature/api", test: "TestTenantsAreApart", says: `Not equal|should not contain`,
 	},
 	{
 		name:    "fast: a row is in Redis alone",

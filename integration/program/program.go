@@ -12,7 +12,7 @@ import (
 	"sync"
 	"syscall"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // EnvDir names the directory for the binary. The default is bin/test in the

@@ -22,10 +22,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/leaks"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/docker"
 	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
 )
 
 // Bed is the services and the database of one test package.

@@ -13,8 +13,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config"
-	"dedupledger/internal/review"
-	"dedupledger/internal/rules"
+	"dedupledger/internal/core/review"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/processor"

@@ -10,8 +10,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/actions/state"
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -82,7 +82,7 @@ func (r *run) reject(i int) string {
 	return "done"
 }
 
-// release asks the ledger as internal/actions does: for the request, and again for the sender.
+// release asks the ledger as internal/feature/actions does: for the request, and again for the sender.
 func (r *run) release(i int) string {
 	if r.results[i].Entry.Origin == r.regs[i].Origin { // it has no held copy
 		return "refused original"

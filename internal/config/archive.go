@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/connect"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
 )
 
 // DefaultArchiveDir is the archive if it exists and no other is configured.

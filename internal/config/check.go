@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"dedupledger/internal/connect"
-	"dedupledger/internal/rules"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 

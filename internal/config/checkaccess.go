@@ -3,8 +3,8 @@ package config
 import (
 	"slices"
 
-	"dedupledger/internal/connect"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
 )
 
 // checkAccess reads all certificate files, so that a mistake is reported with its setting

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/config"
-	"dedupledger/internal/devservices/pki"
+	"dedupledger/internal/dev/devservices/pki"
 )
 
 // issued are the files of an authority and of a certificate it signed.

@@ -3,8 +3,8 @@ package config
 import (
 	"errors"
 
-	"dedupledger/internal/api/auth"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/config/auth"
 )
 
 // checkHTTP validates the HTTP settings, and their files if the command serves HTTP.

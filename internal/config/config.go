@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/api/auth"
-	"dedupledger/internal/connect"
-	"dedupledger/internal/doctype"
-	"dedupledger/internal/rules"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/config/auth"
+	"dedupledger/internal/keys/doctype"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"net/url"
 
-	"dedupledger/internal/connect"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
 )
 
 // PasswordSource returns a function that gives the password for a new connection, or nil

@@ -4,9 +4,9 @@ import (
 	"net/url"
 	"slices"
 
-	"dedupledger/internal/connect"
-	"dedupledger/internal/rules"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 

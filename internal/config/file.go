@@ -7,10 +7,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"dedupledger/internal/doctype"
-	"dedupledger/internal/rules"
-	"dedupledger/internal/setting"
-	"dedupledger/internal/setting/yamlfile"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/base/setting/yamlfile"
+	"dedupledger/internal/keys/doctype"
+	"dedupledger/internal/keys/rules"
 )
 
 // maxFile bounds a configuration file; 4096 rules take half a megabyte.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
 )
 
 // key is one key of the configuration.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/rules"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/rules"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
 )
 
 func TestKeys(t *testing.T) {

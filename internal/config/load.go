@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
 )
 
 // Warning is a configuration issue that does not prevent startup.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
-	"dedupledger/internal/setting"
 	"dedupledger/topics"
 )
 

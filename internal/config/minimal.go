@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
 )
 
 const minimalHead = "# Written by `dedup init`. `dedup config show -c FILE` prints every other setting.\n"

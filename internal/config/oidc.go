@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/api/auth"
-	"dedupledger/internal/connect"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/config/auth"
 )
 
 const (

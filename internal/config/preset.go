@@ -3,8 +3,8 @@ package config
 import (
 	"slices"
 
-	"dedupledger/internal/rules"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

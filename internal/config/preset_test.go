@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
 	"dedupledger/ledger"
 )
 

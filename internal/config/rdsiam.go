@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/awscreds"
-	"dedupledger/internal/connect"
+	"dedupledger/internal/base/awscreds"
+	"dedupledger/internal/base/connect"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/connect"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
 )
 
 // SchemaRegistry is where the schemas of Avro values come from.

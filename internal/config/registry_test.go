@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/config"
-	"dedupledger/internal/rules"
+	"dedupledger/internal/keys/rules"
 )
 
 func TestSchemaRegistrySettings(t *testing.T) {

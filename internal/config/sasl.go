@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/connect"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
 )
 
 // SASL mechanisms, as Kafka names them.

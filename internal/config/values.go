@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/connect"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/connect"
+	"dedupledger/internal/base/setting"
 	"dedupledger/topics"
 )
 

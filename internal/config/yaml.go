@@ -10,9 +10,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"dedupledger/internal/doctype"
-	"dedupledger/internal/rules"
-	"dedupledger/internal/setting"
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/keys/doctype"
+	"dedupledger/internal/keys/rules"
 )
 
 const defaultsHead = `# dedup.yaml: every key with its default. Must be set: kafka.brokers, postgres.url.

@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"dedupledger/internal/actions/state"
+	"dedupledger/internal/core/state"
 )
 
 // ActionStore stores releases, redrives and replays. It is for the dedup command only.

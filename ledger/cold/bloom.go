@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"dedupledger/internal/wait"
+	"dedupledger/internal/base/wait"
 )
 
 // A search by payload hash scans the rows that their month's bloom index lacks.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"dedupledger/internal/actions/state"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 )
 

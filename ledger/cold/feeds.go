@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
-	"dedupledger/internal/actions/state"
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/actions/state"
-	"dedupledger/internal/docalias"
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/review"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/actions/state"
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 )
 

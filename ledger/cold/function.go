@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/sethvargo/go-retry"
 
-	"dedupledger/internal/wait"
+	"dedupledger/internal/base/wait"
 )
 
 // params are the arguments of one call, in binary format.

@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/actions/state"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
 

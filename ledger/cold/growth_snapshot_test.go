@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/actions/state"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger/cold"
 )
 

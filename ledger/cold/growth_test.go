@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"dedupledger/internal/installation"
+	"dedupledger/internal/core/installation"
 )
 
 // Home describes whose installation the database is, for a caller that reaches it at these addresses.

@@ -1,7 +1,7 @@
 package cold
 
 import (
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
 

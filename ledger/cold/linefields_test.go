@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/base/wait"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 

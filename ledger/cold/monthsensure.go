@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/wait"
+	"dedupledger/internal/base/wait"
 	"dedupledger/ledger"
 )
 

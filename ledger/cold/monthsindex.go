@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/sethvargo/go-retry"
 
-	"dedupledger/internal/wait"
+	"dedupledger/internal/base/wait"
 	"dedupledger/ledger"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"dedupledger/internal/review/opencache"
+	"dedupledger/internal/core/review/opencache"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold/internal/query"
 	"dedupledger/migrations"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/actions/state"
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )

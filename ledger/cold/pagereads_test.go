@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )

@@ -17,8 +17,8 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/integration/ledgerdb"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
 )

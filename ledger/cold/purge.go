@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/purge/sweep"
+	"dedupledger/internal/core/sweep"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold/internal/query"
 )

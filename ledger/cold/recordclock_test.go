@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/rules"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 )
 

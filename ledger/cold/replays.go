@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/actions/state"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold/internal/query"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"dedupledger/internal/wait"
+	"dedupledger/internal/base/wait"
 	"dedupledger/ledger"
 )
 

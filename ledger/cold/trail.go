@@ -3,7 +3,7 @@ package cold
 import (
 	"context"
 
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 )
 

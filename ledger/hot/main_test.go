@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/leaks"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/docker"
 	"dedupledger/ledger"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
 

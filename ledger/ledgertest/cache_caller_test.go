@@ -14,9 +14,9 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/docker"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"

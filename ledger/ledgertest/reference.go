@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
 

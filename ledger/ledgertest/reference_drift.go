@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
 

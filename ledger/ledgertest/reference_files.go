@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
 

@@ -16,9 +16,9 @@ import (
 
 	"dedupledger/integration/leaks"
 	"dedupledger/integration/ledgerdb"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/docker"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"

@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/devservices"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 // typedDocument is a document as key version 4 reads it. The embedded fields hold the alias

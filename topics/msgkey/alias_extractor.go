@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 const (

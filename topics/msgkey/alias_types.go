@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 // documentClass says what a known number means for a type of document.

@@ -3,7 +3,7 @@ package msgkey
 import (
 	"bytes"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 const (

@@ -3,7 +3,7 @@ package msgkey
 import (
 	"bytes"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 // wideFrame is the length of Apicurio's prefix: a zero byte and an ID of eight bytes.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 // ServiceSegment is a header, trailer or security segment of EDIFACT or X12.

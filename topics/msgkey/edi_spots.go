@@ -3,7 +3,7 @@ package msgkey
 import (
 	"bytes"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 // edifactSpots reads UNB and, where the key has them, the UNH of an interchange that gave

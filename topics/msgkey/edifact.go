@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 // fromEDIFACT is the extractor "edifact":

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 // translation maps the bytes of an interchange to those of its form, which has the

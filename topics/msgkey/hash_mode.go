@@ -111,7 +111,7 @@ func (m Mode) named() Mode {
 
 // String is the mode as it is stored beside its hash, with its version: edi/1.
 // Any change of a hash needs a new version, or resends of stored messages would look
-// changed; internal/rules has the frozen hashes. Raw has no version. Ignored paths add a digest:
+// changed; internal/keys/rules has the frozen hashes. Raw has no version. Ignored paths add a digest:
 // body/1-0123456789abcdef.
 func (m Mode) String() string { return cmp.Or(m.stored, HashRaw) }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 // Identity is what preset: hub reads in a payload. It is zero for a batch and for an unknown format.

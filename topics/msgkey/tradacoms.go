@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 // Elements of STX, counted from 0.

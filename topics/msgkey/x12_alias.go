@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/docalias"
+	"dedupledger/internal/core/docalias"
 )
 
 // readX12 adds the transaction sets of a checked interchange, except those that report a state.

@@ -26,18 +26,18 @@ func TestMoreVectors(t *testing.T) {
 		told[v.Code] = true
 	}
 	told[msgkey.XMLUnknownRoot] = true            // never a chain's result; TestVersion2 checks it
-	told[msgkey.DocumentMultipleDocuments] = true // of declared types; internal/rules tests it
+	told[msgkey.DocumentMultipleDocuments] = true // of declared types; internal/keys/rules tests it
 	for _, c := range slices.Concat(version2Cases(), version3Cases(), documentKeyCases(), stateReportCases()) {
 		told[msgkey.Code(c.want)] = true
 	}
-	// No extractor gives these. internal/payload/container and internal/rules test them.
+	// No extractor gives these. internal/keys/container and internal/keys/rules test them.
 	for _, c := range []msgkey.Code{
 		msgkey.MIMEBroken, msgkey.ZipBroken, msgkey.ZipEncrypted, msgkey.PayloadArchive, msgkey.PayloadEncrypted, msgkey.DocumentMultipleDocuments,
 		msgkey.TarBroken, msgkey.NACHANoTrailer,
 	} {
 		told[c] = true
 	}
-	elsewhere := append(headBorne(), msgkey.RecordKey, msgkey.Headers, msgkey.Debezium, "container", "gzip", "pdf", "p7m") // internal/payload/container tests the last four
+	elsewhere := append(headBorne(), msgkey.RecordKey, msgkey.Headers, msgkey.Debezium, "container", "gzip", "pdf", "p7m") // internal/keys/container tests the last four
 	for _, c := range msgkey.Codes() {
 		if scheme, _, _ := strings.Cut(string(c), "."); !slices.Contains(elsewhere, scheme) {
 			require.True(t, told[c], "no vector ends with %s", c)

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 // declareAdvice is in every refusal of a copy.

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/kafkarange"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/internal/kafkarange"
-	"dedupledger/internal/rig"
 )
 
 // The roles of topics.

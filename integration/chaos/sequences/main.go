@@ -14,8 +14,8 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/docker"
 )
 
 type options struct {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // preset is the operation that gives a whole sequence the rules of a new hub, with the split stage.

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/program"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/docker"
 )
 
 func hired(t *testing.T, c campaign, workers int) *campaign {

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 // The raw topics of the steady mode.

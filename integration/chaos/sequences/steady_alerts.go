@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // alertRules is the shipped rule file. promtool evaluates all of it, so a new alert needs no change here.

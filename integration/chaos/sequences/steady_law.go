@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dedupledger/client"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // clause is a condition that must come true. check returns why it is not, and kind names the violation.

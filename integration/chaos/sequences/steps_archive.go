@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 const keepArchive = "keep-archive"

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"dedupledger/integration/chaos/hazard"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/rig"
 )
 
 // operateOnCopy erases a tenant or activates other rules on a copy of the database. The model

@@ -158,6 +158,18 @@ func TestNames(t *testing.T) {
 
 func (all packages) Import(path string) (*types.Package, error) { return all[path], nil }
 
+func TestOnlyTheListedInternalPackagesMayMove(t *testing.T) {
+	t.Parallel()
+	changed := func(from, to string) string {
+		return "F: changed from func(dedupledger/internal/" + from + ") to func(dedupledger/internal/" + to + ")"
+	}
+	var none packages
+	require.True(t, none.onlyRenamed("m/a", changed("review.Item", "core/review.Item")))
+	require.False(t, none.onlyRenamed("m/a", changed("review.Item", "core/review.Filter")), "another type")
+	require.False(t, none.onlyRenamed("m/a", changed("review.Item", "core/state.Item")), "another package")
+	require.False(t, none.onlyRenamed("m/a", changed("rules.Set", "keys/rules.Set")), "a package that is not listed")
+}
+
 func TestGoAPI(t *testing.T) {
 	const source = `package a; type I interface{ M() }; type Other struct{}; type Old struct{} | package b; import "m/a"; func F(...a.Old) {}`
 	load := func(text string) packages {

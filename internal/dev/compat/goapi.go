@@ -19,6 +19,17 @@ import (
 // does not look at the members of a type from another package.
 var movedTo = map[string]string{"dedupledger/integration/laws": "dedupledger/integration/invariants"}
 
+// movedInternals are the internal packages that released signatures name, each with its path of
+// today. No user can import them, so their new paths break no program.
+var movedInternals = strings.NewReplacer(
+	"dedupledger/internal/actions/state.", "dedupledger/internal/core/state.",
+	"dedupledger/internal/installation.", "dedupledger/internal/core/installation.",
+	"dedupledger/internal/purge/sweep.", "dedupledger/internal/core/sweep.",
+	"dedupledger/internal/review.", "dedupledger/internal/core/review.",
+	"dedupledger/internal/devservices.", "dedupledger/internal/dev/devservices.",
+	"dedupledger/internal/rig.", "dedupledger/internal/dev/rig.",
+)
+
 // packages are indexed by import path.
 type packages map[string]*types.Package
 
@@ -79,7 +90,12 @@ func (all packages) onlyRenamed(path, message string) bool {
 		return dots + types.Unalias(pkg.Scope().Lookup(m[2]).Type()).String()
 	}
 	m := typeChange.FindStringSubmatch(message)
-	return m != nil && typeName.ReplaceAllStringFunc(m[1], resolve) == typeName.ReplaceAllStringFunc(m[2], resolve)
+	if m == nil {
+		return false
+	}
+
+	before := movedInternals.Replace(m[1])
+	return typeName.ReplaceAllStringFunc(before, resolve) == typeName.ReplaceAllStringFunc(m[2], resolve)
 }
 
 // publicPackages loads the importable packages from the compiler's export data,

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,12 +14,12 @@ import (
 	"strings"
 )
 
-// compareOpenAPI compares the committed documents. A test of internal/api keeps
+// compareOpenAPI compares the committed documents. A test of internal/feature/api keeps
 // each equal to what its server serves.
 func compareOpenAPI(_ context.Context, old, now version) (result, error) {
 	var documents [2]map[string]any
 	for i, v := range []version{old, now} {
-		text, err := os.ReadFile(filepath.Join(v.dir, "internal", "api", "openapi.json"))
+		text, err := readOpenAPI(v.dir)
 		if err != nil {
 			return result{}, err
 		}
@@ -29,6 +31,15 @@ func compareOpenAPI(_ context.Context, old, now version) (result, error) {
 		delete(documents[i], "info")
 	}
 	return diffOpenAPI(documents[0], documents[1]), nil
+}
+
+// readOpenAPI reads the document of a source tree. Releases up to 0.9.0 have it at another path.
+func readOpenAPI(dir string) ([]byte, error) {
+	text, err := os.ReadFile(filepath.Join(dir, "internal", "feature", "api", "openapi.json"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return os.ReadFile(filepath.Join(dir, "internal", "api", "openapi.json"))
+	}
+	return text, err
 }
 
 var (

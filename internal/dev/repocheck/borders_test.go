@@ -46,11 +46,11 @@ func borders() []border {
 		},
 		{
 			why: "the processor asks ledger's contract, never a driver or a tier",
-			of:  []string{"processor"}, tests: true, except: in("internal/docalias", "internal/kafkarange", "internal/changes", "internal/payload/edi", "internal/dev/hung", "internal/dev/testtopic"),
+			of:  []string{"processor"}, tests: true, except: in("internal/core/docalias", "internal/core/kafkarange", "internal/core/changes", "internal/core/edi", "internal/dev/hung", "internal/dev/testtopic"),
 			never: append(in("ledger/cold", "ledger/hot", "migrations", "internal", "cmd"), pgx, redis),
 		},
 		{
-			why: "the contract knows no driver and no Kafka client", except: in("internal/docalias"),
+			why: "the contract knows no driver and no Kafka client", except: in("internal/core/docalias"),
 			of: []string{"ledger"}, never: append(in("ledger/cold", "ledger/hot", "topics", "processor", "internal"), pgx, redis, kafka),
 		},
 		{
@@ -63,20 +63,20 @@ func borders() []border {
 			of:  []string{"ledger/hot"}, tests: true, never: append(in("ledger/cold", "processor", "topics", "migrations"), pgx, kafka),
 		},
 		{
-			why: "the wire contract knows no ledger tier and no wiring", except: in("internal/docalias", "internal/payload/edi"),
+			why: "the wire contract knows no ledger tier and no wiring", except: in("internal/core/docalias", "internal/core/edi"),
 			of: []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
 		},
 		{
-			why: "msgkey is pure: the standard library and x/text alone", except: append(in("internal/docalias", "internal/payload/edi"), "golang.org/x/text"),
-			of: []string{"topics/msgkey", "internal/payload/edi"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
+			why: "msgkey is pure: the standard library and x/text alone", except: append(in("internal/core/docalias", "internal/core/edi"), "golang.org/x/text"),
+			of: []string{"topics/msgkey", "internal/core/edi"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
 		},
 		{
 			why: "msgkey is pure: no I/O, no clock, nothing to wait for",
-			of:  []string{"topics/msgkey", "internal/payload/edi"}, direct: true, never: []string{"os", "net", "io/fs", "time", "context", "sync", "log"},
+			of:  []string{"topics/msgkey", "internal/core/edi"}, direct: true, never: []string{"os", "net", "io/fs", "time", "context", "sync", "log"},
 		},
 		{
 			why:   "rules and settings know neither stores nor the loop",
-			of:    []string{"internal/rules", "internal/setting", "internal/config"},
+			of:    []string{"internal/keys/rules", "internal/base/setting", "internal/config"},
 			never: append(in("ledger/cold", "ledger/hot", "processor", "migrations"), pgx, redis),
 		},
 		{
@@ -90,24 +90,24 @@ func borders() []border {
 		},
 		{
 			why: "a document's alias is a leaf",
-			of:  []string{"internal/docalias"}, never: []string{module + "/ledger", module + "/topics", "github.com", "golang.org/x", "os", "time"},
+			of:  []string{"internal/core/docalias"}, never: []string{module + "/ledger", module + "/topics", "github.com", "golang.org/x", "os", "time"},
 		},
 		{
 			why: "the schema stands alone",
 			of:  []string{"migrations"}, never: append(in("ledger", "processor", "topics", "internal"), redis, kafka),
 		},
 		{
-			why: "only internal/app knows the tiers",
-			of:  []string{"..."}, but: []string{"internal/app", "ledger/cold", "ledger/hot", "bench/...", "integration"}, direct: true,
+			why: "only internal/program/app knows the tiers",
+			of:  []string{"..."}, but: []string{"internal/program/app", "ledger/cold", "ledger/hot", "bench/...", "integration"}, direct: true,
 			never: in("ledger/cold", "ledger/hot"),
 		},
 		{
-			why: "only internal/app runs the processor; doctor, health, monitor and tracing only inspect it",
-			of:  []string{"..."}, but: []string{"processor", "internal/app", "internal/command/doctor", "internal/health", "internal/monitor", "internal/tracing", "bench/...", "integration"}, direct: true, never: in("processor"),
+			why: "only internal/program/app runs the processor; doctor, health, monitor and tracing only inspect it",
+			of:  []string{"..."}, but: []string{"processor", "internal/program/app", "internal/program/command/doctor", "internal/feature/watch/health", "internal/feature/watch/monitor", "internal/feature/watch/tracing", "bench/...", "integration"}, direct: true, never: in("processor"),
 		},
 		{
 			why: "nothing stands above the wiring but programs",
-			of:  []string{"..."}, but: []string{"internal/app/...", "internal/cli", "bench/...", "internal/demo"}, direct: true, never: in("internal/app"),
+			of:  []string{"..."}, but: []string{"internal/program/app/...", "internal/program/cli", "bench/...", "internal/program/demo"}, direct: true, never: in("internal/program/app"),
 		},
 		{
 			why: "what is for tests is imported by tests only",
@@ -117,20 +117,20 @@ func borders() []border {
 		{
 			why: "the rig is for tests and benchmarks",
 			of:  []string{"..."}, but: []string{"integration/...", "bench/...", "internal/dev/testtopic"}, direct: true,
-			never: in("internal/rig", "internal/dev/hung", "internal/dev/testtopic"),
+			never: in("internal/dev/rig", "internal/dev/hung", "internal/dev/testtopic"),
 		},
 		{
-			why: "stand-ins for services come from internal/devservices",
-			of:  []string{"..."}, but: []string{"internal/devservices", "bench/..."}, direct: true,
+			why: "stand-ins for services come from internal/dev/devservices",
+			of:  []string{"..."}, but: []string{"internal/dev/devservices", "bench/..."}, direct: true,
 			never: []string{"github.com/twmb/franz-go/pkg/kfake", "github.com/alicebob/miniredis", "github.com/fergusstrange/embedded-postgres"},
 		},
 		{
 			why: "the program carries no Docker client",
-			of:  []string{"cmd/dedup"}, never: []string{module + "/internal/devservices/docker", "github.com/testcontainers", "github.com/moby", "github.com/docker"},
+			of:  []string{"cmd/dedup"}, never: []string{module + "/internal/dev/devservices/docker", "github.com/testcontainers", "github.com/moby", "github.com/docker"},
 		},
 		{
-			why: "containers come from internal/devservices/docker",
-			of:  []string{"..."}, but: []string{"internal/devservices/docker"}, direct: true, tests: true,
+			why: "containers come from internal/dev/devservices/docker",
+			of:  []string{"..."}, but: []string{"internal/dev/devservices/docker"}, direct: true, tests: true,
 			never: []string{"github.com/testcontainers", "github.com/moby", "github.com/docker"},
 		},
 		{

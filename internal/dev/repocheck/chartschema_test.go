@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
-	"dedupledger/internal/setting"
 )
 
 type schema = map[string]any

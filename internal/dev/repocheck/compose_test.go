@@ -15,7 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"dedupledger/internal/config"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // composition is docker-compose.yml: all that it may say, and nothing else.
@@ -208,7 +208,7 @@ func readRoot(t *testing.T, name string) string {
 // same.
 func TestImagesArePinnedOnce(t *testing.T) {
 	t.Parallel()
-	engine := readRoot(t, "internal/devservices/docker-local.sh")
+	engine := readRoot(t, "internal/dev/devservices/docker-local.sh")
 	for name, image := range map[string]string{
 		"KAFKA": devservices.KafkaImage, "REDIS": devservices.RedisImage, "POSTGRES": devservices.PostgresImage,
 	} {
@@ -216,7 +216,7 @@ func TestImagesArePinnedOnce(t *testing.T) {
 		require.Regexp(t, `^[a-z/]+:\d+\.\d+`, image, "a tag that says major and minor")
 	}
 	_, kafka, _ := strings.Cut(devservices.KafkaImage, ":")
-	require.Contains(t, readRoot(t, "internal/devservices/install.sh"), "\nkafka="+kafka+"\n")
+	require.Contains(t, readRoot(t, "internal/dev/devservices/install.sh"), "\nkafka="+kafka+"\n")
 }
 
 // TestDockerfile: every image is static, without a shell, not root.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
-	"dedupledger/internal/setting"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what is made from the source anew")

@@ -21,7 +21,7 @@ func TestOptionalInterfacesHaveContracts(t *testing.T) {
 		}
 		for _, m := range assertion.FindAllStringSubmatch(f.text, -1) {
 			found++
-			files := []string{"internal/app/contracts.go"}
+			files := []string{"internal/program/app/contracts.go"}
 			if strings.EqualFold(m[1], "keyer") {
 				files = append(files, "integration/crash/shapes_test.go")
 			}

@@ -13,8 +13,8 @@ func TestOnlyOnePackageSpellsADocumentsKey(t *testing.T) {
 	t.Parallel()
 	spelled := regexp.MustCompile("[\"'`^]document:[^ ]|msgkey\\.Document ?\\+ ?\":")
 	for _, f := range treeFiles(t, ".go") {
-		if !strings.HasSuffix(f.path, "_test.go") && !strings.HasPrefix(f.path, "internal/docalias/") {
-			require.Empty(t, spelled.FindString(readRoot(t, f.path)), "%s: use internal/docalias", f.path)
+		if !strings.HasSuffix(f.path, "_test.go") && !strings.HasPrefix(f.path, "internal/core/docalias/") {
+			require.Empty(t, spelled.FindString(readRoot(t, f.path)), "%s: use internal/core/docalias", f.path)
 		}
 	}
 }

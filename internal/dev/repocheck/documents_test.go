@@ -29,9 +29,9 @@ type line struct {
 var manualFolders = strings.Fields(`
 	. docs docs/start docs/engineer docs/clerk docs/operator docs/auditor docs/reference
 	client deploy inbox outbox ledger migrations processor
-	topics/msgkey internal/archive internal/payload/diff internal/payload/avro
-	internal/actions internal/console internal/installation internal/intake
-	internal/payload/container internal/doctype examples bench`)
+	topics/msgkey internal/feature/archive internal/keys/diff internal/feature/avro
+	internal/feature/actions internal/feature/api/console internal/core/installation internal/feature/intake
+	internal/keys/container internal/keys/doctype examples bench`)
 
 // documents are the pages in manualFolders.
 func documents(t *testing.T) []document {

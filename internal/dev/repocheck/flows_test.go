@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/rules"
+	"dedupledger/internal/keys/rules"
 )
 
 // TestFlowSettingsPage generates the settings of a rule, with their defaults, and the built-in rules.
@@ -20,7 +20,7 @@ func TestFlowSettingsPage(t *testing.T) {
 	fallback := len(builtin) - 1 // it sets everything but key
 
 	var page strings.Builder
-	page.WriteString(generatedHead("Flow settings", "`internal/rules` and `"+source+"`") +
+	page.WriteString(generatedHead("Flow settings", "`internal/keys/rules` and `"+source+"`") +
 		"These are the settings of a rule under `flows`. [Configuration](../engineer/write-settings-and-rules.md#rules) says how rules combine, and which settings make keys.\n\n" +
 		"| Setting | Default | Meaning |\n| --- | --- | --- |\n")
 	for _, s := range slices.Concat([]rules.Text{{Name: "match"}, {Name: "key"}}, builtin[fallback].Texts()[1:]) {

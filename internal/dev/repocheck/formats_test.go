@@ -24,7 +24,7 @@ func TestFormatVersions(t *testing.T) {
 		{"Redis entries", constant(t, "ledger/hot", `compactVersion += (\d+)`), "Each value"},
 		{"Offset markers", constant(t, "topics", `markerPrefix += "(\w+):"`), "The metadata of each committed offset"},
 		{"[Keys](older-hubs.md#key-versions)", fmt.Sprintf("%d", msgkey.CurrentVersion()), "`dedup_meta`"},
-		{"[Archive](../../internal/archive/README.md#archive-format-1)", constant(t, "internal/archive", `formatVersion += (\d+)`), "Each manifest"},
+		{"[Archive](../../internal/feature/archive/README.md#archive-format-1)", constant(t, "internal/feature/archive", `formatVersion += (\d+)`), "Each manifest"},
 		{"Outbox schema", newestMigration(t, "outbox/migrations"), "`dedup_outbox_migration`"},
 		{"Inbox schema", newestMigration(t, "inbox/migrations"), "`dedup_inbox_migration`"},
 	} {

@@ -19,7 +19,7 @@ func TestNodemoLeavesOutTheFakeServices(t *testing.T) {
 		return string(out)
 	}
 	full, minimal := dependencies(""), dependencies("nodemo")
-	for _, name := range []string{"kfake", "miniredis", "gopher-lua", "embedded-postgres", "internal/devservices"} {
+	for _, name := range []string{"kfake", "miniredis", "gopher-lua", "embedded-postgres", "internal/dev/devservices"} {
 		require.Contains(t, full, name)
 		require.NotContains(t, minimal, name)
 	}

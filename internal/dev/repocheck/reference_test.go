@@ -39,7 +39,7 @@ func TestReasonCodesPage(t *testing.T) {
 		"Most DRIFT records have the name of the [hash mode](../engineer/how-payloads-are-compared.md) in which their payloads differ, such as `hash.body/1`, or none under `hash: raw`.\n")
 	for _, section := range []struct{ title, prefix, files string }{
 		{"Valid records", "Reason|Unkeyed", "ledger/verdict.go ledger/tombstone.go ledger/unkeyed.go"},
-		{"Invalid records", "Code", "topics/doc.go internal/payload/split/split.go"},
+		{"Invalid records", "Code", "topics/doc.go internal/keys/split/split.go"},
 		{"Invalid records without a key", "Code", "topics/msgkey/codes.go topics/msgkey/debezium.go"},
 		{"API problems", "Code", "client/codes.go client/actions.go"},
 	} {
@@ -71,7 +71,7 @@ func TestHeadersPage(t *testing.T) {
 		"Beside that, each of the six that [say what a record is](../engineer/route-by-type.md) has up to 200 characters. " +
 		"[Write to a raw topic](../engineer/connect-a-gateway.md#headers) lists the transports' headers. " +
 		"An output lacks its value in [a retry loop](../operator/manage-topics.md#payloads-in-duplicates), under `payload: none`, or if dead-letter cannot take it.\n\n| Header | Where | Value |\n| --- | --- | --- |\n")
-	for _, c := range constantsOf(t, "Header", nil, "topics/headers.go", "topics/operator.go", "topics/unsent.go", "internal/payload/split/source.go") {
+	for _, c := range constantsOf(t, "Header", nil, "topics/headers.go", "topics/operator.go", "topics/unsent.go", "internal/keys/split/source.go") {
 		where, value, found := strings.Cut(c.meaning, ": ")
 		require.True(t, found, "%s needs a comment of the form WHERE: VALUE", c.name)
 		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", c.value, where, value)
@@ -140,7 +140,7 @@ type apiOperation struct {
 // TestAPIPage generates the list of requests from the OpenAPI document.
 func TestAPIPage(t *testing.T) {
 	t.Parallel()
-	const source = "internal/api/openapi.json"
+	const source = "internal/feature/api/openapi.json"
 	var api struct {
 		Paths      map[string]map[string]apiOperation
 		Components struct{ Schemas map[string]apiSchema }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"dedupledger/internal/base/wait"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/internal/wait"
 )
 
 // Create is kadm's CreateTopic, and then waits until each partition's leader serves it. The

@@ -3,7 +3,7 @@
 --
 --   p_batch  topicId, from, to  the offsets that were read; equal for a receipt that
 --                               its writer passes on directly
---            resends, replays, replayed  the receipts (package internal/actions/state)
+--            resends, replays, replayed  the receipts (package internal/core/state)
 --
 -- Returns false, and stores nothing, if the stored offset is not `from`: another
 -- process was faster, or PostgreSQL lost earlier receipts.

@@ -1,4 +1,4 @@
--- Returns the receipt of an audit event (state.Decision in internal/actions/state), or
+-- Returns the receipt of an audit event (state.Decision in internal/core/state), or
 -- null if the event needs none. The ID depends on the event alone, so an event
 -- that is restored from its receipt gets the same one. An erasure keeps only the
 -- tenant's name, the time and the actor.

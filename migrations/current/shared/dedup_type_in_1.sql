@@ -1,4 +1,4 @@
--- Returns the type that a key names, spelled as in the header dedup-type, or null. See typeOf in internal/rules.
+-- Returns the type that a key names, spelled as in the header dedup-type, or null. See typeOf in internal/keys/rules.
 create or replace function dedup_type_in_1(p_key text) returns text
 language plpgsql immutable strict parallel safe
 as $$

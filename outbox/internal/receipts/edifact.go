@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 func (x *interchange) takeEDIFACT(seg *edi.Segment) error {

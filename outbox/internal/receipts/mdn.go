@@ -13,7 +13,7 @@ import (
 	"regexp"
 	"strings"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 // The reject codes of an MDN that need not be a rejection.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"

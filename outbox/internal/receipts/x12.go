@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/payload/edi"
+	"dedupledger/internal/core/edi"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/actions/state"
-	"dedupledger/internal/review"
+	"dedupledger/internal/core/review"
+	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 )
 

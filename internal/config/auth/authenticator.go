@@ -1,0 +1,136 @@
+package auth
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"dedupledger/internal/keys/rules"
+)
+
+// LocalName is the client name when there is no tokens file.
+const LocalName = "local"
+
+// ActorHeader names the operator for the audit log, percent-encoded. It counts only without a
+// tokens file, where a caller has every right and no other identity.
+const ActorHeader = "Dedup-Actor"
+
+// PrintableName reports whether text may name a person in the audit log.
+func PrintableName(text string) bool { return utf8.ValidString(text) && printableName(text) }
+
+// maxPerson limits the user name from a proxy, in bytes.
+const maxPerson = 200
+
+// Authenticator identifies API callers.
+type Authenticator struct {
+	File *File // nil accepts loopback only
+	// Provider, if set, verifies bearer tokens that are not in File. It needs File.
+	Provider *Provider
+	// UserHeader, if set, names the user in requests from Proxies.
+	UserHeader string
+	Proxies    []netip.Prefix
+	Now        func() time.Time // nil: time.Now
+}
+
+// Authenticate identifies the client by bearer token, a trusted proxy's user header or a
+// verified certificate, in that order. Errors never contain the token.
+func (d *Authenticator) Authenticate(r *http.Request) (Client, error) {
+	from, user := peer(r), ""
+	// A second value means that the proxy appended to a header that the user sent.
+	if users := r.Header.Values(d.UserHeader); len(users) == 1 && d.trusts(from) {
+		user = person(users[0])
+	}
+	c, err := d.client(r, from, user)
+	if err == nil && user != "" {
+		c.Person = user
+	}
+	return c, err
+}
+
+func (d *Authenticator) client(r *http.Request, from netip.Addr, user string) (Client, error) {
+	if d.File == nil {
+		return loopback(r, from)
+	}
+	now := time.Now
+	if d.Now != nil {
+		now = d.Now
+	}
+	tokenSet := d.File.Now()
+	header := r.Header.Get("Authorization")
+	if secret, ok := bearer(header); ok {
+		c, err := tokenSet.Find(secret, now())
+		if d.Provider == nil || !errors.Is(err, ErrUnknown) {
+			return found(c, err)
+		}
+		id, err := d.Provider.identify(r.Context(), secret, tokenSet)
+		if err != nil {
+			return Client{}, err
+		}
+		return tokenSet.clientOf(id, now()), nil
+	}
+	// Other credentials, such as Basic, were meant for the proxy.
+	if c, err := tokenSet.findUser(user, now()); !errors.Is(err, ErrUnknown) {
+		return found(c, err)
+	}
+	if header == "" && r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
+		return found(tokenSet.FindCert(r.TLS.VerifiedChains[0][0].Subject.CommonName, now()))
+	}
+	return Client{}, ErrAuthMissing
+}
+
+func found(c *Client, err error) (Client, error) {
+	if err != nil {
+		return Client{}, fmt.Errorf("%w: %w", ErrAuthInvalid, err)
+	}
+	return *c, nil
+}
+
+// bearer parses an RFC 6750 header. The scheme is case-insensitive.
+func bearer(header string) (secret string, ok bool) {
+	scheme, secret, ok := strings.Cut(header, " ")
+	secret = strings.TrimSpace(secret)
+	return secret, ok && strings.EqualFold(scheme, "Bearer") && secret != ""
+}
+
+// istioInbound is the address from which Istio's sidecar delivers the calls of other pods.
+const istioInbound = "127.0.0.6"
+
+// loopback accepts local requests, except those a local proxy forwarded from elsewhere.
+func loopback(r *http.Request, from netip.Addr) (Client, error) {
+	if !from.IsLoopback() || from.String() == istioInbound || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" {
+		return Client{}, ErrAuthUnset
+	}
+	all, err := rules.NewTenants("*")
+	c := Client{Name: LocalName, Tenants: all, Roles: Roles()}
+	if actor, _ := url.PathUnescape(r.Header.Get(ActorHeader)); PrintableName(actor) { // empty after an error
+		c.Person = actor
+	}
+	return c, err
+}
+
+// peer returns the remote address, or the zero Addr.
+func peer(r *http.Request) netip.Addr {
+	at, err := netip.ParseAddrPort(r.RemoteAddr)
+	if err != nil {
+		return netip.Addr{}
+	}
+	return at.Addr().Unmap().WithZone("")
+}
+
+func (d *Authenticator) trusts(from netip.Addr) bool {
+	return slices.ContainsFunc(d.Proxies, func(p netip.Prefix) bool { return p.Contains(from) })
+}
+
+// person returns text if it is short, printable ASCII, and "" otherwise.
+func person(text string) string {
+	if len(text) > maxPerson || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return ""
+	}
+	return strings.TrimSpace(text)
+}

@@ -1,0 +1,53 @@
+package rollout
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"dedupledger/internal/keys/rules"
+)
+
+// noteRollout notes whom a change concerns, and what of it needs a restart.
+func (a *Activation) noteRollout(c *change) {
+	if c.was == nil {
+		return
+	}
+
+	a.Restart = c.restart
+	for _, r := range c.replaced {
+		if !slices.Contains(r.Keys, rules.ChangedByVersion7) {
+			a.KeyGlobs = append(a.KeyGlobs, r.Keys...)
+		}
+	}
+
+	if added := c.ours.definition.TopicsBeyond(c.was); !added.Empty() {
+		a.afterRestart = append(a.afterRestart, "filter "+someOf(added.TopicNames()))
+	}
+	if slices.ContainsFunc(c.ours.set.Rules(), func(r rules.Rule) bool { return r.IsFast() }) {
+		a.afterRestart = append(a.afterRestart, "apply a new durability: fast")
+	}
+	if c.ours.set.Purges() {
+		a.afterRestart = append(a.afterRestart, "apply the first purge_after")
+	}
+}
+
+// printRollout says what running processes do.
+func (a *Activation) printRollout(w io.Writer) {
+	if len(a.Restart) > 0 {
+		_, _ = fmt.Fprintf(w, "Running processes cannot follow a change of %s. They stop until you restart them with this configuration.\n",
+			strings.Join(a.Restart, " and "))
+	} else if len(a.afterRestart) > 0 {
+		_, _ = fmt.Fprintf(w, "Processes need a restart only to %s.\n", strings.Join(a.afterRestart, ", or to "))
+	}
+
+	switch {
+	case a.dryRun:
+		_, _ = fmt.Fprintln(w, "dry run: nothing was changed")
+	case len(a.Restart) > 0:
+		_, _ = fmt.Fprintln(w, "active now; processes with these rules start")
+	default:
+		_, _ = fmt.Fprintln(w, "active now; running processes follow")
+	}
+}

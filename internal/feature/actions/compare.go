@@ -1,0 +1,111 @@
+package actions
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/state"
+	"dedupledger/internal/feature/audit/records"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// lookUp asks the ledger about r. A stored hash says nothing once the hash mode or the program
+// has changed, so the ledger names each such delivery, and its payload is hashed again.
+func (s *Service) lookUp(ctx context.Context, r *state.Resend, step string) (state.Held, error) {
+	for {
+		held, err := s.cfg.Store.Held(ctx, r, step)
+		if err != nil || held.Compare == nil {
+			return held, err
+		}
+		var equal *bool
+		delivered, err := s.readDelivered(ctx, r, held.Compare)
+		if err == nil {
+			equal, err = s.equalToday(ctx, r, held.Compare.Topic, delivered.Record)
+		}
+		if err != nil && (!unreadable(err) || ctx.Err() != nil) {
+			return held, err
+		}
+		r.Document.Compared[held.Compare.SHA256] = equal
+	}
+}
+
+// unreadable reports whether a retry would not find the record either.
+func unreadable(err error) bool {
+	return errors.Is(err, records.ErrNotKept) || errors.Is(err, records.ErrSearchLimit) ||
+		errors.As(err, new(*records.AbsentError)) || errors.As(err, new(*records.DeniedError))
+}
+
+// readDelivered returns a record with the payload of d, from raw or from an output topic.
+func (s *Service) readDelivered(ctx context.Context, r *state.Resend, d *state.Delivery) (*records.Record, error) {
+	sum, err := hex.DecodeString(d.SHA256)
+	if err != nil || len(sum) != sha256.Size {
+		return nil, fmt.Errorf("the ledger has the malformed payload hash %q", d.SHA256)
+	}
+	raw, err := topics.ParseRecordAddress(d.Raw)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", records.ErrNotKept, err)
+	}
+	releases, err := s.cfg.Store.Snapshot(ctx, state.Query{Hashes: []string{d.SHA256}})
+	if err != nil {
+		return nil, err
+	}
+	places := []topics.RecordAddress{raw}
+	for i := range releases.Resends {
+		if x := &releases.Resends[i]; ledger.Tenant(x.Scope) == ledger.Tenant(r.Scope) {
+			places = append(places, topics.RecordAddress(x.Held), topics.RecordAddress(x.To))
+		}
+	}
+	for _, at := range places {
+		rec, err := s.records.Read(ctx, at)
+		if err == nil && sha256.Sum256(rec.Value) == [sha256.Size]byte(sum) || err != nil && !unreadable(err) {
+			return rec, err
+		}
+	}
+	return s.records.FindPayload(ctx, [sha256.Size]byte(sum), []records.Arrival{arrivalOf(r, d, raw)})
+}
+
+// arrivalOf says where in clean to search for d.
+func arrivalOf(r *state.Resend, d *state.Delivery, raw topics.RecordAddress) records.Arrival {
+	id, _ := uuid.Parse(raw.Topic) // a release has the topic's name
+	a := records.Arrival{
+		Scope: topics.Scope{Tenant: ledger.Tenant(r.Scope), Flow: r.Document.Flow}, Topic: d.Topic,
+		Origin:  ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID(id), Partition: raw.Partition, Offset: raw.Offset},
+		Verdict: ledger.New, DecidedAt: d.At, RecordTime: d.RecordTime,
+	}
+	if !d.Original {
+		a.Verdict, a.Reason = ledger.Drift, ledger.ReasonCorrection
+	}
+	return a
+}
+
+// equalToday compares a delivered record of a raw topic with the copy that r releases, under the
+// copy's rules. It returns nil if they cannot read that record.
+func (s *Service) equalToday(ctx context.Context, r *state.Resend, topic string, delivered *kgo.Record) (equal *bool, err error) {
+	reg := s.decoderOf(r, topic)(delivered, ledger.Origin{})
+	if reg.HashMode != r.Document.Mode && reg.Reason != topics.CodeRegistryUnavailable {
+		// It may be of another flow of the namespace, so give it the copy's scope and headers.
+		h, err := s.readHeld(ctx, topics.RecordAddress(r.Held))
+		if err != nil {
+			return nil, err
+		}
+		reg = s.decoderOf(r, r.Raw.Topic)(&kgo.Record{Key: h.Key, Headers: h.Headers, Value: delivered.Value}, ledger.Origin{})
+	}
+	if reg.Reason == topics.CodeRegistryUnavailable {
+		return nil, errNoSchema()
+	}
+	// Under a later key version than its row's, only the stored hashes can tell.
+	newer := docalias.PresetHash(reg.HashMode) == msgkey.HashDocument && docalias.PresetHash(r.Document.Mode) == msgkey.HashIdentity
+	if len(reg.Keys) > 0 && (!newer || r.Document.Kind == "") {
+		equal = new(reg.HashMode == r.Document.Mode && hex.EncodeToString(reg.CanonicalSHA256[:]) == r.Document.Canonical)
+	}
+	return equal, nil
+}

@@ -1,0 +1,204 @@
+package actions
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/client"
+	"dedupledger/internal/core/state"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+// original identifies the accepted message of which h is a duplicate. A message that no
+// Kafka record brought has no dedup-id, but only one key.
+func (h *held) original(scope string) string {
+	if id, has := topics.Last(h.Headers, topics.HeaderFirstID); has {
+		return string(id)
+	}
+	key := h.out.Key
+	if h.out.Matched != "" {
+		key = h.out.Matched
+	}
+	return uuid.NewSHA1(uuid.NameSpaceURL, fmt.Appendf(nil, "dedup-ledger:row:%s %s %d", scope, key, h.out.FirstSeenAt.UnixMicro())).String()
+}
+
+// resendID is the ID of r, which sends h. With Again, each reason is another release, so
+// that repeating the request still sends nothing twice.
+func (h *held) resendID(r *state.Resend) uuid.UUID {
+	if r.Repeats != uuid.Nil {
+		return repeatID(r)
+	}
+	if r.Again {
+		return uuid.NewSHA1(h.id(), []byte("again:"+r.Reason))
+	}
+	return h.id()
+}
+
+// decoderOf reads records as the filter reads the other versions of the document that r releases.
+func (s *Service) decoderOf(r *state.Resend, topic string) Decoder {
+	if s.cfg.DecoderAt == nil {
+		return s.cfg.Decoder(topic)
+	}
+	return s.cfg.DecoderAt(topic, r.KeyedAt)
+}
+
+// addDocument sets the keys and hashes of a release. payload is the raw record or the held copy.
+func (s *Service) addDocument(ctx context.Context, payload *kgo.Record, r *state.Resend) error {
+	reg := s.decoderOf(r, r.Raw.Topic)(payload, ledger.Origin{})
+	if reg.Reason == topics.CodeRegistryUnavailable {
+		return errNoSchema()
+	}
+	elsewhere, err := s.findRows(ctx, *payload, r, &reg)
+	if err != nil {
+		return err
+	}
+	if r.Document = nil; len(reg.Keys) == 0 { // the rules have changed
+		return nil
+	}
+	_, flow, _ := strings.Cut(reg.Account, ":")
+	r.Document = &state.Document{Scope: reg.Keys[0].Scope, Flow: flow, Seconds: int64(reg.Keys[0].Window / time.Second), Mode: reg.HashMode}
+	r.Document.Kind, r.Document.Envelope, r.Document.Elsewhere = reg.Document.Kind, reg.Document.Envelope, elsewhere
+	if !reg.Observe {
+		r.Document.Observed = strings.Fields(reg.Document.Observed)
+	}
+	for _, k := range reg.Keys {
+		r.Document.Keys = append(r.Document.Keys, k.Key)
+	}
+	if reg.HashMode != ledger.HashRaw {
+		r.Document.Canonical = hex.EncodeToString(reg.CanonicalSHA256[:])
+		r.Document.Compared, r.Document.Revised = map[string]*bool{}, reg.HashRevised
+	}
+
+	reg.RecordTime = topics.RecordTime(payload)
+	r.DescribeFile(reg)
+	return nil
+}
+
+// Caution puts a result of dedup_caution_1 or dedup_copy_caution_1 into words.
+func Caution(code string) string { return cautions[code] }
+
+var cautions = map[string]string{
+	"sequence": "the receiver would get this change after a later one, or without its order",
+	"changed":  "it differs from the version that was rejected",
+	"released": "it was released, or had needed a release, before it was rejected",
+	"replaced": "the receiver has a later version",
+
+	client.CautionFollowed:  "its feed has delivered a later file",
+	client.CautionEqualCopy: "a later, equal copy stands for it",
+}
+
+// consult refuses r if its item has changed, or if it would deliver a payload a second time or an outdated one.
+func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (deliveredAt time.Time, err error) {
+	held, err := s.lookUp(ctx, r, step)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return heed(r, &held)
+}
+
+// heed applies the ledger's answer to r, as consult describes.
+func heed(r *state.Resend, held *state.Held) (deliveredAt time.Time, err error) {
+	r.RowKey, r.RegisteredAt, r.VersionOf = held.RowKey, held.RegisteredAt.UTC(), held.VersionOf
+	r.Follows = held.Follows
+	r.Caution = held.Caution
+	if r.ExpectState != "" && r.ExpectState != cmp.Or(held.State, client.StateNone) {
+		return held.DeliveredAt, Stale(held.State, held.By)
+	}
+	if held.How == "" {
+		return time.Time{}, nil
+	}
+	if held.How == howBehind {
+		return time.Time{}, errBehind()
+	}
+	const once, anyway = "; release --again sends it once more", "; if this copy must go to clean anyway, use release --again"
+	text := map[string]string{
+		"original":   "this payload went to clean as a NEW record at %s" + once,
+		"correction": "this payload went to clean as a correction at %s" + once,
+		"observed":   "this payload went to clean in observe mode at %s" + once,
+		"release":    "this payload went to clean by a release at %s" + once,
+		"unknown":    "this payload may have gone to clean at %s: that record was hashed under other rules and can no longer be read, so ask the receiver" + anyway,
+		"later":      "the partner sent a newer version of this document, or the delivered one again, at %s, which the consumer has and this copy would replace" + anyway,
+		"document":   "another copy of this document was delivered at %s, through clean or the API, and may have the same content" + anyway,
+		"current":    "this payload went to clean at %s, and the consumer has rejected the change that followed" + once,
+		"reopened":   "the key was reopened at %s, so the partner's resend will pass too" + anyway,
+		"repeated":   "this rejected payload went to clean again at %s" + once,
+		"replaced":   "a replacement, correction or cancellation of this rejected version went to clean at %s" + anyway,
+		"followed":   "a later version went to clean at %s, which this rejected one may undo" + anyway,
+		"ended":      "the key's window ended at %s, so the partner's resend passes too, or has passed" + anyway,
+	}[held.How]
+	return held.DeliveredAt, &RefusedError{client.CodeActionConflict, fmt.Sprintf(text, held.DeliveredAt.UTC().Format(time.RFC3339))}
+}
+
+// Stale refuses an action whose author saw another state of the item than the one that by has set.
+func Stale(itemState string, by ledger.Author) *RefusedError {
+	detail := fmt.Sprintf("the item's state is %s now", itemState)
+	if cmp.Or(itemState, client.StateNone) == client.StateNone {
+		detail = "the record has no review item, so its state is none"
+	}
+	if by.Actor != "" {
+		detail = fmt.Sprintf("the item was %s by %s", itemState, by.Actor)
+		if !by.At.IsZero() {
+			detail += " at " + by.At.UTC().Format(time.RFC3339)
+		}
+		detail += ": " + by.Reason
+	}
+	return &RefusedError{Code: client.CodeActionStale, Detail: detail}
+}
+
+// forestalled refuses r if its author expected an undecided item, and other is somebody else's action.
+func forestalled(r *state.Resend, other *state.ResendStatus) error {
+	done := map[string]string{state.KindRelease: client.StateReleased, state.KindRedrive: client.StateRedriven}[r.Kind]
+	if r.ExpectState == "" || r.ExpectState == done || other.Actor == r.Actor && other.Reason == r.Reason {
+		return nil
+	}
+	return Stale(done, ledger.Author{Actor: other.Actor, Reason: other.Reason, At: other.SentAt})
+}
+
+// covers reports whether other already releases what r would: the same payload as a copy of
+// the same message. A release of version 0.2.0 does not name that message, so it counts for
+// the windows of its key that had begun when it was sent.
+func covers(other *state.ResendStatus, r *state.Resend) bool {
+	switch {
+	case r.Kind != state.KindRelease, other.Kind != state.KindRelease, r.Again, r.ID == uuid.Nil, other.ID == r.ID, other.SHA256 != r.SHA256:
+		return false
+	case r.EqualFile, r.Repeats != uuid.Nil, other.Repeats != uuid.Nil: // only the ledger can tell
+		return false
+	case r.Reverts && other.Key != r.Key: // another version has replaced that payload
+		return false
+	case other.Original != "":
+		return other.Original == r.Original
+	}
+	return other.Scope == r.Scope && other.Key == r.Key && (other.State != state.Sent || !other.SentAt.Before(r.FirstSeenAt))
+}
+
+// standIn returns the stored resend that answers a request for r, or nil: the one that was
+// sent, else the one that is queued, else r's own failure.
+func standIn(stored []state.ResendStatus, r *state.Resend) *state.ResendStatus {
+	for _, want := range []string{state.Sent, state.Queued, state.Failed} {
+		n := slices.IndexFunc(stored, func(s state.ResendStatus) bool { return s.State == want && s.ID == r.ID && s.Kind == r.Kind })
+		if n < 0 && want != state.Failed {
+			n = slices.IndexFunc(stored, func(s state.ResendStatus) bool { return s.State == want && covers(&s, r) })
+		}
+		if n >= 0 {
+			return &stored[n]
+		}
+	}
+	return nil
+}
+
+// related extends q to r and to the releases that may cover it.
+func related(q *state.Query, r *state.Resend) {
+	q.Resends = append(q.Resends, r.ID)
+	if r.Kind == state.KindRelease && !r.EqualFile && r.Repeats == uuid.Nil {
+		q.Hashes = append(q.Hashes, r.SHA256)
+	}
+}

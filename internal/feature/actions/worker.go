@@ -1,0 +1,207 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
+
+	"dedupledger/client"
+	"dedupledger/internal/core/state"
+	"dedupledger/internal/feature/audit/records"
+	"dedupledger/topics"
+)
+
+const (
+	workerName   = "operator" // of the lease and the transactional ID
+	pollInterval = time.Second
+	// restoreInterval is how often an idle worker looks for receipts that PostgreSQL lost.
+	restoreInterval = 15 * time.Second
+	resendBytes     = 16 << 20 // of payloads per transaction
+)
+
+func (s *Service) wake() {
+	select {
+	case s.queued <- struct{}{}:
+	default:
+	}
+}
+
+// Work sends queued records and runs the replays started through the API, until ctx ends.
+// Every filter process runs it. Its failures never affect the filter.
+func (s *Service) Work(ctx context.Context) {
+	var replays errgroup.Group
+	replays.SetLimit(1)
+	defer func() { _ = replays.Wait() }() // a replay stores its own error
+	var restored time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.queued:
+		case <-time.After(pollInterval):
+		}
+		snap, err := s.cfg.Store.Snapshot(ctx, state.Query{Pending: true})
+		if err != nil {
+			continue // the filter reports PostgreSQL outages
+		}
+		if n := slices.IndexFunc(snap.Replays, func(r state.ReplayStatus) bool { return !r.Leased }); n >= 0 {
+			replays.TryGo(func() error { return s.RunReplay(ctx, &snap.Replays[n], func(*client.Replay) {}) })
+		}
+		if len(snap.Resends) > 0 {
+			err := s.withLease(ctx, workerName, func(ctx context.Context) error { return s.sendQueued(ctx, snap.Resends) })
+			if err != nil && !errors.Is(err, errBusy) && ctx.Err() == nil {
+				s.cfg.Log.Warn("sending released or redriven records failed; retrying", "error", err)
+			}
+		} else if time.Since(restored) > restoreInterval {
+			restored = time.Now()
+			if err := s.catchUp(ctx); err != nil {
+				s.cfg.Log.Debug("reading the operator topic failed", "error", err)
+			}
+		}
+	}
+}
+
+func (s *Service) catchUp(ctx context.Context) error {
+	if _, err := s.current(ctx, state.Query{}); err != nil {
+		return err
+	}
+	return s.cfg.Store.CloseReviews(ctx)
+}
+
+// sendQueued sends records in one transaction, or one by one if a topic rejects it.
+func (s *Service) sendQueued(ctx context.Context, queued []state.ResendStatus) error {
+	var q state.Query
+	for i := range queued {
+		related(&q, &queued[i].Resend)
+	}
+	p, snap, err := s.takeOver(ctx, workerName, s.maxBatch(), q)
+	if err != nil {
+		return s.fail(ctx, err, queued...)
+	}
+	err = p.resend(records.KeepBatches(ctx), snap.Resends, q.Resends)
+	p.cl.Close()
+	switch {
+	case err == nil:
+		return s.catchUp(ctx)
+	case len(queued) == 1 || !isRefused(err):
+		return s.fail(ctx, err, queued...)
+	}
+	for i := range queued {
+		if err := s.sendQueued(ctx, queued[i:i+1]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fail takes records off the queue if cause is permanent. Otherwise it returns cause.
+func (s *Service) fail(ctx context.Context, cause error, queued ...state.ResendStatus) error {
+	refused, is := errors.AsType[*RefusedError](cause)
+	switch {
+	case is:
+	case errors.As(cause, new(*records.AbsentError)):
+		refused = &RefusedError{client.CodePayloadExpired, cause.Error()}
+	case errors.As(cause, new(*records.DeniedError)):
+		refused = &RefusedError{client.CodeActionUnavailable, cause.Error()}
+	case errors.Is(cause, records.ErrUnavailable) && ctx.Err() == nil: // an unreadable record must not block the queue
+		refused = &RefusedError{client.CodeRecordsUnavailable, cause.Error()}
+	default:
+		return cause
+	}
+	for i := range queued {
+		if err := s.cfg.Store.FailResend(ctx, queued[i].ID, refused.Code, refused.Detail); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// resend commits those records of ids that are still queued.
+func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uuid.UUID) error {
+	erased, err := p.cfg.Store.Erasures(ctx)
+	if err != nil {
+		return err
+	}
+
+	var recs []*kgo.Record
+	var receipts []receipt
+	var firsts []int // in recs, by receipt
+	size, routes := 0, map[[2]string]route{}
+	for i := range all {
+		if all[i].State != state.Queued || !slices.Contains(ids, all[i].ID) || size > resendBytes {
+			continue
+		}
+		r := &all[i].Resend
+		rec, err := p.load(ctx, r, erased, routes)
+		// Requests can race or follow a restore, so only the fenced sender knows what was released.
+		if n := slices.IndexFunc(all, func(s state.ResendStatus) bool { return s.State == state.Sent && covers(&s, r) }); n >= 0 {
+			err = refuse(client.CodeActionConflict, "this payload was already released to %s", topics.RecordAddress(all[n].To))
+		} else if slices.ContainsFunc(receipts, func(x receipt) bool { return covers(&state.ResendStatus{Resend: *x.Resend}, r) }) {
+			continue // the next round knows whether this transaction committed
+		} else if err == nil {
+			_, err = p.consult(ctx, r, state.StepSend)
+		}
+		var parts iter.Seq[*kgo.Record]
+		if err == nil {
+			topics.SetVersionOf(rec, r.VersionOf)
+			nameOwnRow(rec, r)
+			parts, err = p.partsOf(ctx, rec, r)
+		}
+		if err == nil {
+			receipts, firsts = append(receipts, receipt{Resend: r}), append(firsts, len(recs))
+			for part := range parts {
+				recs, size = append(recs, part), size+len(part.Value)
+			}
+		} else if err := p.fail(ctx, err, all[i]); err != nil {
+			return err
+		}
+	}
+	if len(recs) == 0 {
+		return nil
+	}
+	return p.commit(ctx, recs, func() []receipt {
+		for i, r := range receipts {
+			r.Resend.To.Partition, r.Resend.To.Offset, r.Resend.SentAt = recs[firsts[i]].Partition, recs[firsts[i]].Offset, time.Now().UTC()
+		}
+		return receipts
+	})
+}
+
+// load builds the record of a queued resend. routes caches topic metadata.
+func (s *Service) load(ctx context.Context, r *state.Resend, erased state.Erasures, routes map[[2]string]route) (*kgo.Record, error) {
+	h, err := s.readHeld(ctx, topics.RecordAddress(r.Held))
+	if err != nil {
+		return nil, err
+	}
+	if h.resendID(r) != r.ID {
+		return nil, refuse(client.CodePayloadExpired, "%s holds another record now", topics.RecordAddress(r.Held))
+	}
+	rec, err := s.prepare(ctx, h, r, erased)
+	if err != nil {
+		return nil, err
+	}
+	names := [2]string{r.Raw.Topic, r.To.Topic}
+	to, known := routes[names]
+	if !known {
+		l, err := topics.FetchLayout(ctx, s.adm, r.Raw.Topic)
+		if err != nil {
+			return nil, err
+		}
+		if to.target, err = s.target(ctx, r.To.Topic); err != nil {
+			return nil, err
+		}
+		if to, err = s.route(ctx, to.target, r.Raw.Topic, l); err != nil {
+			return nil, err
+		}
+		routes[names] = to
+	}
+	to.address(rec, r.Raw.Partition)
+	r.ToTopicID = to.id
+	return rec, nil
+}

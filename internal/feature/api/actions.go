@@ -1,0 +1,64 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"dedupledger/client"
+	"dedupledger/internal/config/auth"
+	"dedupledger/ledger"
+)
+
+type actionsInput struct {
+	TenantInput
+	Actor  string `query:"actor" maxLength:"200" doc:"only events by this person or client"`
+	Kind   string `query:"kind" maxLength:"40" example:"dismiss" doc:"only events of this kind"`
+	Except string `query:"except" maxLength:"400" example:"payload" doc:"kinds to leave out, separated by commas"`
+	SpanInput
+	PageInput
+}
+
+type actionInput struct {
+	ID string `path:"id" maxLength:"20" example:"17" doc:"ID of the audit event"`
+}
+
+func (s *server) actionsRoute() {
+	handle(s, &huma.Operation{
+		OperationID: "actions", Method: http.MethodGet, Path: "/v1/actions", Summary: "List audit events",
+		Description: "Events that may concern several tenants require access to all tenants.",
+	}, auth.RoleRead, s.actions, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	handle(s, &huma.Operation{
+		OperationID: "action", Method: http.MethodGet, Path: "/v1/actions/{id}", Summary: "Get one audit event",
+	}, auth.RoleRead, s.action, http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+}
+
+func (s *server) actions(ctx context.Context, in *actionsInput) (*output[client.ActionPage], error) {
+	tenants, problem := in.tenants(clientOf(ctx))
+	if problem != nil {
+		return nil, problem
+	}
+	span, problem := in.span()
+	if problem != nil {
+		return nil, problem
+	}
+	a, err := s.cfg.Ask.Actions(ctx, &ledger.ActionsQuery{Tenants: tenants, Actor: in.Actor, Kind: in.Kind, Except: in.Except, Span: span, Page: in.page()})
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	return &output[client.ActionPage]{client.ActionPage{Items: convertAll(a.Items, actionOf), Next: next(a.Next)}}, nil
+}
+
+func (s *server) action(ctx context.Context, in *actionInput) (*output[client.Action], error) {
+	id, err := strconv.ParseInt(in.ID, 10, 64)
+	if err != nil || id < 1 {
+		return nil, newProblem(client.CodeNotFound, "The audit event does not exist.")
+	}
+	a, err := s.cfg.Ask.Action(ctx, clientOf(ctx), id)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	return &output[client.Action]{Body: actionOf(a)}, nil
+}

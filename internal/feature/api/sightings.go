@@ -1,0 +1,129 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"dedupledger/client"
+	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/review"
+	"dedupledger/ledger"
+)
+
+type sightingsInput struct {
+	TenantInput
+	Scope      string `query:"scope" doc:"tenant:flow, or tenant:namespace"`
+	Status     string `query:"status" enum:"SEEN,DRIFT,INVALID" doc:"only messages with this verdict"`
+	State      string `query:"state" enum:"open,released,dismissed,redriven" doc:"open: only items that await review"`
+	Reason     string `query:"reason" maxLength:"64" doc:"reason code"`
+	GroupBy    string `query:"groupBy" enum:"key" doc:"key: list keys with at least minRepeats duplicates. Cannot be combined with status, state or reason"`
+	MinRepeats int64  `query:"minRepeats" minimum:"1" doc:"requires groupBy; default 20"`
+	MessageInput
+	SpanInput
+	PageInput
+	ArchiveInput
+}
+
+func (s *server) sightingsRoute() {
+	handle(s, &huma.Operation{
+		OperationID: "sightings", Method: http.MethodGet, Path: "/v1/sightings",
+		Summary:     "List duplicates, invalid messages or retry loops",
+		Description: "Covers the last 30 days by default, or all time with state=open. A search by q, key, keyPrefix or payloadSha256 covers the longest window too.",
+	}, auth.RoleRead, s.sightings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+}
+
+func (s *server) sightings(ctx context.Context, in *sightingsInput) (*output[client.SightingPage], error) {
+	c := clientOf(ctx)
+	tenants, problem := in.tenants(c)
+	if problem != nil {
+		return nil, problem
+	}
+	scope := ""
+	if in.Scope != "" {
+		parsed, problem := s.scopeOf(c, in.Scope, "query.scope")
+		if problem != nil {
+			return nil, problem
+		}
+		scope = parsed.String()
+	}
+	span, problem := in.span()
+	if problem != nil {
+		return nil, problem
+	}
+	q := &ledger.SightingsQuery{Tenants: tenants, Scope: scope, Page: in.page()}
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
+	var keys, notCovered []string
+	if in.MessageInput != (MessageInput{}) {
+		var search *ledger.RegistrationsQuery
+		if search, keys, problem = s.message(ctx, in); problem != nil {
+			return nil, problem
+		}
+		release, err := s.admitScan(ctx, search)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+		found, err := firstPage(ctx, ask, *search)
+		if err != nil {
+			return nil, s.queryProblem(ctx, err)
+		}
+		q, notCovered = copiesQuery(search, in.Scope, found), searched(found.Searched, found.NotCovered).NotCovered
+	}
+	if in.GroupBy != "" {
+		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Span: span, Page: in.page(), MinRepeats: in.MinRepeats})
+	}
+	if in.MinRepeats != 0 {
+		return nil, invalidField(client.CodeQueryMalformed, "query.minRepeats", "requires groupBy=key")
+	}
+	if in.State == ledger.ActOpen && in.Since == "" { // match the alert, which counts open items of any age
+		span.Since = time.Unix(0, 0)
+	}
+	q.Verdict, q.State, q.Reason, q.Span = verdictNamed(in.Status), in.State, in.Reason, span
+	a, err := ask.Sightings(ctx, q)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	out := &output[client.SightingPage]{client.SightingPage{Items: convertAll(a.Items, sightingOf), Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	out.Body.Searched.Keys = keys
+	out.Body.Searched.NotCovered = append(out.Body.Searched.NotCovered, notCovered...)
+	ask.cover(&out.Body.Searched)
+	return out, nil
+}
+
+func verdictNamed(status string) ledger.Verdict {
+	for _, v := range []ledger.Verdict{ledger.Seen, ledger.Drift, ledger.Invalid} {
+		if v.String() == status {
+			return v
+		}
+	}
+	return 0
+}
+
+// defaultRepeats equals the default of sightings.loop_threshold.
+const defaultRepeats = 20
+
+func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQuery) (*output[client.SightingPage], error) {
+	if in.Status != "" || in.State != "" || in.Reason != "" {
+		return nil, invalidField(client.CodeQueryMalformed, "query.groupBy", "cannot be combined with status, state or reason")
+	}
+	q.MinRepeats = cmp.Or(q.MinRepeats, defaultRepeats)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
+	a, err := ask.Loops(ctx, q)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	out := &output[client.SightingPage]{client.SightingPage{Items: []client.Sighting{}, Groups: []client.RetryLoop{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	ask.cover(&out.Body.Searched)
+	for i := range a.Items {
+		l := &a.Items[i]
+		out.Body.Groups = append(out.Body.Groups, client.RetryLoop{
+			Scope: l.Scope, Key: l.Key, Flow: l.Flow, SourceService: l.SourceService, Sender: review.SourceName(l.Sender), Repeats: l.Repeats, Drifts: l.Drifts,
+			FirstSeenAt: client.Time(l.FirstSeenAt), LastSeenAt: client.Time(l.LastSeenAt), IntervalSeconds: l.Interval().Seconds(), Open: l.Open,
+		})
+	}
+	return out, nil
+}

@@ -1,0 +1,67 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/keys/anyfile"
+	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/doctype"
+	"dedupledger/internal/keys/feed"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// addFeed gives a file without a number its sender and its feed. value is the record as it came.
+func (f *Flow) addFeed(keyed *ledger.Keyed, value []byte, m *msgkey.Message, c *content) {
+	reportsState := c.unnumbered.class == doctype.State
+	isEmpty := keyed.Code == string(msgkey.EmptyPayload) && f.takesUnknownFiles() && f.opensPackages()
+	isFile := docalias.IsFile(keyed.Key.Key) && keyed.Document.Kind != "" || keyed.Unkeyed && reportsState
+	if !isFile && !isEmpty {
+		return
+	}
+
+	d := &keyed.Document
+	files := c.opened.Files
+	if isEmpty {
+		files = nil
+		d.Envelope = f.transportID(m, &msgkey.Found{})
+	}
+
+	names := [][]byte{topics.FileName(m.Header)}
+	d.Sender = feed.Sender(m.Header, d.Envelope)
+	if isEmpty || slices.Contains(c.opened.Wrappers, container.MIME) {
+		from := feed.MailSender(value)
+		d.Sender = cmp.Or(d.Sender, from)
+		if attached := attachmentNames(&c.opened); from != "" || attached != nil {
+			names = attached // a fetcher gives each mail's file a name of its own
+		}
+	}
+
+	d.State = reportsState
+	if !slices.ContainsFunc(files, doctype.IsPayment) { // no answer may pay twice, or hold a payment
+		d.Feed = feed.ID(f.scope, d.Sender, names, files)
+	}
+	if isEmpty {
+		f.offerEmpty(keyed, m)
+	}
+}
+
+func attachmentNames(mail *container.Contents) (names [][]byte) {
+	for i := range mail.Items {
+		if it := &mail.Items[i]; it.Kind != container.MailText && it.Path != "" {
+			names = append(names, []byte(it.Path))
+		}
+	}
+	return names
+}
+
+// offerEmpty adds the keys that an empty file takes if its feed has an answer. Without one it is a dead letter.
+func (f *Flow) offerEmpty(keyed *ledger.Keyed, m *msgkey.Message) {
+	answered := f.keyContents(m, &msgkey.Found{}, &content{}, anyfile.EmptySum())
+	answered.Document.Sender = keyed.Document.Sender
+	answered.Document.Feed = keyed.Document.Feed
+	keyed.IfAnswered = &answered
+}

@@ -1,0 +1,224 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/split"
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
+// opensPackages reports whether the flow looks for documents in every wrapper.
+func (f *Flow) opensPackages() bool { return f.ownKeys && f.with.Version >= msgkey.Version6 }
+
+// Reader returns the reader of a tenant:flow. It has only the built-in types if the flow is unknown, or s is nil.
+func (s *Set) Reader(scope string) container.Reader {
+	if s != nil {
+		if f, known := s.Flow(scope); known {
+			return f.Reader()
+		}
+	}
+	return container.Reader{}
+}
+
+// Reader opens files as the flow does.
+func (f *Flow) Reader() container.Reader {
+	if !f.opensPackages() {
+		return container.Frozen()
+	}
+	return container.NewReader(f.with.Version, f.types).WithDocuments(f.isOwnDocument)
+}
+
+// isOwnDocument reports whether the flow's settings or types make a file a document.
+func (f *Flow) isOwnDocument(value []byte) bool { return f.hasConfiguredKey(value) || f.hasType(value) }
+
+// hasConfiguredKey reports whether the flow's xml_paths or json_pointers find a key.
+func (f *Flow) hasConfiguredKey(value []byte) bool {
+	if len(f.with.XMLPaths) == 0 && len(f.with.JSONPointers) == 0 {
+		return false
+	}
+	found, _ := f.chain.Extract(&msgkey.Message{Value: value})
+	return found.Extractor == msgkey.XML || found.Extractor == msgkey.JSON
+}
+
+// read runs the flow's extractors, and under the preset fills c. A document in a wrapper becomes
+// m.Enclosed, or replaces the value of m. opensAs is as in reading.
+func (f *Flow) read(m *msgkey.Message, c *content, opensAs msgkey.Version) (found msgkey.Found, code msgkey.Code) {
+	opens := opensAs != 0 || f.opensPackages()
+	if opens && !f.ownKeys { // see linkWrapped
+		*m = *container.OnlyDocument(m)
+	}
+	if !opens || !f.ownKeys {
+		if found, code = f.extract(m); f.ownKeys {
+			*c = f.identify(m, &found, code)
+		}
+		return found, code
+	}
+
+	// Key version 5 reads first, so the documents that it finds keep their keys and hashes.
+	reader := container.NewReader(max(f.with.Version, opensAs), f.types)
+	outer := reader.OpenOuter(m)
+	found, code = outer.Extract(f.chain, f.Extractors)
+	lone := m.Enclosed
+	*c = f.identify(m, &found, code)
+	c.openedAs = reader.Version()
+	attached := m.Enclosed != lone
+	if c.own.Key != "" && !attached && !reader.IsArchive(m.Value) {
+		c.place = outer.Place()
+		return found, code
+	}
+
+	if c.damage == msgkey.AS4NoSOAPPart { // it is only a mail
+		c.damage = ""
+	}
+
+	opened := reader.WithDocuments(f.isOwnDocument).InspectOuter(&outer)
+	isNew := opened.Document != nil && !attached && c.idoc == "" && f.takeDocument(m, &opened, code, c)
+	c.opened = opened
+	if isNew || attached {
+		c.takeCompanions(m)
+	}
+	if isNew || attached || c.idoc != "" || len(opened.Wrappers) == 0 {
+		f.identifyType(cmp.Or(m.Enclosed, m), &found, code, c)
+	}
+	if c.Key != "" || opened.Several {
+		return found, code
+	}
+
+	if opened.Code != "" && m.Enclosed == lone {
+		return found, wrapperCode(code, opened.Code)
+	}
+	return f.keyEnclosed(m, found, code, c, isNew)
+}
+
+// takeDocument makes the only document of a package m.Enclosed, and reads it. code is what the
+// extractors gave the package. If the document is damaged, the package has only its transport ID.
+func (f *Flow) takeDocument(m *msgkey.Message, opened *container.Contents, code msgkey.Code, c *content) bool {
+	if strings.HasPrefix(string(code), msgkey.Header+".") {
+		return false
+	}
+	if opened.Code != "" && code != "" { // another file may hide a second document
+		return false
+	}
+
+	document := opened.Document
+	inner := f.identify(document, &msgkey.Found{}, "")
+	if inner.own.Key == "" && inner.idoc == "" {
+		if fault := f.faultOf(document, c.openedAs); fault != "" {
+			opened.Code = fault
+			opened.Several = strings.Contains(string(fault), ".multiple_")
+			return false
+		}
+	}
+
+	m.Enclosed = document
+	inner.openedAs = c.openedAs
+	*c = inner
+	return true
+}
+
+// faultOf says why a document of a known format has no key in this flow, or returns "".
+func (f *Flow) faultOf(document *msgkey.Message, v msgkey.Version) msgkey.Code {
+	_, fault := container.ReadDocument(document.Value)
+	if fault == "" || fault == msgkey.IDocMissingNumber && v >= msgkey.Version7 {
+		return ""
+	}
+	if _, code := f.chain.Extract(&msgkey.Message{Value: document.Value}); code == "" && f.with.Lenient {
+		return ""
+	}
+	return fault
+}
+
+// wrapperCode prefers the cause that was found inside a package to a code that only names its format.
+func wrapperCode(code, cause msgkey.Code) msgkey.Code {
+	switch code {
+	case msgkey.PayloadZip, msgkey.AS4NoSOAPPart, msgkey.AS4NotSOAP:
+		return cause
+	default:
+		return code
+	}
+}
+
+// keyEnclosed gives an unnumbered message in a wrapper the key and hash that it has alone. isNew
+// means that key version 5 has not found it.
+func (f *Flow) keyEnclosed(
+	m *msgkey.Message, found msgkey.Found, code msgkey.Code, c *content, isNew bool,
+) (msgkey.Found, msgkey.Code) {
+	switch {
+	case m.Enclosed == nil:
+	case isSendersID(&found):
+		if isNew && f.Reader().IsArchive(m.Value) { // the other wrappers have a hash, which must stay
+			unwrap(m)
+		}
+	case c.own.Key != "":
+		if isNew {
+			unwrap(m)
+			return c.own, ""
+		}
+	default:
+		own, ok := container.EnclosedKey(f.chain, m)
+		if ok && own.Extractor != msgkey.SBDH {
+			unwrap(m)
+			return own, ""
+		}
+		if fault := f.faultOf(m.Enclosed, c.openedAs); fault != "" {
+			c.opened.Code = fault
+		}
+	}
+	return found, code
+}
+
+// unwrap replaces the value of m by its enclosed document.
+func unwrap(m *msgkey.Message) {
+	m.Value = m.Enclosed.Value
+	m.Container = m.Enclosed.Container
+	m.Supplements = slices.Concat(m.Supplements, m.Enclosed.Supplements)
+	m.Enclosed = nil
+}
+
+// keyPackage is the result for several documents that have reached the filter in one package. whole
+// has the keys of the package itself. Under formats: all they only find a copy that has passed before.
+func (f *Flow) keyPackage(whole ledger.Keyed, found *msgkey.Found, c *content) ledger.Keyed {
+	passes := whole.Code == "" || whole.Unkeyed
+	wantedWhole := !f.Splits() && (f.set.preset.Splits || isSendersID(found) || !ledger.NamesEnvelope(found.Key))
+	if passes && (!f.allFormats || wantedWhole) {
+		return whole
+	}
+
+	keyed := f.refused(string(c.opened.Code))
+	if whole.Code == "" {
+		lookLast(&keyed, asFallback(whole))
+	}
+	return keyed
+}
+
+// Cut says how the split stage cuts a file. It reads as strictly as the flow's extractors do.
+func (f *Flow) Cut(value []byte, header split.Lookup) container.Cutting {
+	if !f.opensPackages() {
+		return container.CutEDI(value, header, f.with.Lenient)
+	}
+
+	isDocument := func(file []byte) bool { return f.isOwnDocument(file) || f.hasFormerType(file) }
+	cut := f.Reader().WithDocuments(isDocument).Cut(value, header, f.with.Lenient)
+	if cut.Package && !f.allFormats && f.passedWhole(value, header) {
+		return container.Cutting{Batch: &split.Batch{}, Held: cut.Held}
+	}
+	return cut
+}
+
+// addBareHash lets the ledger see that a declared change differs from a delivered one only in its
+// attachments or mail text. Otherwise each such copy would pass as a further version.
+func (f *Flow) addBareHash(keyed *ledger.Keyed, m *msgkey.Message, c *content) {
+	accompanied := m.Enclosed != nil && len(m.Enclosed.Supplements) > 0
+	if !accompanied || !f.opensPackages() || keyed.OnDrift != ledger.DriftDeclared || len(keyed.Aliases) == ledger.MaxAliases {
+		return
+	}
+
+	if _, sum, ok := f.canonical(&msgkey.Message{Value: m.Enclosed.Value}, c); ok {
+		keyed.Aliases = append(keyed.Aliases, docalias.Bare(sum))
+	}
+}

@@ -1,0 +1,82 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/split"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// linkWrapped lets replaced rules find a document in a wrapper that they did not open. was is the
+// record under those rules, which are set.
+//
+//	an IDoc invoice passes under its control number, and the hub moves to key version 6
+//	its copy comes in a ZIP, which the old rules refuse and the new ones give another key
+func (k Keyer) linkWrapped(was *ledger.Keyed, set *Set, of topics.Scope, value []byte, header split.Lookup) {
+	if set.active == nil || was.Document.Kind != "" || !container.Is(value) {
+		return
+	}
+	then, existed := set.flowOf([]byte(of.String()))
+	now, exists := set.active.flowOf([]byte(of.String()))
+	if !existed || !exists || !now.opensPackages() || then.opensPackages() && then.with.Version >= now.with.Version {
+		return
+	}
+
+	read := reading{opensAs: now.with.Version}
+	inner := set.keyRecord(&read, of, value, header)
+	if inner.Code != "" || inner.Key == was.Key {
+		return
+	}
+	k.addOlder(&inner, &read, of, value, header)
+
+	if was.Code != "" {
+		*was = inner
+		return
+	}
+	byID := asFallback(*was)
+	byID.Previous = &inner
+	was.Previous = byID
+}
+
+// passedWhole reports whether key version 5 delivers a package. Its consumers then expect it whole.
+func (f *Flow) passedWhole(value []byte, header split.Lookup) bool {
+	m := &msgkey.Message{Value: value, Header: header}
+	found, code := f.extract(m)
+	c := f.identify(m, &found, code)
+	code = cmp.Or(c.damage, code)
+	return code == "" || c.own.Key != "" || f.PassesUnkeyed && lacksID(code)
+}
+
+// readAsByVersion6 reports whether a record is a bare document that both versions key and hash alike.
+func readAsByVersion6(facts *ledger.Facts) bool {
+	switch facts.Format {
+	case msgkey.EDIFACT, msgkey.X12:
+		return len(facts.Wrappers) == 0
+	case msgkey.UBL, msgkey.CII:
+		return len(facts.Wrappers) == 0 || slices.Equal(facts.Wrappers, []string{"sbdh"})
+	}
+	return false
+}
+
+// CutApart returns the parts that key version 6 made of a package, while its rows may be live. It
+// returns nil otherwise, and if those parts lack one of the package's files.
+func (k Keyer) CutApart(of topics.Scope, value []byte, header split.Lookup) *split.Batch {
+	for _, earlier := range k.EarlierRules() {
+		before, ours := earlier.Keyer.(interface{ Version() msgkey.Version })
+		now, known := k.set.Flow(of.String())
+		if !ours || !known || before.Version() != msgkey.Version6 || !earlier.Differ(of.String()) {
+			continue
+		}
+		if reader := now.Reader(); reader.OnlyDocuments(value, header) {
+			cut := container.NewReader(msgkey.Version6, now.types).Cut(value, header, now.with.Lenient)
+			if cut.Code == "" && cut.Len() > 0 {
+				return cut.Batch
+			}
+		}
+	}
+	return nil
+}

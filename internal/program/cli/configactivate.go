@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/config/rollout"
+	"dedupledger/internal/keys/rules"
+	"dedupledger/internal/program/app"
+)
+
+func newConfigActivate(p *program) *cobra.Command {
+	o := rollout.ActivateOptions{Say: p.note}
+	c := &cobra.Command{
+		Use:   "activate",
+		Short: "activate this configuration's key rules [S]",
+		Long: "The ledger stores the settings that determine message keys. A process whose key rules were never\n" +
+			"activated is not ready and does not filter, because it could give a known message a second key.\n\n" +
+			"This command activates the key rules of the given configuration. It first prints how many live keys\n" +
+			"the new rules will not find. For one window the filter looks those up under the replaced rules, so a\n" +
+			"resend with the same payload stays SEEN. Running processes switch to this file's flows and types,\n" +
+			"with all their settings. The command says if a change needs a restart.\n\n" +
+			"The change is recorded in dedup_action, and repeating it has no effect. Rules for new topics or\n" +
+			"tenants need no activation: the first filter with the new configuration does it.\n\n" +
+			"A replaced content key holds back no record that its new key tells apart, so earlier resends can\n" +
+			"pass. --wrong-keys says the same of other replaced keys, also after their activation.\n\n" +
+			"It also moves a ledger to the latest key version, so upgrade all processes first.\n\n" +
+			"Needs postgres.url and all the rules. With kafka.brokers it also writes the receipt that keeps the\n" +
+			"activation across a restore of PostgreSQL; otherwise a running filter does.",
+		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml\n" +
+			"  dedup config activate --wrong-keys default:orders --reason 'the customer ID is no event ID'",
+		Args: arguments(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) (err error) {
+			if len(o.Reason) > longReason {
+				return usage(c, fmt.Errorf("--reason has %d bytes: write at most %d", len(o.Reason), longReason))
+			}
+			if _, err := rules.MatchScopes(o.WrongKeys...); err != nil {
+				return usage(c, fmt.Errorf("--wrong-keys %w", err))
+			}
+			if strings.TrimSpace(o.Reason) == "" {
+				o.Reason = "dedup config activate"
+			}
+			if err := p.refuseUnreadRules(c); err != nil {
+				return err
+			}
+			if o.Config, err = p.loadHub("postgres.url"); err != nil {
+				return err
+			}
+			if o.Actor, err = p.actor(); err != nil {
+				return err
+			}
+			var unchecked string
+			if !o.DryRun && len(o.Config.Kafka.Brokers) > 0 {
+				unchecked = app.RepeatLostDecisions(c.Context(), o.Config, p.logger(o.Config))
+			}
+			done, err := app.Activate(c.Context(), o)
+			if err != nil {
+				return err
+			}
+			p.warnUnprotected(unchecked)
+			if done.Activated {
+				defer p.warnUnprotected(app.ProtectDecisions(c.Context(), o.Config, p.logger(o.Config)))
+			}
+			return p.print(done, done.Print)
+		},
+	}
+	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
+	c.Flags().StringArrayVar(&o.WrongKeys, "wrong-keys", nil, "declare the replaced keys of this tenant:flow `GLOB` wrong, so that they hold back no distinct record; repeatable")
+	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: with filters of an older release, or beyond 8 replaced sets of rules for the same match and key")
+	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
+	return c
+}

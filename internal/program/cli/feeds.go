@@ -1,0 +1,144 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/client"
+	"dedupledger/internal/base/table"
+)
+
+const answerColumns = "feed scope sender name empty answer decided actor at reason"
+
+func newFeeds(p *program) *cobra.Command {
+	var tenant, flow string
+	list := listing[client.FeedAnswer]{
+		fetch:   pagesOf((*client.Client).FeedAnswers),
+		head:    []string{"FEED", "SCOPE", "SENDER", "FILES", "ANSWER", "DECIDED", "BY", "AT", "REASON"},
+		columns: answerColumns,
+		row: func(a *client.FeedAnswer) []string {
+			decided := strconv.FormatInt(a.Decided, 10)
+			return []string{a.Feed, a.Scope, a.Sender, filesOf(a), answerText(a.Answer), decided, a.Actor, a.At.String(), a.Reason}
+		},
+	}
+	c := &cobra.Command{
+		Use:   "feeds [flags]",
+		Short: "list or forget the answers about equal and empty files",
+		Long: "A feed is the files without a number that one sender sends under one name, such as a daily stock list.\n" +
+			"This lists the answers that `dedup release --always` and `dedup dismiss --always` have stored, with\n" +
+			"the number of files that each has decided. Needs `dedup run` or `dedup serve`.",
+		Example:     "  dedup feeds --tenant acme",
+		Annotations: map[string]string{heading: underAsk, opens: opensServer},
+		Args:        arguments(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return list.run(c, p, nonEmptyValues(map[string]string{"tenant": tenant, "flow": flow}))
+		},
+	}
+	c.Flags().StringVar(&tenant, "tenant", "", "only this `TENANT` or glob")
+	c.Flags().StringVar(&flow, "flow", "", "only this `FLOW`")
+	limitFlag(c, &list.limit, 0)
+	suggestNames(c, p)
+	c.AddCommand(newFeedsFiles(p), newFeedsForget(p))
+	return c
+}
+
+func newFeedsFiles(p *program) *cobra.Command {
+	return &cobra.Command{
+		Use:   "files FEED",
+		Short: "list a feed's recent files, and what became of each",
+		Long: "Lists the newest first. Equal files have the same CONTENTS. FEED is the ID that `dedup review` or\n" +
+			"`dedup feeds` prints. Needs `dedup run` or `dedup serve`.",
+		Example:     "  dedup feeds files 5d41402abc4b2a76",
+		Annotations: map[string]string{opens: opensServer},
+		Args:        arguments(cobra.ExactArgs(1)),
+		RunE: func(c *cobra.Command, args []string) error {
+			server, err := p.client(c)
+			if err != nil {
+				return err
+			}
+			feed, err := server.Feed(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			text := func(w io.Writer) error { return printFeedFiles(w, feed.Files) }
+			return p.printAnswer(server.response(), text, "at name contents outcome byAnswer place", rowsOf(feed.Files)...)
+		},
+	}
+}
+
+func printFeedFiles(w io.Writer, files []client.FeedFile) error {
+	t := table.New(w)
+	t.Row("AT", "CONTENTS", "OUTCOME", "PLACE", "NAME")
+	for _, f := range files {
+		if f.ByAnswer {
+			f.Outcome += " by the answer"
+		}
+		safeRow(t, f.At.String(), fmt.Sprintf("%.8s", f.Contents), f.Outcome, f.Place, f.Name)
+	}
+	return t.Flush()
+}
+
+func newFeedsForget(p *program) *cobra.Command {
+	var flags actionFlags
+	c := &cobra.Command{
+		Use:   "forget FEED --reason WHY",
+		Short: "forget a feed's answer, so that it asks again",
+		Long: "The feed's next equal or empty file gets a review item again. Files that the answer has held stay\n" +
+			"held; `dedup feeds files` lists the latest. Needs `dedup run` or `dedup serve`.",
+		Example:     "  dedup feeds forget 5d41402abc4b2a76 --reason 'the loop is fixed'",
+		Annotations: map[string]string{opens: opensServer},
+		Args:        arguments(cobra.ExactArgs(1)),
+		RunE: func(c *cobra.Command, args []string) error {
+			server, err := flags.client(c, p)
+			if err != nil {
+				return err
+			}
+			done, err := server.ForgetAnswer(c.Context(), &client.ForgetRequest{Feed: args[0], Reason: flags.why(), DryRun: flags.dry})
+			if err != nil {
+				return err
+			}
+
+			verb := "forgot"
+			if flags.dry {
+				verb = "dry run: would forget"
+			}
+			warnOfAnswer(c, done)
+			return p.printAnswer(server.response(), func(w io.Writer) error {
+				_, err := fmt.Fprintln(w, verb, describeAnswer(&done.FeedAnswer))
+				return err
+			}, answerColumns, done)
+		},
+	}
+	flags.add(c)
+	return c
+}
+
+func answerText(answer string) string {
+	if answer == client.AnswerCounts {
+		return "each one counts"
+	}
+	return "they are repeats"
+}
+
+func filesOf(a *client.FeedAnswer) string {
+	name := cmp.Or(a.Name, "unnamed files")
+	if a.Empty {
+		return name + " (empty)"
+	}
+	return name
+}
+
+func describeAnswer(a *client.FeedAnswer) string {
+	text := fmt.Sprintf("the answer %q for the feed %s: %s from %s", answerText(a.Answer), a.Feed, filesOf(a), cmp.Or(a.Sender, a.Scope))
+	return escape([]byte(text), false)
+}
+
+func warnOfAnswer(c *cobra.Command, done *client.AnswerResponse) {
+	if done.Warning != "" {
+		c.PrintErrln("warning:", done.Warning)
+	}
+}

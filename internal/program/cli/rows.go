@@ -1,0 +1,141 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"dedupledger/internal/core/review"
+	"dedupledger/ledger"
+)
+
+// kept holds a decoded value and its original JSON, which JSON output prints unchanged.
+type kept[T any] struct {
+	raw  json.RawMessage
+	read T
+}
+
+// UnmarshalJSON is json.Unmarshaler.
+func (k *kept[T]) UnmarshalJSON(text []byte) error {
+	k.raw = bytes.Clone(text)
+	return json.Unmarshal(text, &k.read)
+}
+
+// MarshalJSON returns the original JSON.
+func (k *kept[T]) MarshalJSON() ([]byte, error) { return k.raw, nil }
+
+// byRow reports whether -o asks for a line per row.
+func (p *program) byRow() bool { return p.output == outputLines || p.output == outputCSV }
+
+// printAnswer prints whole as JSON or text, or rows as jsonl or csv.
+func (p *program) printAnswer(whole any, text func(io.Writer) error, columns string, rows ...any) error {
+	if !p.byRow() {
+		return p.print(whole, text)
+	}
+	return (&rowWriter{p: p, columns: strings.Fields(columns)}).write(rows...)
+}
+
+// rowWriter writes objects as jsonl or csv. Columns are dotted paths of JSON fields.
+type rowWriter struct {
+	p       *program
+	columns []string
+	begun   bool
+}
+
+func (w *rowWriter) write(rows ...any) error {
+	write := w.lines
+	if w.p.output == outputCSV {
+		write = w.records
+	}
+	if err := write(rows); err != nil {
+		return fmt.Errorf("writing the output: %w", err)
+	}
+	return nil
+}
+
+func (w *rowWriter) lines(rows []any) (err error) {
+	e := json.NewEncoder(terminalSafe{w.p.stdout})
+	e.SetEscapeHTML(false)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		err = e.Encode(rows[i])
+	}
+	return err
+}
+
+func (w *rowWriter) records(rows []any) error {
+	var records [][]string
+	if !w.begun {
+		records, w.begun = append(records, w.columns), true
+	}
+	for _, row := range rows {
+		raw, err := json.Marshal(row)
+		if err != nil {
+			return err
+		}
+		record := make([]string, len(w.columns))
+		for i, column := range w.columns {
+			record[i] = noFormula(cell(raw, column))
+		}
+		records = append(records, record)
+	}
+	return csv.NewWriter(w.p.stdout).WriteAll(records)
+}
+
+// cell is member, but derives tenant and partner from the scope and key of a row that lacks them.
+func cell(raw json.RawMessage, column string) string {
+	text := member(raw, column)
+	switch {
+	case column == "document":
+		return review.Decoded(text)
+	case text != "":
+	case column == "tenant":
+		return ledger.Tenant(member(raw, "scope"))
+	case column == "partner":
+		return cmp.Or(review.Sender(member(raw, "key")), member(raw, "sender"))
+	}
+	return text
+}
+
+// member returns the field at a dotted path as text, or "" if it is missing.
+func member(raw json.RawMessage, path string) string {
+	for name := range strings.SplitSeq(path, ".") {
+		var members map[string]json.RawMessage
+		if json.Unmarshal(raw, &members) != nil {
+			return ""
+		}
+		raw = members[name]
+	}
+	var text string
+	if json.Unmarshal(raw, &text) != nil {
+		return string(raw)
+	}
+	return text
+}
+
+// formulaStart also matches after a semicolon: a spreadsheet that splits on semicolons
+// starts a cell there, whatever the quoting.
+var formulaStart = regexp.MustCompile(`(^|;)([ "]*[-=+@])`)
+
+// noFormula keeps untrusted text from being a formula or a terminal control sequence. The
+// console's format.js has the same rule, and a test compares them.
+func noFormula(text string) string {
+	text = escape([]byte(text), false)
+	if text == "" || !strings.Contains(text, ";") && !strings.ContainsAny(text[:1], ` "-=+@`) {
+		return text // the expression would take most of a long report's time
+	}
+	return formulaStart.ReplaceAllString(text, "$1'$2")
+}
+
+// rowsOf converts items for printAnswer.
+func rowsOf[T any](items []T) []any {
+	rows := make([]any, len(items))
+	for i := range items {
+		rows[i] = &items[i]
+	}
+	return rows
+}

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/client"
+	"dedupledger/internal/base/table"
+)
+
+func newStatus(p *program) *cobra.Command {
+	return &cobra.Command{
+		Use:   "status",
+		Short: "show whether filters run, and how far they lag",
+		Long: "Shows the filters, the lag and the oldest waiting record as Kafka reports them, and the state of the\n" +
+			"process that answers. Exits with 1 on a failure. Needs `dedup run` or `dedup serve`, and access to\n" +
+			"all tenants.",
+		Example:     "  dedup status --server https://dedup.example.com",
+		Annotations: map[string]string{heading: underAsk, opens: opensServer},
+		Args:        arguments(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			server, err := p.client(c)
+			if err != nil {
+				return err
+			}
+			s, err := server.Status(c.Context())
+			if err != nil {
+				return err
+			}
+			err = p.printAnswer(server.response(), func(w io.Writer) error { return printStatus(w, s) }, "level area text repair", rowsOf(s.Items)...)
+			p.warnOfUnusedRules(c.Context(), server)
+			if err == nil && slices.ContainsFunc(s.Items, func(f client.Finding) bool { return f.Level == client.LevelFail }) {
+				return bareError("")
+			}
+			return err
+		},
+	}
+}
+
+func printStatus(w io.Writer, s *client.Findings) error {
+	t := table.New(w)
+	for _, f := range s.Items {
+		if f.Repair != "" {
+			f.Text += ". Fix: " + f.Repair
+		}
+		safeRow(t, f.Level, f.Area, f.Text)
+	}
+	if len(s.Lag) > 0 {
+		t.Row()
+		t.Row("RAW TOPIC", "WAITING", "OLDEST", "AGE")
+	}
+	for _, l := range s.Lag {
+		safeRow(t, l.Topic, l.Offsets, l.Oldest, time.Duration(l.OldestSeconds)*time.Second)
+	}
+	if s.Group != nil && len(s.Group.Members) > 0 {
+		t.Row()
+		t.Row("MEMBER", "HOST", "PARTITIONS")
+		for _, m := range s.Group.Members {
+			safeRow(t, m.Client, m.Host, m.Partitions)
+		}
+	}
+	return t.Flush()
+}
+
+// safeRow adds a row whose texts come from a server.
+func safeRow(t table.Table, cells ...any) {
+	for i, cell := range cells {
+		if text, is := cell.(string); is {
+			cells[i] = escape([]byte(text), false)
+		}
+	}
+	t.Row(cells...)
+}

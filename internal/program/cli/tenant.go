@@ -1,0 +1,156 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/base/table"
+	"dedupledger/internal/config"
+	"dedupledger/internal/feature/archive"
+	"dedupledger/internal/program/app"
+)
+
+func newTenant(p *program) *cobra.Command {
+	return withSubcommands(&cobra.Command{
+		Use:         "tenant export|erase|hold|reinstate",
+		Short:       "export, erase or hold a tenant's data",
+		Long:        "Exports, erases or protects what PostgreSQL, Redis and the archive store about one tenant.",
+		Example:     "  dedup tenant erase acme --dry-run",
+		Annotations: map[string]string{heading: underKeep, opens: opensAll},
+	}, newTenantExport(p), newTenantErase(p), newTenantHold(p), newTenantReinstate(p))
+}
+
+// withTenant completes a command that takes a tenant, --reason and --dry-run.
+func withTenant(c *cobra.Command, o *archive.TenantOptions, run func() error) *cobra.Command {
+	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
+	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
+	c.Args = arguments(cobra.ExactArgs(1))
+	c.RunE = func(c *cobra.Command, args []string) error {
+		o.Tenant = args[0]
+		if err := archive.CheckTenant(o.Tenant); err != nil {
+			return usage(c, err)
+		}
+		if err := checkReason(c, o.Reason, o.DryRun); err != nil {
+			return err
+		}
+		return run()
+	}
+	return c
+}
+
+func tenantTable(w io.Writer, d *archive.TenantData, result string) table.Table {
+	t := table.New(w, d.Tenant, wouldBe(d.DryRun, result))
+	t.Row("ledger rows", d.Rows)
+	t.Row("sightings", d.Sightings)
+	t.Row("hourly counts", d.HourlyCounts)
+	t.Row("archive files", d.ArchiveFiles)
+	return t
+}
+
+func newTenantExport(p *program) *cobra.Command {
+	var o archive.TenantOptions
+	c := &cobra.Command{
+		Use:     "export TENANT",
+		Short:   "write a tenant's data to Parquet files",
+		Long:    "Writes the tenant's ledger rows, sightings, audit events, hourly counts and archived files to a directory.",
+		Example: "  dedup tenant export acme --reason 'contract ended'",
+	}
+	flag := c.Flags().String("dir", "", "a new or empty `DIRECTORY` (default: TENANT-export)")
+	return withTenant(c, &o, func() error {
+		dir := cmp.Or(*flag, o.Tenant+"-export")
+		d, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*archive.TenantData, error) {
+			return a.ExportTenant(c.Context(), &o, dir)
+		})
+		if err != nil && !errors.Is(err, archive.ErrForgotten) {
+			return err
+		}
+		return errors.Join(err, p.print(d, func(w io.Writer) error {
+			t := tenantTable(w, d, "exported to "+dir)
+			t.Row("audit events", d.Actions)
+			return t.Flush()
+		}))
+	})
+}
+
+func newTenantErase(p *program) *cobra.Command {
+	var o archive.EraseOptions
+	c := &cobra.Command{
+		Use:   "erase TENANT",
+		Short: "delete a tenant's data for good",
+		Long: "Deletes the tenant's ledger rows, sightings, hourly counts, cache entries and archived files, and lists\n" +
+			"what remains. Stop the tenant's traffic first. Safe to repeat. Needs the schema owner, and Redis if in use.",
+		Example: "  dedup tenant erase acme --dry-run\n  dedup tenant erase acme --keep-archive --reason 'contract ended'",
+	}
+	c.Flags().BoolVar(&o.KeepArchive, "keep-archive", false, "archive the online rows first, and leave the archived files")
+	c.Flags().BoolVar(&o.Live, "live", false, "also erase keys within their window, whose resends will be NEW")
+	return withTenant(c, &o.TenantOptions, func() error {
+		e, err := onArchive(c, p, func(cfg *config.Config, a *archive.Archive) (*erasure, error) {
+			e, err := app.EraseTenant(c.Context(), cfg, a, &o, p.logger(cfg))
+			if err != nil {
+				return nil, err
+			}
+			if !o.DryRun {
+				p.warnUnprotected(app.ProtectDecisions(c.Context(), cfg, p.logger(cfg)))
+			}
+			return &erasure{e, remainsOf(e, &cfg.Topics.Create)}, nil
+		}, config.UsesRedis)
+		if err != nil {
+			return err
+		}
+		switch {
+		case !o.DryRun && e.Rows+e.Sightings+e.HourlyCounts == 0 && e.ArchiveFiles+e.LockedFiles == 0:
+			defer p.note("Nothing was found to erase. Unless you have erased this tenant before, check its name.")
+		case !o.DryRun:
+		case e.LegalHold:
+			defer p.note("The tenant is under a legal hold, so the erasure would be refused.")
+		case e.LiveKeys > 0 && !o.Live:
+			defer p.note("The tenant has live keys, so the erasure needs --live.")
+		case e.Rows+e.Sightings+e.HourlyCounts == 0 && e.ArchiveFiles == 0:
+			defer p.note("Nothing would be erased; check the tenant's name.")
+		}
+		return p.print(e, e.write)
+	})
+}
+
+type erasure struct {
+	*archive.Erasure
+	Remains []string `json:"remains"`
+}
+
+func remainsOf(e *archive.Erasure, topics *config.Create) []string {
+	d := setting.FormatDuration
+	all := []string{
+		fmt.Sprintf("Kafka records until their retention ends (as configured: raw %s, clean %s, duplicates %s, dead-letter %s)",
+			d(topics.RawRetention), d(topics.CleanRetention), d(topics.DuplicatesRetention), d(topics.DeadLetterRetention)),
+		fmt.Sprintf("%d audit events with their keys and reasons, also those of rejections, the records of releases and replays, scope names and backups", e.Actions),
+	}
+	switch {
+	case e.KeptArchive:
+		all = append(all, "all archive files")
+	case e.LegalHold:
+		all = append(all, "everything, until the legal hold is released")
+	case e.LockedFiles > 0:
+		all = append(all, fmt.Sprintf("%d archive files under Object Lock; repeat this command after %s", e.LockedFiles, e.LockedUntil.Format(time.DateOnly)))
+	}
+	return all
+}
+
+func (e *erasure) write(w io.Writer) error {
+	t := tenantTable(w, &e.TenantData, "erased")
+	t.Row("live keys, also in Redis", e.LiveKeys)
+	if !e.KeptArchive {
+		t.Row("ledger rows within archive.keep, online or archived", e.RetainedRows)
+	} else if !e.DryRun {
+		t.Row("ledger rows archived first", e.ArchivedRows)
+	}
+	for _, text := range e.Remains {
+		t.Row("remains", text)
+	}
+	return t.Flush()
+}

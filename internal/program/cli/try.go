@@ -1,0 +1,231 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/config"
+	"dedupledger/internal/config/clients"
+	"dedupledger/internal/program/app"
+	"dedupledger/internal/program/command/doctor"
+	"dedupledger/internal/program/command/files"
+	"dedupledger/internal/program/command/setup"
+	"dedupledger/internal/program/command/try"
+)
+
+// tryCommand is one run of `dedup try`.
+type tryCommand struct {
+	*program
+	topicFlags
+	since, against string
+	limit          int64
+	scope          string
+	order          files.Order
+	lenient        bool
+
+	cfg *config.Config
+}
+
+// tryGC keeps the process below 512 MB resident when it holds try.MaxKeys.
+func tryGC() gcPolicy { return gcPolicy{percent: 400, minLimit: 256 << 20, headroom: 1.2} }
+
+func newTry(p *program) *cobra.Command {
+	t := &tryCommand{program: p}
+	c := &cobra.Command{
+		Use:   "try PATH... | TOPIC",
+		Short: "find the duplicates in files or a topic, writing nothing",
+		Long: "With files or folders, it lists each resend, each changed document and each unreadable file. That needs\n" +
+			"no service. It uses the rules of `dedup init`, or those of --config. With --key, each line of a\n" +
+			"JSON Lines file is a record. Windows are ignored. If Kafka is configured, write a folder as ./inbox.\n" +
+			"It exits with 1 if a file could not be opened, not if it finds duplicates.\n\n" +
+			"With a topic, it reads the committed records up to its present end, and counts the verdicts of a filter\n" +
+			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --key it\n" +
+			"uses the configured or built-in rules, and suggests fields that look like IDs.\n\n" +
+			fmt.Sprintf("After %d keys, or on Ctrl-C, it reports what it has read and exits with 1.", try.MaxKeys),
+		Example: "  dedup try ./inbox\n" +
+			"  dedup try ./orders.jsonl --key /id -o csv\n" +
+			"  dedup try orders --key /id --kafka localhost\n" +
+			"  dedup try orders --since 2h --kafka localhost       # suggest a key\n" +
+			"  dedup try orders -c current.yaml --against new.yaml # preview a change of rules",
+		Annotations: map[string]string{heading: underRun, opens: opensAll, formats: "table json csv"},
+		Args:        arguments(cobra.MinimumNArgs(1)),
+		RunE: func(c *cobra.Command, args []string) error {
+			_, absent := os.Stat(args[0])
+			if namesFiles(args) || absent == nil && !t.hasKafka() {
+				err := t.runFiles(c, args)
+				if err == nil {
+					t.progress("Windows were ignored: a hub lets a copy pass that comes after its original's window.")
+				}
+				return err
+			}
+			if absent == nil {
+				t.progress("%[1]s is taken as a topic; for the file or folder, write ./%[1]s", args[0])
+			} else if !t.hasKafka() {
+				t.progress("%q is no file or folder here, so it is taken as a topic", args[0])
+			}
+			if err := refuseFlags(c, "is for files", "scope", "order", "lenient"); err != nil {
+				return usage(c, err)
+			}
+			o, err := t.configure(args[0])
+			if err != nil {
+				return usage(c, err)
+			}
+			go paceCollector(c.Context(), tryGC())
+			return t.run(c.Context(), o)
+		},
+	}
+	t.add(c)
+	f := c.Flags()
+	f.StringVar(&t.since, "since", "", sinceUsage+" (default: the oldest record)")
+	f.Int64Var(&t.limit, "limit", 0, "stop after `N` records, spread over the partitions (default: no limit)")
+	f.StringVar(&t.against, "against", "", "list the verdicts that the rules in this configuration `FILE` would change")
+	f.StringVar(&t.scope, "scope", "", "judge files by the rules of this `TENANT:FLOW` (default default:files)")
+	f.Var(&t.order, "order", orderUsage)
+	f.BoolVar(&t.lenient, "lenient", false, lenientUsage)
+	return c
+}
+
+// hasKafka reports whether a flag, a variable or a file may name brokers.
+func (t *tryCommand) hasKafka() bool {
+	flags, bad := t.settings(setup.FromEnvironment(t.lookup))
+	_, _, err := config.Load(t.fileOrLocal(), slices.Concat(t.environ, flags.Environ()), "kafka.brokers")
+	problems, _ := errors.AsType[setting.Problems](err)
+	return bad != nil || !problems.Incomplete()
+}
+
+// configure validates the arguments before Kafka is contacted.
+func (t *tryCommand) configure(topic string) (*try.Options, error) {
+	rule, err := t.rule()
+	if err = errors.Join(setup.CheckTopic(topic), err); err != nil {
+		return nil, err
+	}
+	var since time.Time
+	if err := parseGiven(givenFlag{"since", t.since, func(text string) (err error) { since, err = parseTimeOrAge(text, time.Now()); return err }}); err != nil {
+		return nil, err
+	}
+	switch {
+	case t.output == outputCSV:
+		return nil, errors.New("--output csv is for files: write table or json")
+	case t.limit < 0:
+		return nil, fmt.Errorf("--limit %d: write a number of records", t.limit)
+	case t.against != "" && (len(t.keys) > 0 || t.window != ""):
+		return nil, errors.New("--against compares the rules of two files: omit --key and --window")
+	}
+	if err := t.loadWithFlags("kafka.brokers"); err != nil {
+		return nil, err
+	}
+	if set, err := t.cfg.Rules(); err == nil {
+		for _, w := range set.Unreachable() {
+			t.note("warning: %s", w.Error())
+		}
+		if t.file() == "" && len(t.keys) == 0 && !set.Preset().Hub {
+			t.progress("using the built-in rules, which know an EDI document only by its envelope; for a hub's keys, give its --config or --set preset=hub")
+		}
+	}
+	if err := setup.ForTry(t.cfg, topic, rule, t.file() != ""); err != nil {
+		return nil, err
+	}
+	o, err := tryOptions(t.cfg, topic)
+	if err != nil {
+		return nil, err
+	}
+	o.Since, o.Limit, o.Suggest = since, t.limit, len(t.keys) == 0
+	o.Against, err = t.otherRules(topic)
+	return o, err
+}
+
+func (t *tryCommand) loadWithFlags(required string) error {
+	flags, err := t.settings(setup.FromEnvironment(t.lookup))
+	if err != nil {
+		return err
+	}
+	t.environ = slices.Concat(t.environ, flags.Environ())
+	if t.against != "" && t.skipsLocalFile() { // the defaults are nobody's current rules
+		t.progress("using ./%s", localFile)
+		t.configFile = localFile
+	}
+	t.cfg, err = t.loadHub(required)
+	problems, _ := errors.AsType[setting.Problems](err)
+	if len(problems) == 1 && problems.Incomplete() {
+		return errors.New("give the brokers with --kafka, or a configuration with --config")
+	}
+	setup.BlameFlags(problems, flags, "dedup try")
+	return err
+}
+
+// otherRules loads --against. Its connection to Kafka is not used, so it needs none.
+func (t *tryCommand) otherRules(topic string) (*try.Rules, error) {
+	if t.against == "" {
+		return nil, nil
+	}
+	cfg, _, err := config.Load(t.against, t.environ, "topics.raw")
+	if err == nil {
+		err = app.ResolvePreset(context.Background(), cfg)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if cfg.SchemaRegistry.URL.Empty() {
+		cfg.SchemaRegistry = t.cfg.SchemaRegistry
+	}
+	if err := setup.ForTry(cfg, topic, setup.Rule{}, true); err != nil {
+		return nil, err
+	}
+	o, err := tryOptions(cfg, topic)
+	if err != nil {
+		return nil, err
+	}
+	return &o.Rules, nil
+}
+
+func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
+	bar := newStepBar(t.program)
+	o.Progress = func(done, total int64) { bar.show("reading "+o.Topic, done, total) }
+	t.progress("connecting to Kafka")
+	report, err := try.Run(ctx, o)
+	bar.clear()
+	if report == nil {
+		return clients.ExplainKafka(t.cfg.Kafka, err)
+	}
+	report.Warnings = append(report.Warnings, changelogWarnings(ctx, t.cfg, o, report)...)
+	if err := t.print(report, report.Print); err != nil {
+		return err
+	}
+	for _, w := range report.Warnings {
+		t.note("warning: %s", w)
+	}
+	if err != nil {
+		return fmt.Errorf("stopped after %d records: %w", report.Records, err)
+	}
+	return nil
+}
+
+// changelogWarnings reads the topic's settings only if compaction would matter, because that
+// needs a further ACL.
+func changelogWarnings(ctx context.Context, cfg *config.Config, o *try.Options, r *try.Report) (warnings []string) {
+	router, err1 := cfg.Router()
+	set, err2 := cfg.Rules()
+	if errors.Join(err1, err2, ctx.Err()) != nil {
+		return nil
+	}
+	scope, fixed := router.FixedScope(o.Topic)
+	c := doctor.Changelog{Topic: o.Topic, Settings: map[string]string{"cleanup.policy": "compact"}, Sampled: true, RepeatsRecordKey: r.RepeatsRecordKey}
+	if c.Flow, _ = set.Flow(scope.String()); !fixed || len(c.Judge()) == 0 {
+		return nil
+	}
+	var err error
+	if c.Settings, err = o.Settings(ctx); err != nil {
+		return []string{fmt.Sprintf("could not check whether %s is compacted, where this key can lose updates: %s", o.Topic, err)}
+	}
+	for _, f := range c.Judge() {
+		warnings = append(warnings, f.Text+"; "+f.Repair)
+	}
+	return warnings
+}

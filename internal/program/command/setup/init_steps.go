@@ -1,0 +1,290 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/config"
+	"dedupledger/internal/config/clients"
+	"dedupledger/internal/feature/avro"
+	"dedupledger/internal/program/command/doctor"
+	"dedupledger/migrations"
+	"dedupledger/topics"
+)
+
+const (
+	// LockRetries is how often a migration is retried after a lock timeout or a deadlock.
+	LockRetries = 30
+	// FirstRawTopic is created if no raw topic is named or exists.
+	FirstRawTopic = "raw-ingest.default"
+	probeTimeout  = 30 * time.Second
+)
+
+// Run changes nothing until all services have answered. It writes the file after the
+// changes, so that a failed attempt can be repeated with other flags.
+func (i *Init) Run(ctx context.Context, raw []string) error {
+	kafka, err := kgo.NewClient(append(clients.KafkaOptions(i.cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
+	if err != nil {
+		return fmt.Errorf("creating the Kafka client: %w", err)
+	}
+	defer kafka.Close()
+	i.Progress("connecting to the services")
+	var plan topics.Plan
+	var pending bool
+	if err := errors.Join(
+		i.probe(ctx, "Kafka", func(ctx context.Context) (err error) {
+			plan, err = i.planTopics(ctx, kafka, raw)
+			return clients.ExplainKafka(i.cfg.Kafka, err)
+		}),
+		i.probeOptional(ctx),
+		i.probe(ctx, "PostgreSQL", func(ctx context.Context) (err error) { pending, err = i.needsMigration(ctx); return err }),
+	); err != nil {
+		return fmt.Errorf("%w\nNothing was changed", err)
+	}
+	if pending {
+		if err := i.migrate(ctx); err != nil {
+			return err
+		}
+	}
+	if err := i.chooseRules(ctx); err != nil {
+		return err
+	}
+	router, err := i.cfg.Router()
+	if err != nil {
+		return err
+	}
+	plan = PlanOf(i.cfg, router, plan.Raw) // with the intake topics and the retention that the rules need
+	report, err := topics.Ensure(ctx, kadm.NewClient(kafka), plan)
+	for _, t := range report.Created {
+		i.Progress("created topic %s (partitions %d, replicas %d)", t.Name, t.Partitions, t.Replication)
+		if t.Settings["retention.ms"] == "-1" && plan.Router.Kind(t.Name) == topics.KindClean {
+			i.Note("%s keeps every record for ever, because its source has no time limit, and it is not compacted; watch its size", t.Name)
+		}
+	}
+	if err != nil {
+		return clients.ExplainKafka(i.cfg.Kafka, err)
+	}
+	if report.Operator != nil {
+		report.Notes = append(report.Notes, *report.Operator)
+	}
+	for _, n := range report.Notes {
+		i.Note("warning: %s: %s\n  repair: %s", n.Topic, n.Text, i.withFile(n.Repair))
+	}
+	if err := i.save(); err != nil {
+		return err
+	}
+	i.describeHub(plan.Router, &report)
+	i.describeTopics(ctx, kadm.NewClient(kafka), &report)
+	return i.finish(ctx)
+}
+
+// detail is progress that only --verbose shows.
+func (i *Init) detail(format string, args ...any) {
+	if i.Logger != nil {
+		i.Progress(format, args...)
+	}
+}
+
+// probeOptional checks the services that are configured, of those that need not be.
+func (i *Init) probeOptional(ctx context.Context) (err error) {
+	if len(i.cfg.Redis.Addrs) > 0 {
+		err = i.probe(ctx, "Redis", func(ctx context.Context) error { return i.CheckRedis(ctx, i.cfg) })
+	}
+	if r := &i.cfg.SchemaRegistry; !r.URL.Empty() {
+		err = errors.Join(err, i.probe(ctx, "the Schema Registry", (*avro.Registry)(r).Check))
+	}
+	return err
+}
+
+func (i *Init) probe(ctx context.Context, service string, check func(context.Context) error) error {
+	i.detail("connecting to %s", service)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if err := check(ctx); err != nil {
+		return fmt.Errorf("checking %s: %w", service, err)
+	}
+	return nil
+}
+
+// planTopics tries the plan, and fits a new configuration to the cluster's size and policy.
+func (i *Init) planTopics(ctx context.Context, kafka *kgo.Client, raw []string) (topics.Plan, error) {
+	router, err := i.cfg.Router()
+	if err != nil {
+		return topics.Plan{}, err
+	}
+	if err := kafka.Ping(ctx); err != nil { // unlike other requests it is not retried
+		return topics.Plan{}, err
+	}
+	admin := kadm.NewClient(kafka)
+	cluster, err := admin.Metadata(ctx)
+	if err != nil {
+		return topics.Plan{}, err
+	}
+	const replication = "topics.create.replication"
+	create := &i.cfg.Topics.Create
+	if n := len(cluster.Brokers); i.unsaved != nil && i.unsaved[replication] == "" && n > 0 && n < int(create.Replication) {
+		create.Replication, i.unsaved[replication] = int16(n), strconv.Itoa(n) //nolint:gosec // below an int16
+	}
+	if len(raw) == 0 && !slices.ContainsFunc(cluster.Topics.Names(), router.IsRaw) {
+		if !router.IsRaw(FirstRawTopic) {
+			return topics.Plan{}, fmt.Errorf("no topic matches topics.raw (%s); name the first one: dedup init RAW", router.Pattern())
+		}
+		raw = []string{FirstRawTopic}
+	}
+	for _, name := range raw {
+		if !router.IsRaw(name) && CheckTopic(name) == nil {
+			return topics.Plan{}, fmt.Errorf("%q is not a raw topic: it does not match topics.raw, %s. "+
+				"To filter it as it is, give --key; `dedup try %[1]s` suggests one. If its record keys are tenant:flow, see docs/engineer/change-the-rules.md#add-a-hub-topic", name, router.Pattern())
+		}
+	}
+	plan := PlanOf(i.cfg, router, raw)
+	trial := plan
+	trial.DryRun = true
+	report, err := topics.Ensure(ctx, admin, trial)
+	const maxRecord = "topics.max_record_bytes"
+	if limit := report.RecordLimit; limit > 0 && i.unsaved != nil && i.unsaved[maxRecord] == "" {
+		plan.MaxRecordBytes, i.cfg.Topics.MaxRecordBytes, i.unsaved[maxRecord] = limit, limit, setting.FormatSize(limit)
+		i.Note("warning: the cluster limits %s to %s", maxRecord, i.unsaved[maxRecord])
+	}
+	return plan, err
+}
+
+// PlanOf returns the topics that a configuration needs.
+func PlanOf(cfg *config.Config, router *topics.Router, raw []string) topics.Plan {
+	return topics.Plan{
+		Router: router, Raw: raw, MaxRecordBytes: cfg.Topics.MaxRecordBytes,
+		Create: topics.Create(cfg.Topics.Create), Bootstrap: strings.Join(cfg.Kafka.Brokers, ","),
+		Principal: cfg.Kafka.Principal(), Operator: true,
+	}
+}
+
+// needsMigration logs in as the filter. With a current schema, init needs no owner.
+func (i *Init) needsMigration(ctx context.Context) (bool, error) {
+	url, err := i.cfg.Postgres.ConnString()
+	if err != nil {
+		return false, err
+	}
+	states, err := migrations.Status(ctx, url.Reveal())
+	if lacksPrivilege(err) { // the migration grants them
+		return true, nil
+	}
+	pending := slices.ContainsFunc(states, func(s migrations.State) bool { return !s.Applied })
+	return pending || i.Owner != "", i.ExplainPostgres(i.cfg.Postgres, err)
+}
+
+func lacksPrivilege(err error) bool {
+	refusal, is := errors.AsType[*pgconn.PgError](err)
+	return is && (refusal.Code == "42501" || refusal.Code == "3F000") // the second: no USAGE on public
+}
+
+func (i *Init) migrate(ctx context.Context) error {
+	owner := i.cfg.Postgres
+	if i.Owner != "" {
+		owner = config.Postgres{URL: setting.NewSecret(i.Owner)}
+	}
+	url, err := owner.ConnString()
+	if err != nil {
+		return err
+	}
+	i.Progress("migrating the database")
+	o := migrations.Options{Retries: LockRetries}
+	if i.Logger != nil {
+		o.Logger = i.Logger(i.cfg)
+	}
+	err = migrations.Up(ctx, url.Reveal(), o)
+	switch {
+	case lacksPrivilege(err):
+		return CannotMigrate(url.Reveal(), i.Owner != "", err)
+	case i.Owner == "":
+		return i.ExplainPostgres(owner, err)
+	case err != nil:
+		return fmt.Errorf("migrating as --postgres-owner: %w", i.ExplainPostgres(owner, err))
+	}
+	return i.checkGrants(ctx)
+}
+
+// checkGrants fails if the owner's migration has given the filter's role no rights.
+func (i *Init) checkGrants(ctx context.Context) error {
+	url, err := i.cfg.Postgres.ConnString()
+	if err != nil {
+		return err
+	}
+	if _, err = migrations.Status(ctx, url.Reveal()); lacksPrivilege(err) {
+		return NotGranted(url.Reveal())
+	}
+	return i.ExplainPostgres(i.cfg.Postgres, err)
+}
+
+func (i *Init) save() error {
+	switch {
+	case i.unsaved != nil:
+		if err := i.unsaved.Write(i.Path, i.addition.Rules...); err != nil {
+			return fmt.Errorf("writing the configuration: %w", err)
+		}
+		i.Progress("wrote %s, readable only by you", i.Path)
+	case i.addition.Empty():
+		i.Progress("kept %s", i.Path)
+	default:
+		backup, err := i.addition.Extend(i.Path, i.Environ)
+		if err != nil {
+			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.added, ", "), i.Path, err)
+		}
+		i.Progress("added %s to %s; the old file is %s", strings.Join(i.added, ", "), i.Path, backup)
+		if len(i.addition.Removed) > 0 {
+			i.Note("warning: the filter will now read every topic that matches %s; narrow topics.raw if another installation filters some of them", i.cfg.Topics.Names.Raw)
+		}
+	}
+	return nil
+}
+
+// advisedCommand matches the commands in a repair that read the configuration.
+var advisedCommand = regexp.MustCompile(`\bdedup ((topics|config|months|copy|archive) [a-z-]+|run|doctor|migrate|init|try|repair|skip|redrive|review|status)\b`)
+
+// withFile makes them use the file that init wrote.
+func (i *Init) withFile(advice string) string {
+	if strings.Contains(advice, " -c ") {
+		return advice
+	}
+	return advisedCommand.ReplaceAllStringFunc(advice, func(command string) string { return command + i.option })
+}
+
+// finish runs the doctor and names the next step.
+func (i *Init) finish(ctx context.Context) error {
+	i.Progress("checking the setup")
+	found, err := i.Doctor(ctx, doctor.Options{Config: i.cfg, Say: i.detail})
+	if err != nil {
+		return err
+	}
+	// An added topic changes the key rules. Activating them can stop the running filters,
+	// so the operator chooses the moment.
+	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed)+len(i.addition.Scopes) > 0 || i.Split && (i.unsaved != nil || !i.addition.Empty())
+	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
+	if inactive >= 0 {
+		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"
+	}
+	for n := range found {
+		found[n].Repair = i.withFile(found[n].Repair)
+	}
+	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option, i.keyInDoubt) }
+	if err := i.PrintFindings(found, brief); err != nil {
+		return err
+	}
+	if inactive >= 0 {
+		i.Note("activate the new rules, which can stop running filters until you restart them:\n  dedup config activate%s", i.option)
+	}
+	i.describeSkip()
+	i.Progress("start the filter with: dedup run%s", i.option)
+	return nil
+}

@@ -1,0 +1,78 @@
+package try
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/program/command/setup"
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
+// completeKey gives the ith record of the batch the key that depends on earlier records, as the filter does.
+func (j *judge) completeKey(ctx context.Context, i int, rec *kgo.Record) (err error) {
+	j.streams.Add(rec, &j.batch[i], func(r *ledger.Registration) bool {
+		found, _ := j.memory.find(r, r.Keys)
+		return found != nil && found.payload != short(&r.PayloadSHA256)
+	}, func(rec *kgo.Record) []byte {
+		value, failed := j.decoders[0].Value(ctx, rec)
+		err = errors.Join(err, failed)
+		return value
+	})
+	return err
+}
+
+// changeStream counts the sampled records that come from Debezium.
+type changeStream struct{ envelopes, keyless, flattened int }
+
+// add examines a parsed value. Debezium names the schema of a row TOPIC.Value, and the
+// transformation that flattens its events can add fields such as __op.
+func (c *changeStream) add(root any, isChange bool) {
+	row, _ := root.(map[string]any)
+	schema, _ := row["schema"].(map[string]any)
+	if payload, wrapped := row["payload"].(map[string]any); wrapped && schema != nil {
+		row = payload
+	}
+	name, _ := schema["name"].(string)
+	op, _ := row["op"].(string)
+	source, _ := row["source"].(map[string]any)
+	switch {
+	case isChange:
+		c.envelopes++
+	case len(op) == 1 && len(source) > 0:
+		c.keyless++
+	case strings.HasSuffix(name, ".Value"), row["__op"] != nil, row["__deleted"] != nil, row["__source_ts_ms"] != nil:
+		c.flattened++
+	}
+}
+
+// adviseOnChanges replaces the suggestions for a topic that Debezium writes. No field
+// identifies a change: a row's ID repeats, and so does the log position within a COPY.
+func (r *Report) adviseOnChanges(s *sample, keyedByChange bool) {
+	switch {
+	case 2*s.changes.envelopes > s.records:
+		r.Suggestions = nil
+		if f := s.fields[setup.KeyDebezium]; f != nil && r.Sampled > 0 {
+			r.Suggestions = []Suggestion{{Key: setup.KeyDebezium, Present: f.present, Distinct: len(f.payloads), Changed: f.changed}}
+		}
+		if !keyedByChange {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s holds Debezium's change events, and any other key can hold back real changes; "+
+				"use --key debezium, which is extractors: [debezium] in a file", r.Topic))
+		}
+	case 2*s.changes.keyless > s.records:
+		r.Sampled, r.Suggestions = 0, nil
+		if !slices.ContainsFunc(r.Reasons, func(why Reason) bool { return why.Code == string(msgkey.DebeziumNoRecordKey) }) {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s holds Debezium's change events of a table without a primary key, so equal rows cannot be told "+
+				"from copies; set message.key.columns in the connector to a unique column, and use --key debezium", r.Topic))
+		}
+	case 2*s.changes.flattened > s.records:
+		r.Sampled, r.Suggestions = 0, nil
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s seems to hold flattened Debezium records, which have no identity: a row that changes back "+
+			"looks like a copy; filter the envelopes with --key debezium, and flatten them afterwards", r.Topic))
+	}
+}

@@ -1,0 +1,234 @@
+package try
+
+import (
+	"cmp"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"dedupledger/internal/core/docalias"
+	"dedupledger/ledger"
+)
+
+// maxItems bounds the review items that are remembered. Beyond it, a copy that the filter would
+// hold as drift.repeated has the reason of its first.
+const maxItems = 100_000
+
+func isDocument(k ledger.Key) bool { return docalias.Is(k.Key) }
+
+// delivers reports whether r's flow may send changed payloads to clean.
+func delivers(r *ledger.Registration) bool {
+	return r.OnDrift.Passes() || r.Observe || r.Document.Kind != ""
+}
+
+// otherDocument is dedup_other_documents_1 for a record whose nth key found a row.
+func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool {
+	if r.Document.Kind != "" {
+		return nth > 0 || isFile(r) && j.result.Matched != ""
+	}
+	if n := slices.IndexFunc(r.Keys, isDocument); n > 0 {
+		of, _ := j.memory.find(r, r.Keys[n:n+1])
+		return of != found
+	}
+	if j.result.Matched != "" && ledger.NamesEnvelope(r.Keys[nth].Key) {
+		return true
+	}
+	return slices.ContainsFunc(r.Keys[1:], func(alias ledger.Key) bool {
+		of, _ := j.memory.find(r, []ledger.Key{alias})
+		return of != found && !ledger.NamesEnvelope(alias.Key)
+	})
+}
+
+// meetIssuers is dedup_meet_issuers_2. It changes r.
+func (m *memory) meetIssuers(r *ledger.Registration) {
+	n := slices.IndexFunc(r.Keys, isDocument)
+	if n < 0 || n == 0 && r.Document.Kind == "" || r.RecordClock {
+		return
+	}
+	own, bare := r.Keys[n], r.Keys[n]
+	bare.Key = ledger.WithoutIssuer(own.Key)
+	switch known := m.issuers[m.digest(&bare)]; {
+	case own == bare:
+		if m.first(&own) == nil {
+			r.Keys[n].Key = cmp.Or(known.first, own.Key)
+		}
+		if known.several {
+			r.OnDrift = ledger.DriftReview
+		}
+	case m.first(&bare) != nil && cmp.Or(known.first, own.Key) == own.Key:
+		if r.Keys[n] = bare; n == 0 && known.first == "" && strings.Contains(own.Key, "/"+docalias.AnyVersion+"@") {
+			m.noteIssuer(own)
+		}
+	}
+}
+
+// issuers are the stored aliases that differ only in their issuer.
+type issuers struct {
+	first   string
+	several bool
+}
+
+func (m *memory) noteIssuer(k ledger.Key) {
+	full := k.Key
+	if k.Key = ledger.WithoutIssuer(full); k.Key != full {
+		known, several := m.issuers[m.digest(&k)]
+		m.issuers[m.digest(&k)] = issuers{cmp.Or(known.first, full), several}
+	}
+}
+
+// reverts is dedup_reverts_1: r brings a delivered payload in a new envelope, after another version.
+// It changes r.
+func (m *memory) reverts(of *row, r *ledger.Registration, nth int) bool {
+	ownKey := r.Document.Kind != ""
+	if !ownKey && (nth == 0 || ledger.NamesEnvelope(r.Keys[nth].Key)) {
+		return false
+	}
+	v := versionOf(of, r, cmp.Or(r.Document.Envelope, r.Keys[0].Key))
+	newEnvelope, replaced := m.note(v), of.corrected != 0 && of.corrected != short(&v.hash) && m.hasPayload(of, r)
+	if !ownKey {
+		return newEnvelope && replaced
+	}
+	firstEnvelope := of.envelope == m.shortText(r.Document.Envelope) && of.canonical == short(&v.hash)
+	if replaced && r.OnDrift == ledger.DriftPass && (firstEnvelope || !newEnvelope) {
+		r.OnDrift = ledger.DriftReview
+	}
+	return m.note(version{of: of, hash: r.PayloadSHA256, envelope: "any"}) && of.payload != short(&r.PayloadSHA256) && replaced
+}
+
+// rewrapped is dedup_rewrapped_1. It notes r.
+func (m *memory) rewrapped(of *row, r *ledger.Registration) bool {
+	if r.OnDrift != ledger.DriftDeclared || r.Document.Kind == "" {
+		return false
+	}
+
+	bare := docalias.Bare(r.CanonicalSHA256)
+	if last := r.Keys[len(r.Keys)-1].Key; strings.HasPrefix(last, docalias.BarePrefix) {
+		bare = last
+	}
+	newDocument := m.note(version{of: of, envelope: bare})
+	first := versionOf(of, r, bare)
+	if newDocument {
+		m.note(first)
+	}
+	_, sameWrapping := m.keys[m.digestOf(first)]
+	return !sameWrapping
+}
+
+// noteStanding keeps what dedup_standing_hashes_1 returns. A bare document covers no other copy.
+func (m *memory) noteStanding(of *row, r *ledger.Registration) {
+	delete(m.standing, of)
+	if r.Document.Kind != "" && docalias.MayBePackage(r.CanonicalSHA256) {
+		m.standing[of] = r.CanonicalSHA256
+	}
+}
+
+// expects is dedup_follows_1.
+func (m *memory) expects(of *row, kind string) bool {
+	return docalias.IsOriginal(kind) && of.onlyChanges || kind == docalias.Release && of.unreleased ||
+		kind == docalias.Shipment && of.cancelled && of.kind != m.shortText(docalias.Cancellation)
+}
+
+// otherSyntax is docalias.OtherSyntax for a row.
+func (m *memory) otherSyntax(of *row, kind string) bool {
+	syntax, amount, isInvoice := strings.Cut(kind, "/")
+	return isInvoice && of.kind == m.shortText(docalias.InvoiceKind(map[string]string{"ubl": "cii", "cii": "ubl"}[syntax], amount))
+}
+
+// onDrift returns ledger.Result.Drift as PostgreSQL would, and notes what becomes of the payload.
+// The cases in integration/verdicts keep the two alike.
+func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code string) {
+	m := j.memory
+	if isFile(r) && j.result.Matched == "" && m.equalFile(found, r) {
+		return ledger.ReasonEqualFile
+	}
+
+	verdict, reason := ledger.Judge(r, &j.result.Entry)
+	covered := nth == 0 && docalias.Covers(m.standing[found], r.CanonicalSHA256)
+	reverts := m.reverts(found, r, nth) && !covered
+	if verdict != ledger.Drift && !reverts {
+		return ""
+	}
+	on, other, v := r.OnDrift, j.otherDocument(found, r, nth), versionOf(found, r, "")
+	translated := !other && !reverts && on != ledger.DriftDrop && m.otherSyntax(found, r.Document.Kind)
+	if m.rewrapped(found, r) || other || translated || on == ledger.DriftReport {
+		on = ledger.DriftReview
+	}
+	item := v
+	if reverts {
+		item.replaces = found.corrected
+	}
+	switch bytes, inReview := m.items[m.digestOf(item)]; {
+	case covered, !reverts && m.hasPayload(found, r), inReview && (reverts || on != ledger.DriftReview || bytes != short(&r.PayloadSHA256)):
+		return ledger.ReasonRepeated
+	case !reverts && !inReview && !other && reason != ledger.ReasonNotComparable && m.expects(found, r.Document.Kind):
+		code = ledger.ReasonCorrection
+	case on == ledger.DriftDrop:
+		code = ledger.ReasonDropped
+	case on == ledger.DriftPass && reverts, on.Passes() && !reverts && reason != ledger.ReasonNotComparable:
+		code = ledger.ReasonCorrection
+	case reverts:
+		code = ledger.ReasonReverted
+	case translated:
+		code = ledger.ReasonOtherSyntax
+	case other && r.Document.Kind != "" && docalias.IsSecondForm(r.Keys[nth].Key):
+	case strings.HasPrefix(r.Keys[nth].Key, docalias.BodyPrefix):
+		code = ledger.ReasonSameBody
+	case r.OnDrift == ledger.DriftReport && reason != ledger.ReasonNotComparable,
+		other && isFile(r),
+		other && slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k != r.Keys[nth] }):
+		code = ledger.ReasonOtherDocument
+	}
+	declared := on == ledger.DriftDeclared || docalias.Declares(r.Document.Kind) || m.expects(found, r.Document.Kind)
+	if code == ledger.ReasonCorrection && declared && !reverts && !docalias.IsOriginal(r.Document.Kind) &&
+		found.partition != r.Origin.Partition && docalias.Overtakes(found.delivered, r.RecordTime.UnixMilli(), m.now.UnixMilli()) {
+		code = ledger.ReasonLate
+	}
+	if code == ledger.ReasonCorrection || r.Observe {
+		if m.note(v); !other {
+			if at := r.RecordTime.UnixMilli(); !docalias.IsOriginal(r.Document.Kind) || at > found.delivered {
+				found.delivered, found.partition = at, r.Origin.Partition
+			}
+			found.corrected = short(&v.hash)
+			m.noteStanding(found, r)
+			found.unreleased = found.unreleased && docalias.PrecedesRelease(r.Document.Kind)
+			found.onlyChanges, found.cancelled = found.onlyChanges && r.Document.Kind == docalias.Change, r.Document.Kind == docalias.Cancellation
+		}
+	} else if code != ledger.ReasonDropped && len(m.items) < maxItems {
+		m.items[m.digestOf(item)] = short(&r.PayloadSHA256)
+	}
+	return code
+}
+
+// version is a payload of a row's message, in the envelope with a primary key or in any.
+type version struct {
+	of       *row
+	hash     [32]byte
+	envelope string
+	replaces uint64 // of a change back's review item: row.corrected at that time
+}
+
+func versionOf(of *row, r *ledger.Registration, envelope string) version {
+	if r.HashMode == ledger.HashRaw {
+		return version{of: of, hash: r.PayloadSHA256, envelope: envelope}
+	}
+	return version{of: of, hash: r.CanonicalSHA256, envelope: envelope}
+}
+
+func (m *memory) digestOf(v version) digest {
+	return digest{maphash.Comparable(m.seeds[0], v), maphash.Comparable(m.seeds[1], v)}
+}
+
+// note remembers a version, and reports whether it is new.
+func (m *memory) note(v version) bool {
+	d := m.digestOf(v)
+	_, known := m.keys[d]
+	m.keys[d] = 0
+	return !known
+}
+
+// hasPayload reports whether r's payload is the first or a delivered one of a row's message.
+func (m *memory) hasPayload(of *row, r *ledger.Registration) bool {
+	_, corrected := m.keys[m.digestOf(versionOf(of, r, ""))]
+	v, _ := ledger.Judge(r, new(m.entry(of, r)))
+	return corrected || v != ledger.Drift
+}

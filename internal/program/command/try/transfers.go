@@ -1,0 +1,60 @@
+package try
+
+import (
+	"dedupledger/internal/core/docalias"
+	"dedupledger/ledger"
+)
+
+func isFile(r *ledger.Registration) bool { return len(r.Keys) > 0 && docalias.IsFile(r.Keys[0].Key) }
+
+// transferOf names a file's transport ID within its flow.
+func transferOf(r *ledger.Registration) string { return r.Account + " " + r.Document.Envelope }
+
+// rowOfTransfer is dedup_match_transfers_1: the row that an earlier file with r's transport ID has, or nil.
+func (m *memory) rowOfTransfer(r *ledger.Registration) *row {
+	if !isFile(r) {
+		return nil
+	}
+	return m.transfers[m.digest(&ledger.Key{Key: transferOf(r)})]
+}
+
+// noteTransfer remembers a file that has made or met the row of its contents.
+func (m *memory) noteTransfer(of *row, r *ledger.Registration) {
+	if !isFile(r) || r.Document.Envelope == "" {
+		return
+	}
+
+	if m.rowOfTransfer(r) == nil {
+		m.transfers[m.digest(&ledger.Key{Key: transferOf(r)})] = of
+	}
+	m.note(version{of: of, envelope: transferOf(r)})
+}
+
+func senderOf(r *ledger.Registration) docalias.Sender {
+	return docalias.SenderOn(r.Account, r.Document.Sender, r.Document.Envelope)
+}
+
+func (m *memory) noteFirstSender(made *row, r *ledger.Registration) {
+	if r.Document.Kind == docalias.OnceFile {
+		m.senders[made] = senderOf(r)
+	}
+}
+
+// equalFile is dedup_equal_files_1: it reports whether a file with a known key needs a review.
+func (m *memory) equalFile(of *row, r *ledger.Registration) bool {
+	known := func(text string) bool {
+		_, is := m.keys[m.digestOf(version{of: of, envelope: text})]
+		return is
+	}
+
+	resend := known(transferOf(r))
+	if r.Document.Kind == docalias.OnceFile {
+		sender := senderOf(r)
+		resend = !sender.Differs(m.senders[of]) || known(sender.ID())
+		m.note(version{of: of, envelope: sender.ID()})
+	}
+	m.noteTransfer(of, r)
+
+	newText := !m.hasPayload(of, r) && m.note(versionOf(of, r, "changed")) // as of a mail with the same attachment
+	return !resend && !newText
+}

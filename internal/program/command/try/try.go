@@ -1,0 +1,77 @@
+// Package try implements `dedup try`. It reads a range of a topic and gives each record the
+// verdict that a filter with an empty ledger would. It joins no group and writes nothing.
+// Only Import, for `dedup import --documents`, gives files to the real ledger.
+package try
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/keys/rules"
+	"dedupledger/topics/acl"
+)
+
+// MaxKeys is the default of Options.MaxKeys. It keeps the process below 512 MB.
+const MaxKeys = 3_000_000
+
+const (
+	batchRecords = 4000
+	fetchBytes   = 8 << 20
+	silence      = 30 * time.Second // the range ends before any open transaction
+)
+
+// ErrTooManyKeys means that the range has more keys than Options.MaxKeys.
+var ErrTooManyKeys = errors.New("the limit on keys in memory was reached")
+
+// Options configure Run.
+type Options struct {
+	Topic  string
+	Client []kgo.Opt     // brokers and security
+	Who    acl.Principal // named in errors about ACLs
+
+	Since   time.Time // zero: from the oldest record
+	Limit   int64     // records, spread over the partitions; 0: all up to the present end
+	MaxKeys int       // shared by Rules and Against
+
+	Flows   *rules.Set // for their document types; may be nil
+	Rules   Rules
+	Against *Rules // compared with Rules, if set
+	// Suggest asks for fields that look like IDs even if most records have a key.
+	Suggest bool
+	// Progress is called after each batch, and may be nil.
+	Progress func(done, total int64)
+}
+
+// Run reads and judges the range. If it stops early, it returns the cause together with the
+// report on what it has read.
+func Run(ctx context.Context, o *Options) (*Report, error) {
+	ranges, err := o.ranges(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t := newTrial(o)
+	for _, g := range ranges {
+		t.partitions = append(t.partitions, Partition{Partition: g.Partition, From: g.From, To: g.From, End: g.To})
+	}
+	// A further round is needed if a partition had fewer records than its share of the limit.
+	for shares := t.shares(); err == nil && len(shares) > 0; shares = t.shares() {
+		err = t.read(ctx, shares)
+	}
+	if err != nil && errors.Is(ctx.Err(), context.Canceled) {
+		err = context.Cause(ctx) // not the fault of the service that was being asked
+	}
+	report := t.report(err)
+	report.Limited = err == nil && slices.ContainsFunc(t.partitions, func(p Partition) bool { return p.To < p.End })
+	return report, err
+}
+
+// Records is Run for records that the caller has read, which it judges in their order.
+func Records(ctx context.Context, o *Options, records []*kgo.Record) (*Report, error) {
+	t := newTrial(o)
+	err := t.add(ctx, records)
+	return t.report(err), err
+}
