@@ -167,7 +167,7 @@ var controls = []control{
 	},
 	{
 		name: "a ledger with keys of nobody knows which rules taken for an empty one",
-		file: "ledger/cold/rules.go",
+		file: "ledger/cold/rules_active.go",
 		changes: []change{{
 			`($3 or not exists (select from dedup_position) and not exists (select from dedup_scope))`, `($3 or not $3)`,
 		}},
@@ -175,7 +175,7 @@ var controls = []control{
 	},
 	{
 		name: "rules made active over those that somebody else has activated meanwhile",
-		file: "ledger/cold/rules.go",
+		file: "ledger/cold/rules_active.go",
 		changes: []change{{
 			`where coalesce(fingerprint, '') = $1`, `where $1 = $1`,
 		}},
@@ -227,7 +227,7 @@ var controls = []control{
 	},
 	{
 		name:    "an activation that fences no filter",
-		file:    "ledger/cold/rules.go",
+		file:    "ledger/cold/rules_active.go",
 		changes: []change{{`set claim = t.claim, held_claim`, `set held_claim`}},
 		in:      cold, test: "TestActivationFencesTheFilters", says: `error in its chain|Expected error`,
 	},
@@ -314,7 +314,7 @@ var controls = []control{
 	},
 	{
 		name: "an act that does not look whether somebody took the partition",
-		file: "ledger/cold/repair.go",
+		file: "ledger/cold/position_repair.go",
 		changes: []change{{
 			`where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and (not $4`,
 			`where p.topic_id = $1 and p.partition = $2 and $3::uuid is not null and (not $4`,
@@ -623,7 +623,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "PostgreSQL's certificates read once",
-		file:    "ledger/cold/open.go",
+		file:    "ledger/cold/connect.go",
 		changes: []change{{`	conn.TLSConfig, conn.Fallbacks = now.TLSConfig, now.Fallbacks`, `	_ = now`}},
 		in:      integration, test: "TestSecretsRotated", says: `outputs still missing|/readyz is not 200`,
 	},
@@ -641,7 +641,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "the lock of a slot not taken",
-		file:    "ledger/cold/slotlock.go",
+		file:    "ledger/cold/slots_lock.go",
 		changes: []change{{`select pg_try_advisory_lock($1, $2)`, `select $1::int is not null and $2::int is not null`}},
 		in:      cold, test: "TestSlotsAtOnce", says: `map\[int\]int\{0:6\}`,
 	},
@@ -775,7 +775,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "a session vouches for rows that are not as it left them",
-		file:    "ledger/cold/insync.go",
+		file:    "ledger/cold/recover_insync.go",
 		changes: []change{{`                and p.seq >= $4 and (p.d_epoch, p.d_offset) >= ($5, $6)),`, `                and p.seq >= least($4, 0) and (p.d_epoch, p.d_offset) >= (least($5, 0), least($6, 0))),`}, {`and p.seq >= $4 and (p.d_epoch, p.d_offset) >= ($5, $6) and exists`, `and exists`}},
 		in:      cold, test: "TestVouch", says: `Should be|Not equal`,
 	},
@@ -799,13 +799,13 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "callers and records feed one scope, whatever its rule says",
-		file:    "ledger/cold/request.go",
+		file:    "ledger/cold/api.go",
 		changes: []change{{`c.Registrations[j].Both = calls[i].Entry == "both"`, `c.Registrations[j].Both = calls[i].Entry != "no"`}},
 		in:      cold, test: "TestOneGate", says: `Not equal`,
 	},
 	{
 		name:    "an attempt that comes again taken for a new one",
-		file:    "ledger/cold/request.go",
+		file:    "ledger/cold/api.go",
 		changes: []change{{`		named.bool(calls[i].Named)`, `		named.bool(calls[i].Named && i < 0)`}},
 		in:      cold, test: "TestCalls", says: `Not equal`,
 	},

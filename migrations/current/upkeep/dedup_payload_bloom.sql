@@ -1,6 +1,6 @@
 -- Gives an empty month the index that serves searches by payload hash until `dedup months
 -- ensure` builds a B-tree. A registration does not write to it: dedup_summarize_1 adds
--- ranges of pages once they are full. ledger/cold/monthsindex.go has the same definition.
+-- ranges of pages once they are full. ledger/cold/upkeep_months_index.go has the same definition.
 --
 -- Each range has one Bloom filter, and a search reads them all. This false_positive_rate gives a
 -- filter 4,019 bytes, so two fit in an index page. That size is prime because PostgreSQL tests the
