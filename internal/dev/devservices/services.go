@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // Options say where to look and whom to tell.
@@ -82,11 +80,15 @@ func Start(ctx context.Context, o Options) (*Services, error) {
 	if err != nil {
 		return nil, err
 	}
-	var g errgroup.Group
-	g.Go(func() error { return s.find(ctx, &s.kafka, "kafka", EnvKafka, kafkaVersion, s.ownKafka) })
-	g.Go(func() error { return s.find(ctx, &s.redis, "redis", EnvRedis, redisVersion, s.ownRedis) })
-	g.Go(func() error { return s.find(ctx, &s.postgres, "postgres", EnvPostgres, postgresVersion, s.ownPostgres) })
-	if err := g.Wait(); err != nil {
+
+	// Every failure is reported, so that one missing service does not hide another.
+	var kafkaErr, redisErr, postgresErr error
+	var g sync.WaitGroup
+	g.Go(func() { kafkaErr = s.find(ctx, &s.kafka, "kafka", EnvKafka, kafkaVersion, s.ownKafka) })
+	g.Go(func() { redisErr = s.find(ctx, &s.redis, "redis", EnvRedis, redisVersion, s.ownRedis) })
+	g.Go(func() { postgresErr = s.find(ctx, &s.postgres, "postgres", EnvPostgres, postgresVersion, s.ownPostgres) })
+	g.Wait()
+	if err := errors.Join(kafkaErr, redisErr, postgresErr); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.KafkaBrokers = strings.Split(s.kafka.address, ",")

@@ -38,10 +38,14 @@ func TestUnavailableNamesAllWays(t *testing.T) {
 func TestEnvironmentThatDoesNotAnswerIsAnError(t *testing.T) {
 	port, err := FreePort()
 	require.NoError(t, err)
+	t.Setenv(EnvKafka, address(port))
 	t.Setenv(EnvRedis, address(port))
+	t.Setenv(EnvPostgres, "postgres://"+address(port))
 	t.Setenv(EnvServices, "")
 	_, err = Start(t.Context(), Options{})
+	require.ErrorContains(t, err, "kafka from environment")
 	require.ErrorContains(t, err, "redis from environment")
+	require.ErrorContains(t, err, "postgres from environment")
 }
 
 func TestPassable(t *testing.T) {
