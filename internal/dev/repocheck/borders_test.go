@@ -31,7 +31,7 @@ type border struct {
 	tests bool
 }
 
-// borders are those of ARCHITECTURE §6.
+// borders are those of ARCHITECTURE §6. Each is stricter than the order of layers_test.go.
 func borders() []border {
 	in := func(paths ...string) []string {
 		for i, p := range paths {
@@ -115,9 +115,9 @@ func borders() []border {
 			never: append(in("integration", "ledger/ledgertest", "internal/dev/repocheck"), "testing", "github.com/stretchr/testify", "go.uber.org/goleak"),
 		},
 		{
-			why: "the rig is for tests and benchmarks",
-			of:  []string{"..."}, but: []string{"integration/...", "bench/...", "internal/dev/testtopic"}, direct: true,
-			never: in("internal/dev/rig", "internal/dev/hung", "internal/dev/testtopic"),
+			why: "the demo's servers bring no test code into the program",
+			of:  []string{"internal/dev/devservices"}, except: in("internal/dev/devservices"),
+			never: in("internal/dev", "integration", "bench"),
 		},
 		{
 			why: "stand-ins for services come from internal/dev/devservices",
