@@ -16,15 +16,15 @@ import (
 	"dedupledger/topics"
 )
 
-// These tests pause a statement of release 0.7.0 after its first step, and migrate meanwhile. It
+// These tests pause a statement of release 0.8.0 after its first step, and migrate meanwhile. It
 // goes on with its old body, whose other steps take dedup_line_1 and are retired.
 
 const patientStatements = "DEDUP_POSTGRES_STATEMENT_TIMEOUT=45s"
 
 func TestUpgradeDuringARegistration(t *testing.T) {
 	t.Parallel()
-	b := newReleasedBundle(t, released.V070, setup{Partitions: 2})
-	old := b.startReleased(t, released.V070, 0, patientStatements)
+	b := newReleasedBundle(t, released.V080, setup{Partitions: 2})
+	old := b.startReleased(t, released.V080, 0, patientStatements)
 
 	b.migrateOnlyTables(t)
 	resume := b.pauseAtScopeInserts(t)
@@ -39,13 +39,13 @@ func TestUpgradeDuringARegistration(t *testing.T) {
 
 func TestUpgradeDuringARecovery(t *testing.T) {
 	t.Parallel()
-	b := newReleasedBundle(t, released.V070, setup{Partitions: 2})
-	old := b.startReleased(t, released.V070, 0)
+	b := newReleasedBundle(t, released.V080, setup{Partitions: 2})
+	old := b.startReleased(t, released.V080, 0)
 	lost := b.forgotten(t)
 	old.term(t)
 	b.asOwner(t, "truncate dedup_ledger, dedup_sighting, dedup_hour, dedup_position")
 
-	program, err := released.V070.Program(t.Context())
+	program, err := released.V080.Program(t.Context())
 	require.NoError(t, err)
 	b.migrateOnlyTables(t)
 	resume := b.pauseAtScopeInserts(t)
@@ -86,11 +86,11 @@ func TestUpgradeDuringAPIRequests(t *testing.T) {
 	require.NoError(t, <-migrated)
 }
 
-// migrateOnlyTables stops a migration of release 0.7.0 before it installs the functions. The indexes
+// migrateOnlyTables stops a migration of release 0.8.0 before it installs the functions. The indexes
 // that it builds first would wait for a paused statement.
 func (b *bundle) migrateOnlyTables(t *testing.T) {
 	t.Helper()
-	b.asOwner(t, fmt.Sprintf("alter table dedup_meta add constraint stalled check (functions_version <= %d)", released.V070.Schema))
+	b.asOwner(t, fmt.Sprintf("alter table dedup_meta add constraint stalled check (functions_version <= %d)", released.V080.Schema))
 	require.ErrorContains(t, migrations.Up(t.Context(), b.db.OwnerURL, migrations.Options{Retries: 10}), "stalled")
 	b.asOwner(t, "alter table dedup_meta drop constraint stalled")
 }

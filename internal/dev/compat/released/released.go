@@ -36,10 +36,11 @@ var (
 	V060 = Release{Version: "0.6.0", Commit: "738de982b4c9fb78e2f083d7fac54c87577e7a75", Schema: 73}
 	V070 = Release{Version: "0.7.0", Commit: "3e38cd0a95720f6b31e68496dcc7ab75ec385ef0", Schema: 76}
 	V080 = Release{Version: "0.8.0", Commit: "80a7d2fa12526d1a5b257ccbce26b13610e42189", Schema: 84}
+	V090 = Release{Version: "0.9.0", Commit: "0724fca0dcec07a5db818cc9fd89c841f3a1197d", Schema: 90}
 )
 
 // All returns the releases, oldest first.
-func All() []Release { return []Release{V010, V020, V030, V040, V050, V060, V070, V080} }
+func All() []Release { return []Release{V010, V020, V030, V040, V050, V060, V070, V080, V090} }
 
 // Tested returns the releases that the compatibility check and the upgrade tests build: the oldest
 // and the two newest. With DEDUP_TEST_RELEASES=all, as in `make long-releases`, it returns All.
