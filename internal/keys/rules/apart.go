@@ -37,7 +37,10 @@ func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[A
 		tenant, place := ledger.Tenant(scope), ledger.SharedScope(scope)
 		if scope != place {
 			f, known := s.Flow(scope)
-			if !known || intended(scope) || f.ownKeys && !numbered {
+			if !known || intended(scope) {
+				continue
+			}
+			if hasNothingToShare := f.ownKeys && !numbered; hasNothingToShare {
 				continue
 			}
 			if f.whyApart() != (Apart{}) {
@@ -51,7 +54,9 @@ func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[A
 	}
 	all := map[Apart][]string{}
 	for _, f := range flows {
-		if why := f.whyApart(); several[ledger.Tenant(f.scope)] || !f.ownKeys && !traffic[f.scope] {
+		knownByEnvelope := !f.ownKeys && !traffic[f.scope]
+		if several[ledger.Tenant(f.scope)] || knownByEnvelope {
+			why := f.whyApart()
 			all[why] = append(all[why], f.scope)
 		}
 	}

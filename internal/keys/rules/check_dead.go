@@ -15,7 +15,9 @@ func (s *Set) deadSettings(r *compiled) (warnings setting.Problems) {
 	chain, aliases := s.possible(r, extractorsOf), s.possible(r, aliasesOf)
 	standard := s.rules[len(s.rules)-1].all()
 	for i, t := range r.all() {
-		if !t.set || t.Value == standard[i].Value && (len(t.Items) == 0 || slices.Equal(t.Items, standard[i].Items)) {
+		hasDefaultItems := len(t.Items) == 0 || slices.Equal(t.Items, standard[i].Items)
+		isDefault := t.Value == standard[i].Value && hasDefaultItems
+		if !t.set || isDefault {
 			continue
 		}
 		if why := r.unused(t.Name, chain, aliases); why != "" {
@@ -28,8 +30,11 @@ func (s *Set) deadSettings(r *compiled) (warnings setting.Problems) {
 // possible returns every extractor that a list can have in a flow of r.
 func (s *Set) possible(r *compiled, list func(*Rule) Setting[[]string]) (names []string) {
 	for i := range s.rules {
-		o, last := &s.rules[i], i == len(s.rules)-1
-		if !list(&o.Rule).Set || !last && !o.match.overlaps(r.match) {
+		o := &s.rules[i]
+		if !list(&o.Rule).Set {
+			continue
+		}
+		if isDefaults := i == len(s.rules)-1; !isDefaults && !o.match.overlaps(r.match) {
 			continue
 		}
 		if names = append(names, list(&o.Rule).Value...); o.match.covers(r.match) {

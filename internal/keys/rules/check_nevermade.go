@@ -33,8 +33,9 @@ func (f *Flow) NeverMade(key string) string {
 	if scheme == "inv" {
 		extractor = msgkey.UBL
 	}
+	madeByCII := scheme == "inv" && f.runs(msgkey.CII)
 	switch {
-	case !f.runs(extractor) && (scheme != "inv" || !f.runs(msgkey.CII)):
+	case !f.runs(extractor) && !madeByCII:
 		return "the flow has no extractor " + extractor
 	case strings.Contains(rest, "~"):
 		return "" // a hashed key hides its fields
@@ -72,16 +73,23 @@ func unless(fits bool, why string) string {
 
 // runs reports whether an extractor makes the flow's keys or aliases.
 func (f *Flow) runs(extractor string) bool {
-	return slices.ContainsFunc(slices.Concat(f.Extractors, f.Aliases), func(name string) bool {
-		return name == extractor || name == msgkey.Auto && (extractor == msgkey.AS4 || slices.Contains(msgkey.Sniffed(), extractor))
-	})
+	names := slices.Concat(f.Extractors, f.Aliases)
+	if slices.Contains(names, extractor) {
+		return true
+	}
+	isPartOfAuto := extractor == msgkey.AS4 || slices.Contains(msgkey.Sniffed(), extractor)
+	return isPartOfAuto && slices.Contains(names, msgkey.Auto)
 }
 
 // wrongInterchange takes the fields after the control number.
 func (f *Flow) wrongInterchange(key, scheme string, more []string) string {
 	has := slices.ContainsFunc(more, func(field string) bool { return strings.Contains(field, ":") })
-	needs := scheme == msgkey.EDIFACT && f.with.EDIFACTMessages || scheme == msgkey.X12 && f.with.X12Level != msgkey.X12Interchange
-	if has != needs && (needs || f.with.X12Level == msgkey.X12Interchange) { // EDIFACT's groups are optional
+	namesMessage := scheme == msgkey.EDIFACT && f.with.EDIFACTMessages
+	namesGroupOrSet := scheme == msgkey.X12 && f.with.X12Level != msgkey.X12Interchange
+	needs := namesMessage || namesGroupOrSet
+	tooFew := needs && !has
+	tooMany := has && !needs && f.with.X12Level == msgkey.X12Interchange // EDIFACT's groups are optional
+	if tooFew || tooMany {
 		return "the flow's message_level makes other fields"
 	}
 	return f.wrongDate(key, more)
@@ -100,7 +108,11 @@ func (f *Flow) wrongDate(key string, more []string) string {
 
 // wrongInvoice takes the fields kind, seller, number and date.
 func (f *Flow) wrongInvoice(scheme string, fields []string) string {
-	if len(fields) < 4 || scheme == msgkey.UBL && fields[0] != "" && fields[0][0] >= 'A' && fields[0][0] <= 'Z' {
+	if len(fields) < 4 {
+		return ""
+	}
+	kind := fields[0]
+	if namesRoot := kind != "" && kind[0] >= 'A' && kind[0] <= 'Z'; scheme == msgkey.UBL && namesRoot {
 		return "" // another UBL document
 	}
 	if date := invoiceDates[f.with.InvoiceDate]; date != nil && !date.MatchString(fields[3]) {

@@ -84,7 +84,8 @@ func (r *compiled) takesFrom(rules []compiled, i int, extractor string, list fun
 // decided reports that one of these rules sets a list for every scope of r.
 func (r *compiled) decided(rules []compiled, list func(*Rule) Setting[[]string]) bool {
 	return slices.ContainsFunc(rules, func(o compiled) bool {
-		return list(&o.Rule).Set && !o.keyed && (o.Match.Value == r.Match.Value || o.Match.Value == "*:*")
+		coversScopes := o.Match.Value == r.Match.Value || o.Match.Value == "*:*"
+		return list(&o.Rule).Set && !o.keyed && coversScopes
 	})
 }
 
@@ -112,11 +113,14 @@ func patternsOverlap(p, q string) bool {
 			left, right := i < len(p), j < len(q)
 			switch {
 			case left && p[i] == '*':
-				now[j] = behind[j] || right && now[j+1]
+				starGoesOn := right && now[j+1]
+				now[j] = behind[j] || starGoesOn
 			case right && q[j] == '*':
-				now[j] = now[j+1] || left && behind[j]
+				starGoesOn := left && behind[j]
+				now[j] = now[j+1] || starGoesOn
 			case left && right:
-				now[j] = (p[i] == '?' || q[j] == '?' || p[i] == q[j]) && behind[j+1]
+				bytesMatch := p[i] == '?' || q[j] == '?' || p[i] == q[j]
+				now[j] = bytesMatch && behind[j+1]
 			default:
 				now[j] = left == right
 			}

@@ -100,7 +100,11 @@ func (r *Rule) deadExtractors() (warnings setting.Problems) {
 
 // shadowedBy reports whether an earlier rule decides everything that r sets.
 func (r *compiled) shadowedBy(earlier compiled) bool {
-	if earlier.keyed && (!r.keyed || !earlier.key.covers(r.key)) || !earlier.match.covers(r.match) {
+	coversKeys := !earlier.keyed
+	if earlier.keyed && r.keyed {
+		coversKeys = earlier.key.covers(r.key)
+	}
+	if !coversKeys || !earlier.match.covers(r.match) {
 		return false
 	}
 	theirs := earlier.all()
@@ -117,7 +121,11 @@ func (g glob) covers(o glob) bool {
 	for _, b := range o {
 		text := b.prefix + b.rest
 		if !slices.ContainsFunc(g, func(a alternative) bool {
-			return a == b || (b.rest == "" || !strings.Contains(a.rest, "?")) && glob{a}.match(text)
+			if a == b {
+				return true
+			}
+			mayTakeStarAsByte := b.rest != "" && strings.Contains(a.rest, "?")
+			return !mayTakeStarAsByte && glob{a}.match(text)
 		}) {
 			return false
 		}

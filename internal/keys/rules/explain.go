@@ -110,7 +110,10 @@ func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 		e.Name = texts[0][nth].Name
 		for i, r := range rules { // up to the first that matches all keys or the given key
 			t := texts[i][nth]
-			if !t.set || r.keyed && key != "" && !s.selects(r, t.Name, key) {
+			if !t.set {
+				continue
+			}
+			if forOtherKeys := r.keyed && key != "" && !s.selects(r, t.Name, key); forOtherKeys {
 				continue
 			}
 			if e.Choices = append(e.Choices, Choice{t.Text, &r.Rule}); !r.keyed || key != "" {
@@ -142,5 +145,6 @@ func (s *Set) selects(r *compiled, name, key string) bool {
 	if s.seesStoredKey(name) {
 		return r.key.match(stored)
 	}
-	return r.key.match(key) || r.namesHashedKeys() && r.key.match(stored)
+	matchesHashed := r.namesHashedKeys() && r.key.match(stored)
+	return r.key.match(key) || matchesHashed
 }

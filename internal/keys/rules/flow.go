@@ -156,7 +156,10 @@ func (f *Flow) choose(c chosen, key string, among bitset) chosen {
 // Recovery and the API have no other form to find the namespace by, and the keys of
 // versions 1 and 2 must not change.
 func (s *Set) seesStoredKey(name string) bool {
-	return name == "namespace" || name == "with_date" && s.version < msgkey.Version3
+	if name == "with_date" {
+		return s.version < msgkey.Version3
+	}
+	return name == "namespace"
 }
 
 // namesHashedKeys reports whether the rule's glob is written for the stored form of long keys.

@@ -41,7 +41,8 @@ func overlap(p, q string) bool {
 		return true
 	}
 	a, b := newAlternative(p), newAlternative(q)
-	return (strings.HasPrefix(a.prefix, b.prefix) || strings.HasPrefix(b.prefix, a.prefix)) && glob{a}.overlaps(glob{b})
+	startAlike := strings.HasPrefix(a.prefix, b.prefix) || strings.HasPrefix(b.prefix, a.prefix)
+	return startAlike && glob{a}.overlaps(glob{b})
 }
 
 // reaches reports whether a scope can match both the glob and one of the patterns.
@@ -60,7 +61,8 @@ func anyOverlap(these, those []string) bool {
 // topics.scopes, which chooses scopes but no key within one.
 func (m KeyRules) For(patterns ...string) KeyRules {
 	return slices.DeleteFunc(slices.Clone(m), func(r KeyRule) bool {
-		return r.Set[Scopes] != nil || r.Match != "" && !reaches(r.Match, patterns)
+		forOtherScopes := r.Match != "" && !reaches(r.Match, patterns)
+		return r.Set[Scopes] != nil || forOtherScopes
 	})
 }
 

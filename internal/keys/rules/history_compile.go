@@ -70,7 +70,9 @@ func (c *historyCompiler) compile(was entries, patterns []string) (*Set, topics.
 // outside returns the settings outside flows and types, and the defaults.
 func (all entries) outside() (m KeyRules) {
 	for i, e := range all {
-		if e.Match == "" && !isType(e.KeyRule) || i == len(all)-1 {
+		isOutside := e.Match == "" && !isType(e.KeyRule)
+		isDefaults := i == len(all)-1
+		if isOutside || isDefaults {
 			m = append(m, e.KeyRule)
 		}
 	}

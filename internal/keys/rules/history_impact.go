@@ -57,7 +57,8 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 		return Lost, "the new rules use ledger scope " + now.LedgerScope
 	}
 	at := position(flow.Extractors, k.Scheme)
-	alias := position(flow.Aliases, k.Scheme) >= 0 || flow.ownKeys && ledger.HasNumber(k.Scheme+":")
+	madeByPreset := flow.ownKeys && ledger.HasNumber(k.Scheme+":")
+	alias := position(flow.Aliases, k.Scheme) >= 0 || madeByPreset
 	if at < 0 && !alias {
 		return Lost, fmt.Sprintf("the chain %s has no extractor for them", strings.Join(flow.Extractors, ", "))
 	}
@@ -106,7 +107,10 @@ func retyped(was, is KeyRules, scheme string) bool {
 	if was.equal(is) {
 		return false
 	}
-	return scheme == docalias.FileScheme || scheme == msgkey.Document && len(was.changedTypes(is)) > 0
+	if scheme == msgkey.Document {
+		return len(was.changedTypes(is)) > 0
+	}
+	return scheme == docalias.FileScheme
 }
 
 // position returns the index of the scheme's extractor in chain, or -1.
@@ -118,7 +122,8 @@ func position(chain []string, scheme string) int {
 		case scheme == SchemeInvoice:
 			return x == "ubl" || x == "cii" || x == msgkey.Auto
 		case x == msgkey.Auto:
-			return slices.Contains(msgkey.Sniffed(), scheme) || scheme == msgkey.AS4 && !slices.Contains(chain, scheme)
+			standsInForAS4 := scheme == msgkey.AS4 && !slices.Contains(chain, scheme)
+			return slices.Contains(msgkey.Sniffed(), scheme) || standsInForAS4
 		}
 		return x == scheme
 	})

@@ -95,7 +95,9 @@ func (m KeyRules) changedTypes(next KeyRules) (patterns []string) {
 		for otherID, other := range was {
 			now, kept := is[otherID]
 			first := use.rank < now.rank
-			if !kept || now.Type == use.Type || existed && first == (before.rank < other.rank) {
+			wasFirst := before.rank < other.rank
+			sameOrder := existed && first == wasFirst
+			if !kept || now.Type == use.Type || sameOrder {
 				continue
 			}
 			if use.TakesFrom(other.Type, first) && overlap(use.pattern, other.pattern) {

@@ -108,9 +108,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	}
 	keyed.Facts = facts
 	keyed.KeyGlobs = flow.trace.globs()
-	if flow.ownKeys && s.version >= msgkey.Version7 && !readAsByVersion6(&facts) {
-		keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion7)
-	}
+	flow.noteVersionChanges(&keyed)
 	return keyed
 }
 

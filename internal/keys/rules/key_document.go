@@ -34,7 +34,8 @@ type content struct {
 // identify reads the content of a record for which the flow's extractors have returned found and code.
 func (f *Flow) identify(m *msgkey.Message, found *msgkey.Found, code msgkey.Code) (c content) {
 	v5, noSOAP := f.with.Version >= msgkey.Version5, code == msgkey.AS4NoSOAPPart
-	read := slices.Contains(msgkey.DocumentFormats(), found.Extractor) || v5 && found.Extractor == msgkey.IDoc
+	readAsIDoc := v5 && found.Extractor == msgkey.IDoc
+	read := readAsIDoc || slices.Contains(msgkey.DocumentFormats(), found.Extractor)
 	if v5 && !read && m.Enclosed == nil && found.Extractor != msgkey.AS4 {
 		m.Enclosed = container.Attached(f.formats, m)
 	}
@@ -48,8 +49,11 @@ func (f *Flow) identify(m *msgkey.Message, found *msgkey.Found, code msgkey.Code
 	default:
 		c.own, code = f.formats.Extract(m)
 	}
+
+	isMalformed := v5 && code == msgkey.XMLNotWellFormed && m.HasDocumentRoot()
+	isDamagedInMail := v5 && noSOAP && code != "" && code != msgkey.KeyNotFound
 	switch {
-	case v5 && code == msgkey.XMLNotWellFormed && m.HasDocumentRoot(), v5 && noSOAP && code != "" && code != msgkey.KeyNotFound:
+	case isMalformed, isDamagedInMail:
 		c.damage = code
 	case c.own.Extractor == msgkey.IDoc:
 		c.idoc, c.own = c.own.FullKey(), msgkey.Found{}

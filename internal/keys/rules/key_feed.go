@@ -18,8 +18,9 @@ import (
 func (f *Flow) addFeed(keyed *ledger.Keyed, value []byte, m *msgkey.Message, c *content) {
 	reportsState := c.unnumbered.class == doctype.State
 	isEmpty := keyed.Code == string(msgkey.EmptyPayload) && f.takesUnknownFiles() && f.opensPackages()
-	isFile := docalias.IsFile(keyed.Key.Key) && keyed.Document.Kind != "" || keyed.Unkeyed && reportsState
-	if !isFile && !isEmpty {
+	keyedByContents := docalias.IsFile(keyed.Key.Key) && keyed.Document.Kind != ""
+	isStateWithoutID := keyed.Unkeyed && reportsState
+	if !keyedByContents && !isStateWithoutID && !isEmpty {
 		return
 	}
 

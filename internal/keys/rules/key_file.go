@@ -35,7 +35,8 @@ type unnumberedType struct {
 // gave it. It reports false if those decide.
 func (f *Flow) keyFile(m *msgkey.Message, found *msgkey.Found, code msgkey.Code, c *content) (ledger.Keyed, bool) {
 	typed := c.unnumbered.name != ""
-	if !typed && !f.takesUnknownFiles() || !hasNoOwnKey(found, code, c) {
+	takesFile := typed || f.takesUnknownFiles()
+	if !takesFile || !hasNoOwnKey(found, code, c) {
 		return ledger.Keyed{}, false
 	}
 

@@ -38,7 +38,8 @@ func (f *Flow) partKey(found *msgkey.Found, m *msgkey.Message) string {
 // IDoc. Only from key version 6 does the stage make such parts, but replaced rules see them too.
 func (f *Flow) isMembersOwn(found *msgkey.Found, header split.Lookup) bool {
 	_, staged := header(split.HeaderOrigin, 0)
-	return (staged || f.opensPackages()) && slices.Contains(msgkey.Sniffed(), found.Extractor)
+	mayBeMember := staged || f.opensPackages()
+	return mayBeMember && slices.Contains(msgkey.Sniffed(), found.Extractor)
 }
 
 // withPart adds a number other than 0. Not every scheme has room for another field. Such a key
@@ -70,10 +71,15 @@ func refusal(header split.Lookup) string {
 	if header == nil {
 		return ""
 	}
-	if code, found := header(split.HeaderRefused, 0); found && (slices.Contains(split.Codes(), string(code)) || slices.Contains(msgkey.Codes(), msgkey.Code(code))) {
-		return string(code)
+	code, found := header(split.HeaderRefused, 0)
+	if !found {
+		return ""
 	}
-	return ""
+	isKnown := slices.Contains(split.Codes(), string(code)) || slices.Contains(msgkey.Codes(), msgkey.Code(code))
+	if !isKnown {
+		return ""
+	}
+	return string(code)
 }
 
 // refused is the result for such a record. A rejected file may be only a notice, which
@@ -132,7 +138,9 @@ func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, 
 		if i < 0 || own.OnDrift == ledger.DriftDeclared { // a change is meant to have a known number
 			continue
 		}
-		if len(keyed.Aliases) < ledger.MaxAliases && keyed.OnDrift == ledger.DriftReview && (!s.preset.Hub || own.Key.Scope == keyed.Key.Scope) {
+		hasRoom := len(keyed.Aliases) < ledger.MaxAliases
+		inSameScope := !s.preset.Hub || own.Key.Scope == keyed.Key.Scope
+		if hasRoom && inSameScope && keyed.OnDrift == ledger.DriftReview {
 			keyed.Aliases = append(keyed.Aliases, keys[i])
 			continue
 		}

@@ -70,7 +70,8 @@ func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string,
 		return
 	}
 	keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised = mode, sum, m.HashRevised()
-	if len(f.HashIgnore) > 0 && c.Key == "" && (extractor == msgkey.Content || slices.Contains(f.Aliases, msgkey.Content)) {
+	keyedByContent := extractor == msgkey.Content || slices.Contains(f.Aliases, msgkey.Content)
+	if keyedByContent && len(f.HashIgnore) > 0 && c.Key == "" {
 		f.addContentAlias(keyed, m)
 	}
 }

@@ -75,7 +75,8 @@ func (f *Flow) allowsType(found *msgkey.Found, code msgkey.Code) bool {
 	case msgkey.Header:
 		return code == ""
 	case msgkey.IDoc:
-		return code == "" || code == msgkey.IDocMissingNumber && f.with.Version >= msgkey.Version7
+		needsNoNumber := code == msgkey.IDocMissingNumber && f.with.Version >= msgkey.Version7
+		return code == "" || needsNoNumber
 	}
 	return code == "" || slices.Contains(f.Extractors, msgkey.Auto)
 }

@@ -64,12 +64,14 @@ func (f *Flow) withFlow(key string) string {
 // SharedUnnumbered returns the row that a channel's file or message without a number may have among
 // the tenant's documents. People name it by its flow, with or without the key's last field.
 func (f *Flow) SharedUnnumbered(key string) (ledger.Key, bool) {
-	if !docalias.IsFile(key) && !namesFlow(key) {
+	if !isSharedKey(key) {
 		key = f.withFlow(key)
 	}
 	shared := f.with.Version >= msgkey.Version6 && ledger.IsShared(f.documents)
-	return ledger.Key{Scope: f.documents, Key: key}, shared && (docalias.IsFile(key) || namesFlow(key))
+	return ledger.Key{Scope: f.documents, Key: key}, shared && isSharedKey(key)
 }
+
+func isSharedKey(key string) bool { return docalias.IsFile(key) || namesFlow(key) }
 
 func hasOnlyControlNumber(key string) bool {
 	scheme, _, _ := strings.Cut(key, ":")
@@ -86,5 +88,6 @@ func contentAlias(key string, content [sha256.Size]byte) string {
 
 // namesFlow reports whether shareUnnumbered has made a primary key.
 func namesFlow(key string) bool {
-	return strings.Contains(key, flowField) && (hasOnlyControlNumber(key) || ledger.NamesEnvelope(key))
+	isControlNumber := hasOnlyControlNumber(key) || ledger.NamesEnvelope(key)
+	return isControlNumber && strings.Contains(key, flowField)
 }

@@ -48,48 +48,48 @@ func (f *Flow) hasConfiguredKey(value []byte) bool {
 // read runs the flow's extractors, and under the preset fills c. A document in a wrapper becomes
 // m.Enclosed, or replaces the value of m. opensAs is as in reading.
 func (f *Flow) read(m *msgkey.Message, c *content, opensAs msgkey.Version) (found msgkey.Found, code msgkey.Code) {
-	opens := opensAs != 0 || f.opensPackages()
-	if opens && !f.ownKeys { // see linkWrapped
-		*m = *container.OnlyDocument(m)
-	}
-	if !opens || !f.ownKeys {
-		if found, code = f.extract(m); f.ownKeys {
-			*c = f.identify(m, &found, code)
-		}
-		return found, code
+	version := max(f.with.Version, opensAs)
+	if !f.ownKeys || version < msgkey.Version6 {
+		return f.readWithoutPackages(m, c, opensAs)
 	}
 
-	// Key version 5 reads first, so the documents that it finds keep their keys and hashes.
-	reader := container.NewReader(max(f.with.Version, opensAs), f.types)
+	// Most records are one document, bare or in gzip, a signature or a PDF. This first pass finds it.
+	reader := container.NewReader(version, f.types)
 	outer := reader.OpenOuter(m)
 	found, code = outer.Extract(f.chain, f.Extractors)
-	lone := m.Enclosed
+	outerDocument := m.Enclosed
 	*c = f.identify(m, &found, code)
-	c.openedAs = reader.Version()
-	attached := m.Enclosed != lone
-	if c.own.Key != "" && !attached && !reader.IsArchive(m.Value) {
+	c.openedAs = version
+
+	isMIMEPart := m.Enclosed != outerDocument // identify has found it among other parts
+	isAlone := c.own.Key != "" && !isMIMEPart && !reader.IsArchive(m.Value)
+	if isAlone {
 		c.place = outer.Place()
 		return found, code
 	}
 
+	// The second pass opens all other wrappers. A document of the first pass keeps its key and hash.
 	if c.damage == msgkey.AS4NoSOAPPart { // it is only a mail
 		c.damage = ""
 	}
-
 	opened := reader.WithDocuments(f.isOwnDocument).InspectOuter(&outer)
-	isNew := opened.Document != nil && !attached && c.idoc == "" && f.takeDocument(m, &opened, code, c)
+	hasFurtherDocument := opened.Document != nil && !isMIMEPart && c.idoc == ""
+	isNew := hasFurtherDocument && f.takeDocument(m, &opened, code, c)
 	c.opened = opened
-	if isNew || attached {
+
+	isPacked := isNew || isMIMEPart
+	if isPacked {
 		c.takeCompanions(m)
 	}
-	if isNew || attached || c.idoc != "" || len(opened.Wrappers) == 0 {
+	isBare := len(opened.Wrappers) == 0
+	if isPacked || isBare || c.idoc != "" {
 		f.identifyType(cmp.Or(m.Enclosed, m), &found, code, c)
 	}
-	if c.Key != "" || opened.Several {
-		return found, code
-	}
 
-	if opened.Code != "" && m.Enclosed == lone {
+	switch {
+	case c.Key != "", opened.Several:
+		return found, code
+	case opened.Code != "" && m.Enclosed == outerDocument:
 		return found, wrapperCode(code, opened.Code)
 	}
 	return f.keyEnclosed(m, found, code, c, isNew)
@@ -124,7 +124,8 @@ func (f *Flow) takeDocument(m *msgkey.Message, opened *container.Contents, code 
 // faultOf says why a document of a known format has no key in this flow, or returns "".
 func (f *Flow) faultOf(document *msgkey.Message, v msgkey.Version) msgkey.Code {
 	_, fault := container.ReadDocument(document.Value)
-	if fault == "" || fault == msgkey.IDocMissingNumber && v >= msgkey.Version7 {
+	needsNoNumber := fault == msgkey.IDocMissingNumber && v >= msgkey.Version7
+	if fault == "" || needsNoNumber {
 		return ""
 	}
 	if _, code := f.chain.Extract(&msgkey.Message{Value: document.Value}); code == "" && f.with.Lenient {
@@ -144,7 +145,7 @@ func wrapperCode(code, cause msgkey.Code) msgkey.Code {
 }
 
 // keyEnclosed gives an unnumbered message in a wrapper the key and hash that it has alone. isNew
-// means that key version 5 has not found it.
+// means that only the second pass of read has found it.
 func (f *Flow) keyEnclosed(
 	m *msgkey.Message, found msgkey.Found, code msgkey.Code, c *content, isNew bool,
 ) (msgkey.Found, msgkey.Code) {
@@ -184,8 +185,11 @@ func unwrap(m *msgkey.Message) {
 // has the keys of the package itself. Under formats: all they only find a copy that has passed before.
 func (f *Flow) keyPackage(whole ledger.Keyed, found *msgkey.Found, c *content) ledger.Keyed {
 	passes := whole.Code == "" || whole.Unkeyed
-	wantedWhole := !f.Splits() && (f.set.preset.Splits || isSendersID(found) || !ledger.NamesEnvelope(found.Key))
-	if passes && (!f.allFormats || wantedWhole) {
+	exemptFromSplitting := f.set.preset.Splits && !f.Splits()
+	hasChosenKey := isSendersID(found) || !ledger.NamesEnvelope(found.Key)
+	keyedAsWhole := hasChosenKey && !f.Splits()
+	mayStayWhole := !f.allFormats || exemptFromSplitting || keyedAsWhole
+	if passes && mayStayWhole {
 		return whole
 	}
 

@@ -183,7 +183,9 @@ func (m KeyRules) only(o KeyRules) (rest KeyRules) {
 
 // sameSubject reports whether o can be an edit of m. Settings outside flows have no globs, and built-in rules no path.
 func (m *KeyRule) sameSubject(o KeyRule) bool {
-	return m.sameGlobs(o) && (m.Path == o.Path || m.Match != "" && m.Path != "" && o.Path != "")
+	bothOwnRules := m.Match != "" && m.Path != "" && o.Path != "" // whose paths change with their order
+	samePlace := m.Path == o.Path || bothOwnRules
+	return samePlace && m.sameGlobs(o)
 }
 
 func (m *KeyRule) same(o *KeyRule) bool {

@@ -90,14 +90,18 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 
 	presetChanged := s.preset.Hub != s.active.preset.Hub
 	sameKeyInNewVersion := s.version != s.active.version && todaysKey == was.Key.Key
-	onlyHashChanged := sameKeyInNewVersion && (read.idoc || NamesBatch(todaysKey))
+	hashedByVersion := read.idoc || NamesBatch(todaysKey)
+	onlyHashChanged := sameKeyInNewVersion && hashedByVersion
 	readsMore := s.version != s.active.version || s.preset.AllFormats() != s.active.preset.AllFormats()
-	lostItsID := readsMore && (read.idoc || isTransportID(was.Key.Key))
+	wasKeyedByID := read.idoc || isTransportID(was.Key.Key)
+	lostItsID := readsMore && wasKeyedByID && replaced(was.Key.Key)
 	isLostBody := func(alias string) bool { // as when a type is changed
-		return isBody(alias) && (replaced(was.Key.Key) || todaysKey != "" && !slices.Contains(todaysAliases, alias))
+		isGone := todaysKey != "" && !slices.Contains(todaysAliases, alias)
+		isLost := replaced(was.Key.Key) || isGone
+		return isBody(alias) && isLost
 	}
 	lostItsBody := hasDocumentKey(was) && slices.ContainsFunc(was.Aliases, isLostBody)
-	if presetChanged || onlyHashChanged || lostItsBody || replaced(was.Key.Key) && lostItsID {
+	if presetChanged || onlyHashChanged || lostItsBody || lostItsID {
 		lookFirst(was, asFallback(*was))
 	}
 
@@ -147,8 +151,8 @@ func (s *Set) documentLookups(
 
 	for i, flow := range flows {
 		keyed := was
-		madeOtherKeys := s.preset.Hub && (flow.options != own.options || flow.ownKeys != own.ownKeys)
-		if madeOtherKeys {
+		madeOtherKeys := flow.options != own.options || flow.ownKeys != own.ownKeys
+		if s.preset.Hub && madeOtherKeys {
 			channel := topics.Scope{Tenant: of.Tenant, Flow: strings.TrimPrefix(flow.scope, of.Tenant+":")}
 			keyed = treatedLike(was, s.key(channel, value, header))
 		}

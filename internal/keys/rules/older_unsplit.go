@@ -31,7 +31,9 @@ func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, h
 		old := before.set.key(of, value, header)
 		own := slices.Concat(keyed.Aliases, []string{keyed.Key.Key})
 		for _, key := range slices.Concat(old.Aliases, []string{old.Key.Key}) { // a signed file's envelope is an alias
-			if old.Code != "" || old.Key.Scope == keyed.Key.Scope && slices.Contains(own, key) || docalias.Is(key) || strings.HasPrefix(key, msgkey.Content+":") {
+			isOwn := old.Key.Scope == keyed.Key.Scope && slices.Contains(own, key)
+			namesContent := docalias.Is(key) || strings.HasPrefix(key, msgkey.Content+":")
+			if old.Code != "" || isOwn || namesContent {
 				continue
 			}
 			linked := byLastKey(*keyed)

@@ -11,6 +11,18 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
+// readWithoutPackages is read without the preset, or before key version 6.
+func (f *Flow) readWithoutPackages(m *msgkey.Message, c *content, opensAs msgkey.Version) (found msgkey.Found, code msgkey.Code) {
+	if opensAs != 0 { // see linkWrapped
+		*m = *container.OnlyDocument(m)
+	}
+	found, code = f.extract(m)
+	if f.ownKeys {
+		*c = f.identify(m, &found, code)
+	}
+	return found, code
+}
+
 // linkWrapped lets replaced rules find a document in a wrapper that they did not open. was is the
 // record under those rules, which are set.
 //
@@ -22,7 +34,10 @@ func (k Keyer) linkWrapped(was *ledger.Keyed, set *Set, of topics.Scope, value [
 	}
 	then, existed := set.flowOf([]byte(of.String()))
 	now, exists := set.active.flowOf([]byte(of.String()))
-	if !existed || !exists || !now.opensPackages() || then.opensPackages() && then.with.Version >= now.with.Version {
+	if !existed || !exists || !now.opensPackages() {
+		return
+	}
+	if openedAsMuch := then.opensPackages() && then.with.Version >= now.with.Version; openedAsMuch {
 		return
 	}
 
@@ -48,7 +63,17 @@ func (f *Flow) passedWhole(value []byte, header split.Lookup) bool {
 	found, code := f.extract(m)
 	c := f.identify(m, &found, code)
 	code = cmp.Or(c.damage, code)
-	return code == "" || c.own.Key != "" || f.PassesUnkeyed && lacksID(code)
+	hasKey := code == "" || c.own.Key != ""
+	passesWithoutKey := f.PassesUnkeyed && lacksID(code)
+	return hasKey || passesWithoutKey
+}
+
+// noteVersionChanges marks a record that an earlier key version may have read differently. Only such
+// a record is looked up under that version after a move.
+func (f *Flow) noteVersionChanges(keyed *ledger.Keyed) {
+	if f.ownKeys && f.set.version >= msgkey.Version7 && !readAsByVersion6(&keyed.Facts) {
+		keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion7)
+	}
 }
 
 // readAsByVersion6 reports whether a record is a bare document that both versions key and hash alike.

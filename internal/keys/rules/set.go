@@ -150,7 +150,9 @@ func (s *Set) index() {
 			s.modes = append(s.modes, i)
 		}
 		s.movesTypes = s.movesTypes || slices.ContainsFunc(s.rules[i].DocumentClasses.Value, doctype.IsName)
-		s.keyedNamespaces = s.keyedNamespaces || s.rules[i].keyed && s.rules[i].Namespace.Set
+		if s.rules[i].keyed && s.rules[i].Namespace.Set {
+			s.keyedNamespaces = true
+		}
 	}
 
 	last := s.preset.apply([]Rule{defaults(s.version)})[0]
@@ -204,7 +206,8 @@ func (s *Set) Windows() (shortest, longest Setting[time.Duration]) {
 		if !r.Window.Set {
 			continue
 		}
-		if r.WindowClock.Value != ClockRecord && (!shortest.Set || r.Window.Value < shortest.Value) {
+		isShorter := !shortest.Set || r.Window.Value < shortest.Value
+		if isShorter && r.WindowClock.Value != ClockRecord {
 			shortest = r.Window
 		}
 		if s.preset.Hub && r.At == builtinPlace() && longest.Value < moneyWindow {

@@ -25,7 +25,9 @@ func NewTenants(patterns ...string) (Tenants, error) {
 			return Tenants{}, fmt.Errorf("%q: %w", p, err)
 		}
 		for _, a := range g {
-			if a.rest == "" && (a.prefix == "" || len(a.prefix) > maxTenant) {
+			isLiteral := a.rest == ""
+			wrongLength := a.prefix == "" || len(a.prefix) > maxTenant
+			if isLiteral && wrongLength {
 				return Tenants{}, fmt.Errorf("%q: a tenant has 1 to %d characters", p, maxTenant)
 			}
 		}

@@ -69,7 +69,8 @@ func (s *Set) Purges() bool {
 func (s *Set) ShortestOnLedgerClock() (shortest Setting[time.Duration]) {
 	for i := range s.rules {
 		r := &s.rules[i]
-		if r.Window.Set && (!shortest.Set || r.Window.Value < shortest.Value) && !s.onRecordClock(r) {
+		isShorter := !shortest.Set || r.Window.Value < shortest.Value
+		if r.Window.Set && isShorter && !s.onRecordClock(r) {
 			shortest = r.Window
 		}
 		if r.Window.Set && r.Match.Value == "*:*" && !r.keyed {
@@ -82,12 +83,19 @@ func (s *Set) ShortestOnLedgerClock() (shortest Setting[time.Duration]) {
 // onRecordClock reports whether every flow that r matches surely has window_clock: record.
 func (s *Set) onRecordClock(r *compiled) bool {
 	exact := r.Match.Set && !strings.ContainsAny(r.Match.Value, "*?{")
+	coversAll := func(o *compiled) bool {
+		if o.Match.Value == r.Match.Value || o.Match.Value == "*:*" {
+			return true
+		}
+		return exact && o.match.match(r.Match.Value)
+	}
+
 	for i := range s.rules {
 		switch o := &s.rules[i]; {
 		case !o.WindowClock.Set:
 		case o.WindowClock.Value == ClockLedger && o.match.overlaps(r.match):
 			return false
-		case o.WindowClock.Value == ClockRecord && (o.Match.Value == r.Match.Value || o.Match.Value == "*:*" || exact && o.match.match(r.Match.Value)):
+		case o.WindowClock.Value == ClockRecord && coversAll(o):
 			return true
 		}
 	}
