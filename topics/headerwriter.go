@@ -19,7 +19,8 @@ const (
 	sizeLength     = 10                        // of an int32
 	addressLength  = 1 + 10 + 1 + numberLength // excluding the topic
 	statusLength   = len(StatusReleased)
-	headerOverhead = 10 // two varint lengths of a header on the wire, at most
+	outcomeLength  = len("resend") // or "review"
+	headerOverhead = 10            // two varint lengths of a header on the wire, at most
 
 	// valueFixed bounds the size of a record's header values, excluding key, scope,
 	// reason and topic names.
@@ -97,6 +98,12 @@ func (w *headerWriter) ifItFits(name, value string, foreign []kgo.RecordHeader) 
 	if size < maxOurHeaders {
 		w.text(name, value)
 	}
+}
+
+// outcome must follow the headers that are written only if they fit. Recovery reads those, so
+// none may give way to it, and it does not count towards maxOurHeaders.
+func (w *headerWriter) outcome(f *Decision) {
+	w.text(HeaderOutcome, ledger.OutcomeOf(f.Verdict, f.Reason).String())
 }
 
 // aliases writes the keys separated by spaces, which keys cannot contain.

@@ -1,6 +1,7 @@
 package topics_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -55,7 +56,7 @@ func TestReadOutputIsTheInverse(t *testing.T) {
 	got, err = topics.ReadOutput(late)
 	require.NoError(t, err)
 	require.EqualValues(t, 7, got.Bytes)
-	late.Headers = late.Headers[:len(late.Headers)-1]
+	late.Headers = slices.DeleteFunc(late.Headers, func(h kgo.RecordHeader) bool { return h.Key == topics.HeaderBytes })
 	got, err = topics.ReadOutput(late)
 	require.NoError(t, err, "of a program that did not tell yet")
 	require.Zero(t, got.Bytes)

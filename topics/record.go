@@ -199,7 +199,9 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 // record. With Omit it has no value and carries HeaderPayload.
 func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Verdict == ledger.Seen && !f.hasRow() { // it has no key, and so no first record
-		return b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), b.rowlessHeaders(in, f, ledger.Seen).headers)
+		w := b.rowlessHeaders(in, f, ledger.Seen)
+		w.outcome(f)
+		return b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	}
 	own, first := in.Topic, ""
 	if f.Entry.Origin.Gate == ledger.IngressKafka {
@@ -215,7 +217,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	if len(own)+len(first) > room {
 		own = f.Origin.Topic.String()
 	}
-	w := b.newHeaderWriter(in, f, 17, widest(in))
+	w := b.newHeaderWriter(in, f, 18, widest(in)+outcomeLength)
 	w.text(HeaderKey, f.Key)
 	w.text(HeaderScope, f.Scope)
 	w.text(HeaderStatus, f.Verdict.String())
@@ -240,6 +242,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 		w.without(PayloadOmitted, len(in.Value))
 	}
 	w.ifItFits(HeaderEnvelope, f.Envelope, in.Headers)
+	w.outcome(f)
 	w.facts(&f.Facts)
 	out := b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	if f.Omit {

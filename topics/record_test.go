@@ -46,6 +46,7 @@ var wireTable = map[string][]string{
 		"dedup-payload-sha256=" + emptySHA256,
 		"dedup-retry-count=3",
 		"dedup-reason=hash.edi/1",
+		"dedup-outcome=review",
 	},
 	"dead-letter": {
 		"dedup-key=edifact:4098765000014:14/4012345000023:14/77001",
@@ -137,7 +138,30 @@ func TestHeadersAreTheTable(t *testing.T) {
 
 	seen := lines(b.Output(rawRecord(), facts(ledger.Seen, "")).Headers)
 	require.Contains(t, seen, "dedup-status=SEEN")
-	require.Len(t, seen, 12, "no reason")
+	require.Len(t, seen, 13, "no reason")
+}
+
+func TestADuplicateSaysWhetherItNeedsAReview(t *testing.T) {
+	t.Parallel()
+	b := newBuilder(t, "raw-ingest.as2", 12)
+	for _, c := range []struct {
+		verdict      ledger.Verdict
+		reason, want string
+	}{
+		{ledger.Seen, "", "resend"},
+		{ledger.Seen, ledger.ReasonHeldTombstone, "resend"},
+		{ledger.Drift, ledger.ReasonRepeated, "resend"},
+		{ledger.Drift, ledger.ReasonDropped, "resend"},
+		{ledger.Drift, "", "review"},
+		{ledger.Drift, "hash.body/1", "review"},
+		{ledger.Drift, ledger.ReasonEqualFile, "review"},
+		{ledger.Drift, ledger.ReasonCorrection, ""},
+		{ledger.New, "", ""},
+		{ledger.Invalid, topics.CodeKeyNotFound, ""},
+	} {
+		got, _ := topics.Last(b.Output(rawRecord(), facts(c.verdict, c.reason)).Headers, topics.HeaderOutcome)
+		require.Equal(t, c.want, string(got), "%s %s", c.verdict, c.reason)
+	}
 }
 
 func TestOutputKeepsTheRecord(t *testing.T) {

@@ -141,11 +141,35 @@ const (
 	maxFact     = 200
 )
 
+// Releases up to 0.9.0 do not write this header. Its two values bound it.
+const outcomeHeader = "dedup-outcome"
+
+func outcomeFaults(out *Output) []error {
+	if out.Kind != Duplicates {
+		return []error{fmt.Errorf("%s does not belong in %s", outcomeHeader, out.Kind)}
+	}
+
+	want := "review"
+	reason := Header(out.Record, "dedup-reason")
+	if out.Status() == "SEEN" || reason == "drift.repeated" || reason == "drift.dropped" {
+		want = "resend"
+	}
+	if got := Header(out.Record, outcomeHeader); got != want {
+		return []error{fmt.Errorf("%s %q, wanted %q", outcomeHeader, got, want)}
+	}
+	return nil
+}
+
 func headerFaults(o *Observation, out *Output, s *Sent) (faults []error) {
 	seen := map[string]bool{}
 	size := 0
 	for _, h := range out.Record.Headers {
 		if !isOurs(h.Key) {
+			continue
+		}
+		if h.Key == outcomeHeader && !seen[h.Key] {
+			seen[h.Key] = true
+			faults = append(faults, outcomeFaults(out)...)
 			continue
 		}
 		isFact := out.Kind != DeadLetter && strings.Contains(factHeaders, " "+h.Key+" ")
