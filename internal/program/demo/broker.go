@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -117,6 +118,9 @@ func (b *broker) send(ctx context.Context, messages []message) error {
 	for i := range messages {
 		m := &messages[i]
 		records[i] = &kgo.Record{Topic: rawTopic, Partition: m.partition, Key: []byte(m.scope), Value: m.value}
+		if id, inHeader := strings.CutPrefix(m.key, headerScheme); inHeader {
+			records[i].Headers = []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte(id)}}
+		}
 	}
 	if err := b.client.ProduceSync(ctx, records...).FirstErr(); err != nil {
 		return fmt.Errorf("sending messages: %w", err)

@@ -18,14 +18,29 @@ type example struct {
 	what string
 }
 
-// examples are one interchange, its resends, and a broken one.
+// examples are those of the README's quick start, and then those with an invoice.
 func examples() []example {
+	const (
+		scope   = "acme:rest"
+		key     = headerScheme + "order-1"
+		order   = `{"total": 100}`
+		changed = `{"total": 120}`
+	)
+	return append([]example{
+		{message{scope, 0, key, []byte(order), ledger.New}, "JSON with the header dedup-key: order-1"},
+		{message{scope, 0, key, []byte(order), ledger.Seen}, "the same key and payload again"},
+		{message{scope, 0, key, []byte(changed), ledger.Drift}, "the same key, but total 100 is now 120"},
+	}, invoiceExamples()...)
+}
+
+// invoiceExamples are one interchange, its resends, and a broken one.
+func invoiceExamples() []example {
 	all := partners()
 	acme, beta := all[0], all[2]
 	first := invoice(gln(0), firstControl, 5)
 	key := edifactKey(gln(0), firstControl, "1:INVOIC")
 	return []example{
-		{message{acme.scope, acme.partition, key, first, ledger.New}, "invoice RE77001"},
+		{message{acme.scope, acme.partition, key, first, ledger.New}, "EDIFACT invoice RE77001, without a header"},
 		{message{acme.scope, acme.partition, key, first, ledger.Seen}, "the same bytes again (partner got no receipt)"},
 		{message{acme.scope, acme.partition, edifactKey(gln(0), "77003", "1:INVOIC"), renumbered(first, firstControl, "77003"), ledger.Seen}, "the same invoice under a new control number"},
 		{message{acme.scope, acme.partition, key, invoice(gln(0), firstControl, 6), ledger.Drift}, "RE77001 again, but quantity 5 is now 6"},
@@ -68,7 +83,7 @@ func (d *demo) whatItDoes(ctx context.Context) error {
 		d.line("   %s", d.exampleLine(e, i))
 	}
 	t := d.broker.tracker.count(0)
-	if !t.is(3, 3, 1, 1) {
+	if !t.is(4, 4, 2, 1) {
 		d.line("   %s", d.verdict(false))
 		d.explain(t.faults)
 	}
@@ -86,7 +101,7 @@ func (d *demo) exampleLine(e example, i int) string {
 	case ledger.Seen:
 		note = fmt.Sprintf("duplicate %s of %s", o.retry, o.FirstSeenAt.Format("15:04:05.000"))
 	case ledger.Drift:
-		d.drift = o.place.String()
+		d.drift = o.place.String() // the invoice's comes last
 		note = fmt.Sprintf("%.8s -> %.8s", o.first, hex.EncodeToString(o.PayloadSHA256[:]))
 	case ledger.Invalid:
 		note = o.Reason

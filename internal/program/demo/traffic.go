@@ -13,11 +13,14 @@ const (
 	resends  = 2000
 )
 
+// headerScheme begins the key of a message that has the header dedup-key.
+const headerScheme = "hdr:"
+
 // message is a record to send and its expected result.
 type message struct {
 	scope     string // tenant:flow, the record key
 	partition int32
-	key       string // of its envelope; "" where it has none
+	key       string // of its envelope or header; "" where it has none
 	value     []byte
 	want      ledger.Verdict
 }
