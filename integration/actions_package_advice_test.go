@@ -44,6 +44,25 @@ func (d desk) followAdvice(place, code, step string, records int, do func()) {
 	require.Len(d.t, awaitCleanRecords(d.t, d.bundle, before+records), before+records, code)
 }
 
+// followAdviceForAWholeBatch writes a batch with a known and a new order straight to raw.
+func (d desk) followAdviceForAWholeBatch() {
+	d.t.Helper()
+	before := len(d.received())
+	d.upload("globex/file", twoOrders(39, 2, ""))
+	batch := twoOrders(40, 2, "")
+	place := d.send(message{Key: "acme:sftp", Value: []byte(batch)})
+
+	items := d.openItems()
+	require.Len(d.t, items, 1)
+	intake := "intake." + d.raw[0]
+	require.Regexp(d.t, "batch.* "+intake+"$", items[0].Summary)
+	require.Regexp(d.t, "(?s)is a batch.* "+intake, d.as("maria", 0, "explain", place, "-o", "json"))
+
+	d.upload("globex/file", batch)
+	d.decide(0, "dismiss", place)
+	require.Len(d.t, awaitCleanRecords(d.t, d.bundle, before+3), before+3)
+}
+
 //suite:full
 func TestTheAdviceForAPackageDeliversIt(t *testing.T) {
 	t.Parallel()
@@ -97,6 +116,8 @@ func TestTheAdviceForAPackageDeliversIt(t *testing.T) {
 			d.decide(0, "redrive", place)
 		})
 	}
+
+	d.followAdviceForAWholeBatch()
 
 	place := d.upload("globex/file", twoOrders(30, 3, ""))[0].Place
 	d.followAdvice(place, "split.incomplete", "lenient: true", 2, func() {

@@ -29,7 +29,7 @@ func TestReviewByCommand(t *testing.T) {
 		say("report", "--by", "partner", "-o", "csv"))
 	require.Regexp(t, `acme:edifact +32 +edifact:`+partner, say("report", "--partner", partner))
 	require.Regexp(t, partner+` +77001 +DRIFT open +`+o.rawPlaceOf(31), say("review", "--kind", "drift"))
-	require.Regexp(t, `(?s)2 .* Same number.*1 +edifact.no_unz +An interchange ends`, say("review", "--by", "reason"))
+	require.Regexp(t, `(?s)2 .* Same key or number.*1 +edifact.no_unz +An interchange ends`, say("review", "--by", "reason"))
 	require.Contains(t, say("review", "--changes"), "Quantity 5 → 7")
 	require.Contains(t, say("review", "--closed", "--partner", partner), "Resend with the same content")
 

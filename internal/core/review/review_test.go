@@ -62,6 +62,20 @@ func TestAdvice(t *testing.T) {
 	}
 }
 
+func TestAnItemWithoutADocumentSpeaksOfKeyAndPayload(t *testing.T) {
+	t.Parallel()
+	const invoice = "document:A/B/INVOIC:380/INV-1/2026/9"
+	for _, reason := range []string{"", "hash.body/1", "hash.json/1"} {
+		for _, key := range []string{"hdr:order-1", "json:17", "ce:shop/17"} {
+			advice := review.AdviseOn(&ledger.Sighting{Key: key, Reason: reason})
+			require.Regexp(t, "key.*payload", advice.Summary, key)
+			require.NotRegexp(t, "number|document|file|envelope", advice.Summary+advice.Action, key)
+		}
+		require.Contains(t, review.Summary(&ledger.Sighting{Key: invoice, Reason: reason}), "Same number")
+		require.Contains(t, review.Summary(&ledger.Sighting{Key: "hdr:7", Aliases: invoice, Reason: reason}), "Same number")
+	}
+}
+
 func TestDocumentNumberComesFromAnAlias(t *testing.T) {
 	t.Parallel()
 	const control = "edifact:A/B/77"

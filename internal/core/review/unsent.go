@@ -12,14 +12,11 @@ const UnsentSource = "watcher, %d bytes"
 
 // Summary says in a line why an item is held.
 func Summary(x *ledger.Sighting) string {
-	switch x.Reason {
-	case "":
-		return Advise(Changed).Summary
-	case "file.too_large": // the ledger imports this package, and must not draw in package topics
+	if x.Reason == "file.too_large" { // the ledger imports this package, and must not draw in package topics
 		var size int64
 		if _, err := fmt.Sscanf(x.SourceService, UnsentSource, &size); err == nil {
 			return fmt.Sprintf("%s: %.1f MiB (%d bytes)", Advise(x.Reason).Summary, float64(size)/(1<<20), size)
 		}
 	}
-	return Advise(x.Reason).Summary
+	return AdviseOn(x).Summary
 }

@@ -41,10 +41,26 @@ func (s *server) advise(ctx context.Context, x *ledger.Sighting, out *client.Rec
 	}
 	out.AsIs = review.Unopened(x.Reason)
 	step := s.nextStep(ctx, x)
+	if intake := s.bypassedIntake(x); intake != "" {
+		step = explain.ByBatch(step, x, intake)
+	}
 	if out.Settled, out.Advice = step.Settled, step.Advice; !step.Gone {
 		out.Deadline = deadlines[0]
 	}
 	return nil
+}
+
+// bypassedIntake returns the topic that would have split a held batch, or "" for any other item.
+func (s *server) bypassedIntake(x *ledger.Sighting) string {
+	if !review.IsWholeBatch(x) || x.Rejection != nil || s.cfg.Intake == nil || s.cfg.Flows.Set == nil {
+		return ""
+	}
+
+	flow, known := s.cfg.Flows.Set.Flow(ledger.Tenant(x.Scope) + ":" + x.Flow)
+	if !known || !flow.Splits() {
+		return ""
+	}
+	return s.cfg.Intake(x.Topic)
 }
 
 // nextStep goes by the reason code if the records cannot be read.

@@ -116,12 +116,16 @@ func (s *server) itemsPage(ctx context.Context, a *ledger.Sightings) (*output[cl
 	page := client.ReviewPage{Items: make([]client.ReviewItem, len(a.Items)), Next: next(a.Next)}
 	for i := range a.Items {
 		x := &a.Items[i]
-		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: summaryOf(x), Deadline: deadlines[i]}
+		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: s.summaryOf(x), Deadline: deadlines[i]}
 	}
 	return &output[client.ReviewPage]{page}, nil
 }
 
-func summaryOf(x *ledger.Sighting) string {
+func (s *server) summaryOf(x *ledger.Sighting) string {
+	if intake := s.bypassedIntake(x); intake != "" {
+		return "A batch, held whole: write batches to " + intake
+	}
+
 	switch {
 	case x.Rejection != nil:
 		return "Rejected by " + x.Rejection.By.Actor + ": " + x.Rejected
@@ -131,6 +135,8 @@ func summaryOf(x *ledger.Sighting) string {
 		return "Resend with the same content"
 	case x.Reason == ledger.ReasonRejected && x.Repeats == nil:
 		return "A changed copy, and the receiver has rejected every other version"
+	case review.IsWholeBatch(x):
+		return "A batch, held whole. " + review.Summary(x)
 	}
 	return review.Summary(x)
 }

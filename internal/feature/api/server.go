@@ -42,6 +42,7 @@ type Config struct {
 	Record   ledger.Recorder
 	Records  Records                        // nil without Kafka
 	Kind     func(topic string) topics.Kind // classifies a topic; optional
+	Intake   func(raw string) string        // names a raw topic's intake topic; optional
 	Judge    explain.Evaluator
 	Previous ledger.PayloadFinder                             // for Judge; optional
 	Avro     func(ctx context.Context, payload []byte) []byte // see diff.Avro; optional

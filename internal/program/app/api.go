@@ -104,6 +104,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Purged: a.cold.Purged, Installation: Installation(a.Config),
 		Judge: a.evaluator, Previous: a.cold,
+		Intake:  router.Intake,
 		Decode:  a.decodeDocument,
 		Avro:    a.avroAsJSON,
 		Flows:   explain.Flows{Set: set, Input: input},

@@ -124,16 +124,20 @@ func (p *Report) Summary() string {
 		return "It could not be checked. " + review.Summary(x) + ". " + Fate(x)
 	}
 	difference := "This copy has the same content."
+	identifier, contents := "number", "file"
+	if review.HasProducersKey(x) {
+		identifier, contents = "key", "payload"
+	}
 	if x.Verdict == ledger.Drift {
 		difference = cmp.Or(map[string]string{
-			ledger.ReasonNotComparable: "This copy's file differs. The rules have changed since, so its content could not be compared.",
+			ledger.ReasonNotComparable: "This copy's " + contents + " differs. The rules have changed since, so its content could not be compared.",
 			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
 			ledger.ReasonLate:          "A newer version was passed on before this change.",
 			ledger.ReasonRepeated:      "This copy repeats an earlier one.",
 			ledger.ReasonSameBody:      "Only this copy's envelope or batch number differs.",
-		}[x.Reason], "This copy's file differs.")
+		}[x.Reason], "This copy's "+contents+" differs.")
 	}
-	return strings.TrimSpace("A message with the same number was accepted on "+plainTime(x.RowFirstSeenAt)+". "+difference+" "+Fate(x)) + heldByObserved(x)
+	return strings.TrimSpace("A message with the same "+identifier+" was accepted on "+plainTime(x.RowFirstSeenAt)+". "+difference+" "+Fate(x)) + heldByObserved(x)
 }
 
 // NextStep is what a reviewer should do with an open item. Settled, if set, says why that is to dismiss it.
@@ -151,7 +155,7 @@ func ByReason(x *ledger.Sighting) NextStep {
 	if x.OtherSender != "" {
 		return NextStep{Advice: "The receiver has this content only from another sender, so this is no resend. Release it, unless the two are one partner or the file holds no business."}
 	}
-	advice := strings.ReplaceAll(review.Advise(cmp.Or(x.Reason, review.Changed)).Action, " these", " this one") // the advice is for a group
+	advice := strings.ReplaceAll(review.AdviseOn(x).Action, " these", " this one") // the advice is for a group
 	if x.Reason == topics.CodeFileTooLarge {
 		advice = review.Summary(x) + ". " + advice // a new limit must exceed this size
 	}
@@ -160,10 +164,12 @@ func ByReason(x *ledger.Sighting) NextStep {
 
 // ByChanges fits the general advice for a changed copy to what its comparison shows.
 func ByChanges(advice string, x *ledger.Sighting, d *diff.Result) string {
-	facts, general := strings.CutSuffix(advice, review.Advise(ledger.ReasonAlias).Action)
+	facts, general := strings.CutSuffix(advice, review.WhenChanged(x))
 	switch {
 	case !general || d.Bank != client.BankUnchanged:
 		return advice
+	case d.SameFields() && review.HasProducersKey(x):
+		return facts + "The payload's fields are unchanged. Dismiss it, unless the receiver rejected the earlier copy."
 	case d.SameFields():
 		return facts + "The document's fields are unchanged. Dismiss it, unless the receiver rejected the earlier copy, or the partner meant to send the same thing twice."
 	case review.DocumentNumbers(review.DocumentKey(x)) != nil:
@@ -181,7 +187,7 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 	switch held.How {
 	case "":
 		if x.Reason == ledger.ReasonNotComparable {
-			return NextStep{Advice: "The receiver does not have this content. " + review.Advise(ledger.ReasonAlias).Action}
+			return NextStep{Advice: "The receiver does not have this content. " + review.WhenChanged(x)}
 		}
 		return ByReason(x)
 	case "original", "correction", "observed", "release":
@@ -201,6 +207,17 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 		return NextStep{Advice: "The partner's next resend will pass, because the key was reopened on " + on + ". Dismiss this copy once that has arrived."}
 	}
 	return NextStep{Advice: "Ask the partner which version counts. The receiver has another version, which the partner last sent on " + on + ", later than this copy. Releasing this copy would replace that version."}
+}
+
+// ByBatch adds to the advice for a batch that was written to raw, although its flow is split.
+// intake is the topic that splits it.
+func ByBatch(step NextStep, x *ledger.Sighting, intake string) NextStep {
+	step.Advice = "This file is a batch that was written straight to the raw topic, so all its documents are held together. " + step.Advice +
+		" Have an administrator make the gateway write to " + intake + ", where batches are split."
+	if !docalias.IsBatch(x.RowKey) && step.Settled == "" { // the parts of a batch that passed whole would pass again
+		step.Advice += " If no earlier batch with one of its documents was written to raw, this file can be sent there too: its new documents are then delivered, and you can dismiss it."
+	}
+	return step
 }
 
 // ByLoss advises on a duplicate whose payload Kafka has deleted. resend is the address of an equal copy, or "".

@@ -1,0 +1,59 @@
+package review
+
+import (
+	"cmp"
+	"strings"
+
+	"dedupledger/internal/core/docalias"
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
+const comparePayloads = "Release it if the receiver needs this payload, as with a correction or another message under a reused key. Otherwise dismiss it."
+
+// AdviseOn is Advise for one item. A reason's group can mix documents and other messages, but
+// an item's key tells which it is.
+func AdviseOn(x *ledger.Sighting) Advice {
+	reason := cmp.Or(x.Reason, Changed)
+	advice := Advise(reason)
+	if advice.Action != compareFirst || reason == ledger.ReasonAlias {
+		return advice
+	}
+
+	switch {
+	case HasProducersKey(x):
+		return Advice{"Same key, different payload", comparePayloads}
+	case reason == Changed:
+		advice.Summary = "Same number, but the file differs"
+	default:
+		advice.Summary = "Same number, different content or envelope"
+	}
+	return advice
+}
+
+// WhenChanged returns the general advice for a copy whose payload differs.
+func WhenChanged(x *ledger.Sighting) string {
+	if HasProducersKey(x) {
+		return comparePayloads
+	}
+	return compareFirst
+}
+
+// HasProducersKey reports whether a copy is known by a header or a field that its flow names, and
+// not as a document or a file.
+func HasProducersKey(x *ledger.Sighting) bool {
+	if DocumentNumbers(DocumentKey(x)) != nil || DocumentNumbers(x.Matched) != nil {
+		return false
+	}
+
+	switch scheme, _, _ := strings.Cut(x.Key, ":"); scheme {
+	case "hdr", msgkey.Headers, msgkey.JSON, msgkey.XML, msgkey.CE, msgkey.REST, msgkey.Content, msgkey.RecordKey, msgkey.Debezium:
+		return true
+	}
+	return false
+}
+
+// IsWholeBatch reports whether a held copy is a batch that was not split into its documents.
+func IsWholeBatch(x *ledger.Sighting) bool {
+	return x.Verdict == ledger.Drift && docalias.IsBatch(DocumentKey(x))
+}
