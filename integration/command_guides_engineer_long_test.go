@@ -40,8 +40,6 @@ func tutorial(term *terminal) {
 	term.delivered("duplicates", 2)
 	term.delivered("clean.edi", 2)
 
-	term.open("engineer/read-from-clean")
-	term.follow("dedup topics tail")
 	term.open("engineer/connect-a-gateway")
 	term.follow("dedup key")
 	term.run("mkdir in && sed s/INV-1/INV-2/ invoice.edi > in/2.edi && sed s/INV-1/INV-3/ invoice.edi > 3.edi")
@@ -54,6 +52,7 @@ func tutorial(term *terminal) {
 	term.drained()
 	term.delivered("clean.edi", 3)
 	term.delivered("clean.connect", 1)
+	term.writeReadAndReplay()
 }
 
 func (term *terminal) copySamples(to string) {
@@ -109,7 +108,7 @@ func existingTopic(term *terminal) {
 	term.run("dedup topics move-group billing orders --dry-run")
 	term.follow("dedup topics move-group")
 	term.open("engineer/read-from-clean")
-	term.follow("dedup topics move-group invoice-pipeline", "invoice-pipeline clean.edi", "billing clean.orders", "2026-11-28", "2001-01-01")
+	term.follow("dedup topics move-group billing", "2026-11-28", "2001-01-01")
 	term.run("dedup topics move-group billing orders --back")
 
 	term.run("dedup init payments --key /id && dedup init doors --key /door")

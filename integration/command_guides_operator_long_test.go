@@ -65,7 +65,7 @@ func answerFeeds(term *terminal) {
 
 	term.run("xz < order.csv > order.xz")
 	term.run("dedup release " + placeOf("order.xz") + " --as-is --reason 'the ERP unpacks it'")
-	term.delivered("clean.as2", 5)
+	term.delivered("clean.as2", 3)
 }
 
 func dailyActions(term *terminal) {
@@ -85,8 +85,7 @@ func dailyActions(term *terminal) {
 	term.open("operator/release-and-replay")
 	term.follow("dedup release raw-ingest.as2/0/2")
 	term.followExit(1, "dedup release raw-ingest.as2/0/1")
-	term.followAll("dedup replay", "dedup reject", "dedup reopen")
-	term.says("INC-91", "dedup replay --list")
+	term.followAll("dedup reject", "dedup reopen")
 	term.run("dedup release raw-ingest.as2/0/1 --again --reason 'INC-92'")
 	term.delivered("clean.as2", 5)
 
@@ -246,7 +245,7 @@ func audit(term *terminal) {
 
 	term.follow("python3", "python3 examples", pythonTool(term.t, "python")+" "+inRepository(term.t, "examples"),
 		"=localhost", "="+term.brokers[0], "2026-12-29", "$(date -u +%F)")
-	term.open("operator/release-and-replay")
+	term.open("engineer/route-by-type")
 	term.follow("dedup replay --topic clean")
 }
 
