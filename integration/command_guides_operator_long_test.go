@@ -65,7 +65,7 @@ func answerFeeds(term *terminal) {
 
 	term.run("xz < order.csv > order.xz")
 	term.run("dedup release " + placeOf("order.xz") + " --as-is --reason 'the ERP unpacks it'")
-	term.delivered("clean.as2", 3)
+	term.delivered("clean.as2", 5)
 }
 
 func dailyActions(term *terminal) {
@@ -87,7 +87,7 @@ func dailyActions(term *terminal) {
 	term.followExit(1, "dedup release raw-ingest.as2/0/1")
 	term.followAll("dedup reject", "dedup reopen")
 	term.run("dedup release raw-ingest.as2/0/1 --again --reason 'INC-92'")
-	term.delivered("clean.as2", 5)
+	term.delivered("clean.as2", 3)
 
 	term.write("note", `{"note":`)
 	term.run("for n in 1 2; do kcat -P -b localhost -t raw-ingest.as2 -p 1 -k acme:notes note; done")
