@@ -17,10 +17,13 @@ import (
 	"dedupledger/integration/invariants"
 )
 
-// remedy is a row of docs/start/what-can-pass-twice.md. Each has a tenant of its own, which its rules call T.
+const limitsPage = "../docs/start/what-can-pass-twice.md"
+
+// remedy is a row of the limits page. Each has a tenant of its own, which its rules call T.
 type remedy struct {
-	says          string // part of the row's last cell
-	before, after string // the tenant's rule without the remedy, and with it
+	says          string   // part of the row's last cell
+	before, after string   // the tenant's rule without the remedy, and with it
+	declares      []string // document types that the page does not print
 	limit, cured  []arrival
 }
 
@@ -29,6 +32,7 @@ type arrival struct {
 	value, flow string
 	delivered   int
 	status      string // of those records, if it matters
+	held        string // the status of its one record in duplicates or dead-letter, if it matters
 	headers     []kgo.RecordHeader
 	age         time.Duration
 	unsplit     bool
@@ -39,10 +43,16 @@ type arrival struct {
 func letThrough(value string) arrival { return arrival{value: value, flow: "edifact", delivered: 1} }
 func heldBack(value string) arrival   { return arrival{value: value, flow: "edifact"} }
 
+func heldAsResend(value string) arrival  { return heldBack(value).heldAs("SEEN") }
+func heldForReview(value string) arrival { return heldBack(value).heldAs("DRIFT") }
+func deadLettered(value string) arrival  { return heldBack(value).heldAs("INVALID") }
+
 func (a arrival) on(flow string) arrival         { a.flow = flow; return a }
 func (a arrival) as(status string) arrival       { a.status = status; return a }
+func (a arrival) heldAs(status string) arrival   { a.held = status; return a }
 func (a arrival) aged(age time.Duration) arrival { a.age = age; return a }
 func (a arrival) then(action string) arrival     { a.action = action; return a }
+func (a arrival) delivering(n int) arrival       { a.delivered = n; return a }
 func (a arrival) thenWait() arrival              { a.outlived = true; return a }
 
 func (a arrival) with(name, value string) arrival {
@@ -67,6 +77,11 @@ func filledSample(t *testing.T, name string, values ...string) string {
 }
 
 func remediesOfLimits(t *testing.T) []remedy {
+	t.Helper()
+	return slices.Concat(remediesOfBuiltInFormats(t), remediesOfPayments(), remediesOfKSeF(), remediesOfLists())
+}
+
+func remediesOfBuiltInFormats(t *testing.T) []remedy {
 	t.Helper()
 	edi := func(control int, kind, bgm string) string { return string(documentIn(control, kind, bgm, 1).Value) }
 	invoice := func(control int, number string) string { return edi(control, "INVOIC", "380+"+number+"+9") }
@@ -173,7 +188,7 @@ func remediesOfLimits(t *testing.T) []remedy {
 
 func TestEachRemedyHasATest(t *testing.T) {
 	t.Parallel()
-	var tested []string
+	tested := []string{"Give it an `--id`"} // by killAndResumeAReplay
 	for _, r := range remediesOfLimits(t) {
 		tested = append(tested, r.says)
 	}
@@ -188,7 +203,7 @@ func TestEachRemedyHasATest(t *testing.T) {
 		require.True(t, bytes.Contains(source, []byte("func "+other.test+"(")), other.test)
 		tested = append(tested, other.says)
 	}
-	text, err := os.ReadFile("../docs/start/what-can-pass-twice.md")
+	text, err := os.ReadFile(limitsPage)
 	require.NoError(t, err)
 	for _, row := range regexp.MustCompile(`(?m)^\|.*\| (.+) \|$`).FindAllStringSubmatch(string(text), -1) {
 		if row[1] == "Remedy" || row[1] == "---" {
@@ -226,7 +241,7 @@ func TestRemedies(t *testing.T) {
 	h.awaitArrivals(t)
 
 	o.writeConfig(t, setup{Flows: flows(func(r remedy) string { return r.after })})
-	o.edit(t, "topics:\n", "topics:\n  operator: "+o.topic+"\n")
+	o.edit(t, "topics:\n", declaredTypes(t, all)+"topics:\n  operator: "+o.topic+"\n")
 	o.changeRules(t, "channels: [", "channels: [van, ")
 	for i, r := range all {
 		h.receive(t, tenant(i), "with "+r.says, r.cured)
@@ -234,15 +249,8 @@ func TestRemedies(t *testing.T) {
 	h.awaitArrivals(t)
 	o.awaitDrained(t)
 
-	clean := h.byArrival(t, o.clean[0])
-	for name, a := range h.arrivals {
-		if got := clean[name]; len(got) != a.delivered {
-			t.Errorf("%s: clean has %d records, not %d", name, len(got), a.delivered)
-		} else if a.status != "" && header(got[0], "dedup-status") != a.status {
-			t.Errorf("%s: delivered as %s, not %s", name, header(got[0], "dedup-status"), a.status)
-		}
-	}
-	require.Empty(t, h.byArrival(t, o.deadLetter))
+	h.checkOutputs(t)
+	h.killAndResumeAReplay(t, tenant(0))
 }
 
 // remedyHub finds the outputs of each file by the name in its header "arrival".
@@ -273,6 +281,52 @@ func (h remedyHub) receive(t *testing.T, tenant, title string, files []arrival) 
 			require.Zero(t, r.code, "%s\n%s%s", name, r.stdout, r.stderr)
 		}
 	}
+}
+
+func (h remedyHub) checkOutputs(t *testing.T) {
+	t.Helper()
+	clean, held := h.byArrival(t, h.clean[0]), h.byArrival(t, h.duplicates, h.deadLetter)
+	for name, a := range h.arrivals {
+		if got := clean[name]; len(got) != a.delivered {
+			t.Errorf("%s: clean has %d records, not %d", name, len(got), a.delivered)
+		} else if a.status != "" && header(got[0], "dedup-status") != a.status {
+			t.Errorf("%s: delivered as %s, not %s", name, header(got[0], "dedup-status"), a.status)
+		}
+		var statuses []string
+		for _, r := range held[name] {
+			statuses = append(statuses, header(r, "dedup-status"))
+		}
+		if a.held == "" {
+			require.NotContains(t, statuses, "INVALID", name)
+		} else if !slices.Equal(statuses, []string{a.held}) {
+			t.Errorf("%s: held as %v, not %s", name, statuses, a.held)
+		}
+	}
+}
+
+// killAndResumeAReplay checks that a replay with an ID cannot start afresh.
+func (h remedyHub) killAndResumeAReplay(t *testing.T, tenant string) {
+	t.Helper()
+	ids := func(replay string) (found []string) {
+		for _, r := range h.committedIn(t, h.clean[0]) {
+			if strings.HasPrefix(string(r.Key), tenant+":") && header(r, "dedup-replay-id") == replay {
+				found = append(found, header(r, "dedup-id"))
+			}
+		}
+		return found
+	}
+	replay := func(more ...string) []string {
+		return append([]string{"replay", "--id", "INC-91", "--topic", h.raw[0], "--tenant", tenant}, more...)
+	}
+	slow := h.launchAction(t, replay("--since", "1h", "--rate", "1/s")...)
+	h.awaitSQL(t, `select count(*) = 1 from dedup_replay where (doc->>'seq')::int > 0`)
+	slow.kill(t)
+
+	h.refused(t, "other arguments", replay("--since", "2h")...)
+	resumed := h.act(t, "replay", "--id", "INC-91", "--rate", "1000/s")
+	require.Zero(t, resumed.code, resumed.stderr)
+	require.NotEmpty(t, ids(""))
+	require.Equal(t, ids(""), ids("INC-91"))
 }
 
 func (h remedyHub) awaitArrivals(t *testing.T) {
