@@ -80,13 +80,17 @@ func (p *checker) checkSplitStage(ctx context.Context) {
 }
 
 // checkBatches counts the unsplit batches among the latest records of each raw topic, and looks
-// there for documents whose numbers are not read.
+// there for documents whose numbers are not read, and for tenants that share a scope.
 func (p *checker) checkBatches(ctx context.Context) {
 	counts, latest, times := map[string]int{}, map[string]Finding{}, map[string]time.Time{}
 	set, _ := p.Config.Rules() // both were checked when the configuration was loaded
 	input, _ := p.Config.Input()
 	warned := false
+	merged := MergedTenants{Config: p.Config, Router: p.router, Rules: set}
 	p.sampleRaw(ctx, func(rec *kgo.Record) {
+		if text := merged.Add(rec); text != "" {
+			p.found.add(Warn, areaTenants, SeparateTenants, "%s", text)
+		}
 		scope := string(input.Scope(rec))
 		if !warned && rules.NewKeyer(set).ByEnvelopeAlone(scope, rec.Value) {
 			warned = true
