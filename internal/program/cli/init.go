@@ -27,7 +27,7 @@ type initCommand struct {
 
 func newInit(p *program) *cobra.Command {
 	i := &initCommand{program: p, work: setup.Init{
-		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, KeyWarnings: keyWarnings,
+		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, KeyWarnings: keyWarnings, UnreadID: unreadID,
 		ActiveRules: app.ActiveRules, CheckNewHub: app.CheckNewHub, CheckRedis: app.CheckRedis, ExplainPostgres: app.ExplainPostgres, Doctor: app.Doctor,
 	}}
 	c := &cobra.Command{
@@ -37,14 +37,17 @@ func newInit(p *program) *cobra.Command {
 			"outputs, writes the configuration (--config, default dedup.yaml) and summarises the checks of\n" +
 			"`dedup doctor`. If no raw topic is named or exists, it creates " + setup.FirstRawTopic + ". Topics get three\n" +
 			"replicas, or one per broker in a smaller cluster.\n\n" +
-			"With --key it filters topics whose producers name no tenant:flow. If the file exists, it adds the\n" +
-			"topics to it and keeps a copy of the old file.\n\n" +
+			"--key says where a record's ID is. On a raw-ingest topic the record key still names tenant:flow, so\n" +
+			"tenants stay apart. Any other topic gets one scope for all its records; --scope-from chooses either\n" +
+			"way. If the file exists, init adds to it and keeps a copy of the old file. The key of a raw-ingest\n" +
+			"topic then applies to the flows of its latest records, which no other topic may have.\n\n" +
 			"A new hub gets `preset: hub` and splitting: gateways write to intake topics, and each document of a\n" +
 			"batch is judged alone. --split=false leaves splitting out, and --split adds it to a hub in use.\n\n" +
 			"The file holds the flags and the DEDUP_ variables, passwords included, and only its owner can read\n" +
 			"it. Repeating the command is safe: it never changes an existing setting or topic.",
 		Example: "  dedup init --kafka localhost --redis localhost --postgres postgres://me@localhost/dedup\n" +
 			"  dedup init orders --key /id --kafka localhost --postgres postgres://me@localhost/dedup\n" +
+			"  dedup init raw-ingest.orders --key header:message-id\n" +
 			"  dedup init raw-ingest.connect --scope acme:sftp\n" +
 			"  dedup init raw-ingest.sftp    # add a raw topic to the setup in dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
@@ -53,7 +56,11 @@ func newInit(p *program) *cobra.Command {
 			if err := i.configure(raw); err != nil {
 				return usage(c, err)
 			}
-			return i.work.Run(c.Context(), raw)
+			err := i.work.Run(c.Context(), raw)
+			if errors.As(err, new(setup.RefusalError)) {
+				return usage(c, err)
+			}
+			return err
 		},
 	}
 	i.add(c)
@@ -78,6 +85,7 @@ func (i *initCommand) configure(names []string) error {
 		return err
 	}
 	i.work.Path, i.work.Environ = cmp.Or(i.file(), localFile), i.environ
+	i.work.ScopeFrom = i.scopeFrom
 	if i.verbose {
 		i.work.Logger = i.logger
 	}
@@ -106,6 +114,8 @@ func (i *initCommand) parseKey(names []string) (setup.Rule, error) {
 		return rule, errors.New("--scope needs a hub's topic and no --key, as in: dedup init raw-ingest.sftp --scope acme:sftp")
 	case len(i.keys) == 0 && i.window != "":
 		return rule, errors.New("--window needs --key; set the windows of other topics in flows")
+	case len(i.keys) == 0 && i.scopeFrom != "":
+		return rule, errors.New("--scope-from needs --key; without it a raw topic's record keys are its scopes, unless --scope fixes one")
 	case len(i.keys) == 0:
 		return rule, nil
 	case len(names) == 0:
@@ -120,6 +130,20 @@ func (i *initCommand) parseKey(names []string) (setup.Rule, error) {
 
 // trialRecords is how many records init reads to see whether they have the key.
 const trialRecords = 1000
+
+// unreadID returns the --key for the latest records in which the rules find no ID, or "".
+func unreadID(ctx context.Context, cfg *config.Config, topic string) (string, error) {
+	o, err := tryOptions(cfg, topic)
+	if err != nil {
+		return "", err
+	}
+	o.Latest, o.Suggest = true, true
+	r, err := try.Run(ctx, o)
+	if err != nil {
+		return "", err
+	}
+	return r.UnreadID, nil
+}
 
 // keyWarnings warns before a wrong key holds back the topic, or sends it to dead-letter.
 func keyWarnings(ctx context.Context, cfg *config.Config, topic string) ([]string, error) {

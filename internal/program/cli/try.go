@@ -30,7 +30,8 @@ type tryCommand struct {
 	order          files.Order
 	lenient        bool
 
-	cfg *config.Config
+	cfg      *config.Config
+	asLoaded config.Config // before setup.ForTry has changed cfg
 }
 
 // tryGC keeps the process below 512 MB resident when it holds try.MaxKeys.
@@ -47,7 +48,8 @@ func newTry(p *program) *cobra.Command {
 			"It exits with 1 if a file could not be opened, not if it finds duplicates.\n\n" +
 			"With a topic, it reads the committed records up to its present end, and counts the verdicts of a filter\n" +
 			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --key it\n" +
-			"uses the configured or built-in rules, and suggests fields that look like IDs.\n\n" +
+			"uses the configured or built-in rules, and suggests fields and headers that look like IDs. On a\n" +
+			"raw-ingest topic the record key names tenant:flow, also with --key; --scope-from chooses otherwise.\n\n" +
 			fmt.Sprintf("After %d keys, or on Ctrl-C, it reports what it has read and exits with 1.", try.MaxKeys),
 		Example: "  dedup try ./inbox\n" +
 			"  dedup try ./orders.jsonl --key /id -o csv\n" +
@@ -73,9 +75,9 @@ func newTry(p *program) *cobra.Command {
 			if err := refuseFlags(c, "is for files", "scope", "order", "lenient"); err != nil {
 				return usage(c, err)
 			}
-			o, err := t.configure(args[0])
+			o, err := t.prepare(c, args[0])
 			if err != nil {
-				return usage(c, err)
+				return err
 			}
 			go paceCollector(c.Context(), tryGC())
 			return t.run(c.Context(), o)
@@ -101,25 +103,24 @@ func (t *tryCommand) hasKafka() bool {
 }
 
 // configure validates the arguments before Kafka is contacted.
-func (t *tryCommand) configure(topic string) (*try.Options, error) {
-	rule, err := t.rule()
+func (t *tryCommand) configure(topic string) (rule setup.Rule, since time.Time, err error) {
+	rule, err = t.rule()
 	if err = errors.Join(setup.CheckTopic(topic), err); err != nil {
-		return nil, err
+		return rule, since, err
 	}
-	var since time.Time
 	if err := parseGiven(givenFlag{"since", t.since, func(text string) (err error) { since, err = parseTimeOrAge(text, time.Now()); return err }}); err != nil {
-		return nil, err
+		return rule, since, err
 	}
 	switch {
 	case t.output == outputCSV:
-		return nil, errors.New("--output csv is for files: write table or json")
+		return rule, since, errors.New("--output csv is for files: write table or json")
 	case t.limit < 0:
-		return nil, fmt.Errorf("--limit %d: write a number of records", t.limit)
-	case t.against != "" && (len(t.keys) > 0 || t.window != ""):
-		return nil, errors.New("--against compares the rules of two files: omit --key and --window")
+		return rule, since, fmt.Errorf("--limit %d: write a number of records", t.limit)
+	case t.against != "" && (len(t.keys) > 0 || t.window != "" || t.scopeFrom != ""):
+		return rule, since, errors.New("--against compares the rules of two files: omit --key, --window and --scope-from")
 	}
 	if err := t.loadWithFlags("kafka.brokers"); err != nil {
-		return nil, err
+		return rule, since, err
 	}
 	if set, err := t.cfg.Rules(); err == nil {
 		for _, w := range set.Unreachable() {
@@ -129,16 +130,39 @@ func (t *tryCommand) configure(topic string) (*try.Options, error) {
 			t.progress("using the built-in rules, which know an EDI document only by its envelope; for a hub's keys, give its --config or --set preset=hub")
 		}
 	}
-	if err := setup.ForTry(t.cfg, topic, rule, t.file() != ""); err != nil {
-		return nil, err
+	return rule, since, nil
+}
+
+// prepare chooses the topic's scopes, for which it may read the latest records.
+func (t *tryCommand) prepare(c *cobra.Command, topic string) (*try.Options, error) {
+	rule, since, err := t.configure(topic)
+	if err != nil {
+		return nil, usage(c, err)
 	}
-	o, err := tryOptions(t.cfg, topic)
+	against, err := t.otherRules(topic)
+	if err != nil {
+		return nil, usage(c, err)
+	}
+	inRecords, err := setup.ScopesInRecords(c.Context(), t.cfg, topic, rule.Key, t.scopeFrom, t.file() != "")
 	if err != nil {
 		return nil, err
 	}
+
+	t.asLoaded = *t.cfg
+	t.asLoaded.Flows = slices.Clone(t.cfg.Flows)
+	if t.file() == "" && inRecords && len(t.keys) > 0 {
+		rule.RecordClock = true // as in the new file that init would write
+	}
+	if err := setup.ForTry(t.cfg, topic, rule, inRecords); err != nil {
+		return nil, usage(c, err)
+	}
+	o, err := tryOptions(t.cfg, topic)
+	if err != nil {
+		return nil, usage(c, err)
+	}
 	o.Since, o.Limit, o.Suggest = since, t.limit, len(t.keys) == 0
-	o.Against, err = t.otherRules(topic)
-	return o, err
+	o.Against = against
+	return o, nil
 }
 
 func (t *tryCommand) loadWithFlags(required string) error {
@@ -175,7 +199,11 @@ func (t *tryCommand) otherRules(topic string) (*try.Rules, error) {
 	if cfg.SchemaRegistry.URL.Empty() {
 		cfg.SchemaRegistry = t.cfg.SchemaRegistry
 	}
-	if err := setup.ForTry(cfg, topic, setup.Rule{}, true); err != nil {
+	inRecords, err := setup.ScopesInRecords(context.Background(), cfg, topic, setup.Key{}, "", true)
+	if err != nil {
+		return nil, err
+	}
+	if err := setup.ForTry(cfg, topic, setup.Rule{}, inRecords); err != nil {
 		return nil, err
 	}
 	o, err := tryOptions(cfg, topic)
@@ -195,6 +223,7 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 		return clients.ExplainKafka(t.cfg.Kafka, err)
 	}
 	report.Warnings = append(report.Warnings, changelogWarnings(ctx, t.cfg, o, report)...)
+	t.advise(ctx, report)
 	if err := t.print(report, report.Print); err != nil {
 		return err
 	}
@@ -205,6 +234,19 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 		return fmt.Errorf("stopped after %d records: %w", report.Records, err)
 	}
 	return nil
+}
+
+// advise says whose keys were compared, and how to filter by an ID that the rules do not read.
+func (t *tryCommand) advise(ctx context.Context, r *try.Report) {
+	r.Scopes = setup.DescribeScopes(t.cfg, r.Topic)
+	if r.UnreadID == "" || t.file() == "" || t.scopeFrom != "" || !r.Complete {
+		return
+	}
+	r.Warnings = append(r.Warnings, setup.UnreadIDWarning(r.Topic, r.UnreadID))
+	var err error
+	if r.NextSteps, err = setup.Suggest(ctx, &t.asLoaded, t.file(), r.Topic, r.UnreadID); err != nil {
+		r.Warnings = append(r.Warnings, "could not work out the commands for that key: "+err.Error())
+	}
 }
 
 // changelogWarnings reads the topic's settings only if compaction would matter, because that

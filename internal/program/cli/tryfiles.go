@@ -66,7 +66,7 @@ func (p *program) listFiles(c *cobra.Command, names []string, order files.Order,
 }
 
 func (t *tryCommand) runFiles(c *cobra.Command, names []string) error {
-	if err := refuseFlags(c, "is for a topic; files are judged as if they all arrived now", "kafka", "schema-registry", "since", "limit", "against", "window"); err != nil {
+	if err := refuseFlags(c, "is for a topic; files are judged as if they all arrived now", "kafka", "schema-registry", "since", "limit", "against", "window", "scope-from"); err != nil {
 		return usage(c, err)
 	}
 	o, err := t.configureFiles()
@@ -87,6 +87,7 @@ func (t *tryCommand) runFiles(c *cobra.Command, names []string) error {
 	for _, w := range report.Warnings {
 		t.note("warning: %s", w)
 	}
+	t.progress("All files were compared with each other, in the one scope %s.", o.Scope)
 	if report.Batches > 0 && t.file() == "" {
 		t.progress("Batches were split, as in a hub that is set up with `dedup init`.")
 	}

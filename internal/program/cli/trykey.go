@@ -18,6 +18,7 @@ import (
 // topicFlags are the flags that `dedup try` and `dedup init` share.
 type topicFlags struct {
 	kafka, registry, window string
+	scopeFrom               string
 	keys, assignments       []string
 }
 
@@ -25,6 +26,7 @@ func (f *topicFlags) add(c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringVar(&f.kafka, "kafka", "", "`BROKERS` as host[:port],...; SSL:// or SASL_SSL:// turns TLS on")
 	flags.StringArrayVar(&f.keys, "key", nil, "what identifies a record: `KEY` is JSON pointers such as /id or /shop,/order/no, record-key, header:NAME, cloudevents, debezium or content; record-key can join others, as in record-key,/state")
+	flags.StringVar(&f.scopeFrom, "scope-from", "", "`SOURCE` of a record's scope: key if each record key is tenant:flow, or topic to compare all records with each other (default: key on a raw-ingest topic, otherwise topic)")
 	flags.StringVar(&f.window, "window", "", "`DURATION` for which a key suppresses resends (default 30d)")
 	flags.StringVar(&f.registry, "schema-registry", "", "`URL` of the Schema Registry, for Avro values")
 	flags.StringArrayVar(&f.assignments, "set", nil, "any other setting as `KEY=VALUE`, such as kafka.tls.ca_file=ca.crt; repeatable")
@@ -49,6 +51,9 @@ func (f *topicFlags) rule() (r setup.Rule, err error) {
 		if r.Key, err = setup.ParseKey(f.keys); err != nil {
 			return r, err
 		}
+	}
+	if err := setup.CheckScopeFrom(f.scopeFrom, r.Key); err != nil {
+		return r, err
 	}
 	err = parseGiven(givenFlag{"window", f.window, func(text string) (err error) {
 		r.Window, err = setting.DurationWithin(text, rules.MinWindow, rules.MaxWindow)
@@ -85,8 +90,14 @@ func tryOptions(cfg *config.Config, topic string) (*try.Options, error) {
 	if err != nil {
 		return nil, err
 	}
+	router, err := cfg.Router()
+	if err != nil {
+		return nil, err
+	}
+	_, fixed := router.FixedScope(topic)
 	return &try.Options{
-		Topic: topic, Who: clients.Principal(cfg.Kafka), Client: append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-try")),
+		ScopesInRecords: !fixed,
+		Topic:           topic, Who: clients.Principal(cfg.Kafka), Client: append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-try")),
 		Rules: try.Rules{NewDecoder: func() try.Decoder { return e.Topic(topic) }, Decide: e.Decide}, Flows: set,
 	}, nil
 }

@@ -141,20 +141,24 @@ func addRules(root *yaml.Node, added []Rule, last int) {
 	}
 	flows := as(descend(root, "flows"), yaml.SequenceNode)
 	for i := range added {
-		rule := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
-		for _, e := range added[i].entries() {
-			value := scalar(e.Value.Text)
-			if e.Value.Shape == setting.List {
-				value = sequence(e.Value.Items)
-			}
-			rule.Content = append(rule.Content, scalar(e.Name), value)
-		}
 		at := i
 		if i >= len(added)-last {
 			at = len(flows.Content)
 		}
-		flows.Content = slices.Insert(flows.Content, at, rule)
+		flows.Content = slices.Insert(flows.Content, at, added[i].node())
 	}
+}
+
+func (r *Rule) node() *yaml.Node {
+	rule := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+	for _, e := range r.entries() {
+		value := scalar(e.Value.Text)
+		if e.Value.Shape == setting.List {
+			value = sequence(e.Value.Items)
+		}
+		rule.Content = append(rule.Content, scalar(e.Name), value)
+	}
+	return rule
 }
 
 func scalar(text string) *yaml.Node {

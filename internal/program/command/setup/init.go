@@ -26,6 +26,7 @@ type Init struct {
 	Environ        []string
 	Keyed          []string // the topics of --key
 	Scope          string   // --scope
+	ScopeFrom      string   // --scope-from
 	Split, NoSplit bool     // --split, and --split=false
 
 	Note, Progress func(format string, args ...any)
@@ -34,6 +35,7 @@ type Init struct {
 
 	// These need the program's wiring.
 	KeyWarnings     func(ctx context.Context, cfg *config.Config, topic string) ([]string, error)
+	UnreadID        func(ctx context.Context, cfg *config.Config, topic string) (key string, err error)
 	ActiveRules     func(context.Context, *config.Config) (ledger.Rules, error)
 	CheckNewHub     func(context.Context, *config.Config, ledger.Rules) error
 	CheckRedis      func(context.Context, *config.Config) error
@@ -46,6 +48,10 @@ type Init struct {
 	added    []string // Keyed, or the raw topics that are named for an existing file
 	addition Addition // what they add to the configuration
 
+	keying           keying // the work of --key
+	scopesOverridden bool   // a variable or flag sets topics.scopes
+
+	ledgerInUse bool     // it has active rules
 	keepsWindow bool     // init has chosen the retention of clean
 	keyInDoubt  bool     // the records of a topic do not fit its key
 	backlogged  []string // the topics whose history the filter will read
@@ -74,7 +80,8 @@ func (i *Init) Configure(names []string, rule Rule, flags, environment Settings)
 		i.added = names
 		i.addition.AddHubTopics(i.cfg, names)
 	}
-	return errors.Join(i.fixScope(names), i.addTopics(rule, byFlag || byVariable), i.addIntake())
+	i.keying.rule, i.scopesOverridden = rule, byFlag || byVariable
+	return errors.Join(i.fixScope(names), i.saveInput(), i.addIntake())
 }
 
 // loadExisting refuses flags that contradict the file. A topic may bring the first Schema Registry.
@@ -100,7 +107,7 @@ func (i *Init) loadExisting(flags Settings) error {
 
 func (i *Init) loadNew(flags, environment Settings) error {
 	if len(i.Keyed) > 0 {
-		flags.OnlyTopics(i.Keyed, environment)
+		i.keying.narrowed = flags.OnlyTopics(i.Keyed, environment)
 	}
 	maps.Copy(environment, flags)
 	i.unsaved = environment

@@ -78,6 +78,7 @@ func (i *Init) chooseRules(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	i.ledgerInUse = !active.Empty
 	c, asked := i.cfg, i.cfg.Preset
 	if i.NoSplit && !c.IsSet("topics.intake") && active.Empty {
 		i.write("topics.intake", "") // or the next init would turn it on

@@ -7,33 +7,72 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/feature/audit/records"
+	"dedupledger/internal/keys/rules"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// addTopics gives the topics of --key their scopes and rules.
-func (i *Init) addTopics(rule Rule, overridden bool) error {
-	for _, topic := range i.Keyed {
-		if err := i.addition.Add(i.cfg, topic, rule, i.unsaved == nil); err != nil {
-			return fmt.Errorf("%s: %w", i.Path, err)
-		}
-	}
-	if len(i.addition.Scopes) == 0 {
+// addKeyed gives the topics of --key their scopes and rules.
+func (i *Init) addKeyed(ctx context.Context) error {
+	if len(i.Keyed) == 0 {
 		return nil
 	}
-	if overridden {
+	active := sync.OnceValue(func() ledger.Rules {
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		defer cancel()
+		active, _ := i.ActiveRules(ctx, i.cfg) // a new database has none, and Run reports other errors
+		return active
+	})
+	today := *i.cfg
+	if today.Preset == rules.PresetAuto {
+		today.FollowLedger(active())
+	}
+
+	k := &i.keying
+	k.c, k.a, k.topics = i.cfg, &i.addition, i.Keyed
+	k.from, k.option, k.isNew = i.ScopeFrom, i.option, i.unsaved != nil
+	k.fixedInLedger = func(topic string) bool { return fixesScope(active(), topic) }
+	if err := k.run(ctx, &today); err != nil {
+		return fmt.Errorf("%s: %w", i.Path, err)
+	}
+	if err := i.saveInput(); err != nil {
+		return RefusalError(err.Error())
+	}
+	return nil
+}
+
+// fixesScope reports whether a ledger's rules give a topic that it has filtered a fixed scope.
+func fixesScope(active ledger.Rules, topic string) bool {
+	stored, _ := rules.ParseKeyRules(active.Text) // doctor reports rules that cannot be read
+	isListed := slices.ContainsFunc(stored.Outside(rules.Scopes), func(pair string) bool { return strings.HasPrefix(pair, topic+"=") })
+	return isListed || slices.Contains(stored.Outside(rules.ScopeFrom), topics.ScopeFromTopic)
+}
+
+// saveInput copies the addition's topics and scopes into a new file's settings.
+func (i *Init) saveInput() error {
+	if len(i.addition.Scopes) > 0 && i.scopesOverridden {
 		return fmt.Errorf("topics.scopes is set by a variable or flag, which would override the file: add the topic to %s or the flag too", "DEDUP_TOPICS_SCOPES")
 	}
-	if i.unsaved != nil {
-		var pairs []string
-		for _, topic := range slices.Sorted(maps.Keys(i.addition.Scopes)) {
-			pairs = append(pairs, topic+"="+i.addition.Scopes[topic])
-		}
+	if i.unsaved == nil {
+		return nil
+	}
+	maps.Copy(i.unsaved, i.addition.Settings)
+	for _, path := range i.addition.Removed {
+		delete(i.unsaved, path)
+	}
+
+	var pairs []string
+	for _, topic := range slices.Sorted(maps.Keys(i.addition.Scopes)) {
+		pairs = append(pairs, topic+"="+i.addition.Scopes[topic])
+	}
+	if len(pairs) > 0 {
 		i.unsaved["topics.scopes"] = strings.Join(pairs, ",")
 	}
 	return nil
@@ -81,10 +120,9 @@ func (i *Init) describeSkip() {
 
 // describeTopics only informs, so a failure is a warning.
 func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, report *topics.Report) {
-	if len(i.Keyed) > 0 && len(i.addition.Rules) > 0 {
-		i.Progress("%s", i.addition.Rules[0].Describe())
-	}
+	i.describeRule()
 	for _, topic := range i.Keyed {
+		i.Progress("%s", DescribeScopes(i.cfg, topic))
 		if slices.ContainsFunc(report.Created, func(t topics.NewTopic) bool { return t.Name == topic }) {
 			i.Note("warning: %s did not exist and was created; check its spelling", topic)
 			continue
@@ -101,4 +139,72 @@ func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, report *t
 		}
 		cancel()
 	}
+}
+
+// describeRule says what the rule of --key does besides finding the ID.
+func (i *Init) describeRule() {
+	if len(i.Keyed) == 0 || len(i.addition.Rules) == 0 {
+		return
+	}
+	r := &i.addition.Rules[len(i.addition.Rules)-1]
+	if i.keying.flowRule != nil && r.Match != everyScope {
+		i.Progress("the key applies to the scopes %s, which the latest records name; add later flows to that rule's match", r.Match)
+	}
+	if r.AfterHeader {
+		i.Progress("a record with a dedup-key header keeps that key")
+	}
+	if r.RecordClock {
+		i.Progress("%s", r.Describe())
+	}
+	for _, note := range i.keying.notes {
+		i.Note("warning: %s", note)
+	}
+}
+
+// examinedTopics bounds the time that init without a topic takes on a large hub.
+const examinedTopics = 20
+
+// describeRaw names the scopes of a hub's topics, and the ID that their records have in vain.
+func (i *Init) describeRaw(ctx context.Context, named []string, router *topics.Router, report *topics.Report) {
+	if len(i.Keyed) > 0 {
+		return
+	}
+	examined := 0
+	for _, t := range slices.Concat(report.Created, report.Present) {
+		isMeant := router.IsRaw(t.Name) && (len(named) == 0 || slices.Contains(named, t.Name))
+		if !isMeant {
+			continue
+		}
+		i.Progress("%s", DescribeScopes(i.cfg, t.Name))
+		isNew := slices.ContainsFunc(report.Created, func(created topics.NewTopic) bool { return created.Name == t.Name })
+		if isNew || examined == examinedTopics {
+			continue
+		}
+		examined++
+		if err := i.suggestKey(ctx, t.Name); err != nil {
+			i.Note("warning: could not examine the records of %s: %s", t.Name, err)
+		}
+	}
+}
+
+func (i *Init) suggestKey(ctx context.Context, topic string) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	key, err := i.UnreadID(ctx, i.cfg, topic)
+	if err != nil || key == "" {
+		return err
+	}
+	steps, err := Suggest(ctx, i.cfg, i.Path, topic, key)
+	if err != nil {
+		return err
+	}
+	i.Note("warning: %s\n%s", UnreadIDWarning(topic, key), steps)
+	i.keyInDoubt = true
+	return nil
+}
+
+// UnreadIDWarning says what happens to records whose ID no rule reads.
+func UnreadIDWarning(topic, key string) string {
+	return fmt.Sprintf("records of %s seem to have their ID in %s, which no rule reads, so a resend is not known by it, "+
+		"and a changed copy is not held", topic, key)
 }

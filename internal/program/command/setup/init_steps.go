@@ -41,6 +41,9 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 	}
 	defer kafka.Close()
 	i.Progress("connecting to the services")
+	if err := i.addKeyed(ctx); err != nil {
+		return fmt.Errorf("%w\nNothing was changed", err)
+	}
 	var plan topics.Plan
 	var pending bool
 	if err := errors.Join(
@@ -66,7 +69,22 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 		return err
 	}
 	plan = PlanOf(i.cfg, router, plan.Raw) // with the intake topics and the retention that the rules need
-	report, err := topics.Ensure(ctx, kadm.NewClient(kafka), plan)
+	report, err := i.ensure(ctx, kadm.NewClient(kafka), plan)
+	if err != nil {
+		return err
+	}
+	if err := i.save(); err != nil {
+		return err
+	}
+	i.describeHub(plan.Router, &report)
+	i.describeRaw(ctx, raw, plan.Router, &report)
+	i.describeTopics(ctx, kadm.NewClient(kafka), &report)
+	return i.finish(ctx)
+}
+
+// ensure creates the missing topics.
+func (i *Init) ensure(ctx context.Context, admin *kadm.Client, plan topics.Plan) (topics.Report, error) {
+	report, err := topics.Ensure(ctx, admin, plan)
 	for _, t := range report.Created {
 		i.Progress("created topic %s (partitions %d, replicas %d)", t.Name, t.Partitions, t.Replication)
 		if t.Settings["retention.ms"] == "-1" && plan.Router.Kind(t.Name) == topics.KindClean {
@@ -74,7 +92,7 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 		}
 	}
 	if err != nil {
-		return clients.ExplainKafka(i.cfg.Kafka, err)
+		return report, clients.ExplainKafka(i.cfg.Kafka, err)
 	}
 	if report.Operator != nil {
 		report.Notes = append(report.Notes, *report.Operator)
@@ -82,12 +100,7 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 	for _, n := range report.Notes {
 		i.Note("warning: %s: %s\n  repair: %s", n.Topic, n.Text, i.withFile(n.Repair))
 	}
-	if err := i.save(); err != nil {
-		return err
-	}
-	i.describeHub(plan.Router, &report)
-	i.describeTopics(ctx, kadm.NewClient(kafka), &report)
-	return i.finish(ctx)
+	return report, nil
 }
 
 // detail is progress that only --verbose shows.
@@ -242,7 +255,7 @@ func (i *Init) save() error {
 			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.added, ", "), i.Path, err)
 		}
 		i.Progress("added %s to %s; the old file is %s", strings.Join(i.added, ", "), i.Path, backup)
-		if len(i.addition.Removed) > 0 {
+		if slices.Contains(i.addition.Removed, rawPattern) {
 			i.Note("warning: the filter will now read every topic that matches %s; narrow topics.raw if another installation filters some of them", i.cfg.Topics.Names.Raw)
 		}
 	}
@@ -275,16 +288,32 @@ func (i *Init) finish(ctx context.Context) error {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"
 	}
 	for n := range found {
+		if f := &found[n]; f.Repair == doctor.SeparateTenants && i.ScopeFrom == "" {
+			i.Note("warning: %s\n  repair: %s", f.Text, f.Repair)
+			i.keyInDoubt = true
+		}
 		found[n].Repair = i.withFile(found[n].Repair)
 	}
 	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option, i.keyInDoubt) }
 	if err := i.PrintFindings(found, brief); err != nil {
 		return err
 	}
-	if inactive >= 0 {
-		i.Note("activate the new rules, which can stop running filters until you restart them:\n  dedup config activate%s", i.option)
-	}
+	i.describeActivation(inactive >= 0)
 	i.describeSkip()
 	i.Progress("start the filter with: dedup run%s", i.option)
 	return nil
+}
+
+// describeActivation names the command that the changed file needs. A rule for a topic that is
+// being filtered needs it even if it alters no key, or running filters would go on without it.
+func (i *Init) describeActivation(inactive bool) {
+	k := &i.keying
+	k.option = i.option
+	keysFlows := i.unsaved == nil && k.flowRule != nil && i.ledgerInUse
+	switch {
+	case keysFlows && i.addition.Settings[rawPattern] == "":
+		i.Note("activate the new rule; running filters follow it:\n  %s%s", k.activation(), k.wrongKeysNote())
+	case inactive:
+		i.Note("activate the new rules, which can stop running filters until you restart them:\n  %s", k.activation())
+	}
 }

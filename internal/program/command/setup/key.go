@@ -66,17 +66,26 @@ func ParseKey(values []string) (Key, error) {
 
 // check lets the extractor examine its fields.
 func (k *Key) check() error {
-	var o msgkey.Options
+	_, err := k.chain()
+	if bad, ok := errors.AsType[*msgkey.OptionError](err); ok {
+		return fmt.Errorf("--key %.100q: %s", bad.Value, bad.Why)
+	}
+	return err
+}
+
+func (k *Key) chain() (msgkey.Chain, error) {
+	o := msgkey.Options{Version: msgkey.CurrentVersion()}
 	if k.Extractor == msgkey.JSON {
 		o.JSONPointers = k.Fields
 	} else {
 		o.KeyHeaders = k.Fields
 	}
-	_, err := o.NewChain(k.Extractor)
-	if bad, ok := errors.AsType[*msgkey.OptionError](err); ok {
-		return fmt.Errorf("--key %.100q: %s", bad.Value, bad.Why)
-	}
-	return err
+	return o.NewChain(k.Extractor)
+}
+
+// usesRecordKey reports whether the record key is a part of the message's identity.
+func (k *Key) usesRecordKey() bool {
+	return k.WithRecordKey || k.Extractor == msgkey.RecordKey || k.Extractor == msgkey.Debezium
 }
 
 var plainWord = regexp.MustCompile(`^[\w/:.,@=+-]+$`)

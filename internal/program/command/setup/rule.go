@@ -1,7 +1,9 @@
 package setup
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/internal/base/setting"
@@ -10,11 +12,15 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
+const everyScope = "*:*"
+
 // Rule is an entry of flows that a command writes. Only Match is required.
 type Rule struct {
 	Match  string
 	Key    Key
 	Window time.Duration
+	// AfterHeader lets a dedup-key header take precedence over Key.
+	AfterHeader bool
 	// RecordClock is window_clock: record. PurgeAfter is written unless it is zero.
 	RecordClock bool
 	PurgeAfter  time.Duration
@@ -24,6 +30,8 @@ type Rule struct {
 	Aliases []string
 	// InvoiceDate is written unless it is empty.
 	InvoiceDate string
+
+	neverPurge bool // overrides a later rule, unless PurgeAfter is set
 }
 
 func (r *Rule) entries() []setting.Entry {
@@ -36,7 +44,9 @@ func (r *Rule) entries() []setting.Entry {
 		all = append(all, setting.Entry{Name: name, Value: setting.Written{At: at, Shape: setting.List, Items: items}})
 	}
 	scalar("match", r.Match)
-	if r.Key.Extractor != "" {
+	if r.AfterHeader {
+		list("extractors", msgkey.Header, r.Key.Extractor)
+	} else if r.Key.Extractor != "" {
 		list("extractors", r.Key.Extractor)
 	}
 	switch r.Key.Extractor {
@@ -65,6 +75,8 @@ func (r *Rule) entries() []setting.Entry {
 	}
 	if r.PurgeAfter > 0 {
 		scalar("purge_after", setting.FormatDuration(r.PurgeAfter))
+	} else if r.neverPurge {
+		scalar("purge_after", rules.PurgeNever)
 	}
 	return all
 }
@@ -86,6 +98,12 @@ func (r *Rule) AddTo(c *config.Config) error {
 // short window are of no use for long. A hub's aliases for all flows are not this topic's key.
 func (r *Rule) forNewTopic(c *config.Config, scope string) {
 	r.RecordClock = true
+	if all := ruleWithKey(c, everyScope); all != nil && all.WindowClock.Set { // init wrote it, with the --window of another topic
+		if all.Window.Set {
+			r.Window = cmp.Or(r.Window, rules.DefaultWindow)
+		}
+		r.neverPurge = all.PurgeAfter.Set
+	}
 	if r.Window > 0 && r.Window < setting.Day {
 		r.PurgeAfter = setting.Day
 	}
@@ -110,10 +128,40 @@ func (r *Rule) in(c *config.Config) bool {
 	for i := range c.Flows {
 		f := &c.Flows[i]
 		if f.Match.Value == r.Match && f.Extractors.Set {
-			return slices.Equal(f.Extractors.Value, []string{r.Key.Extractor}) && f.RecordKey.Value == r.Key.WithRecordKey &&
-				slices.Equal(slices.Concat(f.JSONPointers.Value, f.KeyHeaders.Value), r.Key.Fields) &&
-				(r.Window == 0 || r.Window == f.Window.Value)
+			return r.is(f)
 		}
 	}
 	return false
+}
+
+// isFirstIn reports whether a scope already gets its key from this rule.
+func (r *Rule) isFirstIn(c *config.Config, scope string) bool {
+	f := ruleWithKey(c, scope)
+	return f != nil && r.is(f)
+}
+
+// is reports whether f has the key and window of r.
+func (r *Rule) is(f *rules.Rule) bool {
+	extractors := f.Extractors.Value
+	sameExtractor := slices.Equal(extractors, []string{r.Key.Extractor}) || slices.Equal(extractors, []string{msgkey.Header, r.Key.Extractor})
+	sameFields := slices.Equal(slices.Concat(f.JSONPointers.Value, f.KeyHeaders.Value), r.Key.Fields)
+	sameWindow := r.Window == 0 || r.Window == f.Window.Value
+	return sameExtractor && sameFields && sameWindow && f.RecordKey.Value == r.Key.WithRecordKey
+}
+
+// ruleWithKey returns the user's rule that chooses a scope's extractors, or nil.
+func ruleWithKey(c *config.Config, scope string) *rules.Rule {
+	for i := range c.Flows {
+		f := &c.Flows[i]
+		if matches, err := rules.ScopeGlob(f.Match.Value); err == nil && f.Extractors.Set && matches(scope) {
+			return f
+		}
+	}
+	return nil
+}
+
+// text returns the rule as one line of YAML.
+func (r *Rule) text() string {
+	line, _ := encode(r.node()) // it has only strings
+	return strings.TrimSpace(string(line))
 }

@@ -21,60 +21,129 @@ func CheckTopic(name string) error {
 	return nil
 }
 
-// OnlyTopics makes the named topics the filter's input, each with a fixed scope. It does nothing
-// if s or environment already choose the input.
-func (s Settings) OnlyTopics(names []string, environment Settings) {
-	for _, path := range []string{"topics.raw", "topics.scope_from", "topics.scopes", "topics.tenant_from_topic"} {
+// The settings that choose the filter's input.
+const (
+	rawPattern  = "topics.raw"
+	scopeSource = "topics.scope_from"
+)
+
+// OnlyTopics makes the named topics the filter's input, each with a fixed scope. It does nothing,
+// and returns false, if s or environment already choose the input.
+func (s Settings) OnlyTopics(names []string, environment Settings) bool {
+	for _, path := range []string{rawPattern, scopeSource, "topics.scopes", "topics.tenant_from_topic"} {
 		if s[path]+environment[path] != "" {
-			return
+			return false
 		}
 	}
-	quoted := make([]string, len(names))
-	for i, name := range names {
+	for _, name := range names {
 		if topics.CleanName(name) != "clean."+name {
-			return // only topics.scopes shortens the output's name
+			return false // only topics.scopes shortens the output's name
 		}
-		quoted[i] = regexp.QuoteMeta(name)
 	}
-	s["topics.raw"], s["topics.scope_from"] = "^("+strings.Join(quoted, "|")+")$", topics.ScopeFromTopic
+	s[rawPattern], s[scopeSource] = patternOf(names), topics.ScopeFromTopic
+	return true
 }
 
-// onlyNames matches the patterns that OnlyTopics writes.
+// patternOf matches only the names. Each is its own $1.
+func patternOf(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = regexp.QuoteMeta(name)
+	}
+	return "^(" + strings.Join(quoted, "|") + ")$"
+}
+
 var onlyNames = regexp.MustCompile(`^\^\(((?:[\w|-]|\\\.)+)\)\$$`)
+
+// namesIn undoes patternOf. It returns nil for any other pattern.
+func namesIn(pattern string) []string {
+	match := onlyNames.FindStringSubmatch(pattern)
+	if match == nil {
+		return nil
+	}
+	return strings.Split(strings.ReplaceAll(match[1], `\`, ""), "|")
+}
 
 // AddHubTopics undoes OnlyTopics, in c and in a, if names are raw topics under the defaults.
 // The topics of --key move to topics.scopes, and keep their scopes and outputs. It leaves any
 // other configuration alone.
 func (a *Addition) AddHubTopics(c *config.Config, names []string) {
-	removed := []string{"topics.raw", "topics.scope_from"}
-	keyed := onlyNames.FindStringSubmatch(c.Topics.Names.Raw)
+	keyed := namesIn(c.Topics.Names.Raw)
 	before, err := c.Router()
-	if err != nil || keyed == nil || !slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic) || c.Topics.Names.TenantFromTopic != "" ||
-		slices.ContainsFunc(removed, func(path string) bool { return c.Places[path].Line == 0 }) { // set by a variable
+	if err != nil || keyed == nil || !scopesFromNames(c) || !inFile(c, rawPattern) || !inFile(c, scopeSource) {
 		return
 	}
-	hub := *c
-	defaults, _, err := config.Load("", nil, "topics.raw") // has a default, so no setting is required
-	if err != nil {
-		return
+	pattern := config.Default().Topics.Names.Raw
+	isAdded := func(name string) bool {
+		matches, _ := regexp.MatchString(pattern, name) // the default is valid
+		return matches && !before.IsRaw(name)
 	}
-	hub.Topics.Names.Raw, hub.Topics.ScopeFrom = defaults.Topics.Names.Raw, defaults.Topics.ScopeFrom
+	if slices.ContainsFunc(names, isAdded) && a.replacePattern(c, pattern, keyed) {
+		a.Removed = []string{rawPattern, scopeSource}
+	}
+}
+
+// addToPattern makes a pattern of names match topics whose records name their scopes, in c and in
+// a. It returns false if c has another kind of pattern, or a variable would override the change.
+func (a *Addition) addToPattern(c *config.Config, added []string, isNew bool) bool {
+	names := namesIn(c.Topics.Names.Raw)
+	hasFixed := scopesFromNames(c)
+	isEditable := isNew || inFile(c, rawPattern) && (!hasFixed || inFile(c, scopeSource))
+	if names == nil || !isEditable {
+		return false
+	}
+
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(added, name) })
+	var fixed []string
+	if hasFixed {
+		fixed, names = names, nil
+	}
+	pattern := patternOf(slices.Concat(names, added))
+	if !a.replacePattern(c, pattern, fixed) {
+		return false
+	}
+	a.Settings = with(a.Settings, rawPattern, pattern)
+	if hasFixed {
+		a.Removed = []string{scopeSource}
+	}
+	return true
+}
+
+// replacePattern gives c a pattern of topics whose records name their scopes, and lists the fixed
+// ones in topics.scopes. It does nothing, and returns false, if their outputs would change.
+func (a *Addition) replacePattern(c *config.Config, pattern string, fixed []string) bool {
+	before, err := c.Router()
+	if err != nil || c.Topics.Names.TenantFromTopic != "" {
+		return false
+	}
+	changed := *c
+	changed.Topics.Names.Raw, changed.Topics.ScopeFrom = pattern, scopeSources(c)
 	moved := map[string]string{}
-	for topic := range strings.SplitSeq(strings.ReplaceAll(keyed[1], `\`, ""), "|") {
+	for _, topic := range fixed {
 		scope, _ := before.FixedScope(topic)
-		moved[topic], hub.Topics.Scopes = scope.String(), with(hub.Topics.Scopes, topic, scope.String())
+		moved[topic] = scope.String()
+		changed.Topics.Scopes = with(changed.Topics.Scopes, topic, scope.String())
 	}
-	after, err := hub.Router()
-	if err != nil || !slices.ContainsFunc(names, func(name string) bool { return after.IsRaw(name) && !before.IsRaw(name) }) {
-		return
+
+	after, err := changed.Router()
+	if err != nil {
+		return false
 	}
-	for topic := range hub.Topics.Scopes {
+	for topic := range changed.Topics.Scopes {
 		if !slices.Equal(outputs(before, topic), outputs(after, topic)) {
-			return
+			return false
 		}
 	}
-	c.Topics, a.Scopes, a.Removed = hub.Topics, moved, removed
+	c.Topics, a.Scopes = changed.Topics, moved
+	return true
 }
+
+func scopesFromNames(c *config.Config) bool {
+	return slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic)
+}
+
+// inFile is false for a default, and for a setting from a variable.
+func inFile(c *config.Config, path string) bool { return c.Places[path].Line > 0 }
 
 // outputs returns the outputs of a topic that has a fixed scope.
 func outputs(r *topics.Router, topic string) []string {
@@ -114,7 +183,7 @@ func (a *Addition) Add(c *config.Config, topic string, r Rule, inUse bool) error
 	case fixed && r.in(c):
 		return nil
 	case inUse && router.IsRaw(topic):
-		return fmt.Errorf("it already filters %s with other rules; edit its flows, and preview the change with `dedup try %[1]s --against FILE`", topic)
+		return otherRules(topic)
 	case !fixed:
 		a.Scopes, c.Topics.Scopes = with(a.Scopes, topic, r.Match), with(c.Topics.Scopes, topic, r.Match)
 		if _, err := c.Router(); err != nil {
@@ -126,35 +195,13 @@ func (a *Addition) Add(c *config.Config, topic string, r Rule, inUse bool) error
 	return r.AddTo(c)
 }
 
+func otherRules(topic string) error {
+	return fmt.Errorf("it already filters %s with other rules; edit its flows, and preview the change with `dedup try %[1]s --against FILE`", topic)
+}
+
 func with(m map[string]string, key, value string) map[string]string {
 	changed := map[string]string{}
 	maps.Copy(changed, m)
 	changed[key] = value
 	return changed
-}
-
-// ForTry changes c so that it reads a topic as it would after `dedup init`, with the key and
-// window of r. A raw topic keeps the scopes that its records name, unless r has a key and c is
-// only the defaults.
-func ForTry(c *config.Config, topic string, r Rule, inUse bool) error {
-	router, err := c.Router()
-	if err != nil {
-		return err
-	}
-	if _, fixed := router.FixedScope(topic); !fixed && (!router.IsRaw(topic) || r.Key.Extractor != "" && !inUse) {
-		// Nothing is written, so even an output topic can be read. It only needs other outputs.
-		const unused = "dedup-try."
-		c.Topics.Names = topics.Names{
-			Raw: `^dedup-try\.raw\.(.+)$`, Clean: unused + "clean.$1", Duplicates: unused + "duplicates", DeadLetter: unused + "dead-letter", Operator: unused + "operator",
-		}
-		c.Topics.Scopes = map[string]string{topic: topics.TopicScope(topic).String()}
-		if r.Key.Extractor != "" {
-			r.forNewTopic(c, c.Topics.Scopes[topic])
-		}
-	}
-	if r.Key.Extractor == "" && r.Window == 0 {
-		return nil
-	}
-	r.Match = "*:*"
-	return r.AddTo(c)
 }

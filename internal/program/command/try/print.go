@@ -47,6 +47,9 @@ func (r *Report) printRange(t table.Table) {
 	default:
 		line(t, "%s: %d records from %s to %s", r.Topic, r.Records, r.Oldest.Format(time.RFC3339), r.Newest.Format(time.RFC3339))
 	}
+	if r.Scopes != "" {
+		line(t, "Scopes: %s.", r.Scopes)
+	}
 	if r.Limited {
 		line(t, "--limit ended the reading. Duplicates among later records are not counted.")
 	}
@@ -128,6 +131,9 @@ func (r *Report) printSuggestions(t table.Table) {
 	}
 	for _, s := range r.Suggestions {
 		t.Row("  --key "+setup.ShellWord(s.Key), s.Present, s.Distinct, s.Changed)
+	}
+	if r.NextSteps != "" {
+		line(t, "\n%s", r.NextSteps)
 	}
 }
 

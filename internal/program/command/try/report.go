@@ -26,6 +26,12 @@ type Report struct {
 	Suggestions []Suggestion `json:"suggestions,omitempty"`
 	Warnings    []string     `json:"warnings"`
 
+	// The caller sets these: whose keys are compared with whose, and how to filter by UnreadID.
+	Scopes    string `json:"scopes"`
+	NextSteps string `json:"nextSteps,omitempty"`
+	// UnreadID is the best of the Suggestions, if they are for records in which the rules find no ID.
+	UnreadID string `json:"-"`
+
 	// RepeatsRecordKey says that nearly all sampled keys were part of their record key.
 	RepeatsRecordKey bool `json:"-"`
 }

@@ -31,7 +31,9 @@ const (
 type sample struct {
 	seed           maphash.Seed
 	records, bytes int
-	payloads       map[uint64]bool
+	payloads       map[uint64]bool // each with its scope
+	scopes         map[string]bool
+	keyIsScope     bool              // so the record key is no ID
 	fields         map[string]*field // by the argument of --key
 	changes        changeStream
 	copies         copies
@@ -41,12 +43,15 @@ type sample struct {
 type field struct {
 	present, changed int
 	last             int               // the number of the last record that had it
-	payloads         map[uint64]uint64 // the first payload of each value
-	unlike           int               // values that are times, fractions or sentences
+	payloads         map[uint64]uint64 // the first payload of each value in each scope
+	first            uint64            // its first value
+	varies           bool
+	unlike           int // values that are times, fractions or sentences
 }
 
-func newSample() *sample {
+func newSample(o *Options) *sample {
 	return &sample{
+		scopes: map[string]bool{}, keyIsScope: o.ScopesInRecords,
 		seed: maphash.MakeSeed(), payloads: map[uint64]bool{}, fields: map[string]*field{},
 		copies: copies{originals: map[[2]string]original{}, latest: map[[32]byte]int{}},
 	}
@@ -55,12 +60,16 @@ func newSample() *sample {
 func (s *sample) full() bool { return s.records >= sampleRecords || s.bytes >= sampleBytes }
 
 // add examines a record. document is its value, with Avro converted to JSON.
-func (s *sample) add(rec *kgo.Record, document []byte) {
+func (s *sample) add(rec *kgo.Record, scope string, document []byte) {
 	s.records++
-	payload := maphash.Bytes(s.seed, document)
+	s.scopes[scope] = true
+	inScope := maphash.String(s.seed, scope) // two tenants can use one ID
+	payload := maphash.Bytes(s.seed, document) + inScope
 	s.payloads[payload] = true
-	note := func(key, value string) { s.note(key, value, payload) }
-	note(setup.KeyRecord, string(rec.Key))
+	note := func(key, value string) { s.note(key, value, inScope, payload) }
+	if _, err := topics.ParseScope(string(rec.Key)); err != nil || !s.keyIsScope {
+		note(setup.KeyRecord, string(rec.Key))
+	}
 	header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(rec, name, back) }
 	extract := func(key, extractor string) bool {
 		chain, _ := msgkey.Options{Version: msgkey.CurrentVersion()}.NewChain(extractor) // it needs no options
@@ -71,7 +80,7 @@ func (s *sample) add(rec *kgo.Record, document []byte) {
 	isChange := extract(setup.KeyDebezium, msgkey.Debezium)
 	extract(setup.KeyCloudEvents, msgkey.CE)
 	for _, h := range slices.Backward(rec.Headers) { // the filter reads the last of a name
-		if name := strings.ToLower(h.Key); typable(name) && !topics.Ours(name) {
+		if name := strings.ToLower(h.Key); typable(name) && !addedByUs(name) {
 			note(setup.KeyHeader+name, string(h.Value))
 		}
 	}
@@ -82,6 +91,10 @@ func (s *sample) add(rec *kgo.Record, document []byte) {
 		walk("", root, 0, note)
 	}
 }
+
+// addedByUs reports whether the filter or the split stage writes a header. The split stage's
+// addresses differ in every copy.
+func addedByUs(header string) bool { return topics.Ours(header) || strings.HasPrefix(header, "split-") }
 
 // parse returns a JSON document, also behind a byte order mark or a Schema Registry frame, or nil.
 func parse(document []byte) (root any) {
@@ -126,22 +139,23 @@ func typable(name string) bool {
 		!strings.ContainsFunc(name, func(r rune) bool { return r == ',' || !strconv.IsPrint(r) })
 }
 
-func (s *sample) note(key, value string, payload uint64) {
+func (s *sample) note(key, value string, inScope, payload uint64) {
 	f := s.fields[key]
 	if key == "" || value == "" || f == nil && len(s.fields) == maxFields || f != nil && f.last == s.records {
 		return
 	}
+	sum := maphash.String(s.seed, value)
 	if f == nil {
-		f = &field{payloads: map[uint64]uint64{}}
+		f = &field{payloads: map[uint64]uint64{}, first: sum}
 		s.fields[key] = f
 	}
 	f.present, f.last = f.present+1, s.records
 	if key != setup.KeyRecord && unlikeID(value) {
 		f.unlike++
 	}
-	sum := maphash.String(s.seed, value)
-	if first, known := f.payloads[sum]; !known {
-		f.payloads[sum] = payload
+	f.varies = f.varies || sum != f.first
+	if first, known := f.payloads[sum+inScope]; !known {
+		f.payloads[sum+inScope] = payload
 	} else if first != payload {
 		f.changed++
 	}

@@ -21,6 +21,8 @@ type Suggestion struct {
 
 var (
 	idName = regexp.MustCompile(`(^|[^A-Za-z])(?i:id|key|no|nr|ref|lsn)$|[a-z0-9](Id|ID|Key|No|Nr|Ref)$|(?i:uuid|guid|number|reference|identifier)$`)
+	// messageIDName matches the names that leave no doubt.
+	messageIDName = regexp.MustCompile(`(?i)[/:](x-)?((message|msg|event)[-_]?id|idempotency[-_]?key)$`)
 	// otherName matches times, amounts and tracing IDs. They often differ in every record.
 	otherName = regexp.MustCompile(`(^|[^A-Za-z])(?i:ts|at|ms|us|ns)$|[a-z0-9](At|Ts|Ms)$|(?i:time|timestamp|date|amount|price|total|traceparent|trace.?id|span.?id)$`)
 	// otherValue matches times, fractions and sentences.
@@ -36,21 +38,33 @@ func unlikeID(value string) bool {
 func (s *sample) suggestions() []Suggestion {
 	var found []Suggestion
 	for key, f := range s.fields {
-		// An ID has fewer values than there are payloads if resends carry a new time.
-		share := 0.8
-		if named(key) {
-			share = 0.25
-		}
-		distinct := len(f.payloads)
-		varies := distinct > 1 || len(s.payloads) == 1 && named(key)
-		if 2*f.unlike < f.present && !otherName.MatchString(key) && varies && 2*f.present > s.records && float64(distinct) >= share*float64(len(s.payloads)) {
-			found = append(found, Suggestion{Key: key, Present: f.present, Distinct: distinct, Changed: f.changed})
+		if s.looksLikeID(key, f) {
+			found = append(found, Suggestion{Key: key, Present: f.present, Distinct: len(f.payloads), Changed: f.changed})
 		}
 	}
 	slices.SortFunc(found, func(a, b Suggestion) int {
 		return cmp.Or(rank(a.Key)-rank(b.Key), b.Distinct-a.Distinct, len(a.Key)-len(b.Key), strings.Compare(a.Key, b.Key))
 	})
 	return found[:min(len(found), maxSuggestions)]
+}
+
+func (s *sample) looksLikeID(key string, f *field) bool {
+	if 2*f.unlike >= f.present || otherName.MatchString(key) {
+		return false
+	}
+	distinct := len(f.payloads)
+	if messageIDName.MatchString(key) { // even if only one of the topic's producers sets it
+		return 4*distinct >= distinct+f.changed
+	}
+
+	// An ID has fewer values than there are payloads if resends carry a new time.
+	share := 0.8
+	if named(key) {
+		share = 0.25
+	}
+	onePayloadEach := len(s.payloads) == len(s.scopes)
+	varies := f.varies || onePayloadEach && named(key)
+	return varies && 2*f.present > s.records && float64(distinct) >= share*float64(len(s.payloads))
 }
 
 func named(key string) bool {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -19,6 +20,7 @@ type trial struct {
 	o       *Options
 	judges  []*judge // for Rules, then for Against
 	sample  *sample
+	unread  *sample // of the records in which the rules find no ID
 	changes changes
 	unsplit unsplit
 
@@ -31,7 +33,7 @@ type trial struct {
 }
 
 func newTrial(o *Options) *trial {
-	t := &trial{o: o, judges: []*judge{newJudge(o.Rules)}, sample: newSample()}
+	t := &trial{o: o, judges: []*judge{newJudge(o.Rules)}, sample: newSample(o), unread: newSample(o)}
 	if o.Against != nil {
 		t.judges = append(t.judges, newJudge(*o.Against))
 	}
@@ -61,6 +63,9 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		current := t.judges[0].judge(i, rec)
 		if document != nil {
 			t.sample.copies.add(rec, document, &t.judges[0].batch[i], &current)
+		}
+		if err := t.examineUnread(ctx, rec, &t.judges[0].batch[i]); err != nil {
+			return err
 		}
 		t.likeness.add(current.key, rec.Key)
 		t.schemaKeys.add(current.key, rec.Key)
@@ -93,10 +98,25 @@ func (t *trial) examine(ctx context.Context, rec *kgo.Record, scope string) ([]b
 	}
 	document, err := t.judges[0].decoders[0].Value(ctx, rec)
 	if err == nil {
-		t.sample.add(rec, document)
+		t.sample.add(rec, scope, document)
 		t.unsplit.add(t.o.Flows.Reader(scope), document)
 	}
 	return document, err
+}
+
+// examineUnread samples a record of no known format, which is a dead letter or, under the preset,
+// a file that is known only by its content. In a hub they can be few among many documents.
+func (t *trial) examineUnread(ctx context.Context, rec *kgo.Record, r *ledger.Registration) error {
+	isUnknownFile := r.Document.Kind == docalias.UnknownFile && r.Document.Envelope == ""
+	hasNoID := isUnknownFile || r.Reason == string(msgkey.KeyNotFound)
+	if !hasNoID || !t.o.Suggest || t.unread.full() || rec.Value == nil {
+		return nil
+	}
+	document, err := t.judges[0].decoders[0].Value(ctx, rec)
+	if err == nil {
+		t.unread.add(rec, r.Account, document)
+	}
+	return err
 }
 
 func (t *trial) count(rec *kgo.Record) {
@@ -134,6 +154,13 @@ func (t *trial) report(stopped error) *Report {
 	} else if t.o.Suggest || 2*t.judges[0].tally.verdicts[ledger.Invalid] > t.records {
 		r.Sampled, r.Suggestions = t.sample.records, t.sample.suggestions()
 	}
+	unread := t.unread.suggestions()
+	if t.o.Against == nil && len(unread) > 0 {
+		r.Sampled, r.Suggestions = t.unread.records, unread
+	}
 	r.adviseOnChanges(t.sample, t.keyedByChange)
+	if len(unread) > 0 && len(r.Suggestions) > 0 {
+		r.UnreadID = r.Suggestions[0].Key
+	}
 	return r
 }

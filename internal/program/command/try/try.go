@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/keys/rules"
+	"dedupledger/internal/program/command/setup"
 	"dedupledger/topics/acl"
 )
 
@@ -34,12 +35,15 @@ type Options struct {
 	Who    acl.Principal // named in errors about ACLs
 
 	Since   time.Time // zero: from the oldest record
+	Latest  bool      // only a sample at the end of each partition
 	Limit   int64     // records, spread over the partitions; 0: all up to the present end
 	MaxKeys int       // shared by Rules and Against
 
 	Flows   *rules.Set // for their document types; may be nil
 	Rules   Rules
 	Against *Rules // compared with Rules, if set
+	// ScopesInRecords is false for a topic with a fixed scope.
+	ScopesInRecords bool
 	// Suggest asks for fields that look like IDs even if most records have a key.
 	Suggest bool
 	// Progress is called after each batch, and may be nil.
@@ -52,6 +56,9 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 	ranges, err := o.ranges(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if o.Latest {
+		setup.Latest(ranges)
 	}
 	t := newTrial(o)
 	for _, g := range ranges {
