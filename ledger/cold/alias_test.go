@@ -352,7 +352,7 @@ func TestAliasControls(t *testing.T) {
 			"2 closed, 0 live; NEW NEW", (*bundle).rejectAliased,
 		},
 		"aliases not learned": {
-			"dedup_learn_7", "while k_line[v_alias] = v_output.line loop", "while false loop",
+			"dedup_learn_7", "width_bucket(x.line::integer, k_line) as last", "0 as last",
 			"a1>p1 p1; 2/1; SEEN alias", (*bundle).learnAliased,
 		},
 	} {

@@ -60,7 +60,7 @@ begin
                   and d.origin_gate = dedup_gate_api_1()
                   and dedup_delivery_1(null, null, d.origin_offset, d.first_seen_at) = v_doc#>>'{rejected,delivery}';
             end if;
-            -- An event that is yet to be recovered gets its item from dedup_learn_event_2.
+            -- An event that is yet to be recovered gets its item from dedup_learn_events_1.
             perform dedup_offer_copy_1(v_doc->>'scope', v_doc->>'key', (v_doc->>'firstSeenAt')::timestamptz, v_doc->'rejected');
         end if;
         insert into dedup_action (at, actor, kind, scope, key, place, reason, detail)

@@ -94,6 +94,7 @@ begin
                   and (s.key = l.key
                        or not array[split_part(s.key, ':', 1),
                                     split_part(coalesce(l.alias_of, l.key), ':', 1)] <@ c_ids))
+        order by s.seen_at, s.ctid, l.line -- the audit event names the first of several deliveries
     loop
         perform dedup_close_item_1(v_item.place, v_item.seen_at, v_item.raw);
     end loop;
