@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -65,7 +66,9 @@ func (c *cleanSource) register(rec *kgo.Record) (reg ledger.Registration, counts
 		return ledger.Registration{Account: ledger.UnreadableScope}, true
 	}
 	release := c.byID[out.ID]
-	if out.ReplayID != "" && (release == nil || release.Replay != out.ReplayID) || !c.sel.scope(out.Scope.String()) {
+	repeatsRejected := release != nil && release.Replay == out.ReplayID
+	mereCopy := out.ReplayID != "" && !repeatsRejected
+	if mereCopy || !c.sel.scope(out.Scope.String()) {
 		return reg, false
 	}
 
@@ -87,7 +90,8 @@ func (c *cleanSource) register(rec *kgo.Record) (reg ledger.Registration, counts
 	return reg, true
 }
 
-// lookUp gives no verdict to a record whose rejections and versions the ledger cannot know.
+// lookUp takes each verdict from the record's headers. It also files the release that a record came
+// from under the record's address in clean, where the judge looks for it.
 func (c *cleanSource) lookUp(ctx context.Context, recs []*kgo.Record, _ []ledger.Registration) ([]state.Verdict, error) {
 	positions, err := c.cfg.Store.PartitionStates(ctx)
 	if err != nil {
@@ -101,24 +105,38 @@ func (c *cleanSource) lookUp(ctx context.Context, recs []*kgo.Record, _ []ledger
 	verdicts := make([]state.Verdict, len(recs))
 	for i, rec := range recs {
 		out := c.headersOf(rec)
-		v := state.Verdict{Account: out.Scope.String(), Key: out.Key, FirstSeenAt: out.FirstSeenAt}
-		position := positionOf(positions, out.Origin)
-		release := c.byID[out.ID]
-
-		switch {
-		case position == nil, c.erased.Cover(v.Account, out.FirstSeenAt, rec.Timestamp), isPurged(purged, position.Partition, &out):
-		case !hasPassed(position, out.Origin): // as after a restore
-			v.Uncommitted = true
-		case release != nil:
-			v.Verdict = ledger.Drift
-			c.released[state.Address(addressOf(rec))] = []*state.Resend{release}
-		case !out.Released:
-			v.Verdict = out.Verdict
-			v.Correction = ledger.IsCorrection(out.Verdict, out.Reason)
-		}
+		v, release := c.verdictOf(&out, rec.Timestamp, positions, purged)
 		verdicts[i] = v
+		if release != nil {
+			c.released[state.Address(addressOf(rec))] = []*state.Resend{release}
+		}
 	}
 	return verdicts, nil
+}
+
+// verdictOf also returns the release that sent the record, or nil. A record whose rejections and
+// versions the ledger cannot know gets neither.
+func (c *cleanSource) verdictOf(out *topics.Output, written time.Time, positions []ledger.PartitionState, purged []ledger.Purged) (state.Verdict, *state.Resend) {
+	v := state.Verdict{Account: out.Scope.String(), Key: out.Key, FirstSeenAt: out.FirstSeenAt}
+
+	position := positionOf(positions, out.Origin)
+	unknownToLedger := position == nil || c.erased.Cover(v.Account, out.FirstSeenAt, written) || isPurged(purged, position.Partition, out)
+	if unknownToLedger {
+		return v, nil
+	}
+	if !hasPassed(position, out.Origin) { // as after a restore
+		v.Uncommitted = true
+		return v, nil
+	}
+	if release := c.byID[out.ID]; release != nil {
+		v.Verdict = ledger.Drift
+		return v, release
+	}
+	if !out.Released {
+		v.Verdict = out.Verdict
+		v.Correction = ledger.IsCorrection(out.Verdict, out.Reason)
+	}
+	return v, nil
 }
 
 // positionOf returns that of a raw record, or nil. Of several topics with one name it prefers one that has passed it.
@@ -134,7 +152,10 @@ func positionOf(positions []ledger.PartitionState, raw topics.RecordAddress) (fo
 }
 
 func hasPassed(p *ledger.PartitionState, raw topics.RecordAddress) bool {
-	return p.W.Offset > raw.Offset || p.Unfiltered && p.D.Offset > raw.Offset // nobody saves the W of a removed topic
+	if p.Unfiltered && p.D.Offset > raw.Offset {
+		return true // nobody saves the committed offset of a removed topic
+	}
+	return p.W.Offset > raw.Offset
 }
 
 func isPurged(purged []ledger.Purged, raw ledger.Partition, out *topics.Output) bool {
@@ -215,7 +236,8 @@ func (c *cleanSource) sendsAfter(ctx context.Context, v *state.Version, rec *kgo
 func (c *cleanSource) noteCopies(recs []*kgo.Record) error {
 	for _, rec := range recs {
 		out := c.headersOf(rec)
-		if !c.sel.covers(rec.Timestamp) || c.byID[out.ID] == nil && !ledger.IsCorrection(out.Verdict, out.Reason) {
+		laterDelivery := c.byID[out.ID] != nil || ledger.IsCorrection(out.Verdict, out.Reason)
+		if !laterDelivery || !c.sel.covers(rec.Timestamp) {
 			continue
 		}
 		reg, counts := c.register(rec)

@@ -102,7 +102,13 @@ func (j *judge) take(ctx context.Context, recs []*kgo.Record, regs []ledger.Regi
 			at = &j.replay.Ranges[slices.IndexFunc(scanned, func(r state.Range) bool { return r.Partition == rec.Partition })]
 		}
 		at.Next = rec.Offset + 1
-		if err := j.add(ctx, rec, &regs[i], &verdicts[i], undone[i]); err != nil {
+
+		c := j.newCandidate(rec, &regs[i], &verdicts[i])
+		c.useStoredScopeAndKey()
+		if !j.selects(c) {
+			continue
+		}
+		if err := j.add(ctx, c, undone[i]); err != nil {
 			return err
 		}
 		if len(j.outs) >= j.batch {
@@ -136,7 +142,10 @@ func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Re
 			continue
 		}
 		reg, counts := j.source.register(rec)
-		if !counts || reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
+		if !counts {
+			continue
+		}
+		if reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
 			continue
 		}
 		if reg.Reason == topics.CodeRegistryUnavailable {
@@ -168,50 +177,82 @@ func (j *judge) verdicts(ctx context.Context, recs []*kgo.Record, regs []ledger.
 	}
 }
 
-// add counts a selected record, and builds its outputs if it went to clean.
-func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registration, v *state.Verdict, undone *state.Version) error {
-	released := j.released.of(addressOf(rec), reg)
-	passed := v.Verdict == ledger.New || v.Correction
-	if passed {
-		reg.Account = v.Account
-	} else if len(released) > 0 {
-		if v.Key = released[0].Key; reg.Account == ledger.UnreadableScope {
-			reg.Account = released[0].Scope
+// candidate is a record of the replay's range, with what the ledger knows about it.
+type candidate struct {
+	rec      *kgo.Record
+	reg      *ledger.Registration // as today's rules decode it
+	verdict  *state.Verdict
+	released []*state.Resend // including those that the consumer has rejected
+}
+
+func (j *judge) newCandidate(rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) candidate {
+	return candidate{rec: rec, reg: reg, verdict: v, released: j.released.of(addressOf(rec), reg)}
+}
+
+// forwarded reports whether the filter itself sent the record to clean.
+func (c candidate) forwarded() bool {
+	return c.verdict.Verdict == ledger.New || c.verdict.Correction
+}
+
+func (c candidate) hasVerdict() bool { return c.verdict.Verdict != 0 }
+
+// useStoredScopeAndKey writes into reg and verdict what the record was delivered under, because
+// today's rules may give it another scope or key.
+func (c candidate) useStoredScopeAndKey() {
+	switch {
+	case c.forwarded():
+		c.reg.Account = c.verdict.Account
+	case len(c.released) > 0:
+		c.verdict.Key = c.released[0].Key
+		if c.reg.Account == ledger.UnreadableScope {
+			c.reg.Account = c.released[0].Scope
 		}
 	}
-	if !j.sel.hasKey(reg, v.Key) || !j.sel.scope(reg.Account) {
-		return nil
+}
+
+// selects reports whether the replay covers a record. It notes those of which it cannot tell.
+func (j *judge) selects(c candidate) bool {
+	if !j.sel.hasKey(c.reg, c.verdict.Key) || !j.sel.scope(c.reg.Account) {
+		return false
 	}
-	if (!passed || reg.IsTombstone()) && j.isErased(rec, reg, v) {
-		return nil
-	}
-	if has, known := j.sel.hasFacts(reg); !has {
-		if !known && (passed || len(released) > 0 || v.Verdict == 0) {
-			j.unjudged("the partner or type of %s is unknown, because its flow lacks the preset", rec)
-		}
-		return nil
+	hasOwnRow := c.forwarded() && !c.reg.IsTombstone() // an erasure would have deleted it
+	if !hasOwnRow && j.isErased(c.rec, c.reg, c.verdict) {
+		return false
 	}
 
-	rejected := j.rejected[addressOf(rec)]
-	passed = passed && !rejected.include(nil)
-	released = slices.DeleteFunc(released, rejected.include)
+	matches, known := j.sel.hasFacts(c.reg)
+	mayBeInClean := c.forwarded() || len(c.released) > 0 || !c.hasVerdict()
+	if !matches && !known && mayBeInClean {
+		j.unjudged("the partner or type of %s is unknown, because its flow lacks the preset", c.rec)
+	}
+	return matches
+}
+
+// add counts a selected record, and builds an output for each of its deliveries that the consumer
+// has not rejected. undone is the later version that sending it would undo, or nil.
+func (j *judge) add(ctx context.Context, c candidate, undone *state.Version) error {
+	rejected := j.rejected[addressOf(c.rec)]
+	forwardedAndKept := c.forwarded() && !rejected.include(nil)
+	keptReleases := slices.DeleteFunc(c.released, rejected.include)
+	allRejected := len(rejected) > 0 && !forwardedAndKept && len(keptReleases) == 0
+
 	switch {
-	case len(rejected) > 0 && !passed && len(released) == 0:
-		return j.addRejected(ctx, rec, reg, v, rejected[len(rejected)-1])
+	case allRejected:
+		return j.addRejected(ctx, c.rec, c.reg, c.verdict, rejected[len(rejected)-1])
 	case undone != nil:
-		j.outdated(rec, undone)
+		j.outdated(c.rec, undone)
 		return nil
-	case v.Verdict == 0 && len(released) == 0:
-		j.unjudged("the ledger has no verdict for %s", rec)
-	case passed && j.to.target != nil:
-		out, err := j.source.output(ctx, rec, reg, v, nil)
+	case !c.hasVerdict() && len(keptReleases) == 0:
+		j.unjudged("the ledger has no verdict for %s", c.rec)
+	case forwardedAndKept && j.to.target != nil:
+		out, err := j.source.output(ctx, c.rec, c.reg, c.verdict, nil)
 		if err != nil {
 			return err
 		}
-		j.send(reg.Account, rec, out)
+		j.send(c.reg.Account, c.rec, out)
 	}
-	j.count(v, passed)
-	return j.addReleases(ctx, rec, reg, released)
+	j.count(c.verdict, forwardedAndKept)
+	return j.addReleases(ctx, c.rec, c.reg, keptReleases)
 }
 
 // isErased also notes the erasure that covers a record.
@@ -229,13 +270,13 @@ func (j *judge) isErased(rec *kgo.Record, reg *ledger.Registration, v *state.Ver
 	return true
 }
 
-// count counts a record by its verdict. passed says that the filter's own delivery of it is sent.
-func (j *judge) count(v *state.Verdict, passed bool) {
+// count counts a record by its verdict. sent says that the replay repeats the filter's own delivery of it.
+func (j *judge) count(v *state.Verdict, sent bool) {
 	counts := &j.replay.Counts
 	switch {
-	case v.Verdict == ledger.New && passed:
+	case v.Verdict == ledger.New && sent:
 		counts.New++
-	case v.Correction && passed:
+	case v.Correction && sent:
 		counts.Drift++
 		counts.Released++
 	case v.Verdict == ledger.Seen:
