@@ -100,20 +100,35 @@ func (f *File) asBeside(headers []kgo.RecordHeader, name string) []kgo.RecordHea
 // ofContainer matches the headers that are wrong for what was taken out of a container.
 var ofContainer = regexp.MustCompile(`(?i)^content-(type|length|(transfer-)?encoding)$`)
 
-// headers adds the file's to the producer's, of which it drops those under the stage's names. A
-// redriven part goes on naming its file.
+func (f *File) isRedrivenPart() bool { return f.parent != 0 }
+
+// drops reports whether a header of the incoming record would be wrong on the outgoing ones.
+func (f *File) drops(h kgo.RecordHeader) bool {
+	// Only the stage may set its headers. A redriven part has them from the stage, and goes on naming its file.
+	if !f.isRedrivenPart() && split.IsHeader(h.Key) {
+		return true
+	}
+	if f.result != resultSplit {
+		return false
+	}
+	if f.unpacked && ofContainer.MatchString(h.Key) {
+		return true
+	}
+	// Each new part gets its own.
+	return strings.EqualFold(h.Key, split.HeaderPart) || strings.EqualFold(h.Key, split.HeaderBeside)
+}
+
+// headers returns those that all records of the file share: the producer's, and then the stage's.
 func (f *File) headers(sent []kgo.RecordHeader) []kgo.RecordHeader {
 	if f.asSent {
 		return sent
 	}
 	cut := f.result == resultSplit
-	all := slices.DeleteFunc(slices.Clone(sent), func(h kgo.RecordHeader) bool {
-		ofOnePart := strings.EqualFold(h.Key, split.HeaderPart) || strings.EqualFold(h.Key, split.HeaderBeside)
-		return f.parent == 0 && split.IsHeader(h.Key) || cut && (ofOnePart || f.unpacked && ofContainer.MatchString(h.Key))
-	})
+	all := slices.DeleteFunc(slices.Clone(sent), f.drops)
 	switch {
-	case f.parent == 0:
-		if all = append(all, header(split.HeaderOrigin, f.origin)); cut || f.result == resultRefused {
+	case !f.isRedrivenPart():
+		all = append(all, header(split.HeaderOrigin, f.origin))
+		if cut || f.result == resultRefused {
 			sum := sha256.Sum256(f.in.Value)
 			all = append(all, header(split.HeaderSHA256, hex.EncodeToString(sum[:])))
 		}
