@@ -23,6 +23,9 @@ const (
 	recipient      = "Recipient"
 	transmission   = "Transmission number"
 	messageID      = "Message ID"
+	customer       = "Customer"
+	supplier       = "Supplier"
+	fileName       = "File name"
 )
 
 // keyFields names the leading fields of each scheme's keys.
@@ -37,11 +40,11 @@ func keyFields(scheme string) []string {
 	case msgkey.HL7:
 		return []string{sender, recipient, documentType, messageID}
 	case msgkey.VDA:
-		return []string{documentType, "Customer", "Supplier", transmission}
+		return []string{documentType, customer, supplier, transmission}
 	case msgkey.OFTP2:
-		return []string{sender, recipient, "File name"}
+		return []string{sender, recipient, fileName}
 	case msgkey.SFTP:
-		return []string{sender, "File name"}
+		return []string{sender, fileName}
 	case msgkey.SBDH, msgkey.AS4, msgkey.AS2, msgkey.REST, msgkey.CE:
 		return []string{sender, messageID}
 	case msgkey.CXML:
@@ -83,60 +86,105 @@ func keyFacts(key string) (facts []fact) {
 
 // describe names the document and its parties, as its first accepted copy does.
 func (p *page) describe(s *Source) {
-	p.Facts = keyFacts(s.Key)
-	value := func(name string) string {
-		if i := slices.IndexFunc(p.Facts, func(f fact) bool { return f.Name == name }); i >= 0 {
-			return p.Facts[i].Value
-		}
-		return ""
+	facts, whyUnknown := p.collectFacts(s)
+	if unknown := facts.unknown(); len(unknown) > 0 {
+		p.Unknown = append(p.Unknown, "Not known: "+strings.Join(unknown, ", ")+". Reason: "+whyUnknown+".")
 	}
-	addNew := func(facts []fact) {
-		for _, f := range facts {
-			if value(f.Name) == "" {
-				p.Facts = append(p.Facts, f)
-			}
-		}
-	}
+
+	facts = append(facts, fact{"Identifier", s.Key})
+	facts = slices.DeleteFunc(facts, func(f fact) bool { return f.Value == "" })
+	facts.putDocumentFirst()
+	p.Facts = facts
+	p.Title = facts.title(s.Key)
+}
+
+// collectFacts reads the key, the aliases and the first copy. Where they disagree, the earlier one counts.
+func (p *page) collectFacts(s *Source) (facts factList, whyUnknown string) {
+	const notNamed = "the identifier and the content name none in a known form"
+
+	facts = keyFacts(s.Key)
 	for _, alias := range s.Trail.Aliases {
-		addNew(keyFacts(alias))
+		facts = facts.withNew(keyFacts(alias)...)
 	}
-	why := "the identifier and the content name none in a known form"
-	if len(p.Copies) > 0 {
-		c := p.Copies[max(0, slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event.Row != nil }))]
-		if c.event.Row != nil {
-			addNew(keyFacts(c.event.Row.Envelope))
+	if len(p.Copies) == 0 {
+		return facts, notNamed
+	}
+
+	first := p.Copies[0]
+	if i := slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event.Row != nil }); i >= 0 {
+		first = p.Copies[i]
+		facts = facts.withNew(keyFacts(first.event.Row.Envelope)...)
+	}
+	document, whyNoContent := first.Version.content(s)
+	facts = facts.withNew(contentFacts(document)...)
+	if x := first.event.Sighting; x != nil && x.Sender != "" {
+		facts = facts.withNew(fact{sender, review.Decoded(x.Sender)})
+	}
+
+	tenant := strings.Trim(ledger.Tenant(s.Scope), "?")
+	channels := slices.Compact(slices.Sorted(slices.Values(p.flows)))
+	facts = append(facts, fact{"Tenant", tenant}, fact{"Channel", strings.Join(channels, ", ")})
+	return facts, cmp.Or(whyNoContent, notNamed)
+}
+
+// factList is what is known about one document.
+type factList []fact
+
+// value returns "" for an unknown fact.
+func (l factList) value(name string) string {
+	if i := slices.IndexFunc(l, func(f fact) bool { return f.Name == name }); i >= 0 {
+		return l[i].Value
+	}
+	return ""
+}
+
+func (l factList) hasAny(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return l.value(name) != "" })
+}
+
+// withNew appends the facts that are still unknown.
+func (l factList) withNew(facts ...fact) factList {
+	for _, f := range facts {
+		if !l.hasAny(f.Name) {
+			l = append(l, f)
 		}
-		document, missing := c.Version.content(s)
-		addNew(contentFacts(document))
-		if x := c.event.Sighting; x != nil && x.Sender != "" {
-			addNew([]fact{{sender, review.Decoded(x.Sender)}})
+	}
+	return l
+}
+
+// unknown lists what an auditor would miss.
+func (l factList) unknown() (missing []string) {
+	if !l.hasAny(sender, issuer, seller, supplier) {
+		missing = append(missing, "the sender")
+	}
+	if !l.hasAny(recipient, buyer, customer) {
+		missing = append(missing, "the recipient")
+	}
+	if !l.hasAny(documentNumber) {
+		missing = append(missing, "the document number")
+	}
+	return missing
+}
+
+// putDocumentFirst moves its type, number and date before the other facts, which keep their order.
+func (l factList) putDocumentFirst() {
+	leading := []string{documentType, documentNumber, documentDate}
+	place := func(f fact) int {
+		if i := slices.Index(leading, f.Name); i >= 0 {
+			return i
 		}
-		why = cmp.Or(missing, why)
-		p.Facts = append(p.Facts, fact{"Tenant", strings.Trim(ledger.Tenant(s.Scope), "?")}, fact{"Channel", strings.Join(slices.Compact(slices.Sorted(slices.Values(p.flows))), ", ")})
+		return len(leading)
 	}
-	var unknown []string
-	if value(sender)+value(issuer)+value(seller)+value("Supplier") == "" {
-		unknown = append(unknown, "the sender")
-	}
-	if value(recipient)+value(buyer)+value("Customer") == "" {
-		unknown = append(unknown, "the recipient")
-	}
-	if value(documentNumber) == "" {
-		unknown = append(unknown, "the document number")
-	}
-	if len(unknown) > 0 {
-		p.Unknown = append(p.Unknown, "Not known: "+strings.Join(unknown, ", ")+". Reason: "+why+".")
-	}
-	// The document comes before its parties.
-	rank := func(f fact) int { return slices.Index([]string{documentDate, documentNumber, documentType}, f.Name) }
-	slices.SortStableFunc(p.Facts, func(a, b fact) int { return rank(b) - rank(a) })
-	p.Facts = slices.DeleteFunc(append(p.Facts, fact{"Identifier", s.Key}), func(f fact) bool { return f.Value == "" })
+	slices.SortStableFunc(l, func(a, b fact) int { return place(a) - place(b) })
+}
+
+func (l factList) title(key string) string {
 	switch {
-	case value(documentNumber) != "":
-		p.Title = cmp.Or(value(documentType), "Document") + " " + value(documentNumber)
-	case value(transmission) != "":
-		p.Title = "Transmission " + value(transmission)
+	case l.hasAny(documentNumber):
+		return cmp.Or(l.value(documentType), "Document") + " " + l.value(documentNumber)
+	case l.hasAny(transmission):
+		return "Transmission " + l.value(transmission)
 	default:
-		p.Title = "Message " + cmp.Or(value(messageID), value("File name"), review.Decoded(review.Document(s.Key)), "without an identifier")
+		return "Message " + cmp.Or(l.value(messageID), l.value(fileName), review.Decoded(review.Document(key)), "without an identifier")
 	}
 }
