@@ -11,27 +11,50 @@ import (
 
 const areaDiff = "diff"
 
-// judgeDiffs says for how much of the longest window an original can be read. It warns only
-// of a hub's topics: those with a fixed scope are mostly streams, which have no bank accounts.
-func judgeDiffs(longest Window, r *topics.Report, router *topics.Router, bootstrap string) (fs Findings) {
-	kept := RawRetentions(r, func(string) bool { return true })
-	var worst struct {
-		clean string
-		reach time.Duration
-		hub   bool
+// originals says how long the first copies of one raw topic can still be read.
+type originals struct {
+	clean string        // the topic whose retention would extend that
+	reach time.Duration // the longer retention of raw and clean
+
+	// tooShort is set if that ends before the window. A topic with a fixed scope never has it: those
+	// are mostly streams, which have no bank accounts to check.
+	tooShort bool
+}
+
+func (o originals) worseThan(other originals) bool {
+	if o.tooShort != other.tooShort {
+		return o.tooShort
 	}
+	return o.reach < other.reach
+}
+
+// worstOriginals looks at each raw topic for which kept has both retentions.
+func worstOriginals(kept map[string]time.Duration, router *topics.Router, window time.Duration) (worst originals, found bool) {
 	for _, raw := range slices.Sorted(maps.Keys(kept)) {
 		clean, err := router.Clean(raw)
-		if _, known := kept[clean]; err != nil || !router.IsRaw(raw) || !known {
+		if err != nil || !router.IsRaw(raw) {
 			continue
 		}
-		reach := max(kept[raw], kept[clean])
+		keptInClean, known := kept[clean]
+		if !known {
+			continue
+		}
+
+		o := originals{clean: clean, reach: max(kept[raw], keptInClean)}
 		_, fixed := router.FixedScope(raw)
-		if hub := !fixed && reach < longest.Length; worst.clean == "" || hub && !worst.hub || hub == worst.hub && reach < worst.reach {
-			worst.clean, worst.reach, worst.hub = clean, reach, hub
+		o.tooShort = !fixed && o.reach < window
+		if !found || o.worseThan(worst) {
+			worst, found = o, true
 		}
 	}
-	if worst.clean == "" {
+	return worst, found
+}
+
+// judgeDiffs says for how much of the longest window an original can be read.
+func judgeDiffs(longest Window, r *topics.Report, router *topics.Router, bootstrap string) (fs Findings) {
+	kept := RawRetentions(r, func(string) bool { return true })
+	worst, found := worstOriginals(kept, router, longest.Length)
+	if !found {
 		return nil // the topics' own findings say why
 	}
 	caveat := lossCaveat(r.Settings[worst.clean])
@@ -41,7 +64,7 @@ func judgeDiffs(longest Window, r *topics.Report, router *topics.Router, bootstr
 	}
 	extend := fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config retention.ms=%d",
 		bootstrap, worst.clean, longest.Length.Milliseconds())
-	if worst.hub {
+	if worst.tooShort {
 		fs.add(Warn, areaDiff, extend, "originals can be compared for %s of the longest window, %s (%s)%s: a later correction has no list of changes, "+
 			"and its bank account is not checked. Keeping %s for the window takes about %.1f times its disk space",
 			days(worst.reach), days(longest.Length), longest.At, caveat, worst.clean, float64(longest.Length)/float64(max(kept[worst.clean], time.Second)))
