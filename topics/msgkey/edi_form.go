@@ -5,24 +5,23 @@ import (
 	"bytes"
 )
 
-// Octets of the canonical form of EDI, whatever the interchange itself uses.
+// The canonical form of EDI has these separators, whichever the interchange itself uses.
 const (
 	formTerminator = 0x1C
 	formElement    = 0x1D
 	formRepetition = 0x1E
 	formComponent  = 0x1F
-	formEscape     = 0x10 // before one of these octets that is data
-	formDecimal    = '.'  // behind an escape: the decimal mark of a number
+	formEscape     = 0x10 // precedes one of these bytes where it occurs in a value
+	formDecimal    = '.'  // after formEscape: the decimal mark of a number
 )
 
 // maxNumber is longer than any number of EDI (n..35, sign and mark).
 const maxNumber = 40
 
-// ediForm writes an interchange with fixed separators and without what a file
-// may gain on its way: line ends, wrapping, blanks between segments, a mark of
-// end of file. Values stay as they are, stamps of time too. Only a decimal mark
-// is mapped, in what looks like a number: other text with a comma is another
-// text.
+// ediForm writes the canonical form of an interchange, which is hashed, and reports whether it has
+// one. The form has fixed separators, and lacks what transport may add: line breaks, blanks between
+// segments and an end-of-file mark. Values stay as they are, including timestamps. Only the decimal
+// mark of an EDIFACT number is normalized: under their own UNA, 1,5 equals 1.5, but A,B never equals A.B.
 func ediForm(w *bufio.Writer, _ *Message, p payload) bool {
 	switch {
 	case p.utf16:
@@ -35,16 +34,18 @@ func ediForm(w *bufio.Writer, _ *Message, p payload) bool {
 	return false
 }
 
-// formWriter writes components; most are a few octets long.
+// formWriter buffers one component at a time, because only its end shows whether it is a number.
 type formWriter struct {
 	*bufio.Writer
 
-	value []byte // of the component in work, as far as it is not written yet
-	long  bool   // its begin is written: it is no number
+	value []byte // the unwritten bytes of the current component
+	long  bool   // it is too long for a number, and its start is written already
 }
 
+// octet adds a byte to the current component.
 func (w *formWriter) octet(c byte) {
-	if w.value = append(w.value, c); len(w.value) > maxNumber {
+	w.value = append(w.value, c)
+	if len(w.value) > maxNumber {
 		w.data(w.value)
 		w.value, w.long = w.value[:0], true
 	}
@@ -64,10 +65,11 @@ func (w *formWriter) end(separator, decimal byte) {
 	w.value, w.long = w.value[:0], false
 }
 
-// data writes octets of a value. Errors stay in the writer until Flush.
+// data writes bytes of a value, escaped. Errors stay in the writer until Flush.
 func (w *formWriter) data(value []byte) {
 	for _, c := range value {
-		if c >= formTerminator && c <= formComponent || c == formEscape {
+		isSeparator := c >= formTerminator && c <= formComponent
+		if isSeparator || c == formEscape {
 			_ = w.WriteByte(formEscape)
 		}
 		_ = w.WriteByte(c)
@@ -83,10 +85,15 @@ func isNumber(value []byte, mark int) bool {
 	return len(fraction) > 0 && digits(whole) && digits(fraction)
 }
 
-// edifactForm writes the segments from UNB on; UNA says nothing more once they
-// are read. It gives up on a second interchange, whose service characters may
-// be others, on a package of binary data (UNO), and on a last segment without
-// its terminator.
+// Offsets in the service string advice, such as UNA:+.?*'.
+const (
+	unaDecimalMark = 5
+	unaRepetition  = 7
+)
+
+// edifactForm writes the segments from UNB on. UNA is left out, because it only names the
+// separators. There is no form for a file with a second interchange, whose separators may differ,
+// with binary data (UNO), or with an unterminated last segment.
 func edifactForm(b *bufio.Writer, data []byte) bool {
 	s, rest, code := readUNA(data)
 	if code != "" {
@@ -94,12 +101,12 @@ func edifactForm(b *bufio.Writer, data []byte) bool {
 	}
 	decimal, repetition := byte('.'), byte('*')
 	if s.Advised {
-		decimal, repetition = data[5], data[7]
+		decimal, repetition = data[unaDecimalMark], data[unaRepetition]
 	}
 	if rest, code = s.openUNB(rest); code != "" {
 		return false
 	}
-	f := edifactWriter{formWriter: formWriter{Writer: b}, service: s, decimal: decimal, repetition: repetition, first: true, element: unbSyntax}
+	f := edifactWriter{formWriter: formWriter{Writer: b}, service: s, decimal: decimal, repetition: repetition, inUNB: true, element: unbSyntax}
 	_, _ = b.WriteString("edifact\x00UNB")
 	_ = b.WriteByte(formElement)
 	return f.write(rest)
@@ -110,16 +117,16 @@ type edifactWriter struct {
 	service
 
 	decimal, repetition byte
-	repeats             bool // version 4: repetition separates
-	first               bool // in UNB
-	element, position   int  // of the component in work; element 0 is the tag
+	repeats             bool // repetition is a separator, as it is from syntax version 4
+	inUNB               bool
+	element, position   int // of the current component in its segment; element 0 is the tag
 }
 
 func (f *edifactWriter) write(data []byte) bool {
 	for i := 0; i < len(data); i++ {
 		c := data[i]
 		switch {
-		case f.Dropped(c):
+		case f.Dropped(c): // a line break
 		case f.Releases && c == f.Release:
 			if i = f.skipDropped(data, i+1); i < len(data) {
 				f.octet(data[i])
@@ -131,17 +138,17 @@ func (f *edifactWriter) write(data []byte) bool {
 			f.close(formRepetition)
 			f.position = 0
 		case c == f.service.Element:
-			if !f.closeTag() {
+			if !f.segmentAllowed() {
 				return false
 			}
 			f.close(formElement)
 			f.element, f.position = f.element+1, 0
 		case c == f.Terminator:
-			if !f.closeTag() {
+			if !f.segmentAllowed() {
 				return false
 			}
 			f.close(formTerminator)
-			f.first, f.element, f.position = false, 0, 0
+			f.inUNB, f.element, f.position = false, 0, 0
 			rest := f.SkipBlanks(data[i+1:])
 			i = len(data) - len(rest) - 1
 			if len(bytes.TrimLeft(rest, trailingBlanks)) == 0 {
@@ -161,17 +168,18 @@ func (f *edifactWriter) skipDropped(data []byte, i int) int {
 	return i
 }
 
-// close ends a component. That of S001 which tells the version decides whether
-// there are repetitions (ISO 9735-1, version 4).
+// close ends a component. The syntax version, such as the 4 of UNB+UNOC:4, decides whether
+// there are repetitions (ISO 9735-1).
 func (f *edifactWriter) close(separator byte) {
-	if f.first && f.element == unbSyntax && f.position == 1 {
+	isSyntaxVersion := f.inUNB && f.element == unbSyntax && f.position == 1
+	if isSyntaxVersion {
 		f.repeats = string(f.value) == "4" && f.repetition != ' '
 	}
 	f.end(separator, f.decimal)
 }
 
-// closeTag refuses the segments that the form does not know how to read.
-func (f *edifactWriter) closeTag() bool {
+// segmentAllowed returns false if the current component is the tag of a segment that has no form.
+func (f *edifactWriter) segmentAllowed() bool {
 	if f.element > 0 || f.position > 0 || len(f.value) != 3 {
 		return true
 	}
@@ -184,18 +192,19 @@ func (f *edifactWriter) closeTag() bool {
 }
 
 const (
-	isaRepetition   = 82 // ISA11
-	isaVersion      = 84 // ISA12, to 88
-	firstRepeating  = "00402"
-	binElements     = 2 // separators before the raw octets of BIN
-	bdsElements     = 3
-	formSeparatorOf = 'r' // behind an escape: ISA11 is the repetition separator
+	isaRepetition   = 82      // the offset of ISA11
+	isaVersion      = 84      // the offset of ISA12
+	firstRepeating  = "00402" // the first version in which ISA11 is the repetition separator
+	binElements     = 2       // separators before the binary data of BIN
+	bdsElements     = 3       // and of BDS
+	formSeparatorOf = 'r'     // after formEscape: ISA11 is the repetition separator
+
+	noDecimalMark = 0 // X12 always writes a point, so there is nothing to normalize
 )
 
-// x12Form writes ISA and the segments behind it. Raw octets of BIN and BDS are
-// written as they are, but not where line breaks were taken out of the file:
-// some of them may have been data. It gives up on a second interchange, and on a
-// last segment that does not end: blanks behind it might be data.
+// x12Form writes ISA and the segments after it, with the binary data of BIN and BDS as it is. There
+// is no form for binary data in a file whose line breaks were removed, because some may have been
+// data. Nor is there one for a second interchange, or an unterminated last segment other than IEA.
 func x12Form(b *bufio.Writer, data []byte) bool {
 	whole := unwrap(data)
 	h, body, code := readISA(whole)
@@ -203,8 +212,9 @@ func x12Form(b *bufio.Writer, data []byte) bool {
 		return false
 	}
 	f := x12Writer{formWriter: formWriter{Writer: b}, isa: &h, component: whole[isaComponent], wrapped: len(whole) != len(data)}
-	f.repetition, f.repeats = whole[isaRepetition], string(whole[isaVersion:isaVersion+5]) >= firstRepeating &&
-		!alphanumeric(whole[isaRepetition]) && whole[isaRepetition] != ' '
+	f.repetition = whole[isaRepetition]
+	version := whole[isaVersion : isaVersion+len(firstRepeating)]
+	f.repeats = string(version) >= firstRepeating && !alphanumeric(f.repetition) && f.repetition != ' '
 	_, _ = b.WriteString("x12\x00")
 	f.header(whole)
 	return f.body(body)
@@ -215,7 +225,8 @@ type x12Writer struct {
 
 	isa                   *isa
 	component, repetition byte
-	repeats, wrapped      bool
+	repeats               bool // repetition is a separator
+	wrapped               bool // the file had a fixed line length, and its line breaks were removed
 }
 
 // header writes ISA. Its separators are no data.
@@ -242,45 +253,45 @@ func (f *x12Writer) body(data []byte) bool {
 		if bytes.HasPrefix(data, []byte("ISA")) {
 			return false
 		}
-		raw := f.isa.binaryEnd(data)
-		if raw > 0 && f.wrapped {
+		binaryEnd := f.isa.binaryEnd(data)
+		if binaryEnd > 0 && f.wrapped {
 			return false
 		}
-		segment, behind := f.isa.cut(data)
-		switch { // as in x12.go, IEA may lack its terminator, and no other
-		case f.isa.is(segment, "IEA"): // a blank behind it may stand before a terminator
+		segment, rest := f.isa.cut(data)
+		switch {
+		case f.isa.is(segment, "IEA"): // as in x12.go, it alone may lack its terminator
 			segment = bytes.TrimRight(segment, trailingBlanks)
-		case behind == nil:
+		case rest == nil:
 			return false
 		}
-		f.segment(segment, raw)
-		data = behind
+		f.segment(segment, binaryEnd)
+		data = rest
 	}
 }
 
-// segment writes one; octets before raw are data once the separators before
-// them are past.
-func (f *x12Writer) segment(segment []byte, raw int) {
-	separators := binElements
+// segment writes one segment. In BIN and BDS, everything from the last element's start up to
+// binaryEnd is data, even what looks like a separator.
+func (f *x12Writer) segment(segment []byte, binaryEnd int) {
+	separatorsLeft := binElements
 	if f.isa.is(segment, "BDS") {
-		separators = bdsElements
+		separatorsLeft = bdsElements
 	}
 	for i, c := range segment {
-		if i < raw && separators == 0 {
+		if i < binaryEnd && separatorsLeft == 0 {
 			f.octet(c)
 			continue
 		}
 		switch {
 		case c == f.isa.element:
-			separators--
-			f.end(formElement, 0)
+			separatorsLeft--
+			f.end(formElement, noDecimalMark)
 		case c == f.component:
-			f.end(formComponent, 0)
+			f.end(formComponent, noDecimalMark)
 		case f.repeats && c == f.repetition:
-			f.end(formRepetition, 0)
+			f.end(formRepetition, noDecimalMark)
 		default:
 			f.octet(c)
 		}
 	}
-	f.end(formTerminator, 0)
+	f.end(formTerminator, noDecimalMark)
 }
