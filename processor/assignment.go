@@ -65,7 +65,8 @@ func (a *assignment) waiting() []*part {
 	var ps []*part
 	now := time.Now()
 	for _, p := range a.parts {
-		if (p.phase == pending || p.phase == blocked) && !p.again.After(now) {
+		notStarted := p.phase == pending || p.phase == blocked
+		if notStarted && !p.again.After(now) {
 			ps = append(ps, p)
 		}
 	}
@@ -74,7 +75,8 @@ func (a *assignment) waiting() []*part {
 
 func (a *assignment) anyPending() bool {
 	for _, p := range a.parts {
-		if p.phase == pending || p.phase == running && p.wait != nil {
+		awaitsRecovery := p.phase == running && p.wait != nil
+		if p.phase == pending || awaitsRecovery {
 			return true
 		}
 	}

@@ -66,7 +66,7 @@ func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.Ear
 	it.keyGlobs = append(it.keyGlobs, keyed.KeyGlobs...) // for the older rules
 
 	wrong := rules.Wrong != nil && rules.Wrong(r.Account)
-	holdsAnyPayload := keyed.Previous != nil && (keyed.Previous.AnyIssuer || keyed.Previous.Fallback)
+	holdsAnyPayload := findsAnyPayload(keyed.Previous)
 	documentWithOneKey := len(keyed.Aliases) == 0 && isDocument(&r) && isDocument(it.reg)
 
 	// For such a document, rivalsOf asks about the payload once a row is found.
@@ -150,6 +150,14 @@ func (c *candidates) addOlderPackage(it *item, was *ledger.Registration) {
 	c.addLookup(next, anyCopy, byPayload)
 }
 
+// findsAnyPayload reports whether a look-up, which may be nil, finds a document's row whatever its payload.
+func findsAnyPayload(lookup *ledger.Keyed) bool {
+	if lookup == nil {
+		return false
+	}
+	return lookup.AnyIssuer || lookup.Fallback
+}
+
 // needsOwnKey reports whether an imported document keeps its key although the ledger may know its
 // file. The import gives that key to the file's row, which would otherwise hold back no other copy.
 func needsOwnKey(own *ledger.Registration, earlier *ledger.Keyed) bool {
@@ -157,9 +165,13 @@ func needsOwnKey(own *ledger.Registration, earlier *ledger.Keyed) bool {
 		return false
 	}
 
+	if docalias.IsFile(earlier.Key.Key) {
+		return true
+	}
+
 	scheme, _, _ := strings.Cut(earlier.Key.Key, ":")
 	byTransmission := slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.SBDH, msgkey.IDoc}, scheme)
-	return docalias.IsFile(earlier.Key.Key) || byTransmission && !slices.ContainsFunc(earlier.Aliases, ledger.IsDocumentKey)
+	return byTransmission && !slices.ContainsFunc(earlier.Aliases, ledger.IsDocumentKey)
 }
 
 // fallsBackTo reports whether a record's look-ups have an IDoc's key in its own flow, where it was

@@ -188,7 +188,8 @@ func (n *narrowing) failed(b *batch) {
 // may take from: the suspects with the lowest limit. It returns 0 if no suspect has records.
 func (n *narrowing) choose(buffered map[topicPartition]int) (limit int) {
 	for w, s := range n.suspects {
-		if buffered[w] > 0 && (limit == 0 || s.limit < limit) {
+		lowestSoFar := limit == 0 || s.limit < limit
+		if buffered[w] > 0 && lowestSoFar {
 			limit = s.limit
 		}
 	}

@@ -135,7 +135,11 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 	for i := range items {
 		it := &items[i]
 		earlier := rulesOf(it.reg.Account)
-		if len(earlier) == 0 || len(it.keyGlobs) == 0 && unchanged[it.reg.Account] {
+		if len(earlier) == 0 {
+			continue
+		}
+		hasNoPartnerRule := len(it.keyGlobs) == 0
+		if hasNoPartnerRule && unchanged[it.reg.Account] {
 			continue
 		}
 

@@ -60,9 +60,11 @@ func (ps paces) chunk(items []item) int {
 	if len(ps) == 0 {
 		return len(items)
 	}
-	_, alone := ps[items[0].part.topicPartition]
+	_, firstIsPaced := ps[items[0].part.topicPartition]
 	for from, run := range runs(items) {
-		if _, paced := ps[run[0].part.topicPartition]; from > 0 && (paced || alone) {
+		_, paced := ps[run[0].part.topicPartition]
+		needsOwnStatement := paced || firstIsPaced
+		if from > 0 && needsOwnStatement {
 			return from
 		}
 	}

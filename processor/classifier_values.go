@@ -138,19 +138,26 @@ type readValue struct {
 	onceOpaque bool // it was decoded, and release 0.3.0 could not do that
 }
 
+// value returns an Avro value as JSON, and any other as it is. fixed says that the topic has a fixed
+// scope, where every value that names a schema is Avro. Elsewhere the flow's rules must ask for that.
 func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (readValue, error) {
 	asIs := readValue{bytes: rec.Value}
-	if len(rec.Value) == 0 || !fixed && d.values == nil {
+	hasRegistry := d.values != nil
+	mayBeAvro := fixed || hasRegistry
+	if len(rec.Value) == 0 || !mayBeAvro {
 		return asIs, nil
 	}
 	ref, body, named := topics.SchemaOf(rec)
+	startsLikeAvro := hasRegistry && rec.Value[0] == 0
 	switch {
-	case !named && (rec.Value[0] != 0 || d.values == nil), !fixed && !d.values.Decodes(scope):
+	case !named && !startsLikeAvro:
+		return asIs, nil
+	case !fixed && !d.values.Decodes(scope):
 		return asIs, nil
 	case !named:
 		asIs.code = topics.CodeAvroTruncated
 		return asIs, nil
-	case d.values == nil:
+	case !hasRegistry:
 		asIs.code = topics.CodeAvroNoRegistry
 		return asIs, nil
 	}

@@ -118,8 +118,11 @@ func (c *client) pollFairly(ctx context.Context, limits batchLimits, narrow *nar
 	for polls := 0; !f.closed; polls++ {
 		_, weight, bytes := c.buffer.size(limits)
 		wait, filling := fairWait, weight < limits.total && time.Now().Before(until)
+		outOfMemory := bytes >= c.budget.Share()
+		enoughBytes := polls > 0 && bytes >= maxBytes
 		// The first response may date from the previous batch, so even a full buffer waits for another.
-		if bytes >= c.budget.Share() || polls > 0 && bytes >= maxBytes || polls > 1 && !filling {
+		doneWaiting := polls > 1 && !filling
+		if outOfMemory || enoughBytes || doneWaiting {
 			break
 		}
 		if weight == 0 {
@@ -150,7 +153,8 @@ func (c *client) throttle(limits batchLimits) {
 	if weight >= fullBuffer || bytes >= c.budget.Share()/inFlight {
 		each := limits.share(weights)
 		for w, n := range weights {
-			if n > each || n > 0 && slices.Contains(c.buffer.paused, w) {
+			stillDraining := n > 0 && slices.Contains(c.buffer.paused, w)
+			if n > each || stillDraining {
 				full = append(full, w)
 			}
 		}

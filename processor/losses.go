@@ -81,10 +81,14 @@ func (ld *lossDetector) checkServer(ctx context.Context) error {
 func (ld *lossDetector) markInSync(ctx context.Context) {
 	var ps []*part
 	var as []ledger.Advance
-	now := ld.proc.server.Load()
+	current := ld.proc.server.Load()
 	for _, p := range ld.assigned.parts {
-		started := p.phase == running || p.phase == blocked && p.inSyncOn != ""
-		if started && (p.inSyncOn == "" || now != nil && p.inSyncOn != *now) {
+		marked := p.inSyncOn != ""
+		blockedAfterStart := p.phase == blocked && marked
+		started := p.phase == running || blockedAfterStart
+		serverChanged := current != nil && p.inSyncOn != *current
+		needsMark := !marked || serverChanged
+		if started && needsMark {
 			ps, as = append(ps, p), append(as, p.advance(p.Decided()))
 		}
 	}

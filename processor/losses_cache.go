@@ -121,7 +121,11 @@ func (all positions) decided(id ledger.Partition) ledger.Position {
 // be recovered.
 func (all positions) lack(o ledger.Origin) bool {
 	row := all[partitionOfOrigin(o)]
-	return row == nil || !row.Retired && !row.Unfiltered && !o.At().Less(row.D)
+	if row == nil {
+		return true
+	}
+	stillFiltered := !row.Retired && !row.Unfiltered
+	return stillFiltered && !o.At().Less(row.D)
 }
 
 // stalls tracks the progress of awaited partitions. An entry outlives its timeout, so

@@ -69,7 +69,10 @@ type stalePartition struct {
 // mayFeed reports whether the partition may have lost a record in the ledger scope of k.
 func (sp *stalePartition) mayFeed(keyer Keyer, k ledger.Key) bool {
 	shares := func(scope topics.Scope) bool {
-		return scope.String() == k.Scope || k.Key != "" && keyer.LedgerScope(scope, k.Key) == k.Scope
+		if scope.String() == k.Scope {
+			return true
+		}
+		return k.Key != "" && keyer.LedgerScope(scope, k.Key) == k.Scope
 	}
 	tenant, _, _ := strings.Cut(k.Scope, ":")
 	switch {
@@ -101,9 +104,14 @@ func (ld *lossDetector) feeders(k ledger.Key) (found []*stalePartition) {
 // refreshStale reads which partitions are stale, if the server has changed or some still are.
 func (ld *lossDetector) refreshStale(ctx context.Context) error {
 	reader, ok := ld.cfg.Ledger.Positions.(SyncReader)
+	if !ok {
+		return nil
+	}
 	watched := ld.proc.server.Load()
-	known := ld.stale.server != "" && (watched == nil || *watched == ld.stale.server)
-	if !ok || known && (len(ld.stale.parts) == 0 || time.Since(ld.stale.checked) < staleRecheck) {
+	serverChanged := watched != nil && *watched != ld.stale.server
+	recheckDue := len(ld.stale.parts) > 0 && time.Since(ld.stale.checked) >= staleRecheck
+	neverRead := ld.stale.server == ""
+	if !neverRead && !serverChanged && !recheckDue {
 		return nil
 	}
 	ld.stale.checked = time.Now()
@@ -191,11 +199,17 @@ func (ld *lossDetector) routeStale(ctx context.Context, found map[ledger.Partiti
 			routes[name] = *route
 		}
 	}
-	_, marked := ld.cfg.Ledger.Positions.(RemovalMarker)
+	_, marksRemovals := ld.cfg.Ledger.Positions.(RemovalMarker)
 	for id, sp := range found {
 		sp.route = routes[sp.topic]
-		elsewhere := all[id] != nil && (all[id].Group != ld.cfg.Group || marked && !names[sp.topic])
-		if current, _ := layout.ID(sp.topic); current != id.Topic && !elsewhere {
+		if row := all[id]; row != nil {
+			ofOtherGroup := row.Group != ld.cfg.Group
+			ofOtherProcess := marksRemovals && !names[sp.topic]
+			if ofOtherGroup || ofOtherProcess {
+				continue
+			}
+		}
+		if current, _ := layout.ID(sp.topic); current != id.Topic {
 			delete(found, id)
 		}
 	}
@@ -206,7 +220,9 @@ func (ld *lossDetector) routeStale(ctx context.Context, found map[ledger.Partiti
 // record's partition then waits.
 func (ld *lossDetector) checkStale(ctx context.Context, b *batch) (err error) {
 	// Some registrations cannot be corrected (see checkAliases), so checkAnswerServer would come too late.
-	if changes := ld.proc.serverChanges.Load(); ld.stale.server != "" && (b.checkFirst || changes != ld.stale.changes) {
+	changes := ld.proc.serverChanges.Load()
+	mustConfirmServer := b.checkFirst || changes != ld.stale.changes
+	if ld.stale.server != "" && mustConfirmServer {
 		server, err := ld.cfg.Ledger.Positions.Server(ctx)
 		if err != nil {
 			return err

@@ -38,7 +38,11 @@ func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, 
 	for i := range states {
 		row, id := &states[i], states[i].Partition.Topic
 		removed := deleted[id] || !wanted(row.Topic)
-		if removed == row.Unfiltered || removed && !deleted[id] && !gm.takeLastCommit(ctx, row) {
+		if removed == row.Unfiltered {
+			continue // the mark is right already
+		}
+		onlyUnconfigured := removed && !deleted[id] // so the group still has its offset
+		if onlyUnconfigured && !gm.takeLastCommit(ctx, row) {
 			continue
 		}
 		if err := marker.MarkRemoved(ctx, row, removed); err != nil {

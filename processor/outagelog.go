@@ -30,7 +30,8 @@ type outageLog struct {
 }
 
 func (o *outageLog) report(ctx context.Context, service string, err error) {
-	if o.loggedElsewhere != nil && o.loggedElsewhere(service) || !o.due(service) {
+	alreadyLogged := o.loggedElsewhere != nil && o.loggedElsewhere(service)
+	if alreadyLogged || !o.due(service) {
 		return
 	}
 	what := "a Kafka broker is unreachable; the filter keeps retrying."

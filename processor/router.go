@@ -148,7 +148,8 @@ func sameTopics(was, is *topics.Layout, route *topics.Route) bool {
 // partition count.
 func (rt *router) warnCounts(was *topics.Layout, route *topics.Route) {
 	raw, clean := rt.layout.Count(route.Raw), rt.layout.Count(route.Clean)
-	if raw == clean || was != nil && was.Count(route.Raw) == raw && was.Count(route.Clean) == clean {
+	unchanged := was != nil && was.Count(route.Raw) == raw && was.Count(route.Clean) == clean
+	if raw == clean || unchanged {
 		return
 	}
 	rt.proc.warnOnce(fmt.Sprintf("%s %d %d", route.Raw, raw, clean), func() {
@@ -239,7 +240,9 @@ func (rt *router) missing(b *batch, outs []*kgo.Record) map[*part]*topics.Missin
 	for i, out := range outs {
 		it := &b.items[i]
 		m := missing[it.part]
-		if rt.layout.Count(out.Topic) > 0 || rt.layout.Hidden(out.Topic) || m != nil && slices.Contains(m.Missing, out.Topic) {
+		mayExist := rt.layout.Count(out.Topic) > 0 || rt.layout.Hidden(out.Topic)
+		listed := m != nil && slices.Contains(m.Missing, out.Topic)
+		if mayExist || listed {
 			continue
 		}
 		if m == nil {

@@ -89,7 +89,8 @@ func (rt *router) missingACLs(ctx context.Context, denied map[string]bool) map[s
 	lacks := map[string]acl.List{}
 	for _, name := range names {
 		for _, r := range acl.Output(acl.Named(name)) {
-			if r.Operation == acl.Write || err == nil && len(now.Lacks(acl.List{r})) > 0 {
+			knownMissing := err == nil && len(now.Lacks(acl.List{r})) > 0
+			if r.Operation == acl.Write || knownMissing {
 				lacks[name] = append(lacks[name], r)
 			}
 		}
@@ -147,5 +148,9 @@ func (rt *router) deniedMessage(p *part, lacks acl.List) string {
 // waits for all of them. Otherwise a readable partition runs until a record needs
 // a denied topic.
 func (p *part) stopsFor(denied *topics.DeniedError) bool {
-	return denied != nil && (denied.Unread || p.phase == blocked && p.reason == blockedACLs)
+	if denied == nil {
+		return false
+	}
+	alreadyBlocked := p.phase == blocked && p.reason == blockedACLs
+	return denied.Unread || alreadyBlocked
 }
