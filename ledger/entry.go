@@ -49,47 +49,63 @@ const (
 	maxKey   = 200
 )
 
-// Registration is one record to register.
+// Registration is one record to register. A look-up, which only asks whether the ledger knows a
+// record, takes the same type. The last group of fields is for look-ups alone.
 type Registration struct {
-	Origin  Origin
-	Account string // tenant:flow the record is counted under, or UnreadableScope
+	// Where the record comes from.
+
+	Origin        Origin
+	Account       string    // tenant:flow the record is counted under, or UnreadableScope
+	SourceService string    // at most 40 characters of valid UTF-8 without NUL, or ""
+	Attempt       string    // "client/attempt" of the API registration this record takes over, or ""
+	RecordTime    time.Time // timestamp of the Kafka record, or zero
+
+	// Which message it is.
+
 	// Keys are the primary key and then at most MaxAliases aliases, in one ledger
 	// scope and with one window. Empty: the record is INVALID and Reason says why.
-	Keys            []Key
-	Reason          string // reason code of an INVALID
-	Sender          string // of an INVALID without a key, if it is readable; encoded like a key's field
-	Bytes           int64  // size of the record's value
+	Keys []Key
+	// FormerKeys are those that an imported document's file had before it could be read. One without
+	// its Key stands for any transport ID of its ledger scope.
+	FormerKeys []Key
+	Reason     string // reason code of an INVALID
+	Sender     string // of an INVALID without a key, if it is readable; encoded like a key's field
+	Document   Document
+	Facts      Facts // for the output's headers; they are not stored
+
+	// Its payload.
+
+	Bytes           int64 // size of the record's value
 	PayloadSHA256   [32]byte
-	CanonicalSHA256 [32]byte  // of HashMode; unset where HashMode is HashRaw
-	HashMode        string    // HashRaw, or the mode of CanonicalSHA256
-	SourceService   string    // at most 40 characters of valid UTF-8 without NUL, or ""
-	Attempt         string    // "client/attempt" of the API registration this record takes over, or ""
-	Both            bool      // entry: both; the record may use either ingress
-	HashRevised     bool      // release 0.3.0 may have hashed it otherwise, so it never corrects a row of that time
-	InsertedRow     uint64    // see msgkey.Message.InsertedRow; it is not stored
-	Observe         bool      // it goes to clean whatever its verdict (mode: observe)
-	OnDrift         OnDrift   // an API request is never passed
-	RecordTime      time.Time // timestamp of the Kafka record, or zero
-	RecordClock     bool      // window_clock: record; RecordTime then decides which window the record is in
-	// AnyPayload makes a lookup under replaced key rules ask only whether the last key is live.
-	// That key names a document, whose further versions belong to the same row.
+	CanonicalSHA256 [32]byte // of HashMode; unset where HashMode is HashRaw
+	HashMode        string   // HashRaw, or the mode of CanonicalSHA256
+	InsertedRow     uint64   // see msgkey.Message.InsertedRow; it is not stored
+	HashRevised     bool     // release 0.3.0 may have hashed it otherwise, so it never corrects a row of that time
+
+	// The settings of its flow.
+
+	Both        bool    // entry: both; the record may use either ingress
+	Observe     bool    // mode: observe; it goes to clean whatever its verdict
+	OnDrift     OnDrift // on_drift; an API request is never passed
+	RecordClock bool    // window_clock: record; RecordTime then decides which window the record is in
+
+	// What a look-up asks. By default: has this payload come under one of Keys? After a change of
+	// key rules, for example, Keys are those that the record would have had before.
+
+	// AnyPayload asks only whether the last key is live. That key names a document, whose further
+	// versions belong to the same row.
 	AnyPayload bool
 	// AnyIssuer also finds that document with or without its issuer, and
 	// leaves out the rows of API calls with a key.
 	AnyIssuer bool
-	// ByTransfer makes a lookup ask only whether a live file of the ledger scope has come under the
-	// record's transport ID, on its flow.
-	ByTransfer bool
-	// ByAnswer makes a lookup ask only whether the answer for its feed gives an empty file this reason code.
-	ByAnswer string
-	// OtherMode marks a lookup of an enforced channel among observed documents, or the reverse.
+	// OtherMode looks for an enforced channel's record among observed documents, or the reverse.
 	// The row must then have come over a channel that is now in the record's own mode.
 	OtherMode bool
-	Document  Document
-	Facts     Facts // for the output's headers; they are not stored
-	// FormerKeys are those that an imported document's file had before it could be read. One without
-	// its Key stands for any transport ID of its ledger scope.
-	FormerKeys []Key
+	// ByTransfer asks only whether a live file of the ledger scope has come under the
+	// record's transport ID, on its flow.
+	ByTransfer bool
+	// ByAnswer asks only whether the answer for its feed gives an empty file this reason code.
+	ByAnswer string
 }
 
 // Entry is the ledger row that a registration found or created.

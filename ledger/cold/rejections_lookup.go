@@ -13,16 +13,14 @@ import (
 	"dedupledger/ledger"
 )
 
-// The decision d as a state.RejectedRecord, and the time of its delivery.
-const (
-	rejectedRecordSQL = `d.doc || jsonb_build_object('release', (
-    select r.doc from dedup_resend r
-    where r.id = substring(d.doc#>>'{rejected,delivery}' from '^[0-9a-f-]{36}$')::uuid))`
-	rejectedDeliverySQL = `coalesce(d.doc#>>'{rejected,deliveredAt}', d.doc->>'at')::timestamptz`
-)
-
+// A rejection is a row of dedup_decision whose doc has the field "rejected". It names the delivery
+// by a UUID if that was a release, and otherwise by its raw record.
 const rejectedRecordsSQL = `
-select jsonb_agg(` + rejectedRecordSQL + ` order by ` + rejectedDeliverySQL + `)
+select jsonb_agg(
+    d.doc || jsonb_build_object('release', (
+        select r.doc from dedup_resend r
+        where r.id = substring(d.doc#>>'{rejected,delivery}' from '^[0-9a-f-]{36}$')::uuid))
+    order by coalesce(d.doc#>>'{rejected,deliveredAt}', d.doc->>'at')::timestamptz)
 from dedup_decision d
 where (d.doc#>>'{rejected,topic}')::uuid = $1 and (d.doc#>>'{rejected,offset}')::bigint between $2 and $3`
 
@@ -33,21 +31,29 @@ func (s ActionStore) RejectedRecords(ctx context.Context, topic uuid.UUID, from,
 	return all, err
 }
 
+// Each element is as in rejectedRecordsSQL, with the raw topic's name. OFFSET 0 keeps the planner on
+// the index of topic and offset.
 const lastRejectionsSQL = `
 select jsonb_agg((
-    select ` + rejectedRecordSQL + ` || jsonb_build_object('rawTopic', t.name)
-    from (select min(p.topic_id::text)::uuid as id, min(p.topic) as name
-          from dedup_position p
-          where x.topic in (p.topic, p.topic_id::text) and p.partition = x.partition and p.d_offset > x."offset"
-          having count(*) = 1) t,
+    with only_topic as (
+        select min(p.topic_id::text)::uuid as id, min(p.topic) as name
+        from dedup_position p
+        where asked.topic in (p.topic, p.topic_id::text) and p.partition = asked.partition
+          and p.d_offset > asked."offset"
+        having count(*) = 1)
+    select d.doc || jsonb_build_object('rawTopic', t.name, 'release', (
+        select r.doc from dedup_resend r
+        where r.id = substring(d.doc#>>'{rejected,delivery}' from '^[0-9a-f-]{36}$')::uuid))
+    from only_topic t,
          lateral (select d.doc from dedup_decision d
-                  where (d.doc#>>'{rejected,topic}')::uuid = t.id and (d.doc#>>'{rejected,offset}')::bigint = x."offset"
+                  where (d.doc#>>'{rejected,topic}')::uuid = t.id
+                    and (d.doc#>>'{rejected,offset}')::bigint = asked."offset"
                   offset 0) d
-    where (d.doc#>>'{rejected,partition}')::integer = x.partition
-    order by ` + rejectedDeliverySQL + ` desc
-    limit 1) order by x.n)
+    where (d.doc#>>'{rejected,partition}')::integer = asked.partition
+    order by coalesce(d.doc#>>'{rejected,deliveredAt}', d.doc->>'at')::timestamptz desc
+    limit 1) order by asked.n)
 from rows from (jsonb_to_recordset($1::jsonb) as (topic text, partition integer, "offset" bigint))
-     with ordinality x (topic, partition, "offset", n)`
+     with ordinality asked (topic, partition, "offset", n)`
 
 // LastRejections returns the last rejection of each raw record, whose topic is a name or an ID.
 // It is nil if there is none, or if several topics have had the address.
@@ -70,8 +76,9 @@ func (s ActionStore) HeldRepeats(ctx context.Context, repeats []*state.Resend, s
 	return held, err
 }
 
-// The rejected delivery that each payload repeats. A release names the start of its own chain, so the
-// last one counts. Otherwise it is the first.
+// repeatedSQL finds, for each copy, the rejected delivery that it repeats; see repeatLookup. If a
+// version was rejected several times, all its repetitions name the first delivery. A release has stored
+// that name as versionOf, so the last rejected release is asked. Without one, it is the first delivery.
 const repeatedSQL = `
 select x.i - 1, coalesce(v.release->>'versionOf', v.release->>'id')::uuid,
        v.topic, coalesce(v.partition, 0), coalesce(v.epoch, 0), coalesce(v."offset", 0)
