@@ -8,10 +8,7 @@
 --   l_first, l_window    first acceptance; window in seconds
 --   l_payload            SHA-256 of the payload
 --
--- Returns states, one per line. Of several lines with one key the first is inserted.
---   1 inserted               4 window already over
---   2 known, same hash       5 dated in the future
---   3 known, different hash  6 the month's partition was removed
+-- Returns one of the states declared below for each line. Of several lines with one key the first is inserted.
 --
 -- A key is known if it has a live row, or any row that began at l_first or later.
 -- So repeating an import undoes nothing, and no row overlaps a newer one.
@@ -29,17 +26,25 @@ set enable_bitmapscan = off
 set enable_mergejoin = off
 as $$
 declare
-    v_before timestamptz := clock_timestamp();
-    v_at     timestamptz;
+    c_undecided     constant integer := 0; -- never returned
+    c_inserted      constant integer := 1;
+    c_known_equal   constant integer := 2; -- the key is known, with the same hash
+    c_known_differs constant integer := 3; -- the key is known, with another hash
+    c_expired       constant integer := 4; -- its window is already over
+    c_in_future     constant integer := 5;
+    c_month_removed constant integer := 6; -- the partition of its month was removed
+
+    v_before timestamptz := clock_timestamp(); -- before the locks
+    v_at     timestamptz;                      -- after them
     v_scopes text[];
     v_locked integer;
-    v_window integer;
+    v_window integer; -- the longest of these scopes and lines
     v_from   timestamptz;
     v_month  record;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_import_1 works under read committed only, not %', current_setting('transaction_isolation')
-            using errcode = 'DL001';
+        raise exception 'dedup_import_1 works under read committed only, not %',
+            current_setting('transaction_isolation') using errcode = 'DL001';
     end if;
 
     -- Only scopes with a line that may be inserted get a scope row.
@@ -63,11 +68,14 @@ begin
     -- be locked. Expiry is judged after locking.
     v_at := clock_timestamp();
     states := array(
-        select case when x.first > v_before then 5 when x.first + make_interval(secs => x.win) <= v_at then 4 else 0 end
+        select case when x.first > v_before then c_in_future
+                    when x.first + make_interval(secs => x.win) <= v_at then c_expired
+                    else c_undecided end
         from (select generate_subscripts(l_first, 1) i, unnest(l_first) first, unnest(l_window) win) x order by x.i);
 
     select greatest((select max(s.max_window) from dedup_scope s where s.scope = any(v_scopes)),
-                    (select max(y.win) from (select unnest(l_window) win, unnest(states) state) y where y.state = 0))
+                    (select max(y.win) from (select unnest(l_window) win, unnest(states) state) y
+                     where y.state = c_undecided))
     into v_window;
 
     if v_window is not null then
@@ -75,20 +83,31 @@ begin
         -- that began at the line's time or later.
         v_from := v_at - make_interval(secs => v_window) - interval '1 hour';
         states := array(
-            select case when z.state > 0 then z.state
-                        when z.known is not null then case when z.known = z.payload then 2 else 3 end
-                        when z.ordinal = 1 then 1
-                        when z.head = z.payload then 2 else 3 end
-            from (select x.*, l.payload_sha256 as known,
-                         row_number() over same as ordinal, first_value(x.payload) over same as head
-                  from (select generate_subscripts(l_h, 1) i, unnest(l_scope) scope, unnest(l_h) h, unnest(l_key) key,
-                               unnest(l_first) first, unnest(l_payload) payload, unnest(states) state) x
-                  left join lateral (
-                      select d.payload_sha256 from dedup_ledger d
-                      where x.state = 0 and d.h = x.h and d.first_seen_at >= v_from and d.key = x.key and d.scope = x.scope
-                        and (d.closed_at is null and d.expires_at > v_at or d.first_seen_at >= x.first)
-                      order by d.closed_at is null and d.expires_at > v_at desc, d.first_seen_at desc limit 1) l on true
-                  window same as (partition by x.state, l.payload_sha256 is null, x.scope, x.key order by x.i)) z
+            with line as (
+                select generate_subscripts(l_h, 1) i, unnest(l_scope) scope, unnest(l_h) h, unnest(l_key) key,
+                       unnest(l_first) first, unnest(l_payload) payload, unnest(states) state
+            ),
+            -- A line is compared with its key's row, or else with the first line that has its key.
+            compared as (
+                select x.*, known.payload_sha256 as row_payload,
+                       row_number() over same_key as ordinal, first_value(x.payload) over same_key as first_payload
+                from line x
+                left join lateral (
+                    select d.payload_sha256 from dedup_ledger d
+                    where x.state = c_undecided
+                      and d.h = x.h and d.first_seen_at >= v_from and d.key = x.key and d.scope = x.scope
+                      and (d.closed_at is null and d.expires_at > v_at or d.first_seen_at >= x.first)
+                    order by d.closed_at is null and d.expires_at > v_at desc, d.first_seen_at desc
+                    limit 1) known on true
+                window same_key as (partition by x.state, known.payload_sha256 is null, x.scope, x.key order by x.i)
+            )
+            select case when z.state <> c_undecided then z.state
+                        when z.row_payload = z.payload then c_known_equal
+                        when z.row_payload is not null then c_known_differs
+                        when z.ordinal = 1 then c_inserted
+                        when z.first_payload = z.payload then c_known_equal
+                        else c_known_differs end
+            from compared z
             order by z.i);
     end if;
 
@@ -96,35 +115,42 @@ begin
     -- were declared over.
     for v_month in
         select x.month, m.oid is not null as there,
-               exists (select from pg_inherits i where i.inhrelid = m.oid and i.inhparent = 'public.dedup_ledger'::regclass
-                       and not i.inhdetachpending) as attached
+               exists (select from pg_inherits i
+                       where i.inhrelid = m.oid and i.inhparent = 'public.dedup_ledger'::regclass
+                         and not i.inhdetachpending) as attached
         from (select distinct date_trunc('month', y.first at time zone 'UTC') as month
-              from (select unnest(l_first) first, unnest(states) state) y where y.state = 1) x
-        left join pg_class m on m.relnamespace = 'public'::regnamespace and m.relname = 'dedup_ledger' || to_char(x.month, '_YYYY_MM')
+              from (select unnest(l_first) first, unnest(states) state) y where y.state = c_inserted) x
+        left join pg_class m
+            on m.relnamespace = 'public'::regnamespace and m.relname = 'dedup_ledger' || to_char(x.month, '_YYYY_MM')
         order by 1
     loop
         if v_month.there and not v_month.attached then
             states := array(
-                select case when y.state = 1 and date_trunc('month', y.first at time zone 'UTC') = v_month.month then 6 else y.state end
-                from (select generate_subscripts(l_first, 1) i, unnest(l_first) first, unnest(states) state) y order by y.i);
+                select case when y.state = c_inserted
+                             and date_trunc('month', y.first at time zone 'UTC') = v_month.month then c_month_removed
+                            else y.state end
+                from (select generate_subscripts(l_first, 1) i, unnest(l_first) first, unnest(states) state) y
+                order by y.i);
         elsif not v_month.there and not p_dry then
             perform dedup_month_1(v_month.month at time zone 'UTC');
         end if;
     end loop;
 
-    if not p_dry and 1 = any(states) then
+    if not p_dry and c_inserted = any(states) then
         -- Raise max_window first, or lookups would miss the longer row. For ledger_until, see dedup_record_clock_1.
         update dedup_scope s set max_window = greatest(s.max_window, x.win), ledger_until = null
         from (select y.scope, max(y.win) win
-              from (select unnest(l_scope) scope, unnest(l_window) win, unnest(states) state) y where y.state = 1 group by 1) x
+              from (select unnest(l_scope) scope, unnest(l_window) win, unnest(states) state) y
+              where y.state = c_inserted group by y.scope) x
         where s.scope = x.scope and (s.max_window < x.win or s.ledger_until is not null);
-        insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode,
-                                  flow, origin_client)
+
+        insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate,
+                                  scope, key, payload_sha256, hash_mode, flow, origin_client)
         select x.h, x.first, x.first, x.first + make_interval(secs => x.win), dedup_gate_import_1(),
                x.scope, x.key, x.payload, 'raw', x.flow, p_client
-        from (select unnest(l_h) h, unnest(l_first) first, unnest(l_window) win, unnest(l_scope) scope, unnest(l_key) key,
-                     unnest(l_payload) payload, unnest(l_flow) flow, unnest(states) state) x
-        where x.state = 1;
+        from (select unnest(l_h) h, unnest(l_first) first, unnest(l_window) win, unnest(l_scope) scope,
+                     unnest(l_key) key, unnest(l_payload) payload, unnest(l_flow) flow, unnest(states) state) x
+        where x.state = c_inserted;
     end if;
 end
 $$;

@@ -1,9 +1,13 @@
--- Takes the place of dedup_live_rows_1 on the records' clock, where one chunk can hold many
--- windows of a key. It gives the lines of each window a head of their own, so that the later
--- steps treat the windows like different keys. It goes in poll order; with a window of 10:
+-- Finds the row of each record under window_clock: record, in place of dedup_live_rows_1. There a record's own
+-- timestamp selects its window, so one chunk can hold many windows of one key. With a window of 10, in poll order:
 --
---     k at 0 is NEW, k at 5 gets its head
---     k at 12 is NEW and its own head, k at 3 gets the first head
+--     k at 0    NEW, and opens the window 0 to 10
+--     k at 5    a duplicate of k at 0
+--     k at 12   NEW, and opens the window 12 to 22
+--     k at 3    a duplicate of k at 0
+--
+-- The later steps take lines with the same head for copies of one message. A head is the index of the first such
+-- line, and so far all lines of a key share one. This gives each window its own: 1, 1, 3, 1 in the example.
 --
 --   p_windows, p_since, p_starts  see dedup_record_clock_1
 --   p_expired  from dedup_redelivery_1; these records insert no row
@@ -22,26 +26,35 @@ create or replace function dedup_record_windows_1(
 language plpgsql volatile
 as $$
 declare
-    c_tick   constant interval := interval '1 microsecond';
-    v_known  constant integer[] := array(select e.nth from unnest(p_expired) e);
-    v_rows   dedup_row_1[];
-    v_ends   timestamptz[];
-    v_covers boolean[];
-    v_same   integer[];
-    v_hit    integer[] := array_fill(0, array[cardinality(p_lines)]); -- per key: its index in v_rows
-    v_head   integer[] := v_hit; -- per index in v_rows: the row's head
-    v_last   integer[] := v_hit; -- per old head: the key that inserts the row that ends last
-    v_before integer[] := v_hit; -- per such key: the one whose row ends before its own
-    v_next   integer[] := v_hit; -- per key: the one that inserts the first row to end after its time
-    v_newest timestamptz[];      -- per old head: first_seen_at of the row inserted last
-    v_line   integer;
-    v_keys   integer[];
-    v_new    boolean;
-    v_to     integer;
-    l        dedup_line_2;
-    n        dedup_line_2;
-    k        integer;
-    c        integer;
+    c_tick          constant interval := interval '1 microsecond';
+    c_zeros         constant integer[] := array_fill(0, array[cardinality(p_lines)]); -- an index of 0 means none
+    c_expired       constant integer[] := array(select e.nth from unnest(p_expired) e);
+
+    -- The stored rows; see dedup_window_rows_1.
+    v_rows          dedup_row_1[];
+    v_row_ends      timestamptz[];
+    v_covers        boolean[];
+    v_same          integer[];
+    v_row_of_line   integer[] := c_zeros;
+    v_head_of_row   integer[] := c_zeros;
+
+    -- The lines that open a window form one linked list per key, from the latest window to the earliest. A key is
+    -- identified by its head in p_lines. In the example, v_last_opener[1] = 3 and v_opener_before[3] = 1.
+    v_last_opener   integer[] := c_zeros; -- per key
+    v_opener_before integer[] := c_zeros; -- per line in a list
+    v_next_opener   integer[] := c_zeros; -- per line: the opener of the first window that ends after its time
+    v_newest        timestamptz[];        -- per key: first_seen_at of the row inserted last
+
+    v_record        integer;
+    v_record_lines  integer[];
+    v_is_new        boolean;
+    v_nth           integer; -- the index of v_line
+    v_line          dedup_line_2;
+    v_next          dedup_line_2;
+    v_opener        integer;
+    v_row           integer; -- an index in v_rows
+    v_key           integer;
+    v_new_head      integer; -- null if the line lies in no known window
 begin
     lines := p_lines;
     stored := '{}';
@@ -51,74 +64,77 @@ begin
                     else '-infinity' end
         from unnest(p_lines) x where x.nth = x.line);
 
-    select * into v_rows, v_ends, v_covers, v_same
+    select * into v_rows, v_row_ends, v_covers, v_same
     from dedup_window_rows_1(p_at, p_since, p_windows, p_lines, p_starts, p_redelivered);
     for i in 1 .. coalesce(cardinality(v_rows), 0) loop
-        v_hit[v_rows[i].nth] := i;
+        v_row_of_line[v_rows[i].nth] := i;
     end loop;
 
     -- A key that has no stored row and occurs once keeps its head.
-    for v_line, v_keys in
+    for v_record, v_record_lines in
         select x.line, array_agg(x.nth) from unnest(p_lines) x
         where p_windows[x.scope_nth] > 0
-          and (v_hit[x.nth] > 0
+          and (v_row_of_line[x.nth] > 0
                or (x.head in (select y.head from unnest(p_lines) y where y.head <> y.nth)) is true)
         group by x.line order by x.line
     loop
-        v_new := v_line <> all(v_known);
-        foreach k in array v_keys loop
-            l := p_lines[k];
+        v_is_new := v_record <> all(c_expired);
+        foreach v_nth in array v_record_lines loop
+            v_line := p_lines[v_nth];
 
-            -- Find the first of the chunk's rows that ends after the record's time.
-            c := v_last[l.head];
-            while c > 0 and ends[p_lines[c].line] > p_starts[v_line] loop
-                v_next[k] := c;
-                c := v_before[c];
+            -- Of the windows that this chunk has opened, find the first that ends after the record's time.
+            v_opener := v_last_opener[v_line.head];
+            while v_opener > 0 and ends[p_lines[v_opener].line] > p_starts[v_record] loop
+                v_next_opener[v_nth] := v_opener;
+                v_opener := v_opener_before[v_opener];
             end loop;
-            n := p_lines[v_next[k]];
+            v_next := p_lines[v_next_opener[v_nth]];
 
-            -- The record's own stored row counts, and otherwise the row that ends first.
-            c := v_hit[k];
-            v_to := null;
-            if c > 0 and (v_rows[c]."offset", v_rows[c].epoch, v_rows[c].partition, v_rows[c].topic)
-                         = (l."offset", l.epoch, l.partition, l.topic) then
-                ends[v_line] := v_ends[c];
-            elsif v_next[k] > 0 and (c = 0 or ends[n.line] < v_ends[c]) then
-                c := 0;
-                if p_starts[n.line] < ends[v_line] then
-                    v_to := n.nth;
+            -- Choose between that window and the stored row. A redelivered record keeps the row that it made.
+            -- Otherwise the one that ends first counts.
+            v_row := v_row_of_line[v_nth];
+            v_new_head := null;
+            if v_row > 0 and (v_rows[v_row]."offset", v_rows[v_row].epoch, v_rows[v_row].partition, v_rows[v_row].topic)
+                             = (v_line."offset", v_line.epoch, v_line.partition, v_line.topic) then
+                ends[v_record] := v_row_ends[v_row];
+            elsif v_next_opener[v_nth] > 0 and (v_row = 0 or ends[v_next.line] < v_row_ends[v_row]) then
+                v_row := 0;
+                if p_starts[v_next.line] < ends[v_record] then -- the two windows overlap
+                    v_new_head := v_next.nth;
                 end if;
             end if;
 
             -- The first line that meets a stored row becomes its head.
-            if c > 0 and v_covers[c] then
-                if v_head[v_same[c]] = 0 then
-                    v_head[v_same[c]] := k;
-                    stored := stored || v_rows[c];
+            if v_row > 0 and v_covers[v_row] then
+                if v_head_of_row[v_same[v_row]] = 0 then
+                    v_head_of_row[v_same[v_row]] := v_nth;
+                    stored := stored || v_rows[v_row];
                 end if;
-                v_to := v_head[v_same[c]];
+                v_new_head := v_head_of_row[v_same[v_row]];
             end if;
 
-            v_new := v_new and v_to is null;
-            if coalesce(v_to, k) <> l.head then
-                lines[k].head := coalesce(v_to, k);
+            v_is_new := v_is_new and v_new_head is null;
+            if coalesce(v_new_head, v_nth) <> v_line.head then
+                lines[v_nth].head := coalesce(v_new_head, v_nth);
             end if;
         end loop;
-        continue when not v_new;
+        continue when not v_is_new;
 
-        -- The record is NEW. Date its rows, and link each into the list of its key.
-        foreach k in array v_keys loop
-            firsts[v_line] := greatest(firsts[v_line], v_newest[p_lines[k].head] + c_tick);
+        -- The record is NEW. Date its rows after the earlier ones of their keys.
+        foreach v_nth in array v_record_lines loop
+            firsts[v_record] := greatest(firsts[v_record], v_newest[p_lines[v_nth].head] + c_tick);
         end loop;
-        foreach k in array v_keys loop
-            c := p_lines[k].head;
-            v_newest[c] := firsts[v_line];
-            if v_next[k] = 0 then
-                v_before[k] := v_last[c];
-                v_last[c] := k;
-            else
-                v_before[k] := v_before[v_next[k]];
-                v_before[v_next[k]] := k;
+
+        -- Each of its lines opens a window, and joins the list of its key.
+        foreach v_nth in array v_record_lines loop
+            v_key := p_lines[v_nth].head;
+            v_newest[v_key] := firsts[v_record];
+            if v_next_opener[v_nth] = 0 then -- as the latest window
+                v_opener_before[v_nth] := v_last_opener[v_key];
+                v_last_opener[v_key] := v_nth;
+            else -- just before the next one
+                v_opener_before[v_nth] := v_opener_before[v_next_opener[v_nth]];
+                v_opener_before[v_next_opener[v_nth]] := v_nth;
             end if;
         end loop;
     end loop;

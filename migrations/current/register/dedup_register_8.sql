@@ -18,9 +18,10 @@
 --   at                the registration time
 --   seqs              new sequence number per partition
 --   refused_scopes    scopes that belong to the other ingress
---   refused_lines     lines that an output topic rejected earlier. After either refusal nothing is registered:
---                     the caller marks those records INVALID and calls again. If verdicts come with them, the
---                     lines are files, which get the keys in those instead; see dedup_match_copies_1.
+--   refused_lines     without verdicts: lines that an output topic rejected earlier.
+--                     With verdicts: files that need another key, which their verdicts name; see dedup_match_copies_1.
+--                     After any refusal nothing is registered. The caller marks those records INVALID, or gives
+--                     the files their keys, and calls again.
 --   orphans           lines that closed a row whose record lies in a gap
 --   verdicts          in line order. A line without one was inserted and is NEW. See also dedup_mark_items_1.
 --   stored            the rows that the verdicts refer to
@@ -46,6 +47,10 @@ set enable_memoize = off
 set jit = off
 as $$
 declare
+    -- The released signature has one result for these two.
+    rejected_lines alias for refused_lines;
+    lines_to_rekey alias for refused_lines;
+
     from_kafka    constant boolean := p_gate = dedup_gate_kafka_1();
     v_scope_gate  constant smallint := case when p_documents then dedup_gate_any_1() else p_gate end;
     v_windows     integer[];      -- per scope: how far back to look; null on the records' clock
@@ -55,12 +60,12 @@ declare
     v_since       timestamptz;
     v_mixed       boolean;
     v_changed     dedup_line_2[]; -- the lines, if a step has changed any
-    v_met_rows    dedup_row_1[];
+    v_met_rows    dedup_row_1[];  -- from dedup_meet_issuers_2
     v_aliases     boolean;        -- several keys may lead to one row
     v_files       boolean;        -- a line is a file without a number
-    v_matches     dedup_match_1[];
-    v_rekeyed     dedup_verdict_1[];
-    v_moved       dedup_left_2[];
+    v_matches     dedup_match_1[];   -- which line is compared with which row
+    v_rekeyed     dedup_verdict_1[]; -- the files that need another key; null if none does
+    v_moved       dedup_left_2[];    -- from dedup_move_events_1
 begin
     -- 1. Lock.
     select * into refused_scopes, v_windows from dedup_lock_scopes_1(v_scope_gate, p_scopes, p_entry, p_windows);
@@ -88,8 +93,8 @@ begin
     end if;
 
     if v_redelivered is not null then
-        select * into refused_lines, v_expired from dedup_redelivery_1(at, p_lines, v_redelivered);
-        if cardinality(refused_lines) > 0 then
+        select * into rejected_lines, v_expired from dedup_redelivery_1(at, p_lines, v_redelivered);
+        if cardinality(rejected_lines) > 0 then
             return;
         end if;
     end if;
@@ -148,7 +153,7 @@ begin
     end if;
 
     if v_rekeyed is not null then
-        refused_lines := array(select v.line from unnest(v_rekeyed) v);
+        lines_to_rekey := array(select v.line from unnest(v_rekeyed) v);
         verdicts := v_rekeyed;
         stored := null;
         return;
