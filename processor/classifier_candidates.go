@@ -57,8 +57,8 @@ func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.Ear
 	it.rulesChanged = true
 
 	var r ledger.Registration
-	keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, c.routes[it.rec.Topic])
-	if err != nil {
+	var keyed ledger.Keyed
+	if err := d.decode(ctx, &r, &keyed, it.rec, it.reg.Origin, c.routes[it.rec.Topic]); err != nil {
 		return err
 	}
 	r.RecordTime = it.reg.RecordTime

@@ -73,7 +73,8 @@ func (cl *classifier) checkOriginals(ctx context.Context, b, committing *batch) 
 	if len(missing) == 0 {
 		return nil
 	}
-	for o, p := range missing {
+	for place, p := range missing {
+		o := ledger.Origin{Epoch: place.epoch, Offset: place.offset}
 		if err := cl.assigned.recordGap(ctx, p, ledger.Range{From: o.At(), To: o.Next()}, ledger.GapNoOutput); err != nil {
 			return err
 		}
@@ -81,8 +82,17 @@ func (cl *classifier) checkOriginals(ctx context.Context, b, committing *batch) 
 	return cl.registerAgain(ctx, b)
 }
 
-func missingOriginals(b *batch) map[ledger.Origin]*part {
-	missing := map[ledger.Origin]*part{}
+// rawPlace is the origin of a Kafka record. Without the strings of an API origin, it is quick to hash.
+type rawPlace struct {
+	topic            ledger.TopicID
+	partition, epoch int32
+	offset           int64
+}
+
+func rawPlaceOf(o *ledger.Origin) rawPlace { return rawPlace{o.Topic, o.Partition, o.Epoch, o.Offset} }
+
+func missingOriginals(b *batch) map[rawPlace]*part {
+	missing := map[rawPlace]*part{}
 	for i := range b.items {
 		it := &b.items[i]
 		if it.verdict != ledger.Seen && it.verdict != ledger.Drift {
@@ -91,16 +101,16 @@ func missingOriginals(b *batch) map[ledger.Origin]*part {
 		first, own := it.res.Entry.Origin, it.reg.Origin
 		samePartition := first.Gate == own.Gate && first.Topic == own.Topic && first.Partition == own.Partition
 		if samePartition && !it.part.IsCommitted(first.At()) && first.At().Less(own.At()) {
-			missing[first] = it.part
+			missing[rawPlaceOf(&first)] = it.part
 		}
 	}
 	b.removeFrom(missing)
 	return missing
 }
 
-func (b *batch) removeFrom(origins map[ledger.Origin]*part) {
+func (b *batch) removeFrom(origins map[rawPlace]*part) {
 	for i := 0; i < len(b.items) && len(origins) > 0; i++ {
-		delete(origins, b.items[i].reg.Origin)
+		delete(origins, rawPlaceOf(&b.items[i].reg.Origin))
 	}
 }
 

@@ -143,7 +143,8 @@ type decoder struct {
 
 // decodeItem gives an item its own keys, which it appends to room.
 func (d *decoder) decodeItem(ctx context.Context, it *item, route *topics.Route, room []ledger.Key) error {
-	keyed, err := d.decode(ctx, it.reg, it.rec, it.reg.Origin, route)
+	var keyed ledger.Keyed
+	err := d.decode(ctx, it.reg, &keyed, it.rec, it.reg.Origin, route)
 	it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
 	it.ifAnswered = keyed.IfAnswered
 	it.keyGlobs = keyed.KeyGlobs
@@ -153,18 +154,21 @@ func (d *decoder) decodeItem(ctx context.Context, it *item, route *topics.Route,
 	return err
 }
 
-// decode fills in r except for its keys, which it returns. It sets a reason code
-// if the record is INVALID or a tombstone. An error is a *schemaError.
-func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.Record, o ledger.Origin, route *topics.Route) (keyed ledger.Keyed, err error) {
-	*r = ledger.Registration{
-		Origin:        o,
-		Account:       ledger.UnreadableScope,
-		Bytes:         int64(len(rec.Value)),
-		PayloadSHA256: sha256.Sum256(rec.Value), // a null value hashes as empty
-		HashMode:      ledger.HashRaw,
-		SourceService: d.input.SourceService(rec.Headers),
-		Document:      ledger.Document{Name: d.input.SourceName(rec.Headers)},
-	}
+// decode fills in r except for its keys, which go to the empty keyed. It sets a reason code
+// if the record is INVALID or a tombstone. An error is a *schemaError. Both structs are large,
+// so they are filled in place.
+func (d *decoder) decode(
+	ctx context.Context, r *ledger.Registration, keyed *ledger.Keyed, rec *kgo.Record, o ledger.Origin, route *topics.Route,
+) (err error) {
+	*r = ledger.Registration{}
+	r.Origin = o
+	r.Account = ledger.UnreadableScope
+	r.Bytes = int64(len(rec.Value))
+	r.PayloadSHA256 = sha256.Sum256(rec.Value) // a null value hashes as empty
+	r.HashMode = ledger.HashRaw
+	r.SourceService = d.input.SourceService(rec.Headers)
+	r.Document.Name = d.input.SourceName(rec.Headers)
+
 	scope, scopeErr := d.scope(rec, route)
 	tenant := route.Tenant
 	forged := scopeErr == nil && tenant != "" && scope.Tenant != tenant
@@ -187,22 +191,22 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 	case topics.UnsentCode(rec) != "": // never observed, because it is only a notice
 		r.Reason = topics.UnsentCode(rec)
 	default:
-		keyed, err = d.key(ctx, rec, scope.Scope, route.Fixed())
+		err = d.keyInto(ctx, keyed, rec, scope.Scope, route.Fixed())
 		switch {
-		case rec.Value == nil && route.Fixed() && isTombstone(&keyed):
-			keyed = ledger.Keyed{Code: ledger.ReasonTombstone, HashMode: ledger.HashRaw}
+		case rec.Value == nil && route.Fixed() && isTombstone(keyed):
+			*keyed = ledger.Keyed{Code: ledger.ReasonTombstone, HashMode: ledger.HashRaw}
 		case keyed.Unkeyed && keyed.Code == ledger.ReasonHeldTombstone:
 			keyed.Key.Key, keyed.Code = changes.LoneKey(o), "" // until completeChanges finds its delete
 		case keyed.Unkeyed:
 			keyed.Key.Key, keyed.Code = ledger.UnkeyedKey(o), ""
 		}
-		applyKeyed(r, &keyed, d.input, rec)
+		applyKeyed(r, keyed, d.input, rec)
 		r.Facts = keyed.Facts
 	}
 	if r.Document.Sender == "" {
 		r.Document.Sender = namedSender(d.input, rec, keyed.Key.Key)
 	}
-	return keyed, err
+	return err
 }
 
 // isTombstone reports whether a null value deletes its record key and passes. With a key in

@@ -92,13 +92,20 @@ const (
 
 // key applies the flow's rules to a record. A value that cannot be decoded is taken as it
 // is, because the key may come from the record key or a header.
-func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (ledger.Keyed, error) {
+func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (keyed ledger.Keyed, err error) {
+	err = d.keyInto(ctx, &keyed, rec, scope, fixed)
+	return keyed, err
+}
+
+// keyInto is key without a copy of the result.
+func (d *decoder) keyInto(ctx context.Context, keyed *ledger.Keyed, rec *kgo.Record, scope topics.Scope, fixed bool) error {
 	v, err := d.value(ctx, rec, scope, fixed)
 	if err != nil {
-		return ledger.Keyed{HashMode: ledger.HashRaw}, err
+		*keyed = ledger.Keyed{HashMode: ledger.HashRaw}
+		return err
 	}
 	header := func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) }
-	keyed := d.keyer.Key(scope, v.bytes, header)
+	*keyed = d.keyer.Key(scope, v.bytes, header)
 	switch {
 	case v.code != "" && blamesValue(keyed.Code) && !json.Valid(v.bytes):
 		keyed.Code, keyed.Unkeyed = v.code, false // the ID may be in the value
@@ -106,9 +113,9 @@ func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, 
 		keyed.HashMode, keyed.CanonicalSHA256 = hashDecoded, sha256.Sum256(v.bytes)
 	}
 	if v.onceOpaque {
-		addPrevious(&keyed, d.keyer.Key(scope, rec.Value, header))
+		addPrevious(keyed, d.keyer.Key(scope, rec.Value, header))
 	}
-	return keyed, nil
+	return nil
 }
 
 // addPrevious lets a resend find the key that a release gave its original without decoding it,

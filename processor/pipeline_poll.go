@@ -97,7 +97,7 @@ func (pl *pipeline) admit(b *batch, p *part, topicID ledger.TopicID, rec *kgo.Re
 		Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
 	}
 	if control := rec.Attrs.IsControl(); p.Fetched(o.At(), control) {
-		*b.add(p, rec).reg = ledger.Registration{Origin: o}
+		b.add(p, rec).reg.Origin = o
 	} else if !control { // the client was reset to an older offset
 		pl.m.belowCommitted(p.topic)
 	}

@@ -34,6 +34,10 @@ func (f *FileFacts) values() [len(factHeaders)]*string {
 	return [...]*string{&f.Format, &f.Type, &f.Partner, &f.Number, &f.Wrappers, &f.Member}
 }
 
+func (f *FileFacts) none() bool {
+	return f.Format == "" && f.Type == "" && f.Partner == "" && f.Number == "" && f.Wrappers == "" && f.Member == ""
+}
+
 // FactsOf returns those of a decoded record.
 func FactsOf(r *ledger.Registration) FileFacts {
 	f := &r.Facts
@@ -69,6 +73,9 @@ func (f *FileFacts) AddTo(output *kgo.Record) {
 // facts must be written last. They do not count towards maxOurHeaders, so no other header gives way
 // to them, and Overhead has room for them.
 func (w *headerWriter) facts(f *FileFacts) {
+	if f.none() {
+		return
+	}
 	for i, value := range f.values() {
 		w.optional(factHeaders[i], *value)
 	}
@@ -76,6 +83,9 @@ func (w *headerWriter) facts(f *FileFacts) {
 
 // size returns the number of headers, and the bytes of their values.
 func (f *FileFacts) size() (headers, bytes int) {
+	if f.none() {
+		return 0, 0
+	}
 	for _, value := range f.values() {
 		if *value != "" {
 			headers++

@@ -24,6 +24,8 @@ const (
 type Input struct {
 	scopeFrom []string
 	names     map[string]string // the filter's name, in lower case -> the sender's
+
+	nameHeaders []string // as the sender spells them; nil in the zero value
 }
 
 // ownHeaders are the filter's own headers of a raw record.
@@ -50,6 +52,10 @@ func NewInput(scopeFrom []string, names map[string]string) (Input, error) {
 		in.names[known] = to
 	}
 	errs = append(errs, in.checkOneToOne()...)
+
+	for _, name := range nameHeaders {
+		in.nameHeaders = append(in.nameHeaders, in.Name(name))
+	}
 	return in, errors.Join(errs...)
 }
 

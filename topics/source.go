@@ -48,19 +48,27 @@ func cleanText(s string, limit int) string {
 	return string(out)
 }
 
+// The headers that name a file or its message, each list in order of precedence.
+var (
+	fileNameHeaders = []string{
+		HeaderFileName, msgkey.HeaderSFTPFilename, msgkey.HeaderOFTP2DSN, "CamelFileName", "filename", "file.name", "sftp_path",
+	}
+	messageIDHeaders = []string{msgkey.HeaderMessageID, "as2-message-id"}
+	nameHeaders      = slices.Concat(fileNameHeaders, messageIDHeaders)
+)
+
 // FileName returns the name of a record's file, or nil. Beside the filter's own headers it reads those
 // of Camel, NiFi, Kafka Connect and Bento. header is as in msgkey.Message.
 func FileName(header func(name string, back int) ([]byte, bool)) (file []byte) {
-	names := [...]string{HeaderFileName, msgkey.HeaderSFTPFilename, msgkey.HeaderOFTP2DSN, "CamelFileName", "filename", "file.name", "sftp_path"}
-	for i := 0; i < len(names) && len(file) == 0 && header != nil; i++ {
-		file, _ = header(names[i], 0)
+	for i := 0; i < len(fileNameHeaders) && len(file) == 0 && header != nil; i++ {
+		file, _ = header(fileNameHeaders[i], 0)
 	}
 	return bytes.TrimSpace(file)
 }
 
 // SourceName returns ledger.Document.Name, or "".
 func (in Input) SourceName(headers []kgo.RecordHeader) string {
-	if len(headers) == 0 {
+	if !in.hasNameHeader(headers) {
 		return ""
 	}
 
@@ -68,11 +76,29 @@ func (in Input) SourceName(headers []kgo.RecordHeader) string {
 	if open := bytes.LastIndexByte(file, '<'); open >= 0 && bytes.HasSuffix(file, []byte(">")) && (open == 0 || file[open-1] == '/') && bytes.Contains(file[open:], []byte("@")) {
 		file = slices.Concat(file[:open], file[open+1:len(file)-1]) // named after a Message-ID, which is searched without brackets
 	}
-	id := bytes.Trim(in.firstOf(headers, msgkey.HeaderMessageID, "as2-message-id"), "<>")
+	id := bytes.Trim(in.firstOf(headers, messageIDHeaders...), "<>")
 	if len(file) > 0 && len(id) > 0 {
 		return nameField(file) + "/" + nameField(id)
 	}
 	return nameField(file) + nameField(id)
+}
+
+// hasNameHeader spares a record that is no file a search for each of nameHeaders.
+func (in Input) hasNameHeader(headers []kgo.RecordHeader) bool {
+	names := in.nameHeaders
+	if names == nil {
+		names = nameHeaders
+	}
+
+	for i := range headers {
+		key := headers[i].Key
+		for _, name := range names {
+			if len(name) == len(key) && strings.EqualFold(name, key) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (in Input) firstOf(headers []kgo.RecordHeader, names ...string) (value []byte) {

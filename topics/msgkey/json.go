@@ -192,11 +192,10 @@ func stringEnd(data []byte) int {
 	return len(data)
 }
 
+var jsonScalarBytes = classOf(func(c byte) bool { return strings.IndexByte(",]} \t\r\n", c) < 0 })
+
 func scalarEnd(data []byte) int {
-	if i := bytes.IndexAny(data, ",]} \t\r\n"); i >= 0 {
-		return i
-	}
-	return len(data)
+	return jsonScalarBytes.span(data)
 }
 
 // isName compares a member's name, as it is written, with a token.

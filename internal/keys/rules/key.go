@@ -30,9 +30,9 @@ func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
 // Key returns the record's key, ledger scope and settings. If extraction fails, it returns
 // a reason code and the settings of the rules without key. header looks up a header as in
 // msgkey.Message.
-func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
+func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) (keyed ledger.Keyed) {
 	set, read := k.rules(s), reading{}
-	keyed := set.keyRecord(&read, s, value, header)
+	keyed = set.keyRecord(&read, s, value, header)
 	set.numberRepeats(&keyed, header)
 	set.linkDocuments(&keyed, s, value, header)
 	linkObserved(&keyed, s)
@@ -71,7 +71,7 @@ type reading struct {
 	number   string // the key that asEnvelope has replaced, or ""
 }
 
-func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header split.Lookup) ledger.Keyed {
+func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header split.Lookup) (keyed ledger.Keyed) {
 	var text [longestScope]byte
 	scope := append(append(append(text[:0], of.Tenant...), ':'), of.Flow...)
 	flow, known := s.flowOf(scope)
@@ -100,7 +100,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 		facts = factsOf(m, &found, &c)
 	}
 
-	keyed := flow.keyContent(read, m, &found, code, &c)
+	keyed = flow.keyContent(read, m, &found, code, &c)
 	flow.addFeed(&keyed, value, m, &c)
 	if c.opened.Several {
 		keyed = flow.keyPackage(keyed, &found, &c)
@@ -124,8 +124,11 @@ func (f *Flow) keyContent(read *reading, m *msgkey.Message, found *msgkey.Found,
 	if m.Enclosed != nil && c.own.Key != "" && !isSendersID(found) {
 		return f.keyMessage(read, m, c.own, c)
 	}
-	if keyed, isFile := f.keyFile(m, found, code, c); isFile {
-		return keyed
+	takesFile := c.unnumbered.name != "" || f.takesUnknownFiles()
+	if takesFile && hasNoOwnKey(found, code, c) {
+		if keyed, isFile := f.keyFile(m, found, code, c); isFile {
+			return keyed
+		}
 	}
 	if code = cmp.Or(c.damage, code); code != "" {
 		return f.withoutKey(m, code)
@@ -134,14 +137,14 @@ func (f *Flow) keyContent(read *reading, m *msgkey.Message, found *msgkey.Found,
 }
 
 // keyMessage completes the key that an extractor has found.
-func (f *Flow) keyMessage(read *reading, m *msgkey.Message, found msgkey.Found, c *content) ledger.Keyed {
+func (f *Flow) keyMessage(read *reading, m *msgkey.Message, found msgkey.Found, c *content) (keyed ledger.Keyed) {
 	found.Key = f.partKey(&found, m)
 	plain := found.Key
 	if found = f.asEnvelope(found, m); found.Key != plain {
 		read.number = plain
 	}
 	d := f.Decide(found.FullKey())
-	keyed := f.keyedAs(found.Key, &d)
+	keyed = f.keyedAs(found.Key, &d)
 	if d.WithDate {
 		keyed.Key.Key = found.KeyWithDate()
 		// Recovery and the API know only this key, and the date may have made it a hashed one.

@@ -31,15 +31,10 @@ type unnumberedType struct {
 	attachments []byte // a digest of what else its wrapper holds, which sum leaves out
 }
 
-// keyFile keys a record in which no document was found. found and code are what the flow's extractors
+// keyFile keys a record without a key of its own. found and code are what the flow's extractors
 // gave it. It reports false if those decide.
 func (f *Flow) keyFile(m *msgkey.Message, found *msgkey.Found, code msgkey.Code, c *content) (ledger.Keyed, bool) {
 	typed := c.unnumbered.name != ""
-	takesFile := typed || f.takesUnknownFiles()
-	if !takesFile || !hasNoOwnKey(found, code, c) {
-		return ledger.Keyed{}, false
-	}
-
 	sum, damage := contentsOf(c)
 	if damage != "" {
 		// Under a transport ID the file passes as before. Otherwise its code should name the cause.
