@@ -166,8 +166,8 @@ func (b *batch) chunk(from, to int) (*ledger.Chunk, []*part) {
 	c := &ledger.Chunk{Gate: ledger.IngressKafka, Registrations: b.regs[from:to:to], Into: b.results[from:to:to]}
 	var parts []*part
 	index := make(map[*part]int, 4)
-	for i := range items {
-		it := &items[i]
+	for _, run := range runs(items) {
+		it := &run[len(run)-1]
 		n, ok := index[it.part]
 		if !ok {
 			n = len(parts)

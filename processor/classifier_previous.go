@@ -132,9 +132,12 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 	}
 	rulesOf := earlierRulesOf(history)
 	unchanged := map[string]bool{} // scopes in which only the rules of single partners have changed
+	var earlier []*topics.EarlierRules
 	for i := range items {
 		it := &items[i]
-		earlier := rulesOf(it.reg.Account)
+		if i == 0 || it.reg.Account != items[i-1].reg.Account {
+			earlier = rulesOf(it.reg.Account)
+		}
 		if len(earlier) == 0 {
 			continue
 		}

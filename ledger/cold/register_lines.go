@@ -117,7 +117,7 @@ func (k *chunk) layScopes(further ...string) {
 		numbers[s] = 0
 	}
 	for i := range k.Registrations {
-		if k.keyed(i) {
+		if k.keyed(i) && !k.continuesScope(i) {
 			numbers[k.Registrations[i].Keys[0].Scope] = 0
 		}
 	}
@@ -127,10 +127,22 @@ func (k *chunk) layScopes(further ...string) {
 	}
 	k.scope = make([]int32, len(k.Registrations))
 	for i := range k.Registrations {
-		if k.keyed(i) {
+		switch {
+		case k.continuesScope(i):
+			k.scope[i] = k.scope[i-1]
+		case k.keyed(i):
 			k.scope[i] = numbers[k.Registrations[i].Keys[0].Scope]
 		}
 	}
+}
+
+// continuesScope reports whether a record has the ledger scope of the one before. Most do, because
+// the scope chooses the partition, and comparing costs less than a look-up in a map.
+func (k *chunk) continuesScope(i int) bool {
+	if i == 0 || !k.keyed(i) || !k.keyed(i-1) {
+		return false
+	}
+	return k.Registrations[i].Keys[0].Scope == k.Registrations[i-1].Keys[0].Scope
 }
 
 func (k *chunk) layHeads() {
@@ -217,9 +229,16 @@ func (k *chunk) layAdvances() error {
 	for i, a := range k.advances {
 		numbers[k.Advances[a].Partition] = int32(i + 1)
 	}
+	var previous ledger.Partition
 	for i := range k.Registrations {
 		o := &k.Registrations[i].Origin
 		p := ledger.Partition{Topic: o.Topic, Partition: o.Partition}
+		if i > 0 && p == previous {
+			k.advance[i] = k.advance[i-1]
+			continue
+		}
+
+		previous = p
 		if k.advance[i] = numbers[p]; k.advance[i] == 0 {
 			return fmt.Errorf("registration %d belongs to partition %s, for which the chunk has no advance", i, p)
 		}

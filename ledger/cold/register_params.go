@@ -157,9 +157,12 @@ func outputsText(o ledger.Outputs) (string, error) {
 func (k *chunk) addTotals(p *params) {
 	type total struct{ records, bytes int64 }
 	totals := make(map[string]*total, len(k.scopes))
+	var t *total
 	for i := range k.Registrations {
 		r := &k.Registrations[i]
-		t := totals[r.Account]
+		if i == 0 || r.Account != k.Registrations[i-1].Account {
+			t = totals[r.Account]
+		}
 		if t == nil {
 			t = &total{}
 			totals[r.Account] = t
