@@ -820,8 +820,8 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		file: "migrations/current/api/dedup_withdraw_1.sql",
 		changes: []change{{
 			`    if v_row.own is not true then
-        state := 3;`, `    if v_row.own is null then
-        state := 3;`,
+        state := c_other_owner;`, `    if v_row.own is null then
+        state := c_other_owner;`,
 		}},
 		in: cold, test: "TestWithdraw", says: `another client or attempt registered it. in chain but got nil`,
 	},
