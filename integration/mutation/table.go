@@ -448,7 +448,7 @@ var controls = []control{
 	{
 		name:    "a recovered row lacks the duplicates that were recovered before it",
 		file:    "migrations/current/recover/dedup_learn_7.sql",
-		changes: []change{{`v_retries[v_output.line], v_drifts[v_output.line],`, `0, 0,`}},
+		changes: []change{{`(v_now, v_outputs, v_retries, v_drifts)`, `(v_now, v_outputs, array_fill(0::bigint, '{500}'), array_fill(0::bigint, '{500}'))`}},
 		in:      cold, test: "TestDuplicatesRecoveredBeforeTheirOriginalCount", says: `SEEN alias`,
 	},
 	{
