@@ -11,13 +11,19 @@ const (
 	AnswerRepeats = "repeats" // "They are repeats": they are held without a review item
 )
 
+// The formats of files that are no text; see [Coverage].
+const (
+	FormatPDF    = "pdf"
+	FormatBinary = "binary"
+)
+
 // Values of ResendResult.CautionCode for the files of a feed.
 const (
 	CautionFollowed  = "followed"   // the feed has delivered a later file
 	CautionEqualCopy = "equal_copy" // a later, equal copy is waiting too
 )
 
-// FeedAnswer is what a person has decided about a feed.
+// FeedAnswer is what a person has decided about one content of a feed. A wide answer is about all its contents.
 type FeedAnswer struct {
 	_ struct{} `additionalProperties:"true"`
 
@@ -31,6 +37,10 @@ type FeedAnswer struct {
 	Reason  string `json:"reason"`
 	At      Time   `json:"at"`
 	Decided int64  `json:"decided" doc:"files that this answer has delivered or held, as far as the ledger still has them"`
+
+	Contents      string `json:"contents,omitempty" doc:"the hash of the one content that it covers; absent for a wide answer"`
+	LastDecidedAt *Time  `json:"lastDecidedAt,omitempty" doc:"when it last delivered or held a file"`
+	Forgotten     bool   `json:"forgotten,omitempty" doc:"it no longer applies; actor, reason and at say who forgot it"`
 }
 
 // FeedAnswerPage is a response of GET /v1/feeds.
@@ -57,8 +67,11 @@ type FeedFile struct {
 type Feed struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Answer *FeedAnswer `json:"answer,omitempty" doc:"if it has one"`
+	Answer *FeedAnswer `json:"answer,omitempty" doc:"its wide answer, if it has one"`
 	Files  []FeedFile  `json:"files" nullable:"false" doc:"the 10 newest that were delivered on arrival and the 10 newest others, newest first"`
+
+	More           bool         `json:"more,omitempty" doc:"it has older files; GET /v1/feeds/held lists all that were held"`
+	ContentAnswers []FeedAnswer `json:"contentAnswers,omitempty" doc:"its answers for one content, which outrank the wide one"`
 }
 
 // AnswerRequest is the body of POST /v1/feeds/answer.
@@ -67,6 +80,8 @@ type AnswerRequest struct {
 	Answer string `json:"answer" enum:"counts,repeats" doc:"counts: later equal or empty files are delivered. repeats: they are held without an item"`
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"daily stock list" doc:"why you are doing this, for the audit log"`
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+
+	ThisContent bool `json:"thisContent,omitempty" nullable:"true" doc:"cover only copies of this file. repeats then holds a copy that comes within six hours of the one before. place may also be a copy that an answer has delivered"`
 }
 
 // ForgetRequest is the body of POST /v1/feeds/forget.
@@ -74,17 +89,50 @@ type ForgetRequest struct {
 	Feed   string `json:"feed" pattern:"^[0-9a-f]{16}$" example:"5d41402abc4b2a76"`
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"the loop is fixed" doc:"why you are doing this, for the audit log"`
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+
+	Only string `json:"only,omitempty" pattern:"^(wide|[0-9a-f]{64})$" doc:"forget only the wide answer, or the answer with these contents; default: all of the feed"`
 }
 
-// AnswerResponse has the answer that was stored or forgotten.
+// Coverage says which files of a sender and a flow a wide answer covers.
+type Coverage struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Names      []string `json:"names" nullable:"false" doc:"the file's name, or those of a mail's attachments, with # for each number"`
+	Formats    []string `json:"formats,omitempty" doc:"pdf, binary, json, xml, text, or line for a text of one line; absent if the file is empty or cannot be read"`
+	FormatOnly bool     `json:"formatOnly,omitempty" doc:"the files share no first line, XML root or JSON members, so they can be price lists and orders alike"`
+}
+
+// FilePreview is the response of GET /v1/feeds/preview.
+type FilePreview struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Files []FirstLines `json:"files" nullable:"false" doc:"the file, or the first three in a mail or an archive"`
+	More  bool         `json:"more,omitempty" doc:"the package has more files"`
+}
+
+// FirstLines is the start of one file.
+type FirstLines struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Format    string   `json:"format" doc:"as in Coverage"`
+	Beginning string   `json:"beginning,omitempty" doc:"the first line, XML root or JSON members that it shares with its feed, with # for each number"`
+	Lines     []string `json:"lines" nullable:"false" doc:"at most eight; none unless it is text"`
+	More      bool     `json:"more,omitempty" doc:"it has more lines"`
+}
+
+// AnswerResponse has the answer that was stored, or the first that was forgotten.
 type AnswerResponse struct {
 	_ struct{} `additionalProperties:"true"`
 
 	FeedAnswer
-	Before    string `json:"before,omitempty" enum:"counts,repeats" doc:"the answer that the feed had"`
+	Before    string `json:"before,omitempty" enum:"counts,repeats" doc:"the answer that it replaces"`
 	Dismissed int64  `json:"dismissed" doc:"waiting copies that the answer repeats has closed"`
 	Waiting   int64  `json:"waiting" doc:"the feed's items that are still open"`
 	Warning   string `json:"warning,omitempty" doc:"set if the decision has no receipt in Kafka yet, so that a restore of PostgreSQL would undo it"`
+
+	WaitingCopies int64        `json:"waitingCopies,omitempty" doc:"with thisContent: those of the open items that have this content"`
+	Covers        *Coverage    `json:"covers,omitempty" doc:"present when a wide answer is given"`
+	AlsoForgotten []FeedAnswer `json:"alsoForgotten,omitempty" doc:"the feed's other answers that were forgotten"`
 }
 
 // WaitingFeeds returns one page of the feeds with open items, each as its newest item (GET /v1/review/feeds).
@@ -97,7 +145,17 @@ func (c *Client) FeedAnswers(ctx context.Context, query url.Values) (*FeedAnswer
 	return get[FeedAnswerPage](ctx, c, "/v1/feeds", query)
 }
 
-// Feed returns a feed's answer and recent files.
+// HeldFiles returns one page of the files of a feed that were held or dismissed (GET /v1/feeds/held).
+func (c *Client) HeldFiles(ctx context.Context, query url.Values) (*ReviewPage, error) {
+	return get[ReviewPage](ctx, c, "/v1/feeds/held", query)
+}
+
+// PreviewFile returns the first lines of the file at a record address.
+func (c *Client) PreviewFile(ctx context.Context, place string) (*FilePreview, error) {
+	return get[FilePreview](ctx, c, "/v1/feeds/preview", url.Values{"place": {place}})
+}
+
+// Feed returns a feed's answers and recent files.
 func (c *Client) Feed(ctx context.Context, id string) (*Feed, error) {
 	return get[Feed](ctx, c, "/v1/feeds/files", url.Values{"feed": {id}})
 }
@@ -108,7 +166,7 @@ func (c *Client) AnswerFeed(ctx context.Context, req *AnswerRequest) (*AnswerRes
 	return c.postAnswer(ctx, "/v1/feeds/answer", req)
 }
 
-// ForgetAnswer removes an answer, so that the feed's next equal or empty file gets a review item.
+// ForgetAnswer removes a feed's answers, so that its next equal or empty file gets a review item.
 func (c *Client) ForgetAnswer(ctx context.Context, req *ForgetRequest) (*AnswerResponse, error) {
 	return c.postAnswer(ctx, "/v1/feeds/forget", req)
 }

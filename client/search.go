@@ -127,6 +127,9 @@ type RetryLoop struct {
 	LastSeenAt      Time    `json:"lastSeenAt"`
 	IntervalSeconds float64 `json:"intervalSeconds" doc:"mean time between two copies"`
 	Open            bool    `json:"open" doc:"the window is open"`
+
+	Feed      string    `json:"feed,omitempty" doc:"present with delivered"`
+	Delivered *FeedFile `json:"delivered,omitempty" doc:"the newest copy, if a wide answer delivers them; repeats then counts the deliveries in the range"`
 }
 
 // SightingPage is a response of GET /v1/sightings.

@@ -126,6 +126,9 @@ type Loop struct {
 	Open          bool // the row's window is open
 	// ReceivedEvery is the mean time between the stored copies by their record timestamps, or 0.
 	ReceivedEvery time.Duration
+	// Delivered is the newest copy, if an answer delivers them. Repeats then counts those in the span, and Key
+	// stands for their contents.
+	Delivered *Found
 }
 
 // Interval is the mean time between two copies: as received or, if that is unknown, as processed.

@@ -27,6 +27,14 @@ func namesPartner(key string) bool {
 	return keyLayouts[scheme].Sender > 0 && strings.IndexByte(fields, '/') > 0
 }
 
+// withAttachments puts the names of a mail's attachments before ledger.Document.Name, unless it has them.
+func withAttachments(attachments, name string) string {
+	if attachments == "" || strings.HasPrefix(name+"/", attachments+"/") {
+		return name
+	}
+	return strings.TrimSuffix(attachments+"/"+name, "/")
+}
+
 // addAnswers adds what an empty file becomes under either answer for its feed. The registration decides about
 // an equal file instead, because that depends on the records before it.
 func (c *candidates) addAnswers(it *item) {

@@ -49,6 +49,7 @@ func (h *rehasher) read(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 		h.fill(ctx, &file, out, o.Scope)
 		to.Document.Sender = file.Document.Sender
 		to.Document.Feed = file.Document.Feed
+		to.Document.Name = file.Document.Name
 	}
 
 	if o.Reason == ledger.ReasonFeedCounts {
@@ -89,6 +90,7 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	to.Document = ledger.Document{Kind: keyed.Document.Kind, Number: keyed.Document.Number, Envelope: cmp.Or(to.Document.Envelope, keyed.Document.Envelope)}
 	to.Document.Sender = keyed.Document.Sender
 	to.Document.Feed = keyed.Document.Feed
+	to.Document.Name = keyed.Document.Name
 }
 
 // likeRow hashes a version as its stored row is hashed. The time of an imported row does not tell its key version.

@@ -78,9 +78,9 @@ func (in Input) SourceName(headers []kgo.RecordHeader) string {
 	}
 	id := bytes.Trim(in.firstOf(headers, messageIDHeaders...), "<>")
 	if len(file) > 0 && len(id) > 0 {
-		return nameField(file) + "/" + nameField(id)
+		return NameField(file) + "/" + NameField(id)
 	}
-	return nameField(file) + nameField(id)
+	return NameField(file) + NameField(id)
 }
 
 // hasNameHeader spares a record that is no file a search for each of nameHeaders.
@@ -108,8 +108,8 @@ func (in Input) firstOf(headers []kgo.RecordHeader, names ...string) (value []by
 	return bytes.TrimSpace(value)
 }
 
-// nameField encodes as much of a name as a search can ask for. It keeps the end, where a path has its file.
-func nameField(name []byte) string {
+// NameField encodes as much of a name as a search can ask for. It keeps the end, where a path has its file.
+func NameField(name []byte) string {
 	from := max(0, len(name)-msgkey.MaxKey)
 	for from > 0 && from < len(name) && !utf8.RuneStart(name[from]) {
 		from++

@@ -73,7 +73,7 @@ func parseCases(text string) (cases []verdictCase, err error) {
 			cases[len(cases)-1].hub = true
 		case word == "hub" && len(cases[len(cases)-1].sends) > 0:
 			cases[len(cases)-1].differ(strings.TrimLeft(rest, " ->"))
-		case slices.Contains([]string{"release", "bulk", "reject", "counts", "repeats", "forget"}, word):
+		case slices.Contains([]string{"release", "bulk", "reject", "counts", "repeats", "forget", "deliver", "hold"}, word):
 			err = cases[len(cases)-1].addRelease(line)
 		default:
 			err = cases[len(cases)-1].add(line, flow)

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
@@ -32,13 +33,17 @@ func (r *run) act(x release) string {
 	case "reject":
 		return r.reject(x.of)
 	case "forget":
-		return r.answer(x.of, review.NoAnswer)
+		return r.answer(x.of, review.NoAnswer, false)
+	case "deliver":
+		return r.answer(x.of, client.AnswerCounts, true)
+	case "hold":
+		return r.answer(x.of, client.AnswerRepeats, true)
 	}
-	return r.answer(x.of, x.verb)
+	return r.answer(x.of, x.verb, false)
 }
 
-// answer decides about the feed of the ith record, which has a review item.
-func (r *run) answer(i int, answer string) string {
+// answer decides about the ith record, which has an event, or about its feed.
+func (r *run) answer(i int, answer string, thisContent bool) string {
 	o := r.regs[i].Origin
 	place := ledger.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}
 	at, err := postgres.At(r.t.Context(), &ledger.AtQuery{Tenants: everyone{}, Place: place})
@@ -49,7 +54,9 @@ func (r *run) answer(i int, answer string) string {
 	if review.WhyNoAnswer(x) != "" {
 		return "refused answer"
 	}
-	a := &review.Answer{Feed: x.Feed, Scope: r.regs[i].Account, Answer: answer, Actor: "clerk", Reason: "asked"}
+	file := review.HeldSubject(x)
+	a := new(file.Question(thisContent))
+	a.Answer, a.Actor, a.Reason = answer, "clerk", "asked"
 	require.NoError(r.t, cold.FeedStore{Ledger: postgres}.Answer(r.t.Context(), a, x.Scope))
 	return "done"
 }

@@ -17,7 +17,7 @@ func (s FeedStore) Waiting(ctx context.Context, q *review.ItemsQuery) (*review.W
 	return s.Ledger.search.WaitingFeeds(ctx, q)
 }
 
-// Answers lists the answers in force.
+// Answers lists answers.
 func (s FeedStore) Answers(ctx context.Context, q *review.AnswersQuery) (*review.Answers, error) {
 	if q.Feed != "" { // a decision may follow, and a replica can lag
 		return s.Ledger.primary.Answers(ctx, q)
@@ -30,11 +30,16 @@ func (s FeedStore) Files(ctx context.Context, tenants ledger.Tenants, feed strin
 	return s.Ledger.search.FeedFiles(ctx, tenants, feed)
 }
 
+// Held lists the files of a feed that were held or dismissed.
+func (s FeedStore) Held(ctx context.Context, q *review.HeldQuery) (*ledger.Sightings, error) {
+	return s.Ledger.search.HeldFiles(ctx, q)
+}
+
 // The trigger dedup_decided makes the audit event a decision, which verdicts read. The scope lock waits for
 // a chunk that has read no answer, so the items that it opens are there to be dismissed.
 const answerSQL = `
 insert into dedup_action (actor, kind, scope, key, place, reason, detail)
-select $1, '` + state.KindAnswer + `', $2, 'feed:' || $3, $4, $5, jsonb_build_object('outcome', 'done', 'feed', $6::text::jsonb)
+select $1, '` + state.KindAnswer + `', $2, $3, $4, $5, jsonb_build_object('outcome', 'done', 'feed', $6::text::jsonb)
 from (select count(*) from (select from dedup_scope s where s.scope = $7 for no key update) s) locked
 returning at`
 
@@ -46,7 +51,7 @@ func (s FeedStore) Answer(ctx context.Context, a *review.Answer, ledgerScope str
 	}
 
 	ctx = context.WithoutCancel(ctx) // the outcome of a cancelled commit is unknown
-	return s.Ledger.ask(ctx, "storing an answer", &a.At, answerSQL, a.Actor, a.Scope, a.Feed, a.Answer, a.Reason, string(feed), ledgerScope)
+	return s.Ledger.ask(ctx, "storing an answer", &a.At, answerSQL, a.Actor, a.Scope, a.Key(), a.Answer, a.Reason, string(feed), ledgerScope)
 }
 
 // A feed's waiting contents, and whether the first copy of each is another sender's or differs.
@@ -65,6 +70,26 @@ func (s FeedStore) WaitingContents(ctx context.Context, feed string) (all []revi
 	const sql = `select json_agg(json_build_object('key', c.key, 'items', c.items, 'doubtful', c.doubtful))
 from (` + waitingContentsSQL + `) c (key, items, doubtful)`
 	err = ActionStore{s.Ledger}.read(ctx, "counting a feed's items", sql, []any{feed}, &all)
+	return all, err
+}
+
+// The arrivals of the content $2 in the feed $1, from a day before the oldest that waits.
+const copiesSQL = `
+with waiting as (
+    select d.seen_at, coalesce(d.record_time, d.seen_at) as arrived, ` + auditedOriginSQL + ` as origin
+    from dedup_sighting d
+    where d.feed = $1 and d.state = 'open' and d.reason = '` + ledger.ReasonEqualFile + `'
+      and d.canonical_sha256 = decode($2, 'hex'))
+select json_agg(json_build_object('arrived', c.arrived, 'origin', c.origin) order by c.origin)
+from (select w.arrived, w.origin from waiting w
+      union all
+      select coalesce(d.record_time, d.first_seen_at), '' from dedup_ledger d
+      where d.feed = $1 and d.canonical_sha256 = decode($2, 'hex')
+        and d.first_seen_at >= (select min(w.seen_at) - interval '1 day' from waiting w)) c`
+
+// Copies returns the open items with one content of a feed, and its deliveries around them, which come first.
+func (s FeedStore) Copies(ctx context.Context, feed, contents string) (all []review.Copy, err error) {
+	err = ActionStore{s.Ledger}.read(ctx, "listing a file's copies", copiesSQL, []any{feed, contents}, &all)
 	return all, err
 }
 

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -32,8 +34,10 @@ func (s *session) uploadLoop(from, n int) (all []rec) {
 	return all
 }
 
-func (b *bundle) answer(answer string) {
-	a := &review.Answer{Feed: loopFeed, Scope: "t1:as2", Answer: answer, Actor: "clerk", Reason: "asked"}
+func (b *bundle) answer(answer string) { b.answerFor("", answer) }
+
+func (b *bundle) answerFor(contents, answer string) {
+	a := &review.Answer{Feed: loopFeed, Scope: "t1:as2", Contents: contents, Answer: answer, Actor: "clerk", Reason: "asked"}
 	require.NoError(b, cold.FeedStore{Ledger: b.l}.Answer(b.Context(), a, ""))
 }
 
@@ -93,16 +97,21 @@ func TestReleasingEqualFilesReadsLinearlyManyRows(t *testing.T) {
 
 func TestALoopIsOneRowAndReadsLinearlyManyPages(t *testing.T) {
 	t.Parallel()
-	for _, answer := range []string{review.NoAnswer, client.AnswerCounts, client.AnswerRepeats} {
+	const holdCopies = "hold the copies"
+	for _, answer := range []string{review.NoAnswer, client.AnswerCounts, client.AnswerRepeats, holdCopies} {
 		b := setup(t)
 		b.withoutAutovacuum()
 		s := b.session(1, 0)
 		s.uploadLoop(0, 301)
-		b.answer(answer)
+		if answer == holdCopies {
+			b.answerFor(b.one(`select encode(canonical_sha256, 'hex') from dedup_ledger`), client.AnswerRepeats)
+		} else {
+			b.answer(answer)
+		}
 		few := b.blocksRead(func() { s.uploadLoop(301, 200) })
 
 		b.exec(`insert into dedup_decision (id, kind, doc)
-			select gen_random_uuid(), kind, doc || jsonb_build_object('key', 'feed:' || n) from dedup_decision, generate_series(1, 10000) n`)
+			select gen_random_uuid(), kind, doc || jsonb_build_object('key', concat(doc->>'key', n)) from dedup_decision, generate_series(1, 10000) n`)
 		many := b.blocksRead(func() { s.uploadLoop(501, 2000) })
 		t.Logf("%s: %d pages for 200 copies, and %d for 2,000 among 10,000 answers", answer, few, many)
 		require.Less(t, many, tenTimesLinear*few, answer)
@@ -112,6 +121,35 @@ func TestALoopIsOneRowAndReadsLinearlyManyPages(t *testing.T) {
 		require.Len(t, rows.Items, 1)
 		require.EqualValues(t, map[bool]int{true: 2500, false: 300}[answer == review.NoAnswer], rows.Copies[loopFeed])
 	}
+}
+
+func TestTheMonitorSeesWhatAWideAnswerDelivers(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	s.uploadLoop(0, 1)
+	b.answer(client.AnswerCounts)
+	s.uploadLoop(1, 25)
+
+	loops := func() []ledger.Looping {
+		now := time.Now().Add(time.Minute)
+		resent, err := b.l.Resent(t.Context(), now, 20, nil)
+		require.NoError(t, err)
+		found, _ := ledger.JudgeLoops(now, 20, nil, resent)
+		return found
+	}
+	found := loops()
+	require.Len(t, found, 1)
+	require.Equal(t, []any{"north", int64(25)}, []any{found[0].Sender, found[0].Repeats})
+
+	for tenant, want := range map[string]int{"t1": 1, "t2": 0} {
+		listed, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{tenant}, MinRepeats: 20})
+		require.NoError(t, err)
+		require.Len(t, listed.Items, want)
+	}
+
+	b.answerFor(strings.TrimPrefix(found[0].Key, docalias.FilePrefix), client.AnswerCounts)
+	require.Empty(t, loops(), "a person wants each copy of this file")
 }
 
 func TestAFeedIsHiddenFromOtherTenants(t *testing.T) {

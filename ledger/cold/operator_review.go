@@ -54,11 +54,12 @@ const sparedSQL = `($6::text is null and d.reason is not distinct from '` + ledg
 var dismissedSQL = query.MatchesFilter + ` and ` + query.IsItem("$11")
 
 // One statement, so that no lock waits on the client. Each item gets its own audit event, which
-// its key's history shows. $8: limit; $9, $10: actor and reason.
+// its key's history shows. $8: limit; $9, $10: actor and reason; $12: origins, null for any.
 var dismissMatchingSQL = `
 with x as materialized (
     select d.seen_at, d.scope, d.key, d.status, d.origin_topic, d.origin_partition, d.origin_offset, ` + auditedOriginSQL + ` as origin
     from dedup_sighting d where d.state = 'open' and ` + dismissedSQL + ` and not ` + sparedSQL + ` and not ` + query.Queued + `
+      and ($12::text[] is null or ` + auditedOriginSQL + ` = any($12))
     order by d.seen_at limit $8 for no key update),
 named as materialized (select p.topic_id, p.partition, p.topic, ` + query.NamedFrom + ` as from_offset from dedup_position p),
 a as (
@@ -101,8 +102,8 @@ func (s ReviewStore) Dismiss(ctx context.Context, d *review.Dismissal) (*review.
 	}
 	done := &review.Dismissed{}
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		err := conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why, query.ItemArg(&d.Filter))...).Scan(&done.Count, &done.More, &done.Queued, &done.OtherDocuments)
-		if err != nil || done.More {
+		err := conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why, query.ItemArg(&d.Filter), d.Origins)...).Scan(&done.Count, &done.More, &done.Queued, &done.OtherDocuments)
+		if err != nil || done.More || d.Origins != nil {
 			return err
 		}
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -109,7 +110,38 @@ func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched
 			all = append(all, ledger.Resent{Scope: w.Scope, Key: w.Key, Flow: w.Flow, First: w.First, Sender: w.Sender})
 		}
 	}
-	return l.resentRows(ctx, all)
+	held, err := l.resentRows(ctx, all)
+	if err != nil {
+		return nil, err
+	}
+	return l.addDelivered(ctx, held, now, (least+1)/2) // a loop lasts until it falls below half the threshold
+}
+
+const deliveredSQL = `
+select c.scope, c.key, c.flow, c.sender, c.copies, c.first, c.last
+from (` + query.DeliveredLoopsSQL + `) c order by c.copies desc, c.scope, c.key limit $4`
+
+// addDelivered adds the contents that a wide answer has delivered at least least times in the hour before now.
+// A key is listed once, with the more frequent of its held and its delivered copies.
+func (l *Ledger) addDelivered(ctx context.Context, all []ledger.Resent, now time.Time, least int64) ([]ledger.Resent, error) {
+	rows, _ := l.pool.Query(ctx, deliveredSQL, now.Add(-time.Hour), now, least, maxResent) // ForEachRow returns the error
+	var r ledger.Resent
+	_, err := pgx.ForEachRow(rows, []any{&r.Scope, &r.Key, &r.Flow, &r.Sender, &r.Count, &r.First, &r.Last}, func() error {
+		r.First, r.Last = r.First.UTC(), r.Last.UTC()
+		r.Sightings, r.Oldest, r.Newest = r.Count, r.First, r.Last
+
+		i := slices.IndexFunc(all, func(known ledger.Resent) bool { return known.Scope == r.Scope && known.Key == r.Key })
+		if i < 0 {
+			all = append(all, r)
+		} else if all[i].Sightings < r.Sightings {
+			all[i] = r
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, classify("listing files that an answer delivers again and again", err)
+	}
+	return all, nil
 }
 
 // resentRows adds each row's full duplicate count, without new versions, and omits keys whose row is gone.

@@ -13,7 +13,8 @@ const (
 	// Without an alias, the ledger cannot tell a correction from another document.
 	compareFirst = "Release a correction. Also release a file if its document number has changed. Dismiss a copy whose changes the receiver does not need."
 	askPartner   = "Ask the partner to correct and resend it, and dismiss these once the resend has arrived."
-	answerOnce   = "To be asked no more, choose \"Answer once\" (on the command line, --always)."
+	answerOnce   = "For a loop, or a file that says \"nothing today\", choose \"Answer once\" for this content (on the command line, --always --this-content)."
+	answerWide   = " For a list or a report, answer for the whole feed (--always)."
 	orAsIs       = " If the receiver can read such a file, you can instead release these as-is: the documents inside are then neither checked nor remembered."
 	allFormats   = "Have an administrator set formats: all, then redrive these. A hub without the preset needs a dedup-key header or the content extractor instead, and splits no package."
 	changeRule   = "If the file is valid, have an administrator change the flow's rule, then redrive these."
@@ -27,7 +28,7 @@ var advices = []struct {
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number or transport ID", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
-	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + answerOnce}},
+	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + answerOnce + answerWide}},
 	{codes(Changed), Advice{"Same key or number, but the bytes differ", compareFirst}},
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareFirst}},
@@ -36,7 +37,7 @@ var advices = []struct {
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Ask the partner which version counts. Release it if a change or a cancellation was taken back, and dismiss it if it is a late resend."}},
 	{codes(ledger.ReasonRejected), Advice{"A version that the receiver has rejected", "Release it if the cause of the rejection is fixed. First check that the receiver has no later version, which it would replace."}},
 	{codes(ledger.ReasonCorrection), Advice{"A new version of the document, or a rejected one again", "It was delivered, and needs no decision."}},
-	{codes(ledger.ReasonFeedRepeats), Advice{"Held by the answer for its feed", "It needs no decision."}},
+	{codes(ledger.ReasonFeedRepeats), Advice{"Held by an answer for its feed", "It needs no decision."}},
 	{codes(ledger.ReasonRepeated), Advice{"A resend of an earlier version", "It needs no decision."}},
 	{codes(`drift\..*`), Advice{"Same key or number, different content", "The flow's rule has decided it."}},
 	{codes(`scope\.malformed`), Advice{"The message names no valid tenant and flow", "Correct the producer's record key and resend them. If the topic has only one flow, name it in topics.scopes and redrive these."}},

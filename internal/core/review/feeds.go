@@ -3,7 +3,6 @@ package review
 import (
 	"encoding/hex"
 	"strings"
-	"time"
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
@@ -17,35 +16,14 @@ const (
 	SectionFeeds   = "feeds" // equal or empty files that belong to a feed
 )
 
-// NoAnswer takes the place of an answer that was forgotten.
-const NoAnswer = "none"
-
 // RecentFiles is how many of a feed's deliveries are shown, and how many of its other files.
 const RecentFiles = 10
 
-// Answer is what a person has decided about a feed.
-type Answer struct {
-	Feed, Scope  string // Scope is tenant:flow
-	Sender, Name string // of the file about which it was given, as in ledger.Document
-	Empty        bool
-	Answer       string // client.AnswerCounts, client.AnswerRepeats or NoAnswer
-	Actor        string
-	Reason       string
-	At           time.Time
-	Decided      int64 // files
-}
-
-// AnswersQuery lists the answers in force. Zero fields match all.
-type AnswersQuery struct {
-	Tenants    ledger.Tenants
-	Flow, Feed string
+// HeldQuery lists the files that a feed's answers have held or dismissed, newest first.
+type HeldQuery struct {
+	Tenants ledger.Tenants
+	Feed    string
 	ledger.Page
-}
-
-// Answers is a page of answers.
-type Answers struct {
-	Items []Answer
-	Next  string
 }
 
 // WaitingFeeds is a page with the newest open item of each feed.
@@ -73,6 +51,7 @@ func ContentsOf(x *ledger.Sighting) string {
 type FeedFiles struct {
 	Delivered []ledger.Found
 	Others    []ledger.Sighting
+	More      bool // of either kind
 }
 
 // IsEmptyFile reports whether an event is that of a feed's empty file.

@@ -62,6 +62,7 @@ type Counts struct {
 type Dismissal struct {
 	Filter     Filter // Until is required
 	Actor, Why string
+	Origins    []string // if not nil, only these items, as their audit events name them
 }
 
 // Dismissed is the result of a Dismissal.

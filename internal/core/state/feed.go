@@ -8,7 +8,7 @@ import (
 )
 
 // Feed describes the file about which an answer was given. The Decision has the answer as its Place,
-// tenant:flow as its Scope, and "feed:" and the feed's ID as its Key.
+// tenant:flow as its Scope, and review.Answer.Key as its Key.
 type Feed struct {
 	Sender string `json:"sender,omitempty"`
 	Name   string `json:"name,omitempty"`

@@ -20,6 +20,8 @@ import (
 type Feeds interface {
 	Waiting(context.Context, *review.ItemsQuery) (*review.WaitingFeeds, error)
 	WaitingContents(ctx context.Context, feed string) ([]review.Contents, error)
+	Copies(ctx context.Context, feed, contents string) ([]review.Copy, error)
+	Held(context.Context, *review.HeldQuery) (*ledger.Sightings, error)
 	Files(ctx context.Context, tenants ledger.Tenants, feed string) (*review.FeedFiles, error)
 	Answers(context.Context, *review.AnswersQuery) (*review.Answers, error)
 	Answer(ctx context.Context, a *review.Answer, ledgerScope string) error
@@ -33,10 +35,17 @@ type waitingFeedsInput struct {
 type answersInput struct {
 	TenantInput
 	Flow string `query:"flow" maxLength:"40" doc:"only this flow, without its tenant"`
+	Show string `query:"show" enum:"wide,all,forgotten" default:"wide" doc:"all: also the answers for one content. forgotten: those that no longer apply"`
 	PageInput
 }
 
-type feedInput struct {
+type heldFilesInput struct {
+	FeedInput
+	PageInput
+}
+
+// FeedInput selects a feed.
+type FeedInput struct {
 	Feed string `query:"feed" required:"true" pattern:"^[0-9a-f]{16}$" example:"5d41402abc4b2a76" doc:"the feed's ID"`
 }
 
@@ -48,8 +57,13 @@ func (s *server) feedRoutes() {
 		OperationID: "feedAnswers", Method: http.MethodGet, Path: "/v1/feeds", Summary: "List the answers for feeds",
 	}, auth.RoleRead, s.feedAnswers, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
-		OperationID: "feed", Method: http.MethodGet, Path: "/v1/feeds/files", Summary: "Get a feed's answer and recent files",
+		OperationID: "feed", Method: http.MethodGet, Path: "/v1/feeds/files", Summary: "Get a feed's answers and recent files",
 	}, auth.RoleRead, s.feed, http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	handle(s, &huma.Operation{
+		OperationID: "heldFiles", Method: http.MethodGet, Path: "/v1/feeds/held", Summary: "List the files of a feed that were held or dismissed",
+		Description: "Newest first, also after the answer was forgotten. POST /v1/release delivers them.",
+	}, auth.RoleRead, s.heldFiles, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	s.previewRoute()
 	s.answerRoutes()
 }
 
@@ -79,7 +93,9 @@ func (s *server) feedAnswers(ctx context.Context, in *answersInput) (*output[cli
 	if problem != nil {
 		return nil, problem
 	}
-	page, err := s.cfg.Console.Feeds.Answers(ctx, &review.AnswersQuery{Tenants: tenants, Flow: in.Flow, Page: in.page()})
+	// By default, an older client gets no answer that it would take for a wide one.
+	q := &review.AnswersQuery{Tenants: tenants, Flow: in.Flow, WideOnly: in.Show == "wide", Forgotten: in.Show == "forgotten", Page: in.page()}
+	page, err := s.cfg.Console.Feeds.Answers(ctx, q)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
@@ -88,22 +104,47 @@ func (s *server) feedAnswers(ctx context.Context, in *answersInput) (*output[cli
 
 func feedAnswerOf(a *review.Answer) client.FeedAnswer {
 	return client.FeedAnswer{
+		Contents: a.Contents, Forgotten: a.Forgotten, LastDecidedAt: (*client.Time)(a.LastDecided),
 		Feed: a.Feed, Scope: a.Scope, Sender: review.SourceName(a.Sender), Name: review.SourceName(a.Name), Empty: a.Empty,
 		Answer: a.Answer, Actor: a.Actor, Reason: a.Reason, At: client.Time(a.At), Decided: a.Decided,
 	}
 }
 
-// answerFor returns the answer in force for a feed of the caller's, or the zero value.
-func (s *server) answerFor(ctx context.Context, feed string) (review.Answer, error) {
-	page, err := s.cfg.Console.Feeds.Answers(ctx, &review.AnswersQuery{Tenants: clientOf(ctx), Feed: feed})
+// answersOf returns the answers in force for a feed of the caller's, the wide one first.
+func (s *server) answersOf(ctx context.Context, feed string) (all []review.Answer, err error) {
+	q := &review.AnswersQuery{Tenants: clientOf(ctx), Feed: feed, Page: ledger.Page{Limit: ledger.MaxPage}}
+	for {
+		page, err := s.cfg.Console.Feeds.Answers(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, page.Items...)
+		if page.Next == "" {
+			return all, nil
+		}
+		q.Cursor = page.Next
+	}
+}
+
+// answerTo returns the answer in force for a question's feed and contents, or the zero value.
+func (s *server) answerTo(ctx context.Context, question *review.Answer) (review.Answer, error) {
+	page, err := s.cfg.Console.Feeds.Answers(ctx, &review.AnswersQuery{Tenants: clientOf(ctx), Feed: question.Feed, Key: question.Key()})
 	if err != nil || len(page.Items) == 0 {
 		return review.Answer{}, err
 	}
 	return page.Items[0], nil
 }
 
-func (s *server) feed(ctx context.Context, in *feedInput) (*output[client.Feed], error) {
-	answer, err := s.answerFor(ctx, in.Feed)
+func (s *server) heldFiles(ctx context.Context, in *heldFilesInput) (*output[client.ReviewPage], error) {
+	held, err := s.cfg.Console.Feeds.Held(ctx, &review.HeldQuery{Tenants: clientOf(ctx), Feed: in.Feed, Page: in.page()})
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	return s.itemsPage(ctx, held)
+}
+
+func (s *server) feed(ctx context.Context, in *FeedInput) (*output[client.Feed], error) {
+	answers, err := s.answersOf(ctx, in.Feed)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
@@ -116,13 +157,17 @@ func (s *server) feed(ctx context.Context, in *feedInput) (*output[client.Feed],
 	files = append(files, convertAll(recent.Delivered, deliveredFileOf)...)
 	slices.SortStableFunc(files, func(a, b client.FeedFile) int { return time.Time(b.At).Compare(time.Time(a.At)) })
 
-	out := &output[client.Feed]{client.Feed{Files: files}}
-	if answer.Feed != "" {
-		out.Body.Answer = new(feedAnswerOf(&answer))
-	} else if len(files) == 0 {
+	if len(files)+len(answers) == 0 {
 		return nil, s.queryProblem(ctx, ledger.ErrNotFound)
 	}
-	return out, nil
+
+	feed := client.Feed{Files: files, More: recent.More}
+	if len(answers) > 0 && answers[0].Contents == "" {
+		feed.Answer = new(feedAnswerOf(&answers[0]))
+		answers = answers[1:]
+	}
+	feed.ContentAnswers = convertAll(answers, feedAnswerOf)
+	return &output[client.Feed]{feed}, nil
 }
 
 func deliveredFileOf(row *ledger.Found) client.FeedFile {

@@ -120,10 +120,15 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	ask.cover(&out.Body.Searched)
 	for i := range a.Items {
 		l := &a.Items[i]
-		out.Body.Groups = append(out.Body.Groups, client.RetryLoop{
+		loop := client.RetryLoop{
 			Scope: l.Scope, Key: l.Key, Flow: l.Flow, SourceService: l.SourceService, Sender: review.SourceName(l.Sender), Repeats: l.Repeats, Drifts: l.Drifts,
 			FirstSeenAt: client.Time(l.FirstSeenAt), LastSeenAt: client.Time(l.LastSeenAt), IntervalSeconds: l.Interval().Seconds(), Open: l.Open,
-		})
+		}
+		if l.Delivered != nil {
+			loop.Feed = l.Delivered.Feed
+			loop.Delivered = new(deliveredFileOf(l.Delivered))
+		}
+		out.Body.Groups = append(out.Body.Groups, loop)
 	}
 	return out, nil
 }

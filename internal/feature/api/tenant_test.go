@@ -49,6 +49,8 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/review/feeds":              {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/feeds":                     {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/feeds/files":               {"?feed=5d41402abc4b2a76", "", client.CodeNotFound},
+		"GET /v1/feeds/held":                {"?feed=5d41402abc4b2a76", "", "own data"},
+		"GET /v1/feeds/preview":             {"?place=duplicates/0/1", "", client.CodeNotFound},
 		"POST /v1/feeds/answer":             {"", `{"place":"duplicates/0/1","answer":"counts","reason":"x"}`, client.CodeNotFound},
 		"POST /v1/feeds/forget":             {"", `{"feed":"5d41402abc4b2a76","reason":"x"}`, client.CodeNotFound},
 		"GET /v1/partners":                  {"?tenant=beta", "", client.CodeScopeForbidden},
@@ -87,6 +89,13 @@ func (betasFeeds) Answer(context.Context, *review.Answer, string) error { return
 
 func (betasFeeds) Files(context.Context, ledger.Tenants, string) (*review.FeedFiles, error) {
 	return &review.FeedFiles{}, nil
+}
+
+func (betasFeeds) Held(_ context.Context, q *review.HeldQuery) (*ledger.Sightings, error) {
+	if !q.Tenants.MayTenant("beta") {
+		return &ledger.Sightings{}, nil
+	}
+	return &ledger.Sightings{Items: []ledger.Sighting{{Scope: "beta:as4"}}}, nil
 }
 
 func (betasFeeds) Waiting(context.Context, *review.ItemsQuery) (*review.WaitingFeeds, error) {

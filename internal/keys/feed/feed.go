@@ -64,13 +64,18 @@ func nameOf(name []byte) []byte {
 	return name[max(0, len(name)-maxName):]
 }
 
-// beginningOf returns a file's format, followed by its XML root, its JSON members or its first line.
-func beginningOf(file []byte) []byte {
+// textOf returns a file without its byte order mark and the space around it.
+func textOf(file []byte) []byte {
 	if bytes.HasPrefix(file, []byte("\xFF\xFE")) || bytes.HasPrefix(file, []byte("\xFE\xFF")) {
 		file = bytes.ReplaceAll(file[2:], []byte{0}, nil) // UTF-16, of which only digits and punctuation must be readable
 	}
 	file = bytes.TrimPrefix(file, []byte("\uFEFF"))
-	file = bytes.TrimSpace(file)
+	return bytes.TrimSpace(file)
+}
+
+// beginningOf returns a file's format, followed by its XML root, its JSON members or its first line.
+func beginningOf(file []byte) []byte {
+	file = textOf(file)
 	start := file[:min(len(file), maxLine)]
 
 	switch {

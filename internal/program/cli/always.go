@@ -20,15 +20,24 @@ const (
 	othersKeep    = "keep"
 )
 
-// storeAnswer answers for the feed of the one place that --always takes, and says what follows from that.
-func (f *actionFlags) storeAnswer(c *cobra.Command, server *apiClient, places []string, answer string) (*client.AnswerResponse, error) {
+// answerFlags make a release or a dismissal a standing answer.
+type answerFlags struct{ always, thisContent bool }
+
+var errThisContent = errors.New("--this-content needs --always")
+
+// storeAnswer answers about the one place that --always takes, and says what follows from that.
+func (f *actionFlags) storeAnswer(c *cobra.Command, server *apiClient, places []string, req client.AnswerRequest) (*client.AnswerResponse, error) {
 	if len(places) != 1 {
 		return nil, usage(c, errors.New("--always needs the place of one file; dedup review has a row for each feed"))
 	}
 	if err := refuseFlags(c, "cannot be combined with --always", "again", "as-is", "sha256", "expect-state"); err != nil {
 		return nil, usage(c, err)
 	}
-	done, err := server.AnswerFeed(c.Context(), &client.AnswerRequest{Place: places[0], Answer: answer, Reason: f.why(), DryRun: f.dry})
+
+	req.Place = places[0]
+	req.Reason = f.why()
+	req.DryRun = f.dry
+	done, err := server.AnswerFeed(c.Context(), &req)
 	if err != nil {
 		return nil, err
 	}
@@ -38,48 +47,96 @@ func (f *actionFlags) storeAnswer(c *cobra.Command, server *apiClient, places []
 		verb = "Would store"
 	}
 	c.PrintErrf("%s %s.\n%s\n", verb, describeAnswer(&done.FeedAnswer), effectOf(&done.FeedAnswer))
-	if done.Before != "" && done.Before != answer {
-		c.PrintErrf("It replaces the answer %q.\n", answerText(done.Before))
+	printCoverage(c, done)
+	if done.Before != "" && done.Before != req.Answer {
+		c.PrintErrf("It replaces the answer %q.\n", answerText(done.Before, done.Contents))
 	}
-	c.PrintErrf("To take it back: dedup feeds forget %s --reason WHY\n", done.Feed)
+
+	only := ""
+	if done.Contents != "" {
+		only = " --only " + done.Contents
+	}
+	c.PrintErrf("To take it back: dedup feeds forget %s%s --reason WHY\n", done.Feed, only)
 	warnOfAnswer(c, done)
 	return done, nil
 }
 
 func effectOf(a *client.FeedAnswer) string {
 	switch counts := a.Answer == client.AnswerCounts; {
+	case counts && a.Contents != "":
+		return "Each later copy of this file is delivered. The answer covers no other content."
+	case a.Contents != "":
+		return "A copy of this file that comes within six hours of the one before is held without an item. The answer covers no other content."
 	case counts && a.Empty:
 		return "Its later empty files are delivered, also one whose upload has failed."
 	case counts:
-		return "Its later equal files are delivered, so an order that is resent is delivered again."
+		return "Its later equal files are delivered, so an order that is resent is delivered again. " +
+			"That suits a list or a report. For a file that says \"nothing today\", use --this-content instead."
 	case a.Empty:
 		return "Its later empty files are held without an item, so nobody notices an upload that has failed."
 	default:
-		return "Its later equal files are held without an item, also a new order with the same lines, or a list that returns to an earlier state."
+		return "Its later equal files are held without an item, also a new order with the same lines, or a list that returns to an earlier state. " +
+			"That suits files that each carry their own number. For a loop, use --this-content instead."
 	}
 }
 
-// runAlways answers "They are repeats". The server closes the waiting copies.
+// printCoverage says which files a wide answer covers.
+func printCoverage(c *cobra.Command, done *client.AnswerResponse) {
+	covers := done.Covers
+	if covers == nil { // an answer for one content, or an older server
+		return
+	}
+
+	files := "unnamed files"
+	if len(covers.Names) > 0 {
+		files = "files named " + escape([]byte(strings.Join(covers.Names, ", ")), false) + " (# is any number)"
+	}
+	formats := strings.Join(covers.Formats, ", ")
+	switch {
+	case done.Empty:
+		c.PrintErrf("It covers this sender's empty %s.\n", files)
+	case covers.FormatOnly:
+		c.PrintErrf("warning: it covers all this sender's %s that are %s. Those can be price lists and orders alike.\n", files, formats)
+	default:
+		c.PrintErrf("It covers this sender's %s with this one's first line, XML root or JSON members.\n", files)
+	}
+}
+
+// runAlways answers that the copies are held. The server closes those that wait.
 func (d *dismissCommand) runAlways(c *cobra.Command, server *apiClient, places []string) error {
-	done, err := d.storeAnswer(c, server, places, client.AnswerRepeats)
+	done, err := d.storeAnswer(c, server, places, client.AnswerRequest{Answer: client.AnswerRepeats, ThisContent: d.thisContent})
 	if err != nil {
 		return err
 	}
 	err = d.p.printAnswer(server.response(), func(w io.Writer) (err error) {
 		if d.dry {
-			_, err = fmt.Fprintf(w, "dry run: nothing was changed; files that wait: %d\n", done.Dismissed+done.Waiting)
+			_, err = fmt.Fprintf(w, "dry run: nothing was changed; files that wait: %d, of which it would dismiss %d\n", done.Dismissed+done.Waiting, done.Dismissed)
 		} else {
 			_, err = fmt.Fprintf(w, "dismissed %d\n", done.Dismissed)
 		}
 		return err
-	}, answerColumns+" dismissed waiting", done)
-	if err == nil && done.Waiting > 0 && !d.dry {
+	}, answerColumns+" dismissed waiting"+contentColumns, done)
+
+	switch {
+	case err != nil || d.dry || done.Waiting == 0:
+		return err
+	case done.Contents == "":
 		return fmt.Errorf("items left open: %d. They equal another feed's file, or are being sent; dedup review --feed %s lists them", done.Waiting, done.Feed)
+	case done.WaitingCopies > 0:
+		return fmt.Errorf("copies left open: %d. They came after a pause and may be new orders, or are being sent; "+
+			"dedup review --feed %s lists them", done.WaitingCopies, done.Feed)
 	}
-	return err
+	noteWaiting(c, int(done.Waiting), done.Feed)
+	return nil
 }
 
-// runAlways answers "Each one counts", and sends the chosen copy.
+func noteWaiting(c *cobra.Command, files int, feed string) {
+	if files > 0 {
+		c.PrintErrf("Other files of this feed that still wait: %d. dedup review --feed %s lists them, to release or dismiss.\n", files, feed)
+	}
+}
+
+// runAlways answers that the copies are delivered, and sends the chosen one.
 func (r *releaseCommand) runAlways(c *cobra.Command, places []string) error {
 	if !slices.Contains([]string{"", othersSend, othersDismiss, othersKeep}, r.others) {
 		return usage(c, fmt.Errorf("--others %q: must be send, dismiss or keep", r.others))
@@ -88,67 +145,86 @@ func (r *releaseCommand) runAlways(c *cobra.Command, places []string) error {
 	if err != nil {
 		return err
 	}
-	answer, err := r.storeAnswer(c, server, places, client.AnswerCounts)
+	answer, err := r.storeAnswer(c, server, places, client.AnswerRequest{Answer: client.AnswerCounts, ThisContent: r.thisContent})
 	if err != nil {
 		return err
 	}
-	chosen, err := itemPlace(c, server, places[0])
-	if err != nil {
-		return err
-	}
-	items, err := openItems(c.Context(), server, url.Values{"feed": {answer.Feed}})
+	files, err := waitingWith(c, server, places[0], answer)
 	if err != nil {
 		return err
 	}
 
-	waiting := oldestFirst(items)
-	if !slices.Contains(waiting, chosen) { // it was dismissed, or this command is repeated
-		waiting = slices.Insert(waiting, 0, chosen)
-	}
-	others := slices.DeleteFunc(slices.Clone(waiting), func(place string) bool { return place == chosen })
-
-	switch r.askAboutOthers(c, len(others)) {
+	switch r.askAboutOthers(c, len(files.covered)-1) {
 	case othersSend:
-		return r.sendFeed(c, server, answer, waiting)
+		noteWaiting(c, files.open-len(files.covered), answer.Feed)
+		return r.sendFeed(c, server, answer, files.covered)
 	case othersDismiss:
-		if err := r.sendFeed(c, server, answer, []string{chosen}); err != nil {
-			return err
-		}
-		later := laterContents(items, chosen)
-		others = slices.DeleteFunc(others, func(place string) bool { return later[place] })
-		if err := r.dismissOthers(c, server, others); err != nil || len(later) == 0 {
-			return err
-		}
-		return fmt.Errorf("items left open: %d. They came later and have other contents, so the receiver may need them; "+
-			"dedup review --feed %s lists them", len(later), answer.Feed)
+		return r.sendAndDismiss(c, server, answer, files)
 	}
-	err = r.sendFeed(c, server, answer, []string{chosen})
-	if len(others) > 0 {
-		c.PrintErrf("Other files of this feed that still wait: %d. dedup review --feed %s lists them, to release or dismiss.\n", len(others), answer.Feed)
-	}
+	err = r.sendFeed(c, server, answer, []string{files.chosen})
+	noteWaiting(c, files.open-1, answer.Feed)
 	return err
 }
 
-// laterContents returns the places of the items that follow the chosen one and differ from it. If they were
-// dismissed, the receiver would keep an older list.
-func laterContents(items []client.ReviewItem, chosen string) map[string]bool {
-	later := map[string]bool{}
-	at := slices.IndexFunc(items, func(x client.ReviewItem) bool { return x.Place == chosen })
-	for i := at + 1; at >= 0 && i < len(items); i++ {
-		if items[i].Key != items[at].Key {
-			later[items[i].Place] = true
-		}
+// sendAndDismiss dismisses only copies of the file that it sends. Another content may be another site's list.
+func (r *releaseCommand) sendAndDismiss(c *cobra.Command, server *apiClient, answer *client.AnswerResponse, files *waitingFiles) error {
+	if err := r.sendFeed(c, server, answer, []string{files.chosen}); err != nil {
+		return err
 	}
-	return later
+	if err := r.dismissOthers(c, server, files.copies); err != nil {
+		return err
+	}
+
+	left := files.open - 1 - len(files.copies)
+	if answer.Contents == "" && left > 0 {
+		return fmt.Errorf("items left open: %d. They have other contents, so the receiver may need them; "+
+			"dedup review --feed %s lists them", left, answer.Feed)
+	}
+	noteWaiting(c, left, answer.Feed)
+	return nil
 }
 
-// itemPlace returns the address under which the queue lists a record, which also has one in duplicates.
-func itemPlace(c *cobra.Command, server *apiClient, place string) (string, error) {
+// waitingFiles are the places of a feed's open items, oldest first.
+type waitingFiles struct {
+	chosen  string   // the file about which the answer was given
+	covered []string // by that answer, with chosen
+	copies  []string // of chosen
+	open    int      // all of them, with chosen
+}
+
+func waitingWith(c *cobra.Command, server *apiClient, place string, answer *client.AnswerResponse) (*waitingFiles, error) {
 	e, err := server.Explain(c.Context(), url.Values{"place": {place}})
-	if err != nil || e.Place == nil || e.Place.Sighting == nil {
-		return place, err
+	if err != nil {
+		return nil, err
 	}
-	return e.Place.Sighting.Place, nil
+	if e.Place == nil || e.Place.Sighting == nil {
+		return nil, fmt.Errorf("nothing was sent, because %s has been delivered already", place)
+	}
+	chosen := e.Place.Sighting // the queue lists a record by its raw address, not by that in duplicates
+	items, err := openItems(c.Context(), server, url.Values{"feed": {answer.Feed}})
+	if err != nil {
+		return nil, err
+	}
+
+	isCopy := map[string]bool{chosen.Place: true}
+	for i := range items {
+		isCopy[items[i].Place] = items[i].Key == chosen.Key
+	}
+	all := oldestFirst(items)
+	if !slices.Contains(all, chosen.Place) { // it was dismissed, or this command is repeated
+		all = slices.Insert(all, 0, chosen.Place)
+	}
+
+	files := &waitingFiles{chosen: chosen.Place, open: len(all)}
+	for _, at := range all {
+		if isCopy[at] || answer.Contents == "" {
+			files.covered = append(files.covered, at)
+		}
+		if isCopy[at] && at != chosen.Place {
+			files.copies = append(files.copies, at)
+		}
+	}
+	return files, nil
 }
 
 // askAboutOthers runs before anything is sent, so that an older list can still go before a newer one.
@@ -156,10 +232,10 @@ func (r *releaseCommand) askAboutOthers(c *cobra.Command, n int) string {
 	if r.others != "" || n == 0 || !r.mayAsk() {
 		return r.others
 	}
-	if agrees(c, fmt.Sprintf("Other files of this feed that wait: %d. Send them too, in the order of their arrival?", n)) {
+	if agrees(c, fmt.Sprintf("Other waiting files that the answer covers: %d. Send them too, in the order of their arrival?", n)) {
 		return othersSend
 	}
-	if agrees(c, "Dismiss them?") {
+	if agrees(c, "Dismiss those that are copies of this file?") {
 		return othersDismiss
 	}
 	return othersKeep
@@ -213,14 +289,14 @@ func (r *releaseCommand) confirmOutdated(c *cobra.Command, server *apiClient, la
 
 func (r *releaseCommand) dismissOthers(c *cobra.Command, server *apiClient, places []string) error {
 	if r.dry {
-		c.PrintErrf("other files that would be dismissed: %d\n", len(places))
+		c.PrintErrf("other copies that would be dismissed: %d\n", len(places))
 		return nil
 	}
 	var failed []error
 	for some := range slices.Chunk(places, placesPerRequest) {
 		done, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: some, Reason: r.reason})
 		if err != nil {
-			return fmt.Errorf("dismissing the other files: %w", err)
+			return fmt.Errorf("dismissing the other copies: %w", err)
 		}
 		for _, item := range done.Items {
 			if item.Problem != nil {
@@ -228,6 +304,6 @@ func (r *releaseCommand) dismissOthers(c *cobra.Command, server *apiClient, plac
 			}
 		}
 	}
-	c.PrintErrf("other files dismissed: %d\n", len(places)-len(failed))
+	c.PrintErrf("other copies dismissed: %d\n", len(places)-len(failed))
 	return errors.Join(failed...)
 }

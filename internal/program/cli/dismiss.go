@@ -18,7 +18,7 @@ type dismissCommand struct {
 	actionFlags
 	p      *program
 	filter reviewFlags
-	always bool
+	answerFlags
 }
 
 func newDismiss(p *program) *cobra.Command {
@@ -31,17 +31,20 @@ func newDismiss(p *program) *cobra.Command {
 			"exit code is 1. Filter flags select all open drifts and dead letters that match; --dry-run counts\n" +
 			"them by partner and reason. Other documents under a used control number stay open, unless\n" +
 			"--reason-code is drift.other_document. If no item matches, the exit code is 1.\n" +
-			"--always answers \"they are repeats\" for the feed of an equal or empty file: it closes the feed's\n" +
-			"waiting copies, and later ones are held without an item. `dedup feeds` lists the answers.\n" +
+			"--always --this-content closes the waiting copies of an equal file, and holds each later one that comes\n" +
+			"within six hours of the one before. That suits a loop. --always alone answers \"they are repeats\" for\n" +
+			"all equal or empty files of its feed, which suits files that each carry their own number.\n" +
+			"`dedup feeds` lists the answers.\n" +
 			"Needs `dedup run` or `dedup serve`.",
 		Example: "  dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'\n" +
-			"  dedup dismiss raw-ingest.edi/0/17 --always --reason 'the shop sends in a loop'\n" +
+			"  dedup dismiss raw-ingest.edi/0/17 --always --this-content --reason 'the shop sends in a loop'\n" +
 			"  dedup dismiss --partner 4098765000014:14 --kind drift --dry-run",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.ArbitraryArgs),
 		RunE:        d.run,
 	}
 	c.Flags().BoolVar(&d.always, "always", false, "also hold the later equal or empty files of this file's feed, without asking")
+	c.Flags().BoolVar(&d.thisContent, "this-content", false, "with --always, hold only the copies of this file, while its loop lasts")
 	d.filter.add(c, p)
 	d.addExpect(c)
 	d.add(c)
@@ -59,6 +62,8 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 		return usage(c, errors.New("give either places or a filter"))
 	case len(places) == 0 && d.expect != "" && d.expect != client.StateOpen:
 		return usage(c, errors.New("a filter selects only open items; --expect-state needs places"))
+	case d.thisContent && !d.always:
+		return usage(c, errThisContent)
 	case d.reason == "" && !d.dry:
 		return usage(c, errors.New("--reason is required"))
 	}

@@ -4,25 +4,39 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
 	"dedupledger/internal/base/table"
+	"dedupledger/internal/core/review"
 )
 
-const answerColumns = "feed scope sender name empty answer decided actor at reason"
+const (
+	answerColumns  = "feed scope sender name empty answer decided actor at reason"
+	contentColumns = " contents lastDecidedAt"
+)
 
 func newFeeds(p *program) *cobra.Command {
 	var tenant, flow string
+	var forgotten bool
 	list := listing[client.FeedAnswer]{
 		fetch:   pagesOf((*client.Client).FeedAnswers),
-		head:    []string{"FEED", "SCOPE", "SENDER", "FILES", "ANSWER", "DECIDED", "BY", "AT", "REASON"},
-		columns: answerColumns,
+		head:    []string{"FEED", "SCOPE", "SENDER", "FILES", "ANSWER", "DECIDED", "BY", "AT", "REASON", "LAST DECIDED", "CONTENTS"},
+		columns: answerColumns + contentColumns,
 		row: func(a *client.FeedAnswer) []string {
 			decided := strconv.FormatInt(a.Decided, 10)
-			return []string{a.Feed, a.Scope, a.Sender, filesOf(a), answerText(a.Answer), decided, a.Actor, a.At.String(), a.Reason}
+			last := "-"
+			if a.LastDecidedAt != nil {
+				last = a.LastDecidedAt.String()
+			}
+			return []string{
+				a.Feed, a.Scope, a.Sender, filesOf(a), answerText(a.Answer, a.Contents), decided, a.Actor, a.At.String(), a.Reason,
+				last, fmt.Sprintf("%.8s", cmp.Or(a.Contents, "all")),
+			}
 		},
 	}
 	c := &cobra.Command{
@@ -30,19 +44,24 @@ func newFeeds(p *program) *cobra.Command {
 		Short: "list or forget the answers about equal and empty files",
 		Long: "A feed is the files without a number that one sender sends under one name, such as a daily stock list.\n" +
 			"This lists the answers that `dedup release --always` and `dedup dismiss --always` have stored, with\n" +
-			"the number of files that each has decided. Needs `dedup run` or `dedup serve`.",
+			"the number of files that each has decided, and when it last did. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup feeds --tenant acme",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return list.run(c, p, nonEmptyValues(map[string]string{"tenant": tenant, "flow": flow}))
+			show := "all"
+			if forgotten {
+				show = "forgotten"
+			}
+			return list.run(c, p, nonEmptyValues(map[string]string{"tenant": tenant, "flow": flow, "show": show}))
 		},
 	}
 	c.Flags().StringVar(&tenant, "tenant", "", "only this `TENANT` or glob")
 	c.Flags().StringVar(&flow, "flow", "", "only this `FLOW`")
+	c.Flags().BoolVar(&forgotten, "forgotten", false, "list the answers that were forgotten instead")
 	limitFlag(c, &list.limit, 0)
 	suggestNames(c, p)
-	c.AddCommand(newFeedsFiles(p), newFeedsForget(p))
+	c.AddCommand(newFeedsFiles(p), newFeedsHeld(p), newFeedsForget(p))
 	return c
 }
 
@@ -64,10 +83,38 @@ func newFeedsFiles(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if feed.More {
+				defer c.PrintErrf("The feed has older files. dedup feeds held %s lists all that were held.\n", args[0])
+			}
 			text := func(w io.Writer) error { return printFeedFiles(w, feed.Files) }
 			return p.printAnswer(server.response(), text, "at name contents outcome byAnswer place", rowsOf(feed.Files)...)
 		},
 	}
+}
+
+func newFeedsHeld(p *program) *cobra.Command {
+	list := listing[client.ReviewItem]{
+		fetch:   pagesOf((*client.Client).HeldFiles),
+		head:    []string{"AT", "OUTCOME", "PLACE", "NAME"},
+		columns: "recordTime seenAt outcome place key sourceName",
+		row: func(x *client.ReviewItem) []string {
+			return []string{cmp.Or(x.RecordTime, &x.SeenAt).String(), x.Outcome, x.Place, x.SourceName}
+		},
+	}
+	c := &cobra.Command{
+		Use:   "held FEED",
+		Short: "list all files of a feed that were held or dismissed",
+		Long: "Lists the newest first, also after the answer was forgotten. `dedup release PLACE...` delivers some\n" +
+			"of them. Needs `dedup run` or `dedup serve`.",
+		Example:     "  dedup feeds held 5d41402abc4b2a76",
+		Annotations: map[string]string{opens: opensServer},
+		Args:        arguments(cobra.ExactArgs(1)),
+		RunE: func(c *cobra.Command, args []string) error {
+			return list.run(c, p, url.Values{"feed": {args[0]}})
+		},
+	}
+	limitFlag(c, &list.limit, 0)
+	return c
 }
 
 func printFeedFiles(w io.Writer, files []client.FeedFile) error {
@@ -84,11 +131,12 @@ func printFeedFiles(w io.Writer, files []client.FeedFile) error {
 
 func newFeedsForget(p *program) *cobra.Command {
 	var flags actionFlags
+	var only string
 	c := &cobra.Command{
 		Use:   "forget FEED --reason WHY",
-		Short: "forget a feed's answer, so that it asks again",
-		Long: "The feed's next equal or empty file gets a review item again. Files that the answer has held stay\n" +
-			"held; `dedup feeds files` lists the latest. Needs `dedup run` or `dedup serve`.",
+		Short: "forget a feed's answers, so that it asks again",
+		Long: "The feed's next equal or empty file gets a review item again. Files that an answer has held stay\n" +
+			"held; `dedup feeds held` lists them. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup feeds forget 5d41402abc4b2a76 --reason 'the loop is fixed'",
 		Annotations: map[string]string{opens: opensServer},
 		Args:        arguments(cobra.ExactArgs(1)),
@@ -97,7 +145,7 @@ func newFeedsForget(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			done, err := server.ForgetAnswer(c.Context(), &client.ForgetRequest{Feed: args[0], Reason: flags.why(), DryRun: flags.dry})
+			done, err := server.ForgetAnswer(c.Context(), &client.ForgetRequest{Feed: args[0], Only: only, Reason: flags.why(), DryRun: flags.dry})
 			if err != nil {
 				return err
 			}
@@ -107,21 +155,24 @@ func newFeedsForget(p *program) *cobra.Command {
 				verb = "dry run: would forget"
 			}
 			warnOfAnswer(c, done)
+			forgotten := append([]client.FeedAnswer{done.FeedAnswer}, done.AlsoForgotten...)
 			return p.printAnswer(server.response(), func(w io.Writer) error {
-				_, err := fmt.Fprintln(w, verb, describeAnswer(&done.FeedAnswer))
-				return err
-			}, answerColumns, done)
+				for i := range forgotten {
+					if _, err := fmt.Fprintln(w, verb, describeAnswer(&forgotten[i])); err != nil {
+						return err
+					}
+				}
+				return nil
+			}, answerColumns+contentColumns, rowsOf(forgotten)...)
 		},
 	}
+	c.Flags().StringVar(&only, "only", "", "forget only one `ANSWER`: wide, or the contents that dedup feeds -o json prints")
 	flags.add(c)
 	return c
 }
 
-func answerText(answer string) string {
-	if answer == client.AnswerCounts {
-		return "each one counts"
-	}
-	return "they are repeats"
+func answerText(answer, contents string) string {
+	return strings.ToLower(review.AnswerWords(answer, contents != ""))
 }
 
 func filesOf(a *client.FeedAnswer) string {
@@ -133,7 +184,7 @@ func filesOf(a *client.FeedAnswer) string {
 }
 
 func describeAnswer(a *client.FeedAnswer) string {
-	text := fmt.Sprintf("the answer %q for the feed %s: %s from %s", answerText(a.Answer), a.Feed, filesOf(a), cmp.Or(a.Sender, a.Scope))
+	text := fmt.Sprintf("the answer %q for the feed %s: %s from %s", answerText(a.Answer, a.Contents), a.Feed, filesOf(a), cmp.Or(a.Sender, a.Scope))
 	return escape([]byte(text), false)
 }
 

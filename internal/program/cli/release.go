@@ -23,7 +23,8 @@ type releaseCommand struct {
 	sha256           string
 	again, confirmed bool
 	others           string
-	asIs, always     bool
+	asIs             bool
+	answerFlags
 }
 
 func newRelease(p *program) *cobra.Command {
@@ -40,11 +41,13 @@ func newRelease(p *program) *cobra.Command {
 			"A rejected delivery is sent again from clean. --reason-code drift.rejected sends them all, oldest first,\n" +
 			"but leaves rejected releases open.\n" +
 			"Of a feed's equal files, --reason-code sends only the last, and none that a later delivery has followed.\n" +
-			"--always answers \"each one counts\" for the feed of an equal or empty file: it sends that file, and\n" +
-			"later ones are delivered without an item. `dedup feeds` lists the answers.\n" +
+			"--always --this-content sends an equal or empty file, and delivers its later copies without an item.\n" +
+			"That suits a file that says \"nothing today\". --always alone answers \"each one counts\" for all equal\n" +
+			"files of its feed, which suits a list or a report. `dedup feeds` lists the answers.\n" +
 			"--as-is delivers a dead letter that the hub cannot open or split, such as a 7z archive.\n" +
 			"Safe to repeat. Needs the API and the filter; `dedup run` has both.",
 		Example: "  dedup release duplicates/3/1294 --reason 'INC-88: corrected invoice'\n" +
+			"  dedup release raw-ingest.edi/0/12 --always --this-content --reason 'no orders today'\n" +
 			"  dedup release raw-ingest.edi/0/17 --always --others dismiss --reason 'daily stock list'\n" +
 			"  dedup release --reason-code drift.rejected --tenant acme --reason 'the ERP is back'\n" +
 			"  dedup release --reason-code drift.other_document --partner 4098765000014:14 --dry-run",
@@ -57,7 +60,8 @@ func newRelease(p *program) *cobra.Command {
 	c.Flags().BoolVar(&r.confirmed, "account-confirmed", false, "do not ask about a changed bank account or payee, and send the copy")
 	c.Flags().BoolVar(&r.asIs, "as-is", false, "deliver a dead letter unopened; the documents inside are neither checked nor remembered")
 	c.Flags().BoolVar(&r.always, "always", false, "also deliver the later equal or empty files of this file's feed, without asking")
-	c.Flags().StringVar(&r.others, "others", "", "with --always, `WHAT` to do with the feed's other waiting files: send, dismiss or keep (default: ask on a terminal, or keep)")
+	c.Flags().BoolVar(&r.thisContent, "this-content", false, "with --always, deliver only the copies of this file")
+	c.Flags().StringVar(&r.others, "others", "", "with --always, `WHAT` to do with the other waiting files that it covers: send, dismiss (only copies of this file) or keep (default: ask on a terminal, or keep)")
 	r.filter.add(c, p)
 	r.addExpect(c)
 	r.add(c)
@@ -73,6 +77,8 @@ func (r *releaseCommand) run(c *cobra.Command, places []string) error {
 		return usage(c, errors.New("give either places or a filter"))
 	case r.always:
 		return r.runAlways(c, places)
+	case r.thisContent:
+		return usage(c, errThisContent)
 	case r.others != "":
 		return usage(c, errors.New("--others needs --always"))
 	case len(places) > 0:

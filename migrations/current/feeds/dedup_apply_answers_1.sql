@@ -1,4 +1,5 @@
--- Spares a person the equal files that a rejection or their feed's answer decides.
+-- Spares a person the equal files that a rejection or an answer decides. The answer for a file's content
+-- outranks its feed's wide one.
 --
 --   verdicts  returned with SEEN for the files that an answer holds
 --   rekeyed   as in dedup_match_copies_1: the files that need a key of their own, or that of a rejected copy
@@ -12,9 +13,11 @@ declare
     v_visit    integer[]; -- indexes into verdicts
     v_again    boolean[]; -- per visit: an earlier line of the feed has met the row
     v_rejected boolean;
+    v_loops    boolean[]; -- from dedup_loops_in_chunk_1, once a line needs it
     v_keys     text[];    -- per line: the key that it takes
     v_key      text;
     v_answer   text;
+    v_holds    boolean;
     verdict    dedup_verdict_1;
     this       dedup_line_2;
 begin
@@ -45,12 +48,26 @@ begin
         end if;
 
         continue when this.kind <> 'file'; -- its type outranks an answer
-        select a.answer into v_answer from dedup_feed_answer_1(this.account, this.feed) a;
+        select a.answer into v_answer from dedup_content_answer_1(this.account, this.feed, this.canonical) a;
+
+        v_holds := false;
+        if v_answer = 'repeats' then -- only while the loop lasts
+            if v_loops is null then
+                v_loops := dedup_loops_in_chunk_1(p_at, p_lines, verdicts);
+            end if;
+            v_holds := v_loops[this.line] or dedup_loops_in_ledger_1(p_at, this);
+        end if;
+
+        if not v_holds and v_answer is distinct from 'counts' then
+            select a.answer into v_answer from dedup_feed_answer_1(this.account, this.feed) a;
+            if v_answer = 'repeats' then
+                v_holds := v_again[i] or dedup_feed_had_1(this, p_stored[verdict.hit], p_lines[verdict.head]);
+            end if;
+        end if;
 
         if v_answer = 'counts' then
             v_keys[this.line] := this.copy_key;
-        elsif v_answer = 'repeats' then
-            continue when not (v_again[i] or dedup_feed_had_1(this, p_stored[verdict.hit], p_lines[verdict.head]));
+        elsif v_holds then
             verdicts[v_visit[i]].status := 'SEEN';
             verdicts[v_visit[i]].reason := 'feed.repeats';
         end if;

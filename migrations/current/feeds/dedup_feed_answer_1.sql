@@ -1,4 +1,4 @@
--- Returns the last answer for a feed: counts, repeats, or none if it was forgotten. The planner inlines it.
+-- Returns a feed's last wide answer: counts, repeats, or none if it was forgotten. The planner inlines it.
 --
 --   p_account  tenant:flow
 create or replace function dedup_feed_answer_1(p_account text, p_feed text) returns table (answer text)

@@ -10,27 +10,28 @@ import (
 	"dedupledger/ledger"
 )
 
-// The answers as a clerk gives them.
-var answerWords = map[string]string{client.AnswerCounts: "“Each one counts”", client.AnswerRepeats: "“They are repeats”"}
-
-// AnsweredFeed returns the feed whose answer has decided the record, or "", and when it did.
-func (p *Report) AnsweredFeed() (string, time.Time) {
+// Answered returns the answer that has decided the record, or "", and when it did.
+func (p *Report) Answered() (string, time.Time) {
 	switch {
 	case p.Sighting != nil && p.Sighting.Reason == ledger.ReasonFeedRepeats:
-		return p.Sighting.Feed, p.Sighting.SeenAt
+		return client.AnswerRepeats, p.Sighting.SeenAt
 	case p.Sighting == nil && p.Row != nil && p.Row.ByAnswer:
-		return p.Row.Feed, p.Row.FirstSeenAt
+		return client.AnswerCounts, p.Row.FirstSeenAt
 	}
 	return "", time.Time{}
 }
 
 // Answered says who gave an answer, when and why.
 func Answered(a *review.Answer) string {
-	return a.Actor + " answered " + answerWords[a.Answer] + " on " + plainTime(a.At) + ": " + a.Reason
+	return a.Actor + " answered “" + a.Words() + "” on " + plainTime(a.At) + ": " + a.Reason
 }
 
+// byAnswer names no answer, because a record does not show whether it was a wide one.
 func byAnswer(feed, answer string) string {
-	return "the answer for its feed " + feed + " was " + answerWords[answer]
+	if answer == client.AnswerCounts {
+		return "an answer for its feed " + feed + " said to deliver such a copy"
+	}
+	return "an answer for its feed " + feed + " said to hold such a copy"
 }
 
 // equalFile starts the summary of a file that equals an earlier one.

@@ -64,53 +64,6 @@ func (r *Reader) WaitingFeeds(ctx context.Context, q *review.ItemsQuery) (*revie
 	})
 }
 
-// $1: tenants, $2: flow, $3: feed, each null for any; $4, $5: the scope and feed of the cursor; $6: limit.
-// The columns are the fields of review.Answer.
-const answersSQL = `
-select a.feed, a.scope, coalesce(a.doc#>>'{feed,sender}', ''), coalesce(a.doc#>>'{feed,name}', ''),
-       a.doc#>>'{feed,empty}' is not null, a.doc->>'place', a.doc->>'actor', a.doc->>'reason', a.at,
-       case a.doc->>'place'
-           when 'counts' then (select count(*) from dedup_ledger d
-                               where d.feed = a.feed and d.first_seen_at >= a.at and ` + byAnswerSQL + `)
-           else (select count(*) from dedup_sighting d
-                 where d.feed = a.feed and d.seen_at >= a.at and d.reason = '` + ledger.ReasonFeedRepeats + `') end
-from (select a.* from (
-          select distinct on (1, 2) r.doc->>'scope' as scope, substr(r.doc->>'key', 6) as feed,
-                 (r.doc->>'at')::timestamptz as at, r.doc
-          from dedup_decision r
-          where r.doc->>'key' like 'feed:%' and r.kind = 'feed.answer'
-            and ($1::text[] is null or split_part(r.doc->>'scope', ':', 1) = any($1))
-            and ($2::text is null or split_part(r.doc->>'scope', ':', 2) = $2)
-            and ($3::text is null or r.doc->>'key' = 'feed:' || $3)
-          order by 1, 2, 3 desc) a
-      where a.doc->>'place' <> '` + review.NoAnswer + `' and (a.scope, a.feed) > ($4, $5)
-      order by a.scope, a.feed limit $6) a`
-
-// byAnswerSQL is true if an answer has delivered the row d. The other copies with a row are releases.
-const byAnswerSQL = `(d.document_kind is not distinct from 'file.copy' and d.origin_gate <> 3)`
-
-// Answers lists the answers in force.
-func (r *Reader) Answers(ctx context.Context, q *review.AnswersQuery) (*review.Answers, error) {
-	g, err := newPager(q.Page, 2, "answers", q.Flow, q.Feed)
-	if err != nil {
-		return nil, err
-	}
-
-	page := &review.Answers{}
-	filter := &review.Filter{Tenants: q.Tenants, Flow: q.Flow, Feed: q.Feed}
-	return page, r.filtered(ctx, "listing answers", filter, func(ctx context.Context, s snapshot) error {
-		names, err := tenantNames(ctx, s, q.Tenants)
-		if err != nil {
-			return err
-		}
-
-		rows, err := collect(ctx, s, pgx.RowToStructByPos[review.Answer], answersSQL,
-			names, OrNull(q.Flow), OrNull(q.Feed), g.key(0), g.key(1), g.limit+1)
-		page.Items, page.Next = cut(g, rows, func(last *review.Answer) string { return g.next(last.At, last.Scope, last.Feed) })
-		return err
-	})
-}
-
 // $1: feed; $2: tenants, null is all; $3: limit. A released copy is shown by its event, and a retry not at all.
 const (
 	ofFeedSQL = ` d.feed = $1 and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) `
@@ -122,6 +75,12 @@ order by d.first_seen_at desc, d.origin_offset desc limit $3`
 	feedEventsSQL = sightingColumns + ` from dedup_sighting d
 where` + ofFeedSQL + `and (d.status <> 'SEEN' or d.reason = '` + ledger.ReasonFeedRepeats + `')
 order by d.seen_at desc, d.origin_offset desc limit $3`
+
+	// The cursor: $4 the time, $5 the tie.
+	heldFilesSQL = sightingColumns + ` from dedup_sighting d
+where` + ofFeedSQL + `and (d.reason = '` + ledger.ReasonFeedRepeats + `' or ` + feedItemSQL + ` and d.state = 'dismissed')
+  and ($4::timestamptz is null or d.seen_at <= $4 and (d.seen_at, ` + tie + `) < ($4, $5))
+order by d.seen_at desc, ` + tie + ` desc limit $3`
 )
 
 // FeedFiles returns a feed's newest files.
@@ -135,9 +94,39 @@ func (r *Reader) FeedFiles(ctx context.Context, tenants ledger.Tenants, feed str
 		}
 
 		var found ledger.At
-		err = readAt(ctx, s, &found, feedRowsSQL, nil, feedEventsSQL, []any{feed, names, review.RecentFiles})
-		files.Delivered = found.Rows
-		files.Others = found.Sightings
+		err = readAt(ctx, s, &found, feedRowsSQL, nil, feedEventsSQL, []any{feed, names, review.RecentFiles + 1})
+		files.Delivered = found.Rows[:min(len(found.Rows), review.RecentFiles)]
+		files.Others = found.Sightings[:min(len(found.Sightings), review.RecentFiles)]
+		files.More = max(len(found.Rows), len(found.Sightings)) > review.RecentFiles
+		return err
+	})
+}
+
+// HeldFiles lists the files of a feed that an answer has held or a person has dismissed.
+func (r *Reader) HeldFiles(ctx context.Context, q *review.HeldQuery) (*ledger.Sightings, error) {
+	g, err := newPager(q.Page, 1, "held files", q.Feed)
+	if err != nil {
+		return nil, err
+	}
+	var at *time.Time
+	if g.begun {
+		at = new(micro(g.At))
+	}
+
+	page := &ledger.Sightings{}
+	filter := &review.Filter{Tenants: q.Tenants, Feed: q.Feed}
+	return page, r.filtered(ctx, "listing a feed's held files", filter, func(ctx context.Context, s snapshot) error {
+		names, err := tenantNames(ctx, s, q.Tenants)
+		if err != nil {
+			return err
+		}
+
+		rows, err := collect(ctx, s, readSeen, heldFilesSQL, q.Feed, names, g.limit+1, at, g.key(0))
+		if err != nil {
+			return err
+		}
+		rows, page.Next = cut(g, rows, func(last *seen) string { return g.next(last.SeenAt, last.tie) })
+		page.Items, err = finishSeen(ctx, s, rows)
 		return err
 	})
 }
@@ -152,13 +141,14 @@ from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $
      lateral (select d.* from dedup_ledger d
               where d.ctid = any(dedup_places_1(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first limit 1) d`
 
-// markEqualFiles compares the equal files among some events with their first copies.
+// markEqualFiles compares the equal files among some events with their first copies. The event of a file that an
+// answer holds has no hash, and gets that of its first copy.
 func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
 	var files []*ledger.Sighting
 	var scopes, keys, flows, senders, ids []string
 	var firsts []time.Time
 	for _, x := range events {
-		if x.Reason != ledger.ReasonEqualFile {
+		if isHeld := x.Reason == ledger.ReasonFeedRepeats && x.Key != ""; !isHeld && x.Reason != ledger.ReasonEqualFile {
 			continue
 		}
 		files = append(files, x)
@@ -181,6 +171,10 @@ func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) 
 	copies, err := collect(ctx, q, pgx.RowToStructByPos[firstCopy], firstCopiesSQL, scopes, keys, firsts, flows, senders, ids)
 	for _, first := range copies {
 		x := files[first.Of]
+		if x.Reason == ledger.ReasonFeedRepeats {
+			copy(x.CanonicalSHA256[:], first.Hash)
+			continue
+		}
 		x.OtherSender = first.OtherSender
 		x.Changed = x.CanonicalSHA256 != [32]byte{} && string(x.CanonicalSHA256[:]) != string(first.Hash)
 	}

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -47,7 +48,7 @@ func readLooping(r pgx.CollectableRow) (l looping, err error) {
 	return l, nil
 }
 
-// Loops lists keys with many duplicates.
+// Loops lists keys with many duplicates, and contents that a wide answer has delivered as often.
 func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops, error) {
 	if err := Authorize(q.Tenants, q.Scope); err != nil {
 		return nil, err
@@ -66,6 +67,15 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 		if err != nil {
 			return err
 		}
+		delivered, err := deliveredLoops(ctx, s, q, g)
+		if err != nil {
+			return err
+		}
+
+		all = append(all, delivered...)
+		slices.SortStableFunc(all, func(a, b looping) int {
+			return cmp.Or(b.FirstSeenAt.Compare(a.FirstSeenAt), cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Key, b.Key))
+		})
 		all, answer.Next = cut(g, all, func(last *looping) string { return g.next(last.FirstSeenAt, last.Scope, last.Key) })
 		answer.Searched = g.searched()
 		answer.Items, err = loopsOf(ctx, s, q, g, all)
@@ -99,6 +109,9 @@ func loopsOf(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, al
 	batch := &pgx.Batch{}
 	for i := range all {
 		c := &all[i]
+		if c.Delivered != nil {
+			continue
+		}
 		h := ledger.Key{Scope: c.Scope, Key: c.Key}.Digest()
 		batch.Queue(loopRowSQL, h, c.Scope, c.Key, c.FirstSeenAt, micro(g.Since), q.MinRepeats).Query(func(rows pgx.Rows) error {
 			for rows.Next() {

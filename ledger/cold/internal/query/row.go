@@ -32,15 +32,18 @@ type found struct {
 	tie string
 }
 
-func readFound(r pgx.CollectableRow) (f found, err error) {
+func readFound(r pgx.CollectableRow) (found, error) { return scanFound(r) }
+
+// scanFound reads rowColumns, and then more.
+func scanFound(r pgx.CollectableRow, more ...any) (f found, err error) {
 	var o originRead
 	var closed, stamped, end *time.Time
 	var payload, canonical []byte
-	err = r.Scan(append(append([]any{
+	err = r.Scan(slices.Concat([]any{
 		&f.Scope, &f.Key, &f.FirstSeenAt, &f.LastSeenAt, &f.ExpiresAt, &closed, &f.ClosedBy, &f.RetryCount, &f.DriftCount,
 		&payload, &canonical, &f.HashMode, &f.SourceService, &f.Flow, &f.AliasOf, &stamped, &end,
 		&f.Envelope, &f.SourceName, &f.Accounts, &f.Sender, &f.Feed, &f.ByAnswer,
-	}, o.into()...), &f.tie)...)
+	}, o.into(), []any{&f.tie}, more)...)
 	if err != nil {
 		return f, fmt.Errorf("reading a row: %w", err)
 	}
