@@ -180,25 +180,25 @@ func TestUpgradeToKeyVersion3(t *testing.T) {
 	}
 }
 
-// The way back of docs/operator/upgrade.md, after a move to a key version that release 0.7.0 does not know.
+// The way back of docs/operator/upgrade.md, after a move to a key version that release 0.9.0 does not know.
 func TestRollBackFromANewerKeyVersion(t *testing.T) {
 	t.Parallel()
-	b := newReleasedBundle(t, released.V070, setup{Partitions: 1})
-	old := b.startReleased(t, released.V070, 0)
+	b := newReleasedBundle(t, released.V090, setup{Partitions: 1})
+	old := b.startReleased(t, released.V090, 0)
 	b.produce(t, distinctOrders("a", 3)...)
 	b.awaitDrained(t)
 	old.term(t)
 
 	b.upgrade(t)
-	require.Contains(t, b.command(t, nil, "config", "activate"), "replaces version 5")
+	require.Contains(t, b.command(t, nil, "config", "activate"), "replaces version 7")
 	current := b.start(t, 0, patient)
 	b.produce(t, distinctOrders("a", 5)...)
 	b.awaitDrained(t)
 	current.term(t)
 
-	forced := b.releasedCommand(t, released.V070, nil, "config", "activate", "--force")
+	forced := b.releasedCommand(t, released.V090, nil, "config", "activate", "--force")
 	require.Contains(t, forced, "cannot read the active rules")
-	b.startReleased(t, released.V070, 0)
+	b.startReleased(t, released.V090, 0)
 	b.produce(t, distinctOrders("a", 6)...)
 	b.awaitDrained(t)
 	b.requireClean(t, 6)

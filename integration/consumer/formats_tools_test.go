@@ -4,6 +4,7 @@ package consumer
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -12,18 +13,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testwrap"
 )
 
-// splittingHubOf080 returns a running hub of that release, and a function that moves it to key version 7.
-func splittingHubOf080(t *testing.T) (h *batchHub, upgrade func()) {
+// splittingHubOf returns a running hub of a release, and a function that moves it to the newest key version.
+func splittingHubOf(t *testing.T, release released.Release, more rig.Settings) (h *batchHub, upgrade func()) {
 	t.Helper()
-	old, err := released.V080.Program(t.Context())
+	old, err := release.Program(t.Context())
 	require.NoError(t, err)
 	life := &lifeHub{t: t}
 	life.install(old)
 	c := life.config()
 	c.Settings["topics.intake"] = "'intake.{raw}'"
+	maps.Copy(c.Settings, more)
 	require.NoError(t, c.Write(life.program.Config))
 	life.command("topics", "ensure")
 
@@ -45,7 +48,7 @@ func splittingHubOf080(t *testing.T) (h *batchHub, upgrade func()) {
 
 func TestWhat080HeldIsStillHeldOnceVersion7ReadsIt(t *testing.T) {
 	t.Parallel()
-	h, upgrade := splittingHubOf080(t)
+	h, upgrade := splittingHubOf(t, released.V080, nil)
 	send := func(flow string, firstID int, files ...string) {
 		for i, file := range files {
 			rec := transmission{flow, firstID + i, file}.record()

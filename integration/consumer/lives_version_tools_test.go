@@ -34,6 +34,11 @@ func TestAHubMovesFromKeyVersion6InTheMiddleOfItsLife(t *testing.T) {
 	moveInTheMiddle(t, released.V080)
 }
 
+func TestAHubMovesFromKeyVersion7InTheMiddleOfItsLife(t *testing.T) {
+	t.Parallel()
+	moveInTheMiddle(t, released.V090)
+}
+
 func moveInTheMiddle(t *testing.T, from released.Release) {
 	t.Helper()
 	old, err := from.Program(t.Context())
@@ -41,7 +46,7 @@ func moveInTheMiddle(t *testing.T, from released.Release) {
 	var hubs []*lifeHub
 	found := livesGoneWrong(t, old, 0, func(h *lifeHub) {
 		h.activator, h.movesIn, hubs = old, 1+h.tenants[0].random.IntN(rounds-3), append(hubs, h)
-		h.alwaysWraps = from == released.V080
+		h.alwaysWraps = from == released.V080 || from == released.V090
 		for _, n := range h.tenants {
 			n.imports = true // release 0.6.0 keeps replaced rules only for a tenant with enforced documents
 		}

@@ -15,11 +15,12 @@ const (
 	Version5 Version = 5
 	Version6 Version = 6
 	Version7 Version = 7
+	Version8 Version = 8
 )
 
 // CurrentVersion returns the version of new ledgers, which changes between releases. To make keys
 // for an existing ledger, name its version instead.
-func CurrentVersion() Version { return Version7 }
+func CurrentVersion() Version { return Version8 }
 
 // Newest stays at version 3, so that programs built with it keep their keys.
 //

@@ -9,6 +9,7 @@ import (
 
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // noteEnforced finds the tenants that have observed documents, and whose channels leave observe mode.
@@ -75,6 +76,24 @@ const version7 = `Under preset: hub, version 7 changes this:
   tar, compressed AS2, a ZIP that starts with PK00, AppHdr and a PDF's XML under any name are opened.
   IDoc invoices without DOCNUM are read, and FatturaPA lots are split.
 A document that came before this activation is compared as before, so its reminder still goes to review.`
+
+const version8 = `Under preset: hub, version 8 changes this:
+  In a package of several documents, a file also travels with the only document of its subfolder or inner package.
+  If its name fits several documents, an equal name wins, and then the longest match.
+  A record with split-beside has its folder in dedup-file-name, as in 4711/timesheet.pdf.
+  A NACHA file goes to review if it has a known header and other content, or only new batch, trace or reference numbers.
+  A bank's $$ADD line before it is skipped.
+If a program writes no creation time and always the modifier A, set document_classes: [nacha=once].
+A NACHA file that came before this activation is compared as before, so a copy with such changes still passes.`
+
+// printVersionChanges says what each key version after 4 changes, as far as the ledger was older.
+func (a *Activation) printVersionChanges(w io.Writer) {
+	for i, changes := range []string{version5, version6, version7, version8} {
+		if a.WasKeyVersion < int(msgkey.Version5)+i {
+			_, _ = fmt.Fprintln(w, changes)
+		}
+	}
+}
 
 // noteFormats tells a hub what formats: all does, when it is turned on or could be.
 func (a *Activation) noteFormats(c *change) {

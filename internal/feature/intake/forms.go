@@ -28,10 +28,7 @@ func (p *Planner) keepFormsApart(ctx context.Context, f *File) error {
 		if k.Code != "" {
 			return nil
 		}
-		parts = append(parts, ledger.Registration{
-			Keys: []ledger.Key{k.Key}, Document: k.Document,
-			PayloadSHA256: sha256.Sum256(value), HashMode: k.HashMode, CanonicalSHA256: k.CanonicalSHA256,
-		})
+		parts = append(parts, lookupOf(&k, value))
 	}
 
 	delivered, err := p.Ledger.SamePayload(ctx, parts)
@@ -43,6 +40,14 @@ func (p *Planner) keepFormsApart(ctx context.Context, f *File) error {
 	return err
 }
 
+// lookupOf asks whether a value has reached clean under its primary key.
+func lookupOf(k *ledger.Keyed, value []byte) ledger.Registration {
+	return ledger.Registration{
+		Keys: []ledger.Key{k.Key}, Document: k.Document,
+		PayloadSHA256: sha256.Sum256(value), HashMode: k.HashMode, CanonicalSHA256: k.CanonicalSHA256,
+	}
+}
+
 // needsLedger reports whether earlier deliveries may change how a file is cut.
 func (f *File) needsLedger() bool {
 	return f.result == resultSplit || f.result == resultSingle && f.twoForms
@@ -51,11 +56,15 @@ func (f *File) needsLedger() bool {
 // consult cuts the files that needsLedger has chosen as the ledger knows them.
 func (p *Planner) consult(ctx context.Context, files []*File) error {
 	for _, f := range files {
-		if !f.twoForms {
-			continue
+		if f.twoForms {
+			if err := p.keepFormsApart(ctx, f); err != nil {
+				return err
+			}
 		}
-		if err := p.keepFormsApart(ctx, f); err != nil {
-			return err
+		if f.batch.HasAttached() {
+			if err := p.keepPairs(ctx, f); err != nil {
+				return err
+			}
 		}
 	}
 	return p.keepKnown(ctx, slices.DeleteFunc(slices.Clone(files), func(f *File) bool { return f.result != resultSplit }))

@@ -42,6 +42,6 @@ func TestPartsTellTheirSenderAndName(t *testing.T) {
 			beside, _ := topics.Last(part.Headers, split.HeaderBeside)
 			names = append(names, strings.TrimSpace(p.Input.SourceName(part.Headers)+" "+string(beside)))
 		}
-		require.Equal(t, []string{"package", "package", "index.csv true"}, names, c.header)
+		require.Equal(t, []string{"package", "package", "in%2Findex.csv true"}, names, c.header)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// This file has the rules of key version 7 for the other files in a package of several documents.
+// This file places the other files in a package of several documents, from key version 7.
 
 // member is a file as its package has it. The record itself is the outermost one.
 type member struct {
@@ -31,6 +31,23 @@ func (m *member) name() string {
 	}
 	_, name := splitPath(m.path)
 	return strings.TrimRight(name, ".")
+}
+
+// folder returns the folders and named packages around the member, as in "march.zip/4711/", or "".
+// It is as safe as name. Of a long one it keeps the end.
+func (m *member) folder() (folder string) {
+	full := m.path
+	if !m.named { // it has the path of its package
+		full += "/"
+	}
+
+	for _, name := range slices.Backward(folderNames(full)) {
+		if len(name)+len(folder) >= maxName {
+			break
+		}
+		folder = name + "/" + folder
+	}
+	return folder
 }
 
 // asFile returns content under the member's name, or under the fallback.
@@ -57,30 +74,50 @@ func (c *Contents) markMembers() (root *member) {
 	return root
 }
 
-// distribute gives each file that is no document to the part that it is named after, or else a part
-// of its own. documents are the items that batch was joined from.
+// distribute gives each file that is no document to the part that it belongs to, or else a part of
+// its own. documents are the items that batch was joined from.
 func (r Reader) distribute(c *Contents, documents []*Item, batch *split.Batch) {
-	others := c.markMembers().others()
-	d := distributor{batch: batch}
-
 	for part := range batch.Len() {
-		it := documents[batch.Member(part)]
-		if batch.Refusal(part) != "" {
-			continue
-		}
-
-		folder, name := splitPath(it.Path)
-		if pdf := it.secondForm; pdf != nil {
+		pdf := documents[batch.Member(part)].secondForm
+		if pdf != nil && batch.Refusal(part) == "" {
 			batch.Attach(part, pdf.member.asFile(pdf.whole(), "invoice.pdf"))
-			d.names.add(stemOf(pdf.member.name()), folder, part)
-		}
-		if len(others) > 0 {
-			d.names.add(stemOf(name), folder, part)
-			d.names.add(r.numberOf(batch.Content(part)), folder, part)
 		}
 	}
 
+	others := c.markMembers().others()
+	if len(others) == 0 {
+		return
+	}
+
+	d := distributor{batch: batch, pairs: r.newPairing(), namesFolders: r.v8()}
+	for part := range batch.Len() {
+		d.pairs.add(r.labelsOf(documents[batch.Member(part)], batch, part))
+	}
 	d.place(others)
+}
+
+func (r Reader) newPairing() pairing {
+	switch {
+	case !r.v8():
+		return &namePairing{}
+	case r.keepsOldPairs != nil:
+		return mixedPairing{old: &namePairing{}, today: newFolderPairing(), keepsOld: r.keepsOldPairs}
+	}
+	return newFolderPairing()
+}
+
+// labelsOf describes a part that was cut from the item.
+func (r Reader) labelsOf(it *Item, batch *split.Batch, part int) labeled {
+	if batch.Refusal(part) != "" {
+		return labeled{part: refusedPart, member: it.member}
+	}
+
+	_, name := splitPath(it.Path)
+	d := labeled{part: part, member: it.member, stems: []string{stemOf(name)}, number: r.numberOf(batch.Content(part))}
+	if pdf := it.secondForm; pdf != nil {
+		d.stems = append(d.stems, stemOf(pdf.member.name()))
+	}
+	return d
 }
 
 // others returns the outermost files in m that hold no document.
@@ -98,40 +135,56 @@ func (m *member) others() (files []*member) {
 }
 
 type distributor struct {
-	batch *split.Batch
-	names nameIndex
+	batch        *split.Batch
+	pairs        pairing
+	namesFolders bool
 }
 
 func (d *distributor) place(files []*member) {
 	for _, m := range files {
-		file := m.asFile(m.file, "attachment")
-		if !m.named { // without the gzip of AS4
-			file.Content = m.item.whole()
+		part, isPaired := d.namedAfter(m)
+		if !isPaired && d.holdsNamed(m) { // such as a ZIP with the PDFs of all invoices
+			d.place(m.others())
+			continue
+		}
+		if !isPaired && !m.hasAttachment { // a detached signature or an empty archive
+			continue
+		}
+		if !isPaired && !m.hasFault {
+			part, isPaired = d.pairs.onlyNeighbor(m)
 		}
 
-		switch part, isPaired := d.partOf(m); {
-		case isPaired:
-			d.batch.Attach(part, file)
-		case d.holdsPaired(m): // such as a ZIP with the PDFs of all invoices
-			d.place(m.others())
-		case m.hasAttachment: // a detached signature or an empty archive has none
-			d.batch.AddBeside(file)
+		if isPaired {
+			d.batch.Attach(part, d.fileOf(m))
+		} else {
+			d.batch.AddBeside(d.fileOf(m))
 		}
 	}
 }
 
-// partOf pairs no unreadable file, because it would take its document to dead-letter.
-func (d *distributor) partOf(m *member) (part int, ok bool) {
+func (d *distributor) fileOf(m *member) split.NamedFile {
+	file := m.asFile(m.file, "attachment")
+	if !m.named { // without the gzip of AS4
+		file.Content = m.item.whole()
+	}
+	if d.namesFolders {
+		file.Folder = m.folder()
+	}
+	return file
+}
+
+// namedAfter pairs no unreadable file, because it would take its document to dead-letter.
+func (d *distributor) namedAfter(m *member) (part int, ok bool) {
 	if m.hasFault {
 		return 0, false
 	}
-	folder, _ := splitPath(m.path)
-	return d.names.find(m.name(), folder)
+	return d.pairs.namedAfter(m)
 }
 
-func (d *distributor) holdsPaired(m *member) bool {
+// holdsNamed reports whether m is a package with a file that is named after a document.
+func (d *distributor) holdsNamed(m *member) bool {
 	return !m.hasFault && slices.ContainsFunc(m.others(), func(inner *member) bool {
-		_, isPaired := d.partOf(inner)
+		_, isPaired := d.namedAfter(inner)
 		return isPaired
 	})
 }

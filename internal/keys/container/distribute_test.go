@@ -47,6 +47,7 @@ func TestEveryFileOfAPackageFindsAPart(t *testing.T) {
 	zipped := func(files ...string) string { return testwrap.NamedZIP(1, files...) }
 	with := func(files ...string) string { return zipped(append(files, "T-1.xml", one, "T-2.xml", two)...) }
 
+	// Key version 7 cuts these alike.
 	for name, c := range map[string]struct{ file, want string }{
 		"whole words":    {with("t-1.PDF", "a", "T-1.xml_metaDato.xml", "<a/>", "T-10.pdf", "b"), "R1 T-1.xml t-1.PDF T-1.xml_metaDato.xml | R2 | +T-10.pdf"},
 		"a number":       {with("../Rechnung R2.pdf", "a"), "R1 | R2 T-2.xml Rechnung R2.pdf"},
@@ -58,7 +59,7 @@ func TestEveryFileOfAPackageFindsAPart(t *testing.T) {
 		"signed":         {zipped("a.xml.p7m", signed(one), "a_MT.xml", "<a/>", "b.xml", two), "R1 a.xml.p7m a_MT.xml | R2"},
 		"a batch":        {zipped("run.edi", twoEDIInvoices, "E_2.pdf", "a", "run.pdf", "b"), "E/1 | E/2 run.edi E_2.pdf | +run.pdf"},
 		"second forms":   {with("x.pdf", testwrap.FacturX(1, two), "y.pdf", testwrap.FacturX(1, one)), "R1 T-1.xml y.pdf | R2 T-2.xml x.pdf"},
-		"inner archives": {with("R1.zip", zipped("a", "a"), "pdfs.zip", zipped("R2.pdf", "a", "b", "b"), "c.zip", zipped("c", "c")), "R1 T-1.xml R1.zip | R2 T-2.xml R2.pdf | +b | +c.zip"},
+		"inner archives": {with("R1.zip", zipped("a", "a"), "pdfs.zip", zipped("R2.pdf", "a", "b", "b"), "c.zip", zipped("c", "c")), "R1 T-1.xml R1.zip | R2 T-2.xml R2.pdf | +pdfs.zip/b | +c.zip"},
 		"inline parts":   {testwrap.MailOfParts(1, text+"Hello,\r\nyours, A", scan, xml+one, xml+two, text+"a 1"), "R1 | R2 | +scan.png | +attachment"},
 		"a table first":  {testwrap.MailOfParts(1, text+"a,b\r\n1,2", xml+one, xml+two), "R1 | R2 | +attachment"},
 		"mailed EDI":     {testwrap.Mail(1, "Attached.", twoEDIInvoices, "a"), "E/1 | E/2 | +attachment"},
@@ -69,6 +70,9 @@ func TestEveryFileOfAPackageFindsAPart(t *testing.T) {
 		cut := Reader{}.Cut([]byte(c.file), nil, false)
 		require.Empty(t, cut.Code, name)
 		require.Equal(t, c.want, describeParts(cut.Batch), name)
+
+		before := NewReader(msgkey.Version7, nil).Batch([]byte(c.file))
+		require.Equal(t, strings.ReplaceAll(c.want, "+pdfs.zip/", "+"), describeParts(before), name)
 	}
 }
 
@@ -118,11 +122,17 @@ func TestTwoFormsAreOneInvoiceOnlyIfTheyAgree(t *testing.T) {
 	}
 }
 
-// BenchmarkPairing reports what ten times the members cost. Each invoice has a file of its own and one for nobody.
+// BenchmarkPairing reports what ten times the members cost. Each invoice has a file of its own and one
+// for nobody. Every second one has a folder, in which all have the same names.
 func BenchmarkPairing(b *testing.B) {
 	packageOf := func(invoices int) []byte {
 		var files []string
 		for n := range invoices {
+			if n%2 == 0 {
+				folder := fmt.Sprintf("out/%d/", n)
+				files = append(files, folder+"invoice.xml", testwrap.Invoice(n, "A"), folder+"invoice.txt", "a", folder+"hours.csv", "b")
+				continue
+			}
 			files = append(files, fmt.Sprintf("T-%d.xml", n), testwrap.Invoice(n, "A"))
 			files = append(files, fmt.Sprintf("copy of R%d.txt", n), "a", fmt.Sprintf("T-x%d.csv", n), "b")
 		}

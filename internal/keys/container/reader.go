@@ -14,6 +14,8 @@ type Reader struct {
 	version    msgkey.Version
 	types      *doctype.Catalog
 	isDocument func([]byte) bool // replaces the test by types
+
+	keepsOldPairs func(part int) bool // see WithPairsOfVersion7
 }
 
 // NewReader returns the reader of a key version. With nil it knows the built-in types.
@@ -34,6 +36,8 @@ func (r Reader) WithDocuments(is func(file []byte) bool) Reader {
 func (r Reader) Version() msgkey.Version { return cmp.Or(r.version, msgkey.CurrentVersion()) }
 
 func (r Reader) v7() bool { return r.Version() >= msgkey.Version7 }
+
+func (r Reader) v8() bool { return r.Version() >= msgkey.Version8 }
 
 // builtinTypes has a catalog for each key version that has types.
 var builtinTypes = sync.OnceValue(func() (all []*doctype.Catalog) {

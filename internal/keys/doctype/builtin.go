@@ -22,21 +22,25 @@ func Builtin() []*Type { return BuiltinAt(msgkey.CurrentVersion()) }
 
 // BuiltinAt is Builtin for a key version.
 func BuiltinAt(v msgkey.Version) []*Type {
-	if v < msgkey.Version7 {
+	switch {
+	case v < msgkey.Version7:
 		return types6()
+	case v == msgkey.Version7:
+		return append(slices.Clip(declared7()), nachaFile7)
 	}
-	return types7()
+	return append(slices.Clip(declared7()), nachaFile)
 }
 
 var types6 = sync.OnceValue(func() []*Type { return compileBuiltin(parseBuiltin(builtin6)) })
 
-var types7 = sync.OnceValue(func() []*Type {
+// declared7 has the types in YAML from key version 7.
+var declared7 = sync.OnceValue(func() []*Type {
 	declared := parseBuiltin(builtin6)
 	for _, change := range parseBuiltin(builtin7) {
 		at := slices.IndexFunc(declared, func(d Declaration) bool { return d.Value("name") == change.Value("name") })
 		maps.Copy(declared[at].Settings, change.Settings)
 	}
-	return append(compileBuiltin(declared), nachaFile)
+	return compileBuiltin(declared)
 })
 
 func parseBuiltin(text []byte) []Declaration {

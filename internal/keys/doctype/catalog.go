@@ -22,6 +22,7 @@ type Catalog struct {
 	version msgkey.Version
 	types   []*Type // in order of precedence
 	byName  map[string]*Type
+	nacha   *Type // nil before key version 7, and if a declared type has its name
 
 	byRoot map[string]*rootTypes
 
@@ -54,6 +55,9 @@ func NewCatalogAt(v msgkey.Version, declared []*Type) *Catalog {
 			c.types = append(c.types, t)
 			c.indexXML(t)
 			c.indexStarts(t)
+			if t.isNACHA() {
+				c.nacha = t
+			}
 		}
 	}
 	c.indexJSON()
@@ -184,7 +188,7 @@ func (t *Type) TakesFrom(o *Type, first bool) bool {
 	switch {
 	case t.Name == o.Name:
 		return true
-	case o == nachaFile:
+	case o.isNACHA():
 		return slices.ContainsFunc(t.starts, mayStartNACHA)
 	case t.members != nil:
 		return first && o.members != nil

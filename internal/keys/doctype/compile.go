@@ -44,7 +44,7 @@ type Type struct {
 type field []string
 
 // Numbered reports whether the type's documents have a number.
-func (t *Type) Numbered() bool { return len(t.number) > 0 || t == idocInvoice || t == nachaFile }
+func (t *Type) Numbered() bool { return len(t.number) > 0 || t == idocInvoice || t.isNACHA() }
 
 // CheckClass returns why the type cannot have a class, or "".
 func (t *Type) CheckClass(class string) string {

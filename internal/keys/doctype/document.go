@@ -108,12 +108,13 @@ func (d *Document) Identity(class string) msgkey.Identity {
 	}
 	id.Key = a.String()
 
-	if d.Type == nachaFile {
+	if d.Type.isNACHA() {
 		id.Money = true
 		id.Form = nachaForm(d.value)
 	}
 
-	if d.Type == nachaFile || len(d.Type.newIDs) > 0 && !id.Declared {
+	mayGetNewIDs := len(d.Type.newIDs) > 0 && !id.Declared
+	if mayGetNewIDs || d.Type.isNACHA() {
 		sum, ok := d.sum(d.Type.withoutIDs, nil)
 		if !ok {
 			return msgkey.Identity{}
@@ -129,8 +130,8 @@ func (d *Document) Sum(supplements []byte) ([sha256.Size]byte, bool) {
 }
 
 func (d *Document) sum(mode msgkey.Mode, supplements []byte) ([sha256.Size]byte, bool) {
-	if d.Type == nachaFile {
-		return nachaPayments(d.value), true
+	if d.Type.isNACHA() {
+		return d.Type.nachaPayments(d.value), true
 	}
 
 	m := &msgkey.Message{Value: d.value, Supplements: supplements}

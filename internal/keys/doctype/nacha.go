@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"iter"
 	"regexp"
+	"slices"
+	"strings"
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/topics/msgkey"
@@ -14,18 +16,33 @@ import (
 // NACHA names the type of US ACH payment files. It is read in Go, because its records have no paths.
 const NACHA = "nacha"
 
-// The class is once, because a header does not identify a file: the time is optional, and some
-// programs always write the file ID modifier A.
-var nachaFile = &Type{Name: NACHA, Class: Once, Builtin: true, Hash: bodyHash()}
+// Like a pain file, a NACHA file is identified by its header.
+var nachaFile = &Type{Name: NACHA, Class: Money, Builtin: true, Hash: bodyHash()}
 
-// The layout of a NACHA file.
+// nachaFile7 is the type of key version 7, in which a changed file was another one.
+var nachaFile7 = &Type{Name: NACHA, Class: Once, Builtin: true, Hash: bodyHash()}
+
+func (t *Type) isNACHA() bool { return t == nachaFile || t == nachaFile7 }
+
+// The layout of a NACHA file, in characters before a field.
 const (
-	nachaRecord     = 94
-	nachaOrigin     = 13 // in the file header
-	nachaFileID     = 23 // creation date, time and file ID modifier
-	nachaFileIDEnd  = 34
-	nachaControlEnd = 55 // only blanks follow in the file control record
+	nachaRecord      = 94
+	nachaDestination = 3 // in the file header
+	nachaOrigin      = 13
+	nachaFileID      = 23 // creation date, time and file ID modifier
+	nachaFileIDEnd   = 34
+	nachaReference   = 86
+	nachaTrace       = 79 // in an entry, and in some addenda
+	nachaBatchNumber = 87 // in a batch's header and control record
+	nachaTraceEnd    = 87 // the other addenda repeat only the last seven digits
+	nachaControlEnd  = 55 // only blanks follow in the file control record
 )
+
+// bankLineStart starts a line such as "$$ADD ID=…", which a bank's mailbox wants before a file.
+const bankLineStart = "$$"
+
+// maxBankLines bounds those lines before a file header, in bytes.
+const maxBankLines = 1 << 10
 
 // nachaHeader matches the record type, priority, destination, origin, file ID, record size,
 // blocking factor and format code.
@@ -36,27 +53,80 @@ func textStart(value []byte, n int) []byte {
 	return bytes.TrimLeft(withoutBOM(value[:min(len(value), n)]), " \t\r\n")
 }
 
-func isNACHA(value []byte) bool { return isNACHAHeader(textStart(value, 2*nachaRecord)) }
+// readsAsNACHA reports whether a file is of the type t, which is nachaFile or nachaFile7.
+func (t *Type) readsAsNACHA(value []byte) bool {
+	start := textStart(value, 2*nachaRecord)
+	if t == nachaFile && bytes.HasPrefix(start, []byte(bankLineStart)) {
+		return IsNACHA(value)
+	}
+	return isNACHAHeader(start)
+}
+
+// IsNACHA reports whether a file starts with a NACHA file header, perhaps after a bank's lines.
+func IsNACHA(value []byte) bool {
+	const enough = 2 * (maxBankLines + nachaRecord) // also in UTF-16
+	return isNACHAHeader(afterBankLines(textStart(value, enough)))
+}
+
+// afterBankLines skips those at the start of a text.
+func afterBankLines(text []byte) []byte {
+	for bytes.HasPrefix(text, []byte(bankLineStart)) {
+		end := bytes.IndexAny(text, "\r\n")
+		if end < 0 {
+			return nil
+		}
+		text = bytes.TrimLeft(text[end:], " \t\r\n")
+	}
+	return text
+}
+
+// withoutBankLines also drops those between joined files, and after the last.
+func withoutBankLines(text []byte) []byte {
+	if !bytes.Contains(text, []byte(bankLineStart)) {
+		return text
+	}
+
+	kept := make([]byte, 0, len(text))
+	for line := range bytes.FieldsFuncSeq(afterBankLines(text), isLineEnd) {
+		if !bytes.HasPrefix(line, []byte(bankLineStart)) {
+			kept = append(kept, line...)
+			kept = append(kept, '\n')
+		}
+	}
+	return kept
+}
 
 func isNACHAHeader(record []byte) bool {
 	return bytes.HasPrefix(record, []byte("1")) && nachaHeader.Match(record)
 }
 
-// mayStartNACHA reports whether a text can be continued to a file header.
+// mayStartNACHA reports whether a text can be continued to a file header or a bank's line.
 func mayStartNACHA(start string) bool {
 	const header = "101 00000000000000000000000000000A094101"
+	if strings.HasPrefix(start, bankLineStart) || strings.HasPrefix(bankLineStart, start) {
+		return true
+	}
 	return nachaHeader.MatchString(start + header[min(len(start), len(header)):])
 }
 
-// readNACHA reads a value for which isNACHA holds.
-func readNACHA(value []byte) *Document {
+// readNACHA reads a value for which readsAsNACHA holds.
+func (t *Type) readNACHA(value []byte) *Document {
 	text := bytes.TrimRight(textStart(value, len(value)), "\r\n\x00\x1A")
-	d := &Document{Type: nachaFile, value: text, Damage: msgkey.NACHANoTrailer}
+	if t == nachaFile {
+		text = withoutBankLines(text)
+	}
+
+	number := []string{strings.ReplaceAll(string(text[nachaFileID:nachaFileIDEnd]), " ", "_")}
+	if t == nachaFile { // a program counts the modifier for each bank
+		number = append(number, collapsed(string(text[nachaDestination:nachaOrigin])))
+	}
+
+	d := &Document{Type: t, value: text, Damage: msgkey.NACHANoTrailer}
 	d.alias = docalias.Alias{
 		Sender:    cmp.Or(docalias.Field(collapsed(string(text[nachaOrigin:nachaFileID]))), NACHA),
 		Recipient: docalias.NoRecipient,
 		Type:      NACHA,
-		Number:    docalias.Field(string(bytes.ReplaceAll(text[nachaFileID:nachaFileIDEnd], []byte(" "), []byte("_")))),
+		Number:    docalias.Field(number...),
 	}
 
 	for record := range nachaRecords(text) {
@@ -85,9 +155,12 @@ func nachaRecords(text []byte) iter.Seq[[]byte] {
 }
 
 // nachaPayments hashes all that stays the same when a file is generated again.
-func nachaPayments(text []byte) [sha256.Size]byte {
+func (t *Type) nachaPayments(text []byte) [sha256.Size]byte {
 	payments := make([]byte, 0, len(text)+len(text)/nachaRecord)
 	for record := range nachaRecords(text) {
+		if t == nachaFile {
+			record = withoutRunNumbers(record)
+		}
 		if isNACHAHeader(record) {
 			payments = append(payments, record[:nachaFileID]...)
 			record = record[nachaFileIDEnd:]
@@ -97,6 +170,36 @@ func nachaPayments(text []byte) [sha256.Size]byte {
 	}
 	return sha256.Sum256(payments)
 }
+
+// withoutRunNumbers drops the last field of a record if a program may write its run's ID there: the
+// reference code, a batch number or a trace number. The trace number of a returned entry stays.
+func withoutRunNumbers(record []byte) []byte {
+	var columns int
+	switch record[0] {
+	case '1':
+		columns = nachaReference
+	case '5', '8':
+		columns = nachaBatchNumber
+	case '6':
+		columns = nachaTrace
+	case '7':
+		columns = nachaTraceEnd
+		if addendaType := string(record[1:min(len(record), 3)]); slices.Contains(addendaWithTrace, addendaType) {
+			columns = nachaTrace
+		}
+	default:
+		return record
+	}
+
+	end := min(columns, len(record))
+	if hasWideCharacters := len(record) > nachaRecord; hasWideCharacters {
+		end = offsetOf(record, columns)
+	}
+	return bytes.TrimRight(record[:end], " \t")
+}
+
+// addendaWithTrace repeat the whole trace number: those of card payments, notifications of change and returns.
+var addendaWithTrace = []string{"02", "98", "99"}
 
 // nachaForm leaves out only the line ends. A bank may refuse a file for its padding, so a copy that
 // repairs it is no resend.

@@ -18,7 +18,8 @@ var idocPayments = []string{"PAYEXT", "DIRDEB", "REMADV", "EUPEXR"}
 // It makes no key, so it is the same in all key versions.
 func IsPayment(value []byte) bool {
 	start := textStart(value, markerReach)
-	if isNACHAHeader(start) || bytes.HasPrefix(start, []byte("<")) && isoPayment.Match(start) {
+	isISO := bytes.HasPrefix(start, []byte("<")) && isoPayment.Match(start)
+	if isISO || isNACHAHeader(afterBankLines(start)) {
 		return true
 	}
 

@@ -31,8 +31,8 @@ func (c *Catalog) Read(value []byte) *Document {
 		return t.document(value, r.found)
 	case c.version < msgkey.Version7:
 		return nil
-	case isNACHA(value) && c.Named(NACHA) == nachaFile:
-		return readNACHA(value)
+	case c.nacha != nil && c.nacha.readsAsNACHA(value):
+		return c.nacha.readNACHA(value)
 	}
 	return ReadIDoc(value, unnumberedIDoc(value))
 }

@@ -22,10 +22,12 @@
 //	linkUnsplit           a flow starts to be split             its unsplit keys have expired
 //	linkWrapped           a key version opens more wrappers     the older version's keys have expired
 //	CutApart              the move from key version 6           that version's keys have expired
+//	EarlierAt             the move from key version 7           that version's keys have expired
 //	lookUpUntyped         a type is added                       the keys from before it have expired
 //	lookUpUntypedPackage  a type is added for a package's file  the keys from before it have expired
 //	hasFormerType         a type is changed or removed          the replaced rules' keys have expired
 //	passedWhole           the move from key version 5           the hub takes formats: all
 //
 // If only rules with key have changed, only the records that match them are looked up (older_partners.go).
+// README.md has the design notes.
 package rules

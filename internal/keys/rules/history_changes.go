@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // AllScopes is the pattern of a change that reaches every scope.
@@ -115,9 +114,9 @@ func (m KeyRules) ReplacedBy(next KeyRules) (all []Replaced) {
 
 	from, _ := m.Version()
 	to, _ := next.Version()
-	if from == msgkey.Version6 && to == msgkey.Version7 {
+	if mark := markOfMove(from, to); mark != "" {
 		was[0] = is[0]
-		all = append(all, Replaced{Rules: m, Scopes: []string{AllScopes}, Keys: []string{ChangedByVersion7}})
+		all = append(all, Replaced{Rules: m, Scopes: []string{AllScopes}, Keys: []string{mark}})
 	}
 
 	partners := Replaced{Rules: m}

@@ -108,7 +108,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	}
 	keyed.Facts = facts
 	keyed.KeyGlobs = flow.trace.globs()
-	flow.noteVersionChanges(&keyed)
+	flow.noteVersionChanges(&keyed, &c)
 	return keyed
 }
 

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/keys/feed"
+	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -31,7 +33,7 @@ func (f *Flow) addFeed(keyed *ledger.Keyed, value []byte, m *msgkey.Message, c *
 		d.Envelope = f.transportID(m, &msgkey.Found{})
 	}
 
-	names := [][]byte{topics.FileName(m.Header)}
+	names := [][]byte{feedName(m.Header)}
 	d.Sender = feed.Sender(m.Header, d.Envelope)
 	if isEmpty || slices.Contains(c.opened.Wrappers, container.MIME) {
 		from := feed.MailSender(value)
@@ -48,6 +50,15 @@ func (f *Flow) addFeed(keyed *ledger.Keyed, value []byte, m *msgkey.Message, c *
 	if isEmpty {
 		f.offerEmpty(keyed, m)
 	}
+}
+
+// feedName leaves out the folder that the split stage has added. A feed's ID must not depend on the key version.
+func feedName(header split.Lookup) []byte {
+	name := topics.FileName(header)
+	if split.IsBeside(header) {
+		return name[bytes.LastIndexByte(name, '/')+1:]
+	}
+	return name
 }
 
 func attachmentNames(mail *container.Contents) (names [][]byte) {

@@ -206,12 +206,16 @@ func (f *Flow) Cut(value []byte, header split.Lookup) container.Cutting {
 		return container.CutEDI(value, header, f.with.Lenient)
 	}
 
-	isDocument := func(file []byte) bool { return f.isOwnDocument(file) || f.hasFormerType(file) }
-	cut := f.Reader().WithDocuments(isDocument).Cut(value, header, f.with.Lenient)
+	cut := f.cutter().Cut(value, header, f.with.Lenient)
 	if cut.Package && !f.allFormats && f.passedWhole(value, header) {
 		return container.Cutting{Batch: &split.Batch{}, Held: cut.Held}
 	}
 	return cut
+}
+
+// cutter is Reader for the split stage, to which a file of a removed type is still a document.
+func (f *Flow) cutter() container.Reader {
+	return f.Reader().WithDocuments(func(file []byte) bool { return f.isOwnDocument(file) || f.hasFormerType(file) })
 }
 
 // addBareHash lets the ledger see that a declared change differs from a delivered one only in its

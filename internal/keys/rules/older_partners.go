@@ -9,10 +9,6 @@ import (
 // its glob, the record is read in the same way with and without that rule. So after such a rule
 // has changed, only the records that match it are looked up under the replaced rules.
 
-// ChangedByVersion7 stands among the key globs for the records that key version 7 may read
-// differently from version 6. It matches no key: such a record names it itself.
-const ChangedByVersion7 = "key version 7"
-
 // changedKeys indexes the key globs of the rules that activations have added, edited or removed.
 type changedKeys struct {
 	patterns []string
@@ -45,7 +41,7 @@ func (f *followed) traceChangedKeys() {
 	for i := range f.earlier {
 		patterns = append(patterns, f.earlier[i].KeyGlobs...)
 	}
-	patterns = slices.DeleteFunc(patterns, func(p string) bool { return p == ChangedByVersion7 })
+	patterns = slices.DeleteFunc(patterns, IsVersionMark)
 	changed := newChangedKeys(union(patterns, nil))
 
 	sets := []*Set{f.set}

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"slices"
 
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/split"
@@ -68,40 +67,17 @@ func (f *Flow) passedWhole(value []byte, header split.Lookup) bool {
 	return hasKey || passesWithoutKey
 }
 
-// noteVersionChanges marks a record that an earlier key version may have read differently. Only such
-// a record is looked up under that version after a move.
-func (f *Flow) noteVersionChanges(keyed *ledger.Keyed) {
-	if f.ownKeys && f.set.version >= msgkey.Version7 && !readAsByVersion6(&keyed.Facts) {
-		keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion7)
-	}
-}
-
-// readAsByVersion6 reports whether a record is a bare document that both versions key and hash alike.
-func readAsByVersion6(facts *ledger.Facts) bool {
-	switch facts.Format {
-	case msgkey.EDIFACT, msgkey.X12:
-		return len(facts.Wrappers) == 0
-	case msgkey.UBL, msgkey.CII:
-		return len(facts.Wrappers) == 0 || slices.Equal(facts.Wrappers, []string{"sbdh"})
-	}
-	return false
-}
-
 // CutApart returns the parts that key version 6 made of a package, while its rows may be live. It
 // returns nil otherwise, and if those parts lack one of the package's files.
 func (k Keyer) CutApart(of topics.Scope, value []byte, header split.Lookup) *split.Batch {
-	for _, earlier := range k.EarlierRules() {
-		before, ours := earlier.Keyer.(interface{ Version() msgkey.Version })
-		now, known := k.set.Flow(of.String())
-		if !ours || !known || before.Version() != msgkey.Version6 || !earlier.Differ(of.String()) {
-			continue
-		}
-		if reader := now.Reader(); reader.OnlyDocuments(value, header) {
-			cut := container.NewReader(msgkey.Version6, now.types).Cut(value, header, now.with.Lenient)
-			if cut.Code == "" && cut.Len() > 0 {
-				return cut.Batch
-			}
-		}
+	now, known := k.set.Flow(of.String())
+	if !known || len(k.EarlierAt(msgkey.Version6, of)) == 0 || !now.Reader().OnlyDocuments(value, header) {
+		return nil
 	}
-	return nil
+
+	cut := container.NewReader(msgkey.Version6, now.types).Cut(value, header, now.with.Lenient)
+	if cut.Code != "" || cut.Len() == 0 {
+		return nil
+	}
+	return cut.Batch
 }

@@ -8,9 +8,10 @@ import (
 	"strings"
 )
 
-// NamedFile is a file of a package that is no document. Its name has no folder, and is never empty.
+// NamedFile is a file of a package that is no document.
 type NamedFile struct {
-	Name    string
+	Folder  string // ends in a slash, or is empty; only a part of its own names it
+	Name    string // has no folder, and is never empty
 	Content []byte
 }
 
@@ -22,14 +23,20 @@ func (b *Batch) Attach(i int, file NamedFile) {
 	b.attached[i] = append(b.attached[i], file)
 }
 
+// Attached returns the files that travel with a part. They are read-only.
+func (b *Batch) Attached(i int) []NamedFile { return b.attached[i] }
+
+// HasAttached reports whether a file travels with any part.
+func (b *Batch) HasAttached() bool { return len(b.attached) > 0 }
+
 // AddBeside makes a file a part of its own, after all others.
 func (b *Batch) AddBeside(file NamedFile) {
 	p := wholePart(file.Content)
-	p.source.beside = file.Name
+	p.source.beside = file.Folder + file.Name
 	b.parts = append(b.parts, p)
 }
 
-// Beside returns the name of a part from AddBeside, and "" for any other.
+// Beside returns the folder and name of a part from AddBeside, and "" for any other.
 func (b *Batch) Beside(i int) string {
 	if source := b.parts[i].source; source != nil {
 		return source.beside

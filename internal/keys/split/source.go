@@ -15,7 +15,7 @@ const (
 	HeaderPart    = "split-part"    // parts: the number of the part, as in "3 of 50"
 	HeaderRepeat  = "split-repeat"  // parts whose references an earlier message of their interchange has too: the number of those messages
 	HeaderParent  = "split-parent"  // parts of a refused part that was redriven: the number of that part
-	HeaderBeside  = "split-beside"  // parts that are no document, such as an index or a logo, and came beside the documents of their package: true. dedup-file-name then has the part's own name
+	HeaderBeside  = "split-beside"  // parts that are no document, such as an index or a logo, and came beside the documents of their package: true. dedup-file-name then has the part's own name, after its folder in the package
 	HeaderRefused = "split-refused" // files and parts that the stage refuses: the reason code with which the filter makes the record INVALID
 	HeaderCopy    = "split-copy"    // the short record for a file that the raw topic refused: that file's address in dead-letter
 )

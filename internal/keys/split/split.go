@@ -31,7 +31,7 @@ const (
 	CodeIncomplete   = "split.incomplete"     // a batch's envelope shows that messages may be missing
 	CodeMalformed    = "split.malformed"      // a batch has text outside its messages, or a message without a trailer
 	CodeSecured      = "split.secured"        // a batch has a signature over several messages, or a binary object
-	CodeAttachments  = "split.attachments"    // before key version 7 or without the preset: a package holds several documents and another file. Under version 7 a redrive splits it
+	CodeAttachments  = "split.attachments"    // before key version 7 or without the preset: a package holds several documents and another file. From version 7 a redrive splits it
 )
 
 // Codes lists the reason codes.

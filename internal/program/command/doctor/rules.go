@@ -85,6 +85,8 @@ func (r *Rules) Judge() (fs Findings) {
 			faults = "under the preset overlooks documents in AS4 packages and ZIP files, payment files and declared types"
 		} else if r.Version == int(msgkey.Version6) {
 			faults = "under the preset refuses packages of documents and other files, sends reminders to review, and passes regenerated payment files"
+		} else if r.Version == int(msgkey.Version7) {
+			faults = "under the preset separates some attachments from their documents, and passes NACHA runs that come again with new numbers"
 		}
 		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/operator/older-hubs.md#key-versions)",
 			"the ledger uses key version %d, which %s; version %d does not", r.Version, faults, msgkey.CurrentVersion())

@@ -1,0 +1,98 @@
+package intake
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/keys/rules"
+	"dedupledger/internal/keys/split"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// keepPairs gives a document the files that key version 7 gave it, if it was delivered in that way:
+//
+//	a ZIP has 4711/change.edi and 4711/drawing.pdf, and each reaches clean as a part of its own
+//	the hub moves to key version 8, and the ZIP is sent again
+//	together with its drawing, the change would pass as a further version
+//
+// It decides for each document, so a new one in the same package gets its files.
+func (p *Planner) keepPairs(ctx context.Context, f *File) error {
+	keyer := rules.NewKeyer(p.Rules)
+	earlier := keyer.EarlierAt(msgkey.Version7, f.scope)
+	flow, known := p.Rules.Flow(f.scope.String())
+	if len(earlier) == 0 || !known {
+		return nil
+	}
+
+	then := *f
+	then.batch = flow.CutWithPairsOfVersion7(f.in.Value, f.lookup(p.Input), func(int) bool { return true })
+	changed := func(part int) bool {
+		return !slices.EqualFunc(then.batch.Attached(part), f.batch.Attached(part), sameContent)
+	}
+
+	today := &topics.EarlierRules{Input: p.Input, Keyer: keyer}
+	asThen, err := p.deliveredParts(ctx, &then, changed, append(earlier, today))
+	if err != nil || len(asThen) == 0 {
+		return err
+	}
+
+	// A part that was also delivered with today's files stays so. They would otherwise come again, alone.
+	asToday, err := p.deliveredParts(ctx, f, func(part int) bool { return asThen[part] }, []*topics.EarlierRules{today})
+	if err != nil {
+		return err
+	}
+	f.batch = flow.CutWithPairsOfVersion7(f.in.Value, f.lookup(p.Input), func(part int) bool { return asThen[part] && !asToday[part] })
+	return nil
+}
+
+func sameContent(a, b split.NamedFile) bool { return bytes.Equal(a.Content, b.Content) }
+
+// deliveredParts returns those of the chosen parts that have reached clean under any of the rules.
+func (p *Planner) deliveredParts(
+	ctx context.Context, f *File, chosen func(part int) bool, under []*topics.EarlierRules,
+) (map[int]bool, error) {
+	var lookups []ledger.Registration
+	var parts []int // parallel to lookups
+	part := 0
+	for rec := range f.Records() {
+		if chosen(part) {
+			for _, lookup := range lookupsOf(rec, f.scope, under) {
+				lookups = append(lookups, lookup)
+				parts = append(parts, part)
+			}
+		}
+		part++
+	}
+	if len(lookups) == 0 {
+		return nil, nil
+	}
+
+	found, err := p.Ledger.SamePayload(ctx, lookups)
+	delivered := map[int]bool{}
+	for _, i := range found {
+		delivered[parts[i]] = true
+	}
+	return delivered, err
+}
+
+// lookupsOf asks for a part by each of its keys, because it may have passed on another channel.
+func lookupsOf(rec *kgo.Record, scope topics.Scope, under []*topics.EarlierRules) (all []ledger.Registration) {
+	for _, r := range under {
+		k := r.Keyer.Key(scope, rec.Value, func(name string, back int) ([]byte, bool) { return r.Input.Lookup(rec, name, back) })
+		if k.Code != "" {
+			continue
+		}
+
+		lookup := lookupOf(&k, rec.Value)
+		for _, alias := range k.Aliases {
+			lookup.Keys = append(lookup.Keys, ledger.Key{Scope: k.Key.Scope, Key: alias})
+		}
+		all = append(all, lookup)
+	}
+	return all
+}

@@ -1,0 +1,87 @@
+package rules
+
+import (
+	"slices"
+
+	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/doctype"
+	"dedupledger/internal/keys/split"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// These marks stand among the key globs for the records that a key version may read differently from
+// the one before. They match no key: such a record names them itself. Ledgers store them.
+const (
+	ChangedByVersion7 = "key version 7"
+	ChangedByVersion8 = "key version 8"
+)
+
+// IsVersionMark tells those marks from the glob of a rule.
+func IsVersionMark(keyGlob string) bool {
+	return keyGlob == ChangedByVersion7 || keyGlob == ChangedByVersion8
+}
+
+// markOfMove returns the mark of the records that must be looked up after a move between key versions.
+// It returns "" if the version stays, or if all records must be.
+func markOfMove(from, to msgkey.Version) string {
+	switch {
+	case from >= to:
+		return ""
+	case from == msgkey.Version6: // it covers the records of the later marks
+		return ChangedByVersion7
+	case from == msgkey.Version7:
+		return ChangedByVersion8
+	}
+	return ""
+}
+
+// noteVersionChanges gives a record its marks.
+func (f *Flow) noteVersionChanges(keyed *ledger.Keyed, c *content) {
+	if !f.ownKeys || f.set.version < msgkey.Version7 || readAsByVersion6(&keyed.Facts) {
+		return
+	}
+	keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion7)
+
+	if f.set.version >= msgkey.Version8 && c.holdsNACHA() {
+		keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion8)
+	}
+}
+
+// readAsByVersion6 reports whether a record is a bare document that all versions since 6 key and hash alike.
+func readAsByVersion6(facts *ledger.Facts) bool {
+	switch facts.Format {
+	case msgkey.EDIFACT, msgkey.X12:
+		return len(facts.Wrappers) == 0
+	case msgkey.UBL, msgkey.CII:
+		return len(facts.Wrappers) == 0 || slices.Equal(facts.Wrappers, []string{"sbdh"})
+	}
+	return false
+}
+
+// holdsNACHA reports whether a record is a NACHA file, or a package with one.
+func (c *content) holdsNACHA() bool {
+	if isPackage := len(c.opened.Wrappers) > 0; isPackage {
+		return slices.ContainsFunc(c.opened.Items, func(it container.Item) bool { return doctype.IsNACHA(it.Content) })
+	}
+	return c.Type == doctype.NACHA || c.unnumbered.name == doctype.NACHA || c.damage == msgkey.NACHANoTrailer
+}
+
+// EarlierAt returns the replaced rules of an older key version under which a scope may have live rows.
+func (k Keyer) EarlierAt(v msgkey.Version, of topics.Scope) (all []*topics.EarlierRules) {
+	if v >= k.Version() {
+		return nil
+	}
+	for _, earlier := range k.EarlierRulesOf(of.String()) {
+		if before, ours := earlier.Keyer.(Keyer); ours && before.Version() == v {
+			all = append(all, earlier)
+		}
+	}
+	return all
+}
+
+// CutWithPairsOfVersion7 is Cut, except that the chosen parts get the files that key version 7 gave them.
+func (f *Flow) CutWithPairsOfVersion7(value []byte, header split.Lookup, chosen func(part int) bool) *split.Batch {
+	return f.cutter().WithPairsOfVersion7(chosen).Cut(value, header, f.with.Lenient).Batch
+}
