@@ -16,20 +16,30 @@ func quickStart(term *terminal) {
 	term.copySamples("examples/inbox")
 	term.open("../README")
 	term.follow("dedup try examples")
-	term.followAll("createdb", "dedup init raw", "dedup run", "echo", "dedup send", "dedup send")
+	term.followAll("createdb", "dedup init raw", "dedup run", "echo", "echo", "echo")
 	require.NotRegexp(term.t, `slot|fingerprint|partition=`, term.filter.Log())
-	term.followAll("dedup topics tail", "dedup topics tail", "dedup search")
-
-	term.createTopic(term.t, "orders", nil)
-	term.sendPlain(term.t, "orders", orderWithID(1), orderWithID(1), orderWithID(2))
-	term.follow("dedup try")
-	require.NotContains(term.t, term.follow("dedup init orders"), "config activate")
-	term.follow("dedup run")
-	term.run(produceEDI+"invoice.edi", "acme:edi", "acme:as2")
 	term.drained()
+	term.followAll("kcat -C", "dedup topics tail", "kcat -C")
+	term.delivered("clean.orders", 1)
+	term.follow("dedup replay")
 	term.delivered("clean.orders", 2)
-	term.delivered("clean.edi", 1)
-	term.delivered("duplicates", 3)
+
+	readme := term.page
+	term.open("auditor/read-the-duplicates-topic")
+	term.followAll("dedup topics tail", "kcat -C", "dedup diff", "dedup explain")
+	term.page = readme
+
+	term.createTopic(term.t, "payments", nil)
+	term.sendPlain(term.t, "payments", orderWithID(1), orderWithID(1), orderWithID(2))
+	term.follow("dedup try")
+	require.NotContains(term.t, term.follow("dedup init payments"), "config activate")
+	term.follow("dedup run")
+	term.run(`echo '{"order":1,"total":120}' | kcat -P -b localhost -t raw-ingest.orders -k acme:orders -H dedup-key=order-1`)
+	term.drained()
+	term.delivered("clean.payments", 2)
+	term.delivered("clean.orders", 2)
+	term.delivered("duplicates", 4)
+	term.says("dedup-reason: drift.repeated\ndedup-outcome: resend", "dedup topics tail duplicates -n 1")
 }
 
 func tutorial(term *terminal) {

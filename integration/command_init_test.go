@@ -95,9 +95,7 @@ func TestInitThenRun(t *testing.T) {
 func TestANewHubKnowsDocumentsByTheirNumber(t *testing.T) {
 	t.Parallel()
 	b, flags := newPlainBundle(t)
-	readme, err := os.ReadFile("../README.md")
-	require.NoError(t, err)
-	invoice := regexp.MustCompile(`UNB\+[^"]+INV-1[^"]+`).FindString(string(readme))
+	const invoice = "UNB+UNOC:3+ACME:14+HUB:14+261102:0930+77001'UNH+1+INVOIC:D:96A:UN'BGM+380+INV-1'UNT+3+1'UNZ+1+77001'"
 	topic := b.id + ".edi"
 	b.raw, b.clean = []string{topic}, []string{"clean." + topic}
 	args := slices.Concat([]string{"init", topic, "--set=topics.raw=^(" + topic + ")$"}, flags)

@@ -63,9 +63,9 @@ func readPage(t *testing.T, name string) (p page) {
 	return p
 }
 
-// varying matches what differs between runs: times, IDs, rates, and offsets in the clean
-// topic, which count transaction markers.
-var varying = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|[0-9a-f]{8}-[0-9a-f-]{27}|in [\d.]+ s, \d+/s|clean\.\w+(/\d+/\d+| +\d+ +\d+ +\d+)`)
+// varying matches what differs between runs: times, IDs, rates, and offsets in the output
+// topics, which count transaction markers.
+var varying = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|[0-9a-f]{8}-[0-9a-f-]{27}|in [\d.]+ s, \d+/s|duplicates/\d+/\d+|clean\.\w+(/\d+/\d+| +\d+ +\d+ +\d+)`)
 
 // unprinted returns the shown lines that the output lacks.
 func unprinted(shown, output string) (lines []string) {

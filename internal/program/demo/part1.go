@@ -21,10 +21,10 @@ type example struct {
 // examples are those of the README's quick start, and then those with an invoice.
 func examples() []example {
 	const (
-		scope   = "acme:rest"
+		scope   = "acme:orders"
 		key     = headerScheme + "order-1"
-		order   = `{"total": 100}`
-		changed = `{"total": 120}`
+		order   = `{"order":1,"total":100}`
+		changed = `{"order":1,"total":120}`
 	)
 	return append([]example{
 		{message{scope, 0, key, []byte(order), ledger.New}, "JSON with the header dedup-key: order-1"},
