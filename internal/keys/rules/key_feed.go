@@ -38,8 +38,9 @@ func (f *Flow) addFeed(keyed *ledger.Keyed, value []byte, m *msgkey.Message, c *
 	if isEmpty || slices.Contains(c.opened.Wrappers, container.MIME) {
 		from := feed.MailSender(value)
 		d.Sender = cmp.Or(d.Sender, from)
-		if attached := attachmentNames(&c.opened); from != "" || attached != nil {
+		if attached := feed.AttachmentNames(&c.opened); from != "" || attached != nil {
 			names = attached // a fetcher gives each mail's file a name of its own
+			d.Name = feed.NameFields(attached)
 		}
 	}
 
@@ -59,15 +60,6 @@ func feedName(header split.Lookup) []byte {
 		return name[bytes.LastIndexByte(name, '/')+1:]
 	}
 	return name
-}
-
-func attachmentNames(mail *container.Contents) (names [][]byte) {
-	for i := range mail.Items {
-		if it := &mail.Items[i]; it.Kind != container.MailText && it.Path != "" {
-			names = append(names, []byte(it.Path))
-		}
-	}
-	return names
 }
 
 // offerEmpty adds the keys that an empty file takes if its feed has an answer. Without one it is a dead letter.
