@@ -17,6 +17,9 @@ const (
 	tombstoneRetryInterval = time.Second
 	tombstoneTimeout       = time.Second
 	maxTombstones          = 10_000
+
+	closeRetryInterval = 100 * time.Millisecond
+	closeTimeout       = 10 * time.Second // if the context of Close has no deadline
 )
 
 // tombstoneQueue holds tombstones whose write to Redis failed.
@@ -162,8 +165,8 @@ func (h *HotCaller) DroppedTombstones() int64 {
 	return h.tombstones.dropped
 }
 
-// Close retries pending tombstones once, until ctx ends. The error counts withdrawn rows
-// that may still be cached.
+// Close retries pending tombstones until all are written or ctx ends, and without a deadline
+// for ten seconds. The error counts withdrawn rows that may still be cached.
 func (h *HotCaller) Close(ctx context.Context) error {
 	g := &h.tombstones
 	g.mu.Lock()
@@ -173,8 +176,20 @@ func (h *HotCaller) Close(ctx context.Context) error {
 	}
 	g.mu.Unlock()
 	g.done.Wait()
-	for ctx.Err() == nil && h.retryOldestTombstone() {
-		continue
+
+	if _, limited := ctx.Deadline(); !limited {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, closeTimeout)
+		defer cancel()
+	}
+	for ctx.Err() == nil && h.PendingTombstones() > 0 {
+		if h.retryOldestTombstone() {
+			continue
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(closeRetryInterval):
+		}
 	}
 	if left := h.PendingTombstones(); left > 0 {
 		return fmt.Errorf("writing tombstones of withdrawn rows to Redis: %d are left", left)

@@ -23,10 +23,6 @@ import (
 
 var bed testbed.Bed
 
-// redisTimeout replaces the default of 50 ms, which a busy machine exceeds. A process that could not
-// write a rejected row's tombstone then ends with exit code 1.
-const redisTimeout = "10s"
-
 func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
 // patientAPI keeps the API from taking a busy machine for an outage.
@@ -73,7 +69,6 @@ func startHub(t *testing.T, program, debezium string, env ...string) hub {
 		ID: id, Brokers: bed.KafkaBrokers, Redis: []string{bed.RedisAddr}, Postgres: db.AppURL, Partitions: 2,
 		Settings: rig.Settings{
 			"topics.scopes": fmt.Sprintf(`{%s: "shop:rows"}`, h.rows), "processor.sessions": "1", "processor.batch_records": "100",
-			"redis.timeout": redisTimeout,
 		},
 		Flows: fmt.Sprintf(`- {match: %q, aliases: [document]}
 			- {match: %q, aliases: [document], on_drift: pass}

@@ -120,7 +120,7 @@ func (h *lifeHub) upgrade() {
 func (h *lifeHub) config() rig.Config {
 	c := rig.Config{ID: h.id, Brokers: bed.KafkaBrokers, Redis: []string{bed.RedisAddr}, Postgres: h.db.AppURL, Partitions: 1, Settings: rig.Settings{
 		"preset": "hub", "channels": "[as2, sftp, rest]", "topics.operator": "operator." + string(h.id), "processor.sessions": "1", "processor.batch_records": "50",
-		"processor.slot": "0", "redis.timeout": redisTimeout,
+		"processor.slot": "0",
 	}}
 	if len(h.tenants) > 0 && h.tenants[0].wraps {
 		c.Settings["formats"] = "all"

@@ -72,7 +72,7 @@ func (h *changingHub) install(types []string) {
 	intake, operator := "intake."+id.Raw("edi"), "operator."+string(id)
 	h.config = rig.Config{ID: id, Brokers: bed.KafkaBrokers, Redis: []string{bed.RedisAddr}, Postgres: db.AppURL, Partitions: 2, Settings: rig.Settings{
 		"preset": "hub", "topics.intake": "'intake.{raw}'", "topics.operator": operator, "processor.sessions": "1",
-		"document_types": "[" + strings.Join(types, ", ") + "]", "redis.timeout": redisTimeout,
+		"document_types": "[" + strings.Join(types, ", ") + "]",
 	}}
 	h.program = rig.Program{Path: path, Config: filepath.Join(h.tb.TempDir(), "first.yaml")}
 	require.NoError(h.tb, h.program.Install(ctx, h.config, db.OwnerURL, id.Raw("edi")))

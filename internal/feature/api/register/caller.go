@@ -73,6 +73,11 @@ func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
 	store := newFairStore(o.Store, o.Config.Postgres.Pool.Max)
 	o.Store = store
 	log := o.Log.With("component", "api")
+
+	// Registered first, so it runs last: while Redis is down, it takes all the time that is left.
+	var h *ledger.HotCaller
+	o.OnStop("tombstone retry queue", func(ctx context.Context) error { return h.Close(ctx) })
+
 	var counter ledger.Repeater = o.Store
 	drain := o.drain(log)
 	if drain != nil {
@@ -83,12 +88,11 @@ func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
 		Cold: counter, Confirm: o.Tiers.Confirm, Keep: o.Config.Sightings.KeepPerKey, Log: log, Wait: o.Config.HTTP.CallTimeout / 4,
 	})
 	o.OnStop("repeats that Redis answered", repeats.Close)
-	h := ledger.NewHotCaller(ledger.HotCallerConfig{
+	h = ledger.NewHotCaller(ledger.HotCallerConfig{
 		Next: ledger.NewBatcher(ledger.BatcherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout}),
 		Hot:  o.Cache, Repeats: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Outdate: outdater, Confirm: o.Tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { o.Observe(ledger.TierHot, took, err) },
 	})
-	o.OnStop("tombstone retry queue", h.Close)
 	registerDuplicateMetrics(o.Registry, repeats, h)
 	if drain != nil {
 		o.admitScopes(ctx, h)
