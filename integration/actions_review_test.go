@@ -57,7 +57,11 @@ func TestReviewByCommand(t *testing.T) {
 	actDone[client.Replay](t, o, "replay", "--cancel", "--id", "inc")
 	require.Regexp(t, `inc .* cancelled +`+o.raw[0], say("replay", "--list"))
 	o.refused(t, `no replay "other"`, "replay", "--id", "other")
+	afresh := []string{"replay", "--topic", o.raw[0], "--offsets", "0:0-4", "--dry-run"}
+	require.Regexp(t, `replay inc .*unfinished.*--id inc`, o.act(t, afresh...).stderr)
+	require.NotContains(t, o.act(t, "replay", "--id", "inc", "--dry-run").stderr, "unfinished")
 	resumed := actDone[client.Replay](t, o, "replay", "--id", "inc")
+	require.NotContains(t, o.act(t, afresh...).stderr, "unfinished")
 	require.Equal(t, []any{client.ReplayDone, int64(1)}, []any{resumed.State, resumed.Counts.New})
 	require.Equal(t, 900, ask[int](t, o.bundle, `select rate from dedup_replay`))
 	again, err := api.ResumeReplay(t.Context(), "inc", &client.ResumeRequest{Reason: "r"})

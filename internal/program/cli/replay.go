@@ -42,8 +42,9 @@ func newReplay(p *program) *cobra.Command {
 		Use:   "replay (--topic TOPIC (--since TIME | --offsets RANGE) | --id ID | --list) --reason WHY",
 		Short: "send what was NEW or released in a range of a raw or clean topic again",
 		Long: "Sends each selected record once per --id. The range is fixed at the first start, and the same command\n" +
-			"or --id with --reason resumes after a crash, Ctrl-C or --cancel. The exit code is 1 unless every record\n" +
-			"was judged and the replay is done. Needs the filter's configuration and Kafka ACLs.",
+			"or --id with --reason resumes after a crash, Ctrl-C or --cancel. Other arguments start afresh, with\n" +
+			"a warning if the topic has an unfinished replay. The exit code is 1 unless every record was judged\n" +
+			"and the replay is done. Needs the filter's configuration and Kafka ACLs.",
 		Example: "  dedup replay --topic raw-ingest.as2 --since 2026-11-28 --until 2026-11-29 --tenant acme --dry-run\n" +
 			"  dedup replay --topic clean.as2 --since 30d --partner ALPHA:14 --type INVOIC --new-id --reason 'wrong mapping'\n" +
 			"  dedup replay --topic raw-ingest.as2 --offsets 3:100-250 --id INC-91 --reason 'clean was deleted'",
@@ -169,10 +170,16 @@ func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*clien
 			return nil, err
 		}
 	}
+	earlier, err := s.Replays(ctx)
+	if err != nil {
+		return nil, err
+	}
 	started, err := s.StartReplay(ctx, &r.q)
 	if err != nil {
 		return nil, err
 	}
+	r.warnOfUnfinished(started.ID, earlier)
+
 	bar := &replayBar{p: r.p}
 	defer bar.end()
 	switch {
@@ -211,7 +218,7 @@ func printReplay(w io.Writer, v *client.Replay, repeated bool) error {
 	}
 	if !v.NewID && n.New+n.Released > 0 {
 		lines = append(lines, "consumers that deduplicate by dedup-id skip the records they already have, unless you use --new-id",
-			"they do process records from before they started, such as observed ones")
+			"a consumer processes any record whose dedup-id it has never stored, such as one from before it switched to clean")
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
 	return err
