@@ -16,6 +16,8 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
+
+	"dedupledger/internal/base/pgtimeout"
 )
 
 // Options of Up. The zero value is the default.
@@ -145,7 +147,13 @@ func open(url string, lockTimeout time.Duration) (*sql.DB, error) {
 	if err := AdaptToProxy(config); err != nil {
 		return nil, err
 	}
-	return stdlib.OpenDB(*config), nil
+	return stdlib.OpenDB(*config, stdlib.OptionAfterConnect(liftTimeouts)), nil
+}
+
+// liftTimeouts covers transaction_timeout, which older servers would refuse as a startup parameter.
+func liftTimeouts(ctx context.Context, conn *pgx.Conn) error {
+	_, err := conn.Exec(ctx, pgtimeout.LiftForSession)
+	return err
 }
 
 // parse never repeats the URL in its error: it may hold a password.

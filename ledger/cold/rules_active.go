@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"dedupledger/internal/base/pgtimeout"
 	"dedupledger/ledger"
 )
 
@@ -186,7 +187,7 @@ group by 1, 2, 3`
 func (l *Ledger) LiveKeys(ctx context.Context, say func(month time.Time)) ([]ledger.LiveKeys, error) {
 	counts := map[ledger.LiveKeys]int64{}
 	err := pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, "set local statement_timeout = 0; set local timezone = 'UTC'"); err != nil {
+		if _, err := tx.Exec(ctx, pgtimeout.LiftForTransaction+"; set local timezone = 'UTC'"); err != nil {
 			return err
 		}
 		rows, _ := tx.Query(ctx, liveMonthsSQL) // CollectRows returns the error

@@ -10,13 +10,14 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/sethvargo/go-retry"
 
+	"dedupledger/internal/base/pgtimeout"
 	"dedupledger/internal/base/wait"
 	"dedupledger/ledger"
 )
 
 // A concurrent build waits for all older transactions but blocks no registration, so it
 // needs no timeout.
-const noTimeoutsSQL = `select set_config('statement_timeout', '0', false), set_config('lock_timeout', '0', false)`
+const noTimeoutsSQL = pgtimeout.LiftForSession + `; select set_config('lock_timeout', '0', false)`
 
 // monthIndex is an index that only some months have.
 type monthIndex struct{ title, suffix, definition string }

@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/internal/base/pgtimeout"
 	"dedupledger/internal/feature/archive/store"
 )
 
@@ -47,7 +48,8 @@ type Archive struct {
 // Exports outlast the usual timeouts. Without row_security, a policy causes an error
 // instead of hiding rows. The keepalives free the lock of a client whose machine is gone.
 // The sort uses small runs, for the CPU cache, and leaves the other cores to registrations.
-const sessionSQL = `set statement_timeout = 0; set idle_in_transaction_session_timeout = 0; set idle_session_timeout = 0;
+const sessionSQL = pgtimeout.LiftForSession + `;
+set idle_in_transaction_session_timeout = 0; set idle_session_timeout = 0;
 set row_security = off; set tcp_keepalives_idle = 60; set tcp_keepalives_interval = 10; set work_mem = '16MB';
 set jit = off; set max_parallel_workers_per_gather = 0`
 

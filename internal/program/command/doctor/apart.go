@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/base/pgtimeout"
 	"dedupledger/internal/config"
 	"dedupledger/internal/keys/rules"
 )
@@ -70,7 +71,7 @@ func (p *checker) checkChannels(ctx context.Context) {
 		return
 	}
 	check := func(ctx context.Context) {
-		if err := pgx.BeginTxFunc(ctx, p.conn, pgx.TxOptions{BeginQuery: "begin read only; set local statement_timeout = 0"}, func(tx pgx.Tx) error {
+		if err := pgx.BeginTxFunc(ctx, p.conn, pgx.TxOptions{BeginQuery: "begin read only; " + pgtimeout.LiftForTransaction}, func(tx pgx.Tx) error {
 			traffic, err := AskTraffic(ctx, tx, p.Deep, func(string) bool { return true })
 			p.add(JudgeTraffic(p.Config, p.inUse, traffic))
 			return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/base/pgtimeout"
 	"dedupledger/internal/core/docalias"
 )
 
@@ -143,9 +144,9 @@ func AskDeep(ctx context.Context, q Beginner, say func(format string, args ...an
 	return d, nil
 }
 
-// deepSettings lift the statement timeout and force lookups by digest, whatever the
+// deepSettings lift the timeouts and force lookups by digest, whatever the
 // planner estimates.
-const deepSettings = "set local statement_timeout = 0; set local enable_hashjoin = off; set local enable_mergejoin = off; set local jit = off"
+const deepSettings = pgtimeout.LiftForTransaction + "; set local enable_hashjoin = off; set local enable_mergejoin = off; set local jit = off"
 
 type deepMonth struct {
 	table    string
