@@ -16,6 +16,7 @@ type Usage struct {
 	Expiry time.Time // when every existing row has expired
 	Topics []string  // the raw topics that a filter has started
 	Scopes []string  // the ledger scopes that have ever had a key
+	Flows  []string  // the digests of the flows and types that processes have run with, newest first
 	// Incomplete is set while a recovery may still bring the keys of further scopes.
 	Incomplete bool
 }

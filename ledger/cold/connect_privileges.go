@@ -51,6 +51,8 @@ func needs() (privileges, objects []string) {
 		{"select", "dedup_purged"},
 		{"select", "dedup_waiting"},
 		{"select insert update", "dedup_caught_up"},
+		{"select insert delete", "dedup_flows"},
+		{"select insert update delete", "dedup_process"},
 	} {
 		for p := range strings.FieldsSeq(n.privileges) {
 			privileges, objects = append(privileges, p), append(objects, n.object)

@@ -71,6 +71,9 @@ type Activation struct {
 	KeyGlobs []string `json:"keyGlobs,omitempty"`
 	// Restart names the changed settings for which running processes stop until they are restarted.
 	Restart []string `json:"restartFor,omitempty"`
+	// UnactivatedFlows counts the other sets of flows and types that processes have run with since
+	// the last activation. This one replaces them.
+	UnactivatedFlows int `json:"unactivatedFlows,omitempty"`
 
 	afterRestart                []string // what running processes go on without
 	otherFile                   bool     // the flows or types differ, if only in settings that make no key
@@ -113,8 +116,15 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if !active.Empty {
 		ours = ours.withFormatsOf(theirs)
 	}
+	usage, err := l.Usage(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	out := &Activation{Fingerprint: ours.Fingerprint, Was: active.Fingerprint, dryRun: o.DryRun}
-	alreadyActive := active.Fingerprint == ours.Fingerprint && theirs.HasFileOf(set)
+	out.UnactivatedFlows = ours.countUnactivated(theirs, usage.Flows)
+	out.otherFile = active.Fingerprint != ours.Fingerprint || !theirs.HasFileOf(set)
+	alreadyActive := !out.otherFile && out.UnactivatedFlows == 0
 	if alreadyActive && len(o.WrongKeys) == 0 {
 		return out, nil
 	}
@@ -126,10 +136,8 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return out, nil // no replaced key is left to declare wrong
 	}
 	c.wrong, out.WrongKeys = o.WrongKeys, o.WrongKeys
-	if c.usage, err = l.Usage(ctx); err != nil {
-		return nil, err
-	}
-	out.OtherDifferences, out.otherFile = set.OtherDifferences(theirs), !alreadyActive
+	c.usage = usage
+	out.OtherDifferences = set.OtherDifferences(theirs)
 	out.Added = c.added()
 	out.noteRollout(c)
 	out.Omitted = slices.DeleteFunc(slices.Sorted(slices.Values(c.usage.Topics)), ours.reads)
@@ -278,16 +286,17 @@ func (a *Activation) Print(w io.Writer) error {
 func (a *Activation) printSameKeys(w io.Writer) error {
 	t := table.New(w) // Flush returns any write error
 	_, _ = fmt.Fprintf(t, "the key rules of this configuration (fingerprint %s) are the active ones\n", a.Fingerprint)
-	if !a.otherFile {
+	if a.otherFile {
+		_, _ = fmt.Fprintln(t, "Its flows or types differ in settings that make no key.")
+	} else {
 		_, _ = fmt.Fprintln(t, "So are its flows and types. A change of any other setting needs a restart.")
-		return t.Flush()
 	}
-
-	_, _ = fmt.Fprintln(t, "Its flows or types differ in settings that make no key.")
 	for _, d := range a.OtherDifferences {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
-	a.printRollout(t)
+	if a.otherFile || a.UnactivatedFlows > 0 {
+		a.printRollout(t)
+	}
 	return t.Flush()
 }
 

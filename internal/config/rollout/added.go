@@ -51,9 +51,14 @@ func (m *KeyRules) Preview(active *ledger.Rules) error {
 	return m.Follow(active, time.Now())
 }
 
-// mayAdd reports whether a filter with m activates it, provided that this alters no key.
+// mayAdd reports whether a filter with m activates it, provided that this alters no key. It does not
+// if its flows were replaced: an outdated file with one more topic would bring them back.
 func (m *KeyRules) mayAdd(active *ledger.Rules) bool {
-	return !m.matches(active) && !m.additions(readable(active)).Empty()
+	if m.matches(active) {
+		return false
+	}
+	theirs := readable(active)
+	return !theirs.Replaces(m.flows) && !m.additions(theirs).Empty()
 }
 
 func (m *KeyRules) matchesPattern(topic string) bool {

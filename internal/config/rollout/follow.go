@@ -16,7 +16,7 @@ type relation int
 
 const (
 	sameRules    relation = iota // they are its own, perhaps under an older key version
-	earlierRules                 // it was active before them, and takes its flows and types from the ledger
+	earlierRules                 // an activation has replaced it, so it takes its flows and types from the ledger
 	otherRules                   // it cannot run
 )
 
@@ -24,15 +24,25 @@ const (
 type following struct {
 	ledger.Rules
 	relation relation
+	flows    string    // the digest of their flows and types
 	until    time.Time // when the first of its look-ups of older keys ends; zero if it has none
 }
 
 // InUse returns the fingerprint of the rules that this process follows.
 func (m *KeyRules) InUse() string { return m.followed.Load().Fingerprint }
 
+// flowsInUse returns the digest of the flows and types that this process applies.
+func (m *KeyRules) flowsInUse() string {
+	if followed := m.followed.Load(); followed.relation == earlierRules {
+		return followed.flows
+	}
+	return m.flows
+}
+
 func (m *KeyRules) matches(active *ledger.Rules) bool { return m.relationTo(active) != otherRules }
 
 func (m *KeyRules) relationTo(active *ledger.Rules) relation {
+	active = m.unrestored(active)
 	was := m.followed.Load()
 	if active.Fingerprint == was.Fingerprint && bytes.Equal(active.Text, was.Text) {
 		return was.relation
@@ -40,22 +50,44 @@ func (m *KeyRules) relationTo(active *ledger.Rules) relation {
 
 	theirs := readable(active)
 	same := active.Fingerprint == m.Fingerprint || m.Outdated(active) || m.sameKeys(theirs)
-	activated := !was.Since.IsZero() && active.Since.After(was.Since)
-	otherFile := activated && theirs.HasFile() && !theirs.HasFileOf(m.set)
+	replaced := m.flowsReplacedBy(theirs)
 
 	// A process that has taken the ledger's flows goes on doing so: a later file can have this
 	// one's key rules again, with another mode or window.
 	switch {
-	case same && was.relation == sameRules && !otherFile:
+	case same && was.relation == sameRules && !replaced:
 		return sameRules
 	case m.lostBy(active):
 		return otherRules
-	case m.mayAdopt(theirs):
+	case same && replaced, m.mayAdopt(theirs):
 		return earlierRules
 	case same:
 		return sameRules
 	}
 	return otherRules
+}
+
+// flowsReplacedBy reports whether an activation has replaced the configured flows and types.
+func (m *KeyRules) flowsReplacedBy(theirs rules.KeyRules) bool {
+	if len(theirs.ReplacedFlows()) > 0 {
+		return theirs.Replaces(m.flows)
+	}
+
+	// Release 0.9.0 lists none, so only a process that runs during its activation can tell.
+	was, activated := m.followed.Load(), theirs.FlowsDigest()
+	changed := !was.Since.IsZero() && activated != was.flows
+	return changed && theirs.HasFile() && activated != m.flows
+}
+
+// unrestored returns the followed rules in place of the active ones if a restore has lost an activation
+// that changed no key rule. The process can go on with them until a filter repeats that activation.
+func (m *KeyRules) unrestored(active *ledger.Rules) *ledger.Rules {
+	was := m.followed.Load()
+	older := active.Since.Before(was.Since) && !bytes.Equal(active.Text, was.Text)
+	if older && active.Fingerprint == was.Fingerprint {
+		return &was.Rules
+	}
+	return active
 }
 
 // readable returns the active rules, or nil if this release does not understand them.
@@ -124,12 +156,13 @@ func (m *KeyRules) startSettings(was, is rules.KeyRules) (names []string) {
 
 // Follow switches the rule set to the active rules, if the configuration can run under them.
 func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
+	active = m.unrestored(active)
 	next := &following{Rules: *active, relation: m.relationTo(active)}
 	if next.relation == otherRules {
 		return nil
 	}
 	if was := m.followed.Load(); bytes.Equal(was.Text, active.Text) && (was.until.IsZero() || now.Before(was.until)) {
-		next.until = was.until
+		next.flows, next.until = was.flows, was.until
 		m.followed.Store(next)
 		return nil
 	}
@@ -138,6 +171,7 @@ func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	next.flows = stored.FlowsDigest()
 	follow := m.set.Follow
 	if next.relation == earlierRules {
 		follow = m.set.Adopt
@@ -160,12 +194,13 @@ func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
 // LackingRepair is the remedy for what Lacking reports.
 const LackingRepair = "use the newest configuration; only to go back to this one, run dedup config activate"
 
-// Lacking describes how the active rules differ from a configuration that was active before them, or returns "".
+// Lacking describes how the active rules differ from a configuration that they have replaced, or returns "".
 func (m *KeyRules) Lacking(active *ledger.Rules) string {
 	if m.relationTo(active) != earlierRules {
 		return ""
 	}
 	differ, _ := m.differences(active) // relationTo has read them
+	differ = append(differ, m.set.OtherDifferences(readable(active))...)
 	if len(differ) == 0 {
 		return ""
 	}

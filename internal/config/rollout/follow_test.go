@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -33,7 +34,7 @@ func settings(set *rules.Set) (all []any) {
 	for _, d := range set.Preset().Types {
 		all = append(all, d.Settings)
 	}
-	return append(all, set.Preset().Channels)
+	return append(all, slices.Sorted(slices.Values(set.Preset().Channels)))
 }
 
 func TestAnEarlierConfigurationTakesWholeRules(t *testing.T) {
@@ -68,7 +69,7 @@ func TestAnEarlierConfigurationTakesWholeRules(t *testing.T) {
 
 	restarted := l.process(t, first)
 	require.True(t, restarted.filters(t))
-	require.Equal(t, 9*day, restarted.set.Rules()[0].Window.Value, "a window alone needs no activation")
+	require.Equal(t, 20*day, restarted.set.Rules()[0].Window.Value, "the first file was replaced")
 }
 
 // countingStore counts the queries for the active rules.

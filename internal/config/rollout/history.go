@@ -34,6 +34,8 @@ type change struct {
 	replaced []rules.Replaced // what the history gets, as far as its scopes have keys
 	restart  []string         // the changed settings that running processes cannot follow
 
+	keepsFlows bool // only the history changes, so no flows are replaced
+
 	usage   *ledger.Usage
 	wrong   []string // globs of the scopes whose old keys are wrong
 	resends []string // warnings of resends that replaced keys do not hold
@@ -106,12 +108,16 @@ func (c *change) checkReleases(ctx context.Context, l Activator) error {
 
 // stored returns the new rules as the ledger stores them, and their history.
 func (c *change) stored() (KeyRules, []rules.Replaced, error) {
+	next := c.next
+	if !c.keepsFlows {
+		next = next.Replacing(c.was, c.usage.Flows)
+	}
 	if c.was == nil {
-		encoded, err := c.ours.with(c.next)
+		encoded, err := c.ours.with(next)
 		return encoded, nil, err
 	}
 
-	next := c.next.WithUntypedUntil(c.was, c.lastExpiry())
+	next = next.WithUntypedUntil(c.was, c.lastExpiry())
 	history, err := c.bound(c.history())
 	for err == nil {
 		var encoded KeyRules

@@ -46,6 +46,9 @@ func (r *ImportGuard) Recheck(ctx context.Context) error {
 	return nil
 }
 
+// Lacking is KeyRules.Lacking for the rules that Check has followed.
+func (r *ImportGuard) Lacking() string { return r.Rules.Lacking(&r.Rules.followed.Load().Rules) }
+
 // AdmitTenant fails unless the rules of another ledger give a tenant the same keys. It adds their
 // replaced rules to the active ones, because the tenant's older rows have those keys.
 func (r *ImportGuard) AdmitTenant(ctx context.Context, l Adder, tenant string, theirs rules.KeyRules, actor string) error {
@@ -73,7 +76,7 @@ func (r *ImportGuard) AdmitTenant(ctx context.Context, l Adder, tenant string, t
 	}
 	history = append(history, lacking...)
 	slices.SortStableFunc(history, func(a, b rules.Replaced) int { return b.At.Compare(a.At) })
-	c := &change{ours: &KeyRules{definition: ours, Fingerprint: active.Fingerprint}, was: ours.WithHistory(history), next: ours}
+	c := &change{ours: &KeyRules{definition: ours, Fingerprint: active.Fingerprint}, was: ours.WithHistory(history), next: ours, keepsFlows: true}
 	out := &Activation{Fingerprint: active.Fingerprint, Was: active.Fingerprint}
 	return out.store(ctx, l, c, &active, actor, "the replaced rules of the imported tenant "+tenant)
 }

@@ -20,6 +20,7 @@ type KeyRules struct {
 	definition  rules.KeyRules
 	Fingerprint string
 	text        []byte // as stored in the ledger
+	flows       string // the digest of the configured flows and types
 
 	rawPattern string // topics.raw
 
@@ -34,6 +35,7 @@ type KeyRules struct {
 // NewKeyRules extracts the key rules from a configuration.
 func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 	common := KeyRules{
+		flows:       set.FlowsDigest(),
 		rawPattern:  c.Topics.Names.Raw,
 		set:         set,
 		followed:    new(atomic.Pointer[following]),
@@ -61,7 +63,7 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 		return KeyRules{}, err
 	}
 	latest.text = first.text
-	latest.followed.Store(&following{Rules: latest.rules()})
+	latest.followed.Store(&following{Rules: latest.rules(), flows: latest.flows})
 	return latest, nil
 }
 
@@ -108,6 +110,9 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 		differ = []string{err.Error()}
 	case len(differ) == 0:
 		differ = []string{"the active rules come from a version that derives keys differently"}
+	}
+	if readable(active).Replaces(m.flows) {
+		differ = append(differ, "an activation has replaced the flows and types of this configuration")
 	}
 	if why := m.versionTooOld(active); why != "" {
 		differ = append(differ, why)

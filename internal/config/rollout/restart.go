@@ -33,8 +33,23 @@ func (a *Activation) noteRollout(c *change) {
 	}
 }
 
+// countUnactivated counts the noted flows that are neither these, nor the active ones, nor replaced already.
+func (m *KeyRules) countUnactivated(active rules.KeyRules, noted []string) (n int) {
+	activated := active.FlowsDigest()
+	for _, flows := range noted {
+		if flows != m.flows && flows != activated && !active.Replaces(flows) {
+			n++
+		}
+	}
+	return n
+}
+
 // printRollout says what running processes do.
 func (a *Activation) printRollout(w io.Writer) {
+	if a.UnactivatedFlows > 0 {
+		_, _ = fmt.Fprintf(w, "Processes have run with %d other set(s) of flows and types that nobody activated. "+
+			"This file replaces them, also after a restart.\n", a.UnactivatedFlows)
+	}
 	if len(a.Restart) > 0 {
 		_, _ = fmt.Fprintf(w, "Running processes cannot follow a change of %s. They stop until you restart them with this configuration.\n",
 			strings.Join(a.Restart, " and "))

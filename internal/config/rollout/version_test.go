@@ -27,6 +27,7 @@ type memory struct {
 	fenced   func()
 	live     []ledger.LiveKeys
 	filtered []string
+	flows    []string // noted
 }
 
 func ledgerWith(active ledger.Rules) *memory {
@@ -44,7 +45,7 @@ func (l *memory) LiveKeys(context.Context, func(time.Time)) ([]ledger.LiveKeys, 
 }
 
 func (l *memory) Usage(context.Context) (*ledger.Usage, error) {
-	return &ledger.Usage{At: l.now, Expiry: l.now.Add(day), Topics: l.filtered, Scopes: l.used, Incomplete: l.restored}, nil
+	return &ledger.Usage{At: l.now, Expiry: l.now.Add(day), Topics: l.filtered, Scopes: l.used, Incomplete: l.restored, Flows: l.flows}, nil
 }
 
 func (l *memory) FirstRules(context.Context, ledger.Rules, bool) (ledger.Rules, error) {
@@ -156,10 +157,11 @@ func TestSettingsThatNeedVersion3AreNamed(t *testing.T) {
 
 func TestSeveralChangesWithinAWindow(t *testing.T) {
 	t.Parallel()
-	_, set, m := configured(t, "flows: [{match: 'a:*', namespace: nA, window: 3d}]")
+	const first = "flows: [{match: 'a:*', namespace: nA, window: 3d}]"
+	_, set, m := configured(t, first)
 	l := ledgerWith(m.rules())
 	began := l.now
-	l.mustActivate(t, inNamespace("B"), inNamespace("C"), inNamespace("B"), inNamespace("A"))
+	l.mustActivate(t, inNamespace("B"), inNamespace("C"), inNamespace("B"), first)
 	require.NoError(t, m.Follow(&l.active, l.now))
 	require.Equal(t, []string{"a:nA cxml:1", "a:nB cxml:1", "a:nC cxml:1"}, keysOf(set))
 

@@ -125,21 +125,28 @@ func (w *Watcher) follow(ctx context.Context, read reader) (status, error) {
 }
 
 func (w *Watcher) switchTo(active *ledger.Rules) (mismatch string) {
-	was := w.Rules.followed.Load()
+	was, flowsBefore := w.Rules.followed.Load(), w.Rules.flowsInUse()
 	if err := w.Rules.Follow(active, time.Now()); err != nil {
 		return "this release cannot use the active rules: " + err.Error()
 	}
 
 	is, version := w.Rules.InUse(), int(w.Rules.set.Version())
-	starting := was.Since.IsZero()
+	lacking := ""
+	if starting := was.Since.IsZero(); starting {
+		lacking = w.Rules.Lacking(active)
+	}
+	if lacking != "" {
+		w.Log.Warn(lacking, "fix", LackingRepair, "fingerprint", is)
+	}
+
 	switch {
+	case is == was.Fingerprint && w.Rules.flowsInUse() != flowsBefore:
+		w.Log.Info("following the activated flows and types", "fingerprint", is)
 	case is == was.Fingerprint:
 	case w.Rules.Outdated(active):
 		w.Log.Warn("following the ledger's key version, which is not the latest; `dedup doctor` says what it lacks, "+
 			"and `dedup config activate` moves it", "key_version", version, "fingerprint", is)
-	case starting && w.Rules.Lacking(active) != "":
-		w.Log.Warn(w.Rules.Lacking(active), "fix", LackingRepair, "fingerprint", is)
-	default:
+	case lacking == "":
 		w.Log.Info("following the ledger's key version and rules", "key_version", version, "fingerprint", is)
 	}
 	return w.Rules.Mismatch(active)

@@ -15,6 +15,8 @@ import (
 type File struct {
 	BuiltinRules bool `json:"builtinRules"`
 	Entries      Diff `json:"entries"` // from the key rules, which have most of them
+	// Replaced has the digests of the flows and types that activations have replaced, newest first.
+	Replaced []string `json:"replaced,omitempty"`
 }
 
 // WithFile returns a copy that has the whole rules of s, a set from New. Its fingerprint is the same.
@@ -41,6 +43,48 @@ func (m KeyRules) wholeRules() KeyRules { return m[0].File.Entries.apply(m.entri
 // HasFileOf reports whether the stored flows and types are those of s, wherever they are written.
 func (m KeyRules) HasFileOf(s *Set) bool {
 	return m.HasFile() && m.wholeRules().equal(s.wholeRules())
+}
+
+// FlowsDigest identifies the configured flows and types with all their settings. It covers only what
+// the file says, so neither a new default nor a new key version changes it.
+func (s *Set) FlowsDigest() string { return s.wholeRules().Fingerprint() }
+
+// FlowsDigest is Set.FlowsDigest of the stored flows and types, or "" if there are none.
+func (m KeyRules) FlowsDigest() string {
+	if !m.HasFile() {
+		return ""
+	}
+	return m.wholeRules().Fingerprint()
+}
+
+// ReplacedFlows returns the digests of the flows and types that activations have replaced, newest first.
+func (m KeyRules) ReplacedFlows() []string {
+	if !m.HasFile() {
+		return nil
+	}
+	return m[0].File.Replaced
+}
+
+// Replaces reports whether a digest is among ReplacedFlows.
+func (m KeyRules) Replaces(digest string) bool { return slices.Contains(m.ReplacedFlows(), digest) }
+
+// Replacing returns a copy that replaces the flows of was, those that was has replaced, and the
+// noted ones, except its own. m comes from WithFile.
+func (m KeyRules) Replacing(was KeyRules, noted []string) KeyRules {
+	file := *m[0].File
+	file.Replaced = nil
+
+	listed := map[string]bool{"": true, m.FlowsDigest(): true}
+	for _, digest := range slices.Concat([]string{was.FlowsDigest()}, noted, was.ReplacedFlows()) {
+		if !listed[digest] && len(file.Replaced) < maxEarlier {
+			file.Replaced = append(file.Replaced, digest)
+		}
+		listed[digest] = true
+	}
+
+	m = slices.Clone(m)
+	m[0].File = &file
+	return m
 }
 
 // OtherDifferences is KeyRules.Differences for the settings that make no key.
@@ -106,7 +150,7 @@ func (s *Set) startedFast(match string) bool {
 	return slices.ContainsFunc(s.own, func(r Rule) bool { return r.IsFast() && r.Match.Value == match })
 }
 
-// maxEarlier bounds Log.Earlier. It is enough for years of daily activations.
+// maxEarlier bounds Log.Earlier and File.Replaced. It is enough for years of daily activations.
 const maxEarlier = 2000
 
 // After returns a copy that lists was, and those before it, as earlier configurations.

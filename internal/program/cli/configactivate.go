@@ -22,6 +22,8 @@ func newConfigActivate(p *program) *cobra.Command {
 			"the new rules will not find. For one window the filter looks those up under the replaced rules, so a\n" +
 			"resend with the same payload stays SEEN. Running processes switch to this file's flows and types,\n" +
 			"with all their settings. The command says if a change needs a restart.\n\n" +
+			"It replaces all other flows and types that processes have run with. A restart with one of those files\n" +
+			"does not bring it back: to go back, activate it. A newly edited file still takes effect at a restart.\n\n" +
 			"The change is recorded in dedup_action, and repeating it has no effect. Rules for new topics or\n" +
 			"tenants need no activation: the first filter with the new configuration does it.\n\n" +
 			"A replaced content key holds back no record that its new key tells apart, so earlier resends can\n" +

@@ -48,6 +48,7 @@ func (p *checker) checkRules(ctx context.Context) {
 		return
 	}
 	p.add(r.Judge())
+	p.checkFlows(ctx, set)
 }
 
 func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error {
