@@ -49,6 +49,11 @@ func (r *ImportGuard) Recheck(ctx context.Context) error {
 // Lacking is KeyRules.Lacking for the rules that Check has followed.
 func (r *ImportGuard) Lacking() string { return r.Rules.Lacking(&r.Rules.followed.Load().Rules) }
 
+// Renumbered is rules.KeyRules.RenumberedSince for the rules that Check has followed.
+func (r *ImportGuard) Renumbered() []string {
+	return readable(&r.Rules.followed.Load().Rules).RenumberedSince(time.Now())
+}
+
 // AdmitTenant fails unless the rules of another ledger give a tenant the same keys. It adds their
 // replaced rules to the active ones, because the tenant's older rows have those keys.
 func (r *ImportGuard) AdmitTenant(ctx context.Context, l Adder, tenant string, theirs rules.KeyRules, actor string) error {

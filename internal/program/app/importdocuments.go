@@ -37,8 +37,9 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 		}
 		report, err := try.Import(ctx, &try.ImportOptions{
 			FileOptions: from, From: o.Name, DryRun: o.DryRun, Types: set.Types(from.Scope.String()),
-			Decode: func(ctx context.Context, recs []*kgo.Record, origins []ledger.Origin) ([]ledger.Registration, error) {
-				return e.Topic(setup.FilesTopic).Registrations(ctx, l, recs, origins)
+			Finder: l, Renumbered: guard.Renumbered(),
+			Decode: func(ctx context.Context, finder ledger.PayloadFinder, recs []*kgo.Record, origins []ledger.Origin) ([]ledger.Registration, error) {
+				return e.Topic(setup.FilesTopic).Registrations(ctx, finder, recs, origins)
 			},
 			Register: func(ctx context.Context, regs []ledger.Registration, dryRun bool) ([]ledger.ImportResult, error) {
 				if err := guard.Recheck(ctx); err != nil {

@@ -30,8 +30,11 @@ type ImportOptions struct {
 	From   string // the origin's client
 	DryRun bool
 	Types  *doctype.Catalog // of the flow
-	// Decode chooses keys as the filter does. It is called concurrently.
-	Decode func(context.Context, []*kgo.Record, []ledger.Origin) ([]ledger.Registration, error)
+	// Renumbered names the types whose number, series or issuer came from other fields under replaced rules.
+	Renumbered []string
+	Finder     ledger.PayloadFinder
+	// Decode chooses keys as the filter does, or without a finder by today's rules alone. It is called concurrently.
+	Decode func(context.Context, ledger.PayloadFinder, []*kgo.Record, []ledger.Origin) ([]ledger.Registration, error)
 	// Register is cold.Ledger.ImportDocuments.
 	Register func(ctx context.Context, regs []ledger.Registration, dryRun bool) ([]ledger.ImportResult, error)
 }
@@ -70,7 +73,7 @@ func Import(ctx context.Context, o *ImportOptions) (*ImportReport, error) {
 	return r, err
 }
 
-func (m *fileImport) decode(ctx context.Context, batch []piece) ([]ledger.Registration, error) {
+func (m *fileImport) decode(ctx context.Context, batch []piece, finder ledger.PayloadFinder) ([]ledger.Registration, error) {
 	regs, records, origins := make([]ledger.Registration, len(batch)), make([]*kgo.Record, len(batch)), make([]ledger.Origin, len(batch))
 	for i := range batch {
 		p, name := &batch[i], batch[i].Source
@@ -82,7 +85,7 @@ func (m *fileImport) decode(ctx context.Context, batch []piece) ([]ledger.Regist
 	for n := range maxDecoders {
 		g.Go(func() error {
 			from, to := n*len(batch)/maxDecoders, (n+1)*len(batch)/maxDecoders
-			share, err := m.Decode(ctx, records[from:to], origins[from:to])
+			share, err := m.Decode(ctx, finder, records[from:to], origins[from:to])
 			copy(regs[from:], share)
 			return err
 		})
@@ -118,7 +121,7 @@ func (m *fileImport) hashAccounts(batch []piece) []string {
 // store registers a batch. Payloads are not stored, so it adds what a reviewer needs when a changed
 // copy comes: the file's name and the hash of its accounts.
 func (m *fileImport) store(ctx context.Context, batch []piece, accounts []string) error {
-	regs, err := m.decode(ctx, batch)
+	regs, err := m.decode(ctx, batch, m.Finder)
 	if err != nil {
 		return err
 	}
@@ -143,7 +146,7 @@ func (m *fileImport) register(ctx context.Context, chunk []piece, regs []ledger.
 	var earlier []ledger.Registration
 	if m.DryRun {
 		for p := range m.piecesAt(m.known.find(regs...)) {
-			decoded, err := m.decode(ctx, []piece{p})
+			decoded, err := m.decode(ctx, []piece{p}, m.Finder)
 			if err != nil {
 				return err
 			}
@@ -154,8 +157,18 @@ func (m *fileImport) register(ctx context.Context, chunk []piece, regs []ledger.
 	if err != nil {
 		return err
 	}
+	results = results[len(earlier):]
+	unprotected, err := m.unprotected(ctx, chunk, regs, results)
+	if err != nil {
+		return err
+	}
+
 	for i := range chunk {
-		m.count(&chunk[i], &regs[i], &results[len(earlier)+i])
+		if unprotected[i] {
+			m.countUnprotected(&chunk[i])
+		} else {
+			m.count(&chunk[i], &regs[i], &results[i])
+		}
 	}
 	m.Progress("reading files", int64(m.report.Files), int64(len(m.Listing.Paths)))
 	return nil

@@ -15,6 +15,8 @@ type ImportReport struct {
 	State   string          `json:"state"`
 	LeftOut []*Document     `json:"leftOut"` // changed bank accounts, other changes, and then the unreadable
 	Skipped []files.Skipped `json:"skipped"`
+	// NotProtected lists the documents that Unprotected counts.
+	NotProtected []files.Source `json:"notProtected,omitempty"`
 
 	Numbered bool     `json:"-"` // a document has a key of its own
 	Warnings []string `json:"warnings,omitempty"`
@@ -34,11 +36,14 @@ type ImportCounts struct {
 	Expired    int `json:"expired"`
 	Changed    int `json:"changed"`
 	Unreadable int `json:"unreadable"`
+	// Unprotected documents are in the ledger only under a type's former number, series or issuer.
+	Unprotected int `json:"unprotected,omitempty"`
 }
 
 // Print writes the report as text.
 func (r *ImportReport) Print(w io.Writer) error {
 	printFindings(w, r.LeftOut, r.Skipped)
+	section(w, "Not protected", r.NotProtected, func(s files.Source) { fmt.Fprintf(w, "  %s\n", s) })
 	_, err := fmt.Fprintf(w, `%s in %s, read oldest first
   imported   %9d  first copies
   versions   %9d  later versions, imported too
@@ -47,15 +52,18 @@ func (r *ImportReport) Print(w io.Writer) error {
   changed    %9d  only listed
   unreadable %9d  only listed
 `, files.Counted(r.Documents, "document"), files.Counted(r.Files, "file"), r.Imported, r.Versions, r.Known, r.Expired, r.Changed, r.Unreadable)
+	if r.Unprotected > 0 {
+		_, err = fmt.Fprintf(w, "  unprotected %8d  known only by a type's former fields; only listed\n", r.Unprotected)
+	}
 	if r.DryRun {
 		_, err = fmt.Fprintln(w, "dry run: nothing was changed")
 	}
 	return err
 }
 
-// Incomplete returns an error if a document was not judged or not listed.
+// Incomplete returns an error if a document was not judged, not listed or not protected.
 func (r *ImportReport) Incomplete() error {
-	return errors.Join(r.wrongTimes(), r.unread())
+	return errors.Join(r.wrongTimes(), r.unread(), r.knownByReplacedFields())
 }
 
 func (r *ImportReport) wrongTimes() error {
