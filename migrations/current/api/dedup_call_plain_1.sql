@@ -13,7 +13,7 @@
 --   - the month's partitions exist;
 --   - the key has no row, live or not, within that longest window;
 --   - with p_named, it has no row within 14 days and no duplicate event.
--- Otherwise it writes nothing and returns null, and the caller uses dedup_call_4.
+-- Otherwise it writes nothing and returns null, and the caller uses dedup_call_6.
 -- Releasing the lock in between is the same as the request arriving a moment later.
 create or replace function dedup_call_plain_1(
     p_scope text, p_account text, p_bytes bigint, p_h bigint, p_key text, p_window integer,
@@ -33,8 +33,8 @@ declare
     v_at     timestamptz;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_call_plain_1 works under read committed only, not %', current_setting('transaction_isolation')
-            using errcode = 'DL001';
+        raise exception 'dedup_call_plain_1 works under read committed only, not %',
+            current_setting('transaction_isolation') using errcode = 'DL001';
     end if;
     select s.max_window into v_window from dedup_scope s where s.scope = p_scope and s.gate = dedup_gate_api_1()
     for no key update /* the scope lock */;
@@ -50,11 +50,13 @@ begin
     v_from := v_at - make_interval(secs => v_window) - interval '1 hour';
     if p_named then
         v_from := least(v_from, v_at - c_kept - interval '1 hour');
-        if exists (select from dedup_sighting d where d.scope = p_scope and d.key = p_key and d.seen_at >= v_at - c_kept) then
+        if exists (select from dedup_sighting d
+                   where d.scope = p_scope and d.key = p_key and d.seen_at >= v_at - c_kept) then
             return null;
         end if;
     end if;
-    if exists (select from dedup_ledger d where d.h = p_h and d.first_seen_at >= v_from and d.key = p_key and d.scope = p_scope) then
+    if exists (select from dedup_ledger d
+               where d.h = p_h and d.first_seen_at >= v_from and d.key = p_key and d.scope = p_scope) then
         return null;
     end if;
 
@@ -66,7 +68,8 @@ begin
             p_client, p_attempt);
     insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)
     values (p_account, date_trunc('hour', v_at, 'UTC'), 'NEW', 1, p_bytes, 0, 0, 0, 1)
-    on conflict (scope, hour, status) do update set count = d.count + excluded.count, bytes = d.bytes + excluded.bytes, requests = d.requests + 1;
+    on conflict (scope, hour, status) do update
+    set count = d.count + excluded.count, bytes = d.bytes + excluded.bytes, requests = d.requests + 1;
     return v_at;
 end
 $$;

@@ -1,6 +1,6 @@
--- Fails if an API attempt has sent the same document, under any of its keys, with other content. It would
--- get that content's answer and ID. The error's detail is the line. It is a data exception, so that
--- release 0.6.0 refuses the request too. The parameters and the period are those of dedup_retries_1.
+-- Fails if a client reuses an attempt ID for other content of the same document. The request would be taken for a
+-- retry, and get the answer and ID of the earlier content. The error's detail is the line. It is a data exception, so
+-- that release 0.6.0 refuses the request too. The parameters and the period are those of dedup_retries_1.
 create or replace function dedup_check_attempts_1(
     p_at timestamptz, p_lines dedup_line_2[], p_windows integer[], p_named boolean[]
 ) returns void
@@ -12,6 +12,7 @@ declare
     v_until  constant timestamptz := dedup_horizon_1(p_at);
     v_line   integer;
 begin
+    -- k is one key of the request l, and d a row of that key. sent lists the row's first copy and all later ones.
     select k.line into v_line
     from unnest(p_lines) k,
          lateral (select (p_lines[k.line]).*) l,
@@ -28,6 +29,7 @@ begin
                   from dedup_row_events_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) e) sent
     where p_named[k.line]
       and sent.origin_gate = dedup_gate_api_1() and sent.origin_client = l.client and sent.origin_attempt = l.attempt
+    -- The attempt is known, and none of its copies has this payload.
     group by k.line
     having bool_or(sent.payload_sha256 = l.payload
                    or l.mode <> 'raw' and sent.canonical_sha256 = l.canonical) is not true

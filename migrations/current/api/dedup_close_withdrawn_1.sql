@@ -8,7 +8,8 @@ declare
     v_places constant tid[] := dedup_record_rows_1(p_row);
 begin
     if p_row.document_kind is not null and p_row.origin_attempt not like '% (given back)' then
-        update dedup_ledger d set origin_attempt = left(d.origin_attempt, 180) || ' (given back)' where d.ctid = any(v_places) and d.first_seen_at = p_row.first_seen_at;
+        update dedup_ledger d set origin_attempt = left(d.origin_attempt, 180) || ' (given back)'
+        where d.ctid = any(v_places) and d.first_seen_at = p_row.first_seen_at;
         return;
     end if;
     update dedup_ledger d set closed_at = p_at, closed_by = 'withdrawn'

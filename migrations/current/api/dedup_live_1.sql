@@ -32,7 +32,8 @@ begin
                          coalesce(d.origin_partition, 0), coalesce(d.origin_epoch, 0), coalesce(d.origin_offset, 0),
                          coalesce(d.origin_client, '')::text, coalesce(d.origin_attempt, '')::text
                   from dedup_ledger d
-                  where d.h = x.h and d.first_seen_at >= v_from and d.first_seen_at < v_end and d.key = x.key and d.scope = p_scope
+                  where d.h = x.h and d.first_seen_at >= v_from and d.first_seen_at < v_end
+                    and d.key = x.key and d.scope = p_scope
                     and d.closed_at is null and d.expires_at > now()
                     and not exists (select from dedup_gap g
                                     where g.topic_id = d.origin_topic and g.partition = d.origin_partition

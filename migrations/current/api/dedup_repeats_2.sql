@@ -36,30 +36,34 @@ set enable_mergejoin = off
 set jit = off
 as $$
 declare
+    -- Per element of the r_ arrays, about the row that holds its counters; null if that was removed or closed.
     v_place tid[];
     v_key   text[];
-    v_retry bigint[];
-    v_seen  timestamptz[];
-    v_added bigint[];
+    v_retry bigint[];      -- its retry_count before this call
+    v_added bigint[];      -- what this call adds to that
+
+    v_seen  timestamptz[]; -- per duplicate: the time of its event
     v_month timestamptz;
     v_line  integer;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_repeats_2 works under read committed only, not %', current_setting('transaction_isolation')
-            using errcode = 'DL001';
+        raise exception 'dedup_repeats_2 works under read committed only, not %',
+            current_setting('transaction_isolation') using errcode = 'DL001';
     end if;
 
-    -- This also locks: a resent flush waits for the original.
+    -- 1. Skip a flush that is already stored. This also locks: a resent flush waits for the original.
     insert into dedup_flush as f (process, number, flushed_at) values (p_process, p_number, clock_timestamp())
-    on conflict (process) do update set number = excluded.number, flushed_at = excluded.flushed_at where f.number < excluded.number;
+    on conflict (process) do update
+    set number = excluded.number, flushed_at = excluded.flushed_at where f.number < excluded.number;
     again := not found;
     if again then
         at := clock_timestamp();
         return;
     end if;
-    if p_number = 1 then
+    if p_number = 1 then -- a new process forgets those that ended long ago
         delete from dedup_flush f
-        where f.process in (select o.process from dedup_flush o where o.flushed_at < clock_timestamp() - interval '30 days' for update skip locked);
+        where f.process in (select o.process from dedup_flush o
+                            where o.flushed_at < clock_timestamp() - interval '30 days' for update skip locked);
     end if;
 
     perform from dedup_scope s where s.scope = any(p_scopes) order by s.scope for no key update /* the scope lock */;
@@ -68,24 +72,28 @@ begin
         perform dedup_months_1(3);
     end if;
 
-    -- Find each row, or for an alias its primary row; null if removed or closed.
+    -- 2. Find each row d, and for an alias its primary row p.
     select array_agg(coalesce(p.ctid, d.ctid) order by x.i), array_agg(coalesce(p.key, d.key)::text order by x.i),
            array_agg(coalesce(p.retry_count, d.retry_count) order by x.i)
     into v_place, v_key, v_retry
-    from (select generate_subscripts(r_h, 1) i, unnest(r_h) h, unnest(r_key) key, unnest(r_scope) scope, unnest(r_first) first) x
+    from (select generate_subscripts(r_h, 1) i, unnest(r_h) h, unnest(r_key) key, unnest(r_scope) scope,
+                 unnest(r_first) first) x
     left join lateral (select l.ctid, l.key, l.retry_count, l.alias_of from dedup_ledger l
                        where l.h = x.h and l.first_seen_at = x.first and l.key = x.key and l.scope = p_scopes[x.scope]
                          and l.closed_at is null limit 1) d on true
     left join lateral (select l.ctid, l.key, l.retry_count from dedup_ledger l
-                       where d.alias_of is not null and l.h = dedup_digest_1(p_scopes[x.scope], d.alias_of) and l.first_seen_at = x.first
-                         and l.key = d.alias_of and l.scope = p_scopes[x.scope] and l.alias_of is null limit 1) p on true;
+                       where d.alias_of is not null and l.h = dedup_digest_1(p_scopes[x.scope], d.alias_of)
+                         and l.first_seen_at = x.first and l.key = d.alias_of and l.scope = p_scopes[x.scope]
+                         and l.alias_of is null limit 1) p on true;
 
-    -- A retry that reached another process may have been counted first.
+    -- 3. Drop the attempts that have an event: a retry that reached another process may have been counted first.
+    -- From here on, i is the index of a duplicate, and nr that of its row.
     for v_line in
         select c.i
         from (select generate_subscripts(l_row, 1) i, unnest(l_row) nr, unnest(l_named) named) c,
              lateral (select from dedup_sighting s
-                      where s.scope = p_scopes[r_scope[c.nr]] and s.key = r_key[c.nr] and s.row_first_seen_at = r_first[c.nr]
+                      where s.scope = p_scopes[r_scope[c.nr]] and s.key = r_key[c.nr]
+                        and s.row_first_seen_at = r_first[c.nr]
                         and s.origin_client = l_client[c.i] and s.origin_attempt = l_attempt[c.i] limit 1) counted
         where true = any(l_named) and c.named and v_retry[c.nr] is distinct from 0
     loop
@@ -94,32 +102,46 @@ begin
         l_attempt[v_line] := null;
     end loop;
 
+    -- 4. Keep each event's time between the row's start and now, in an existing partition.
     v_month := date_trunc('month', at, 'UTC');
-    -- Keep the event's time between the row's start and now, in an existing partition.
     v_seen := array(
-        select case when y.seen between v_month and at then y.seen
-                    when to_regclass('public.dedup_sighting' || to_char(y.seen at time zone 'UTC', '_YYYY_MM')) is null then at else y.seen end
+        select case
+            when y.seen between v_month and at then y.seen
+            when to_regclass('public.dedup_sighting' || to_char(y.seen at time zone 'UTC', '_YYYY_MM')) is null then at
+            else y.seen end
         from (select c.i, greatest(least(c.seen, at), r_first[c.nr]) as seen
-              from (select generate_subscripts(l_row, 1) i, unnest(l_row) nr, unnest(l_at) seen) c) y order by y.i);
+              from (select generate_subscripts(l_row, 1) i, unnest(l_row) nr, unnest(l_at) seen) c) y
+        order by y.i);
 
+    -- 5. Sum up the duplicates of each row. A primary key and its aliases share one sum.
     v_added := array(
-        select sum(x.n) over (partition by x.place, x.first, case when x.place is null then x.i end)::bigint
-        from (select c.nr as i, v_place[c.nr] as place, r_first[c.nr] as first, sum(c.n) as n
+        select sum(x.n) over (partition by x.place, x.first, case when x.place is null then x.nr end)::bigint
+        from (select c.nr, v_place[c.nr] as place, r_first[c.nr] as first, sum(c.n) as n
               from (select unnest(l_row) nr, unnest(l_count) n union all select generate_subscripts(r_h, 1), 0) c
-              group by c.nr) x order by x.i);
+              group by c.nr) x
+        order by x.nr);
 
-    insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, reason, origin_offset, origin_gate, scope, key, status,
-                                payload_sha256, source_service, flow, origin_client, origin_attempt, retry_number)
+    -- 6. Insert events until a row has p_keep. The ordinal counts a row's duplicates in this call.
+    insert into dedup_sighting (
+        seen_at, row_first_seen_at, row_key,
+        matched,
+        reason,
+        origin_offset, origin_gate, scope, key, status, payload_sha256,
+        source_service, flow, origin_client, origin_attempt,
+        retry_number)
     select v_seen[c.i], r_first[c.nr], nullif(v_key[c.nr], r_key[c.nr]),
-           case when v_key[c.nr] <> r_key[c.nr] then r_key[c.nr] end, case when v_key[c.nr] <> r_key[c.nr] then 'alias' end,
+           case when v_key[c.nr] <> r_key[c.nr] then r_key[c.nr] end,
+           case when v_key[c.nr] <> r_key[c.nr] then 'alias' end,
            c.i, dedup_gate_api_1(), p_scopes[r_scope[c.nr]], r_key[c.nr], 'SEEN', r_payload[c.nr],
            l_source[c.i], split_part(p_accounts[l_account[c.i]], ':', 2), l_client[c.i], l_attempt[c.i],
            c.ordinal + v_retry[c.nr]
-    from (select y.i, y.nr, sum(y.n) over (partition by v_place[y.nr], r_first[y.nr], case when v_place[y.nr] is null then y.nr end order by y.i) as ordinal
+    from (select y.i, y.nr,
+                 sum(y.n) over (partition by v_place[y.nr], r_first[y.nr], case when v_place[y.nr] is null then y.nr end
+                                order by y.i) as ordinal
           from (select generate_subscripts(l_row, 1) i, unnest(l_row) nr, unnest(l_count) n) y) c
     where l_attempt[c.i] is not null and c.ordinal + coalesce(v_retry[c.nr], 0) <= p_keep;
 
-    -- By ctid: nobody else updates these rows without the scope lock.
+    -- 7. Raise the counters. The ctids are still valid: nobody else updates these rows without the scope lock.
     update dedup_ledger l
     set retry_count = l.retry_count + x.n, last_seen_at = greatest(l.last_seen_at, x.seen)
     from (select v_place[c.nr] as place, r_first[c.nr] as first, sum(c.n) as n, max(c.seen) as seen
@@ -135,6 +157,7 @@ begin
     on conflict (scope, hour, status) do update set count = d.count + excluded.count, bytes = d.bytes + excluded.bytes;
     perform dedup_late_counts_1(v_seen);
 
-    retry := array(select coalesce(v_retry[x.i] + v_added[x.i], 0) from (select generate_subscripts(r_h, 1) i) x order by x.i);
+    retry := array(
+        select coalesce(v_retry[x.nr] + v_added[x.nr], 0) from (select generate_subscripts(r_h, 1) nr) x order by x.nr);
 end
 $$;

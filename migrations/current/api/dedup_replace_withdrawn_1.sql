@@ -3,15 +3,18 @@
 --
 --   p_version  the copy's canonical hash, or else its raw one
 --   p_release  the ID of the copy's release, or null
-create or replace function dedup_replace_withdrawn_1(p_scope text, p_key text, p_version bytea, p_release text, p_at timestamptz) returns boolean
+create or replace function dedup_replace_withdrawn_1(
+    p_scope text, p_key text, p_version bytea, p_release text, p_at timestamptz
+) returns boolean
 language plpgsql volatile
 as $$
 declare
     v_row dedup_ledger;
 begin
     select d.* into v_row from dedup_ledger d
-    where d.h = dedup_digest_1(p_scope, p_key) and d.scope = p_scope and d.key = p_key and d.alias_of is null and d.closed_at is null and d.expires_at > p_at
-      and d.origin_gate = dedup_gate_api_1() and d.origin_attempt like '% (given back)'
+    where d.h = dedup_digest_1(p_scope, p_key) and d.scope = p_scope and d.key = p_key and d.alias_of is null
+      and d.closed_at is null and d.expires_at > p_at
+      and d.origin_gate = dedup_gate_api_1() and d.origin_attempt like '% (given back)' -- see dedup_withdraw_1
       and coalesce(d.canonical_sha256, d.payload_sha256) = p_version;
     if not found then
         return false;

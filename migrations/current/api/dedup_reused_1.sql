@@ -16,9 +16,15 @@ declare
     v_from timestamptz;
     v_end  constant timestamptz := dedup_horizon_1(now());
 begin
-    select now() - greatest(make_interval(secs => max(s.max_window)), interval '14 days') - interval '1 hour' into v_from
+    select now() - greatest(make_interval(secs => max(s.max_window)), interval '14 days') - interval '1 hour'
+    into v_from
     from dedup_scope s where s.scope = any(p_scopes);
-    return array(select x.h from (select unnest(p_h) h) x,
-                 lateral (select from dedup_ledger d where d.h = x.h and d.first_seen_at >= v_from and d.first_seen_at < v_end offset 1 limit 1) other);
+
+    return array(
+        select x.h
+        from (select unnest(p_h) h) x,
+             lateral (select from dedup_ledger d
+                      where d.h = x.h and d.first_seen_at >= v_from and d.first_seen_at < v_end
+                      offset 1 limit 1) second_row);
 end
 $$;

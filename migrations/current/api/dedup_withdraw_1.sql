@@ -35,8 +35,8 @@ declare
     v_is_document boolean; -- the client sent a document, not just a key
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_withdraw_1 works under read committed only, not %', current_setting('transaction_isolation')
-            using errcode = 'DL001';
+        raise exception 'dedup_withdraw_1 works under read committed only, not %',
+            current_setting('transaction_isolation') using errcode = 'DL001';
     end if;
 
     select s.max_window into v_window from dedup_scope s where s.scope = p_scope

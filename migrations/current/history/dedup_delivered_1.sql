@@ -7,27 +7,39 @@
 --   how                      original, correction, observed or release; none that the consumer has rejected
 --   id, queued               of a release
 --   raw                      the record's address; for an original or an event it has the topic ID
-create or replace function dedup_delivered_1(p_scope text, p_key text, p_first timestamptz, p_payload bytea, p_mode text, p_canonical bytea)
+create or replace function dedup_delivered_1(
+    p_scope text, p_key text, p_first timestamptz, p_payload bytea, p_mode text, p_canonical bytea
+)
 returns table (how text, at timestamptz, id uuid, queued boolean, raw text)
 language sql stable
 as $$
+    -- As the message's first copy.
     select 'original', d.first_seen_at, null::uuid, false,
            coalesce(d.origin_attempt::text, concat_ws('/', d.origin_topic, d.origin_partition, d.origin_offset))
     from public.dedup_ledger d
     where d.ctid = any(public.dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first
-      and (d.payload_sha256 = p_payload or d.hash_mode = p_mode and d.canonical_sha256 = p_canonical)
-      -- A key from a list has no attempt, and no record that dedup_resend_1, which then gives no mode, could hash again.
+      and (d.payload_sha256 = p_payload or (d.hash_mode = p_mode and d.canonical_sha256 = p_canonical))
+      -- An API request sends nothing to clean. A row imported from a list of keys has no attempt, and no record
+      -- either. So it is left out when dedup_resend_1 looks for records to hash again, which it does without a mode.
       and (d.origin_gate = public.dedup_gate_kafka_1()
-           or d.origin_gate = public.dedup_gate_import_1() and coalesce(d.origin_attempt, p_mode) is not null)
-      and coalesce(d.closed_by, 'reopened') = 'reopened'
-      and not exists (select from public.dedup_in_gap_1(d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset))
-      and not exists (select from public.dedup_rejections_1(p_scope, p_key, p_first) r where r.payload = d.payload_sha256 and r.facts->>'equalBefore' = '0')
+           or (d.origin_gate = public.dedup_gate_import_1() and coalesce(d.origin_attempt, p_mode) is not null))
+      and coalesce(d.closed_by, 'reopened') = 'reopened' -- not closed, or only by a reopen
+      and not exists (
+          select from public.dedup_in_gap_1(d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset))
+      and not exists (select from public.dedup_rejections_1(p_scope, p_key, p_first) r
+                      where r.payload = d.payload_sha256 and r.facts->>'equalBefore' = '0')
+
     union all
+    -- As a correction, or as a change that observe mode let through.
     select coalesce(e.delivered_as, e.reason), e.seen_at, null, false, concat_ws('/', e.topic, e.partition, e."offset")
     from public.dedup_equal_drifts_2(p_scope, p_key, p_first, p_payload, p_mode, p_canonical) e
-    where (e.reason = 'correction' or e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated')
-      and not exists (select from public.dedup_rejected_1(public.dedup_delivery_1(e.topic, e.partition, e."offset", e.seen_at), e.payload))
+    where (e.reason = 'correction' or (e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated'))
+      and not exists (select from public.dedup_rejected_1(
+          public.dedup_delivery_1(e.topic, e.partition, e."offset", e.seen_at), e.payload))
+
     union all
+    -- As a release.
     select 'release', r.at, r.id, r.queued, r.raw from public.dedup_releases_1(p_scope, p_key, p_first) r
-    where (r.payload = p_payload or r.mode = p_mode and r.canonical = p_canonical) and not exists (select from public.dedup_rejected_1(r.id::text, r.payload))
+    where (r.payload = p_payload or (r.mode = p_mode and r.canonical = p_canonical))
+      and not exists (select from public.dedup_rejected_1(r.id::text, r.payload))
 $$;

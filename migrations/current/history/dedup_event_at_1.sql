@@ -1,4 +1,7 @@
 -- Returns the event of a raw record, whatever its key and state. The planner inlines it.
+--
+-- The inner query uses an index that holds the address as one number. Two addresses can share that number, so the
+-- outer query compares them exactly. An offset that was truncated and written again has two events; the later counts.
 create or replace function dedup_event_at_1(p_topic uuid, p_partition integer, p_offset bigint)
 returns setof dedup_sighting
 language sql stable

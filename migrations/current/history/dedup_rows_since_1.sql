@@ -10,17 +10,22 @@ as $$
 declare
     v_h     constant bigint := dedup_digest_1(p_scope, p_key);
     v_first constant timestamptz := p_doc->>'firstSeenAt';
-    v_own   constant tid[] := dedup_places_1(p_doc->>'scope', coalesce(p_doc->>'matched', p_doc->>'key'), v_first, null);
-    v_start timestamptz;
+    v_own   constant tid[] := dedup_places_1(
+        p_doc->>'scope', coalesce(p_doc->>'matched', p_doc->>'key'), v_first, null); -- the row that held the copy
+    v_start timestamptz; -- of that row's window; null on the ledger's clock
 begin
     select case when d.window_end is not null then dedup_window_start_1(d.record_time, d.first_seen_at) end into v_start
     from dedup_ledger d where d.ctid = any(v_own) and d.first_seen_at = v_first;
+
     if v_start is null or dedup_untimed_1(p_scope, v_start) then
+        -- Only the hash index finds rows on the ledger's clock.
         return query select d.* from dedup_ledger d
                      where d.h = v_h and d.key = p_key and d.scope = p_scope and (d.window_end <= v_start) is not true;
     else
+        -- h + 0 selects the index of windows, which skips the earlier ones.
         return query select d.* from dedup_ledger d
-                     where d.h + 0 = v_h and d.window_end > v_start and (d.key, d.scope) is not distinct from (p_key, p_scope);
+                     where d.h + 0 = v_h and d.window_end > v_start
+                       and (d.key, d.scope) is not distinct from (p_key, p_scope);
     end if;
 end
 $$;

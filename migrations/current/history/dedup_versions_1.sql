@@ -31,12 +31,15 @@ begin
         select d.* from dedup_ledger d
         where d.ctid = any(dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first
     ), release_ids as (
+        -- The releases of copies that this row held.
         select q.id from dedup_releases_1(p_scope, p_key, p_first) q
         union all
+        -- The release that has made this row, if it is an equal file's and is still queued.
         select q.id from original d, dedup_resend q
         where d.origin_client = 'release' and q.doc->>'kind' = 'release' and q.state = 'queued'
           and d.document_kind = 'file.copy' and (q.doc->>'scope', q.doc->>'rowKey') = (p_scope, p_key)
-        union all -- the receipt of an equal file names its own row; any other names the row that held it
+        union all
+        -- Any other release that has made this row. It names the row that held its copy, so find it by its address.
         select q.id from original d, dedup_resend q
         where d.origin_client = 'release' and q.doc->>'kind' = 'release' and q.state <> 'failed'
           and d.document_kind is distinct from 'file.copy'
@@ -44,6 +47,7 @@ begin
           and d.origin_attempt = right(
               concat_ws('/', q.doc#>>'{raw,topic}', q.doc#>>'{raw,partition}', q.doc#>>'{raw,offset}'), 200)
     ), sent as (
+        -- The first copy.
         select dedup_delivery_1(d.origin_topic, d.origin_partition, d.origin_offset, p_first) as name,
                'original', p_first, d.payload_sha256, coalesce(d.canonical_sha256, d.payload_sha256),
                d.document_kind::text, d.flow::text,
@@ -55,6 +59,7 @@ begin
           and d.closed_by is distinct from 'output.rejected'
 
         union all
+        -- Corrections, and changes that observe mode let through.
         select dedup_delivery_1(s.origin_topic, s.origin_partition, s.origin_offset, s.seen_at),
                case when s.reason = 'correction' then 'correction' else 'observed' end,
                s.seen_at, s.payload_sha256, coalesce(s.canonical_sha256, s.payload_sha256),
@@ -70,6 +75,7 @@ begin
         where s.row_first_seen_at = p_first and s.reason is distinct from 'drift.repeated'
 
         union all
+        -- Releases.
         select r.id::text, 'release',
                case when r.state = 'sent' then (r.doc->>'sentAt')::timestamptz else r.queued_at end,
                decode(r.doc->>'sha256', 'hex'),
@@ -81,6 +87,7 @@ begin
                (r.doc->>'key') || array(select jsonb_array_elements_text(r.doc#>'{document,keys}')),
                null, r.doc#>>'{document,envelope}', null,
                r.doc, r.state = 'queued',
+               -- other_message: it is no version, but an equal file or a document that got another row.
                not r.doc ? 'versionOf' and r.doc#>>'{document,kind}' is distinct from 'file.copy'
                    and (r.doc ? 'equalFile' or (r.doc->>'registeredAt')::timestamptz <> p_first) is true
         from dedup_resend r

@@ -37,6 +37,7 @@ declare
     v_verdicts dedup_verdict_1[];
     v_events   dedup_verdict_1[];
 begin
+    -- 1. Lock, and from here on use the scopes' longest windows.
     if p_dry then
         p_windows := array(
             select coalesce((select s.max_window from dedup_scope s where s.scope = x), 0) from unnest(p_scopes) x);
@@ -45,6 +46,7 @@ begin
     end if;
     v_at := clock_timestamp();
 
+    -- 2. Stop if a record must not be judged.
     v_from := v_firsts[1] - make_interval(hours => 1, secs => (select max(w) from unnest(p_windows) w));
     v_digests := array(select l.h from unnest(p_lines) l where l.head = l.nth);
     v_found := dedup_stored_digests_1(v_digests, v_from, dedup_horizon_1(v_at));
@@ -55,6 +57,7 @@ begin
         return;
     end if;
 
+    -- 3. Find each record's row.
     if cardinality(v_found) > 0 then
         for n in 1 .. cardinality(p_lines) loop -- a new key need not be looked up in every month again
             if p_lines[n].h <> all(v_found) then
@@ -71,13 +74,14 @@ begin
     end if;
     select * into v_stored, v_matches from dedup_match_aliases_2(dedup_gate_import_1(), p_lines, null, v_stored, null);
 
-    -- Without an ingress no row is a line's own, so a file that was imported before is judged by its content.
+    -- 4. Judge. Without an ingress no row is a line's own, so a file that was imported before is judged by its content.
     v_verdicts := dedup_judge_2(null, v_at, v_firsts, p_lines, null, v_stored, v_matches);
     v_verdicts := dedup_on_drift_4(dedup_gate_import_1(), p_lines, v_stored, v_verdicts, p_reverts => true);
 
     select * into states, reasons, originals, v_events
     from dedup_import_outcomes_1(p_lines, cardinality(v_firsts), v_stored, v_verdicts);
 
+    -- 5. Store.
     if not p_dry then
         perform dedup_import_complete_1(p_lines, v_stored, v_verdicts);
         perform dedup_import_store_1(p_lines, v_firsts, states, v_verdicts, v_events);

@@ -12,7 +12,7 @@ declare
     v_at         constant timestamptz := greatest(l.record_time, v.row_first); -- readers expect no event before its row
     is_drift     constant boolean := v.status = 'DRIFT';
     precedes_row boolean;
-    v_earlier    record;
+    v_stored    record;
     v_row        dedup_ledger;
 begin
     if not p_is_version and exists (
@@ -24,9 +24,10 @@ begin
         return;
     end if;
 
-    -- Only the order among versions matters. A document can have thousands of resends, which are not read.
+    -- Look for versions at or after this time, so that the event sorts behind one with the same time.
+    -- A document can have thousands of resends, which are not read.
     select max(s.origin_offset) filter (where s.seen_at = v_at) as "offset", count(*) > 0 as versions
-    into v_earlier
+    into v_stored
     from (select s.* from dedup_sighting s -- by the index dedup_sighting_version
           where coalesce(s.row_key, s.key) || ' ' || s.scope = v_key || ' ' || l.scope and s.reason = 'correction'
             and (s.seen_at > v_at or s.seen_at = v_at)
@@ -35,7 +36,7 @@ begin
 
     -- One folder had an order's change, and this one has the earlier order. The row's own payload
     -- becomes the version after it, because that is the one that the consumer has.
-    precedes_row := p_is_version and l.record_time < v.row_first and v_earlier.versions is not true;
+    precedes_row := p_is_version and l.record_time < v.row_first and v_stored.versions is not true;
 
     update dedup_ledger d
     set retry_count = d.retry_count + 1 + precedes_row::integer,
@@ -53,7 +54,7 @@ begin
         document_kind, envelope, own_number, file_hash, source_name, accounts_hash)
     select
         v_at, v.row_first, v.row_key, v.matched, v.status, v.reason, v_row.retry_count - precedes_row::integer,
-        dedup_gate_import_1(), greatest(l."offset", v_earlier."offset" + 1), l.client, l.attempt,
+        dedup_gate_import_1(), greatest(l."offset", v_stored."offset" + 1), l.client, l.attempt,
         l.scope, l.key, split_part(l.account, ':', 2), l.record_time, l.payload,
         case when is_drift then l.canonical end, case when is_drift then l.mode end,
         case when is_drift then p_aliases end,
@@ -66,6 +67,6 @@ begin
         v_row.canonical_sha256, v_row.hash_mode,
         v.matched,
         v_row.document_kind, v_row.envelope, null, v_row.file_hash, v_row.source_name, v_row.accounts_hash
-    where precedes_row;
+    where precedes_row; -- the row's own payload, as the next version
 end
 $$;

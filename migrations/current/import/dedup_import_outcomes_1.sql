@@ -40,6 +40,7 @@ begin
         stored := p_stored[v.hit];
         imported := v.hit = 0 or stored.gate = dedup_gate_import_1() and stored."offset" is not null;
 
+        -- 1. The bytes of the first copy are a resend.
         states[v.line] := c_resend;
         continue when v.status = 'SEEN' and this.payload = coalesce(stored.payload, p_lines[v.head].payload);
 
@@ -47,7 +48,8 @@ begin
         continue when v.status = 'DRIFT' and exists (
             select from dedup_rejections_1(this.scope, stored.key, v.row_first) x where x.version = v_hash);
 
-        if v.hit = 0 or latest[v.head] is not null or v.status = 'SEEN' and cardinality(listed) = 0 then
+        -- 2. Find the version before this file: in the chunk, or else in the ledger.
+        if v.hit = 0 or latest[v.head] is not null or (v.status = 'SEEN' and cardinality(listed) = 0) then
             select p_lines[coalesce(latest[v.head], v.head)].payload, null::bytea as version, null::text as kind
             into previous;
         else
@@ -60,8 +62,9 @@ begin
             limit 1;
         end if;
 
-        if v.status = 'DRIFT' and previous.payload = this.payload
-           or v.reason in ('correction', 'drift.reverted') and previous.version = v_hash
+        -- 3. Correct the verdict's reason for the file's time.
+        if (v.status = 'DRIFT' and previous.payload = this.payload)
+           or (v.reason in ('correction', 'drift.reverted') and previous.version = v_hash)
         then -- the consumer had this very version
             v.reason := 'drift.repeated';
         elsif v.reason = 'correction' and this.on_drift not in ('pass', 'declared')
@@ -83,6 +86,7 @@ begin
                 select from dedup_versions_1(this.scope, stored.key, v.row_first) a where a.at > this.record_time);
         end if;
 
+        -- 4. Choose the state. A further copy of a payload that is listed as changed is listed too.
         states[v.line] := case
             when v.reason = 'correction' and imported then c_version
             when int4send(v.head) || this.payload = any(listed) then c_changed

@@ -5,7 +5,9 @@ language plpgsql immutable
 set plan_cache_mode = force_generic_plan
 as $$
 begin
-    select array_agg(case when (x.l).reason like 'correction%' then 'pass' when (x.l).reason = 'drift.dropped' then 'drop' else 'review' end),
+    select array_agg(case when (x.l).reason like 'correction%' then 'pass'
+                          when (x.l).reason = 'drift.dropped' then 'drop'
+                          else 'review' end),
            array_agg((x.l).reason is not distinct from 'correction.revised')
     into on_drift, revised from (select unnest(p_lines) as l) x;
 end

@@ -1,4 +1,5 @@
--- Returns per record its aliases, separated by spaces, or null.
+-- Returns per record its aliases, separated by spaces. It is null if no record has any.
+-- The lines of aliases come after those of all records, so it reads backwards until it meets a record's own line.
 create or replace function dedup_aliases_1(p_lines dedup_line_2[]) returns text[]
 language plpgsql immutable
 as $$

@@ -1,4 +1,5 @@
--- Returns the live row that a record had before, which outranks the order of its keys.
+-- Returns the live row that each redelivered record had the first time, so that it gets the same verdict again.
+-- Its keys alone might lead it to another row by now.
 -- p_hit maps a key's head to its live row in p_stored, or to 0.
 --
 -- Its own row comes first. It has another's as well only after a recovery:
@@ -21,11 +22,13 @@ begin
         select distinct on (l.line) row(l.line, null, p_hit[l.head], x.matched)::dedup_match_1
         from unnest(p_lines) l,
              lateral (select (p_stored[p_hit[l.head]]).*) r,
+             -- The lowest rank wins. 1: the record has made the row.
              lateral (select 1 as rank, null as matched
                       where (r."offset", r.epoch, r.partition, r.topic, r.gate, r.client, r.attempt)
                             is not distinct from
                             (l."offset", l.epoch, l.partition, l.topic, p_gate, l.client, l.attempt)
                       union all
+                      -- 2: its event names the row and this key. 3: it names the row, and another of its keys.
                       select case when l.key = coalesce(s.matched, s.key) then 2 else 3 end,
                              case when l.alias_of is not null or r.alias_of is not null then l.key end
                       from dedup_event_of_1(l.scope, coalesce(l.alias_of, l.key), l.payload,

@@ -1,5 +1,6 @@
--- Says whether any copy of a row's message has a canonical hash: delivered, rejected or held. A package that
--- key version 6 has hashed keeps that hash, so that its rejection or its review item still applies.
+-- Says whether any copy of a row's message has the given canonical hash: its first copy, a changed one or a release.
+-- It does not matter whether that copy was delivered, rejected or held. A package that key version 6 has hashed
+-- keeps that hash, so that its rejection or its review item still applies.
 create or replace function dedup_knows_hash_1(p_row dedup_ledger, p_mode text, p_canonical bytea) returns boolean
 language plpgsql stable
 as $$

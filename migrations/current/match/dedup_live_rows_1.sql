@@ -8,7 +8,7 @@ as $$
 declare
     -- Windows above 62 days get their own pass, or one scope with 400 days would make
     -- every other scope probe 14 months.
-    c_short   constant integer := 5356800;
+    c_short   constant integer := 62 * 24 * 60 * 60;
     c_sample  constant integer := 50; -- the keys that tell whether a chunk has numbered documents
     v_until   constant timestamptz := dedup_horizon_1(p_at);
     v_long    boolean;
@@ -25,6 +25,7 @@ begin
         where w is not null
         group by 1
     loop
+        -- The first line of each key, in the scopes of this pass.
         select array_agg(l.nth), array_agg(l.h) into v_nth, v_h
         from dedup_heads_1(p_lines) l
         where l.head = l.nth and (p_windows[l.scope_nth] > c_short) = v_long;
@@ -54,6 +55,7 @@ begin
                                     and coalesce(p_lines[l.nth].alias_of, p_lines[l.nth].kind) is not null)
                           offset 0) x
             where (l.h in (select unnest(v_found))) is true -- IS TRUE makes it a hashed subplan, not a join
+            -- The newest row with exactly this key, or else the oldest with or without the issuer.
             order by l.nth, case when x.own then x.first_seen_at end desc nulls last, x.first_seen_at, x.origin_offset);
     end loop;
 

@@ -1,10 +1,10 @@
--- Matches records that have one key each: with the key's live row, or else with the
--- first line that has the key.
+-- Finds what each record is compared with, in a chunk without aliases: its key's live row, or else the first line
+-- that has the key, its head. That first line is NEW, and gets no match. A record without a key gets an empty one.
 create or replace function dedup_match_keys_1(p_lines dedup_line_2[], p_live dedup_row_1[]) returns dedup_match_1[]
 language plpgsql volatile
 as $$
 declare
-    v_hit integer[] := array_fill(0, array[cardinality(p_lines)]);
+    v_hit integer[] := array_fill(0, array[cardinality(p_lines)]); -- per head: its row in p_live, or 0
 begin
     for i in 1 .. cardinality(p_live) loop
         v_hit[p_live[i].nth] := i;

@@ -5,8 +5,8 @@ language plpgsql volatile
 as $$
 declare
     v_found     integer[] := array_fill(0, array[cardinality(p_lines)]); -- per head: its primary row in p_rows
-    a           dedup_row_1; -- an alias row
-    p           dedup_row_1; -- its primary row
+    v_alias     dedup_row_1;
+    v_main      dedup_row_1; -- its primary row
     same_record boolean;
 begin
     for n in 1 .. cardinality(p_rows) loop
@@ -16,32 +16,35 @@ begin
     end loop;
 
     for n in 1 .. cardinality(p_rows) loop
-        a := p_rows[n];
-        continue when a.alias_of is null;
+        v_alias := p_rows[n];
+        continue when v_alias.alias_of is null;
 
         -- A resend in the same envelope has found the primary row too, which saves a lookup.
-        p := p_rows[v_found[p_lines[p_lines[a.nth].line].head]];
+        v_main := p_rows[v_found[p_lines[p_lines[v_alias.nth].line].head]];
         same_record :=
-            (p.key, p.first_seen_at, p.gate, p.topic, p.partition, p.epoch, p."offset", p.client, p.attempt)
+            (v_main.key, v_main.first_seen_at, v_main.gate,
+             v_main.topic, v_main.partition, v_main.epoch, v_main."offset", v_main.client, v_main.attempt)
             is not distinct from
-            (a.alias_of, a.first_seen_at, a.gate, a.topic, a.partition, a.epoch, a."offset", a.client, a.attempt);
+            (v_alias.alias_of, v_alias.first_seen_at, v_alias.gate,
+             v_alias.topic, v_alias.partition, v_alias.epoch, v_alias."offset", v_alias.client, v_alias.attempt);
         if not same_record then
-            select d.ctid, d.retry_count, d.drift_count into p.place, p.retry_count, p.drift_count
+            select d.ctid, d.retry_count, d.drift_count into v_main.place, v_main.retry_count, v_main.drift_count
             from dedup_ledger d
-            where d.ctid = any(dedup_places_1(p_lines[a.nth].scope, a.alias_of, a.first_seen_at, null))
-              and d.first_seen_at = a.first_seen_at and d.alias_of is null
+            where d.ctid = any(
+                      dedup_places_1(p_lines[v_alias.nth].scope, v_alias.alias_of, v_alias.first_seen_at, null))
+              and d.first_seen_at = v_alias.first_seen_at and d.alias_of is null
               and (d.origin_gate, d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset)
-                  is not distinct from (a.gate, a.topic, a.partition, a.epoch, a."offset")
-              and (d.origin_client, d.origin_attempt) is not distinct from (a.client, a.attempt)
+                  is not distinct from (v_alias.gate, v_alias.topic, v_alias.partition, v_alias.epoch, v_alias."offset")
+              and (d.origin_client, d.origin_attempt) is not distinct from (v_alias.client, v_alias.attempt)
             limit 1;
         end if;
-        continue when p.place is null;
+        continue when v_main.place is null;
 
-        a.key := a.alias_of;
-        a.place := p.place;
-        a.retry_count := p.retry_count;
-        a.drift_count := p.drift_count;
-        p_rows[n] := a;
+        v_alias.key := v_alias.alias_of;
+        v_alias.place := v_main.place;
+        v_alias.retry_count := v_main.retry_count;
+        v_alias.drift_count := v_main.drift_count;
+        p_rows[n] := v_alias;
     end loop;
 
     return p_rows;

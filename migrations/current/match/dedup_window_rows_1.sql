@@ -1,11 +1,15 @@
--- Returns, for each key of a record on the records' clock, the first row that ends after the
--- record's time. A redelivered record keeps its own row, or the one that its event names.
--- Parameters are as for dedup_record_windows_1.
+-- A step of dedup_record_windows_1, which explains the parameters. Under window_clock: record, a key can have a row
+-- for each of many windows. For each line, this returns the first stored row that ends after the record's time:
+--
+--     the rows of k are 0 to 10 and 20 to 30
+--     k at 5 gets the first; k at 15 gets the second, which covers it only if its own window reaches past 20
+--
+-- A redelivered record instead keeps the row that it made, or the one that its event names.
 --
 --   stored  the rows, in the order of p_lines
---   ends    per row: the end of its window; -infinity for a kept original, which no other outranks
+--   ends    per row: the end of its window; -infinity for a duplicate's kept row, so that no other ends before it
 --   covers  per row: the record is its duplicate or its origin; see rules.Window.Original
---   same    per row: the first index of the same row
+--   same    per row: the first index of the same row, which several lines may have found
 create or replace function dedup_window_rows_1(
     p_at timestamptz, p_since timestamptz, p_windows integer[], p_lines dedup_line_2[],
     p_starts timestamptz[], p_redelivered boolean[],
@@ -17,13 +21,14 @@ declare
     v_until constant timestamptz := dedup_horizon_1(p_at);
     c_tick  constant interval := interval '1 microsecond';
 
-    -- Per line: first_seen_at and window_end of the row that it keeps.
+    -- Per line: first_seen_at and window_end of the row that a redelivered record keeps; otherwise -infinity.
     v_kept  timestamptz[] := array_fill('-infinity'::timestamptz, array[cardinality(p_lines)]);
     v_ends  timestamptz[] := v_kept;
-    k       record;
+    earlier record;
 begin
     if p_redelivered is not null then
-        for k in
+        for earlier in
+            -- The row that its event names, and then its own row, which overwrites that.
             select l.nth, d.first_seen_at, d.window_end, false as own
             from unnest(p_lines) l,
                  dedup_event_of_1(l.scope, coalesce(l.alias_of, l.key), l.payload,
@@ -38,9 +43,9 @@ begin
             from dedup_own_rows_1(p_lines, p_redelivered) o where o.closed_by is null
             order by own
         loop
-            continue when k.window_end is null or k.first_seen_at < p_since;
-            v_kept[k.nth] := k.first_seen_at;
-            v_ends[k.nth] := k.window_end;
+            continue when earlier.window_end is null or earlier.first_seen_at < p_since;
+            v_kept[earlier.nth] := earlier.first_seen_at;
+            v_ends[earlier.nth] := earlier.window_end;
         end loop;
     end if;
 

@@ -29,20 +29,21 @@ set enable_seqscan = off
 set enable_bitmapscan = off
 as $$
 declare
-    v_n      integer := 0;
+    v_found  integer := 0; -- items at the address, in any state
     v_open   integer := 0;
-    v_topics integer := 0;
+    v_topics integer := 0; -- different topic IDs among them
     v_origin text;
-    v_from   bigint;
+    v_from   bigint;       -- with v_to and v_gaps, only for gaps
     v_to     bigint;
     v_gaps   bigint[];
-    v_item   uuid;
+    v_item   uuid;         -- only for a rejection
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_dismiss_1 works under read committed only, not %', current_setting('transaction_isolation')
-            using errcode = 'DL001';
+        raise exception 'dedup_dismiss_1 works under read committed only, not %',
+            current_setting('transaction_isolation') using errcode = 'DL001';
     end if;
 
+    -- 1. Is it a rejected delivery?
     select d.id into v_item
     from dedup_rejections_at_1(p_topics, p_partition, p_offset, p_client, p_attempt) d
     where d.item_state in ('open', 'dismissed') and (p_scopes is null or d.doc->>'scope' = any(p_scopes))
@@ -61,13 +62,14 @@ begin
         return;
     end if;
 
-    -- A concurrent call waits for these row locks and then sees the result.
+    -- 2. Or the event of a Kafka record, or of an API request? A concurrent call waits for these row locks and
+    -- then sees the result.
     if p_attempt is null then
         select count(*), count(*) filter (where x.state = 'open'), count(distinct x.origin_topic),
                max(x.state) filter (where x.state <> 'open'), max(x.action),
                case max(x.status) when 'INVALID' then 'dead_letter' else 'drift' end, min(x.scope), min(x.key),
                min(format('kafka:%s/%s/%s/%s', x.origin_topic, x.origin_partition, x.origin_epoch, x.origin_offset))
-        into v_n, v_open, v_topics, state, action, what, scope, key, v_origin
+        into v_found, v_open, v_topics, state, action, what, scope, key, v_origin
         from (select s.* from dedup_sighting s
               where s.origin_topic = any(p_topics) and s.origin_partition = p_partition and s.origin_offset = p_offset
                 and s.state is not null and (p_scopes is null or s.scope = any(p_scopes))
@@ -77,26 +79,28 @@ begin
                max(x.state) filter (where x.state <> 'open'), max(x.action),
                'drift', min(x.scope), case when count(distinct x.key) = 1 then min(x.key) end,
                format('api:%s/%s', p_client, p_attempt)
-        into v_n, v_open, v_topics, state, action, what, scope, key, v_origin
+        into v_found, v_open, v_topics, state, action, what, scope, key, v_origin
         from (select s.* from dedup_sighting s
               where s.origin_client = p_client and s.origin_attempt = p_attempt and s.origin_client is not null
                 and s.state is not null and (p_scopes is null or s.scope = any(p_scopes))
               order by s.scope, s.seen_at for no key update) x;
     end if;
 
-    if v_n = 0 and p_scopes is null and p_attempt is null then
+    -- 3. Or a gap?
+    if v_found = 0 and p_scopes is null and p_attempt is null then
         select count(*), count(*) filter (where x.acknowledged_at is null), count(distinct x.topic_id), max(x.action),
                'gap', min(x.from_offset), max(x.to_offset), array_agg(x.id),
                min(format('kafka:%s/%s/%s/%s', x.topic_id, x.partition, x.from_epoch, x.from_offset))
-        into v_n, v_open, v_topics, action, what, v_from, v_to, v_gaps, v_origin
+        into v_found, v_open, v_topics, action, what, v_from, v_to, v_gaps, v_origin
         from (select g.* from dedup_gap g
               where g.topic_id = any(p_topics) and g.partition = p_partition and g.kind not in ('skip', 'retired')
-                and (p_offset >= g.from_offset and p_offset < g.to_offset or p_offset = g.from_offset)
+                and ((p_offset >= g.from_offset and p_offset < g.to_offset) or p_offset = g.from_offset)
               order by g.id for no key update) x;
-        state := case when v_n > v_open then 'dismissed' end;
+        state := case when v_found > v_open then 'dismissed' end;
     end if;
 
-    if v_n = 0 then
+    -- 4. Stop unless exactly one address has an open item that nobody is about to send.
+    if v_found = 0 then
         state := 'none';
         what := null;
         return;
@@ -106,10 +110,15 @@ begin
         return;
     elsif state is distinct from 'released' and state is distinct from 'redriven' and exists (
         -- After the row locks, for which dedup_resend_1 waits: a sender sees this dismissal, or this sees its request.
-        select from dedup_sighting s, lateral (select r.* from dedup_resend r where r.doc->>'sha256' = encode(s.payload_sha256, 'hex') offset 0) r
-        where s.origin_topic = any(p_topics) and s.origin_partition = p_partition and s.origin_offset = p_offset and s.state is not null
+        select
+        from dedup_sighting s,
+             lateral (select r.* from dedup_resend r
+                      where r.doc->>'sha256' = encode(s.payload_sha256, 'hex') offset 0) r
+        where s.origin_topic = any(p_topics) and s.origin_partition = p_partition and s.origin_offset = p_offset
+          and s.state is not null
           and (r.doc#>>'{raw,partition}')::integer = p_partition and (r.doc#>>'{raw,offset}')::bigint = p_offset
-          and coalesce((r.doc->>'rawTopicId')::uuid = s.origin_topic, true) and (r.state = 'queued' or r.state = 'sent' and not r.reviewed))
+          and coalesce((r.doc->>'rawTopicId')::uuid = s.origin_topic, true)
+          and (r.state = 'queued' or (r.state = 'sent' and not r.reviewed)))
     then
         state := 'queued';
         action := null;
@@ -122,6 +131,7 @@ begin
         return;
     end if;
 
+    -- 5. Dismiss it.
     insert into dedup_action (actor, kind, scope, key, place, reason, detail)
     values (p_actor, 'dismiss', scope, key, p_place, p_reason,
             jsonb_strip_nulls(jsonb_build_object('what', what, 'origin', v_origin, 'from', v_from, 'to', v_to)))

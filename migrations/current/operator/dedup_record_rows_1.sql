@@ -15,10 +15,12 @@ begin
     return array(
         select d.ctid from dedup_ledger d
         where d.h = dedup_digest_1(p_row.scope, v_key) and d.key = v_key and d.alias_of is null
-          and d.first_seen_at = p_row.first_seen_at and d.scope = p_row.scope and d.payload_sha256 = p_row.payload_sha256
+          and d.first_seen_at = p_row.first_seen_at and d.scope = p_row.scope
+          and d.payload_sha256 = p_row.payload_sha256
         union all
         select d.ctid from dedup_ledger d
         where d.alias_of = v_key and substr(d.payload_sha256, 1, 7) = substr(p_row.payload_sha256, 1, 7)
-          and d.first_seen_at = p_row.first_seen_at and d.scope = p_row.scope and d.payload_sha256 = p_row.payload_sha256);
+          and d.first_seen_at = p_row.first_seen_at and d.scope = p_row.scope
+          and d.payload_sha256 = p_row.payload_sha256);
 end
 $$;

@@ -1,7 +1,11 @@
--- Returns the versions of a message whose stored hash may not be what today's rules give them, so that
--- a release must read them: the hash mode, the key version or the program has changed since. They are
--- among the first copy and the last ten corrections and releases. Any other has been replaced, so
--- sending it again doubles nothing. dedup_delivered_1 says which of them went to clean.
+-- Returns the versions of a message that a release cannot compare by their stored hash, and so must read from Kafka:
+--
+--     an invoice goes to clean, and an operator then changes the flow's hash mode
+--     its resend has another hash, is held, and a clerk asks to release it
+--
+-- A new key version or program has the same effect. It looks at the first copy and the last ten corrections and
+-- releases. Any other has been replaced, so sending it again doubles nothing. dedup_delivered_1 says which of them
+-- went to clean.
 --
 --   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
 --   p_doc                    see dedup_resend_1
@@ -19,19 +23,26 @@ as $$
                when c.revised and p_first <= m.hashes_revised_at then null
                else false end),
            not p_doc->'compared' ? encode(v.payload, 'hex')
-    from (select d.payload_sha256, d.hash_mode::text, d.canonical_sha256, d.record_time from public.dedup_ledger d
+    from (-- The first copy.
+          select d.payload_sha256, d.hash_mode::text, d.canonical_sha256, d.record_time from public.dedup_ledger d
           where d.ctid = any(public.dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first
           union all
+          -- The last corrections and observed changes, as in dedup_last_delivery_1.
           (select s.payload_sha256, s.hash_mode::text, s.canonical_sha256, s.record_time
-           from (select s.* from public.dedup_sighting s -- as in dedup_last_delivery_1
-                 where coalesce(s.row_key, s.key) || ' ' || s.scope = p_key || ' ' || p_scope and s.seen_at >= p_first - interval '1 hour'
-                   and (s.reason = 'correction' or s.delivered_as = 'observed' and s.status = 'DRIFT')
+           from (select s.* from public.dedup_sighting s
+                 where coalesce(s.row_key, s.key) || ' ' || s.scope = p_key || ' ' || p_scope
+                   and s.seen_at >= p_first - interval '1 hour'
+                   and (s.reason = 'correction' or (s.delivered_as = 'observed' and s.status = 'DRIFT'))
                  order by s.seen_at desc, s.origin_offset desc offset 0) s
            where s.row_first_seen_at = p_first and s.reason is distinct from 'drift.repeated' limit 10)
           union all
-          (select r.payload, r.mode, r.canonical, null from public.dedup_releases_1(p_scope, p_key, p_first) r order by r.at desc limit 10)
+          -- The last releases.
+          (select r.payload, r.mode, r.canonical, null from public.dedup_releases_1(p_scope, p_key, p_first) r
+           order by r.at desc limit 10)
          ) v (payload, mode, canonical, record_time),
-         (select p_doc#>>'{document,mode}', decode(p_doc#>>'{document,canonical}', 'hex'), (p_doc->>'revised')::boolean) c (mode, canonical, revised),
+         -- The copy to release. It is revised if release 0.3.0 may have hashed it otherwise.
+         (select p_doc#>>'{document,mode}', decode(p_doc#>>'{document,canonical}', 'hex'), (p_doc->>'revised')::boolean)
+             c (mode, canonical, revised),
          public.dedup_meta m
     where p_doc ? 'compared' and v.payload <> decode(p_doc->>'sha256', 'hex')
       -- Under 0.4.0, hashes_revised_at did not follow a rollout, so a revised hash is always checked.

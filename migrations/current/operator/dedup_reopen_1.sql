@@ -29,11 +29,13 @@ declare
     v_rows tid[];
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_reopen_1 works under read committed only, not %', current_setting('transaction_isolation')
-            using errcode = 'DL001';
+        raise exception 'dedup_reopen_1 works under read committed only, not %',
+            current_setting('transaction_isolation') using errcode = 'DL001';
     end if;
     perform from dedup_scope s where s.scope = p_scope for no key update; -- the scope lock
     v_now := clock_timestamp();
+
+    -- The key's live row, or else the last one that was reopened.
     select d.ctid, d.*, d as whole into v_row from dedup_ledger d
     where d.h = v_h and d.key = p_key and d.scope = p_scope and d.expires_at > v_now
       and (d.closed_at is null or d.closed_by = 'reopened')
@@ -43,7 +45,8 @@ begin
         return;
     end if;
     v_key := coalesce(v_row.alias_of, v_row.key);
-    -- Most records have one row. The condition on substr is explained in dedup_record_rows_1.
+
+    -- All rows of its record; most have one. The condition on substr is explained in dedup_record_rows_1.
     if v_row.alias_of is null and not exists (
             select from dedup_ledger d
             where d.alias_of = v_key and d.first_seen_at = v_row.first_seen_at
@@ -57,6 +60,8 @@ begin
         where d.ctid = any(v_rows) and d.first_seen_at = v_row.first_seen_at
           and d.closed_at is not distinct from v_row.closed_at;
     end if;
+
+    -- Is this a retry?
     select max(a.id) into action from dedup_action a
     where a.scope = p_scope and a.key = v_key and a.kind = 'reopen' and a.detail->>'outcome' = 'done'
       and (a.reason = p_reason or p_dry and v_row.closed_at is not null);
@@ -76,7 +81,8 @@ begin
         -- Also if another reason closed the rows: without its own event, a retry would end the next window.
         insert into dedup_action (actor, kind, scope, key, reason, detail)
         values (p_actor, 'reopen', p_scope, v_key, p_reason,
-                jsonb_build_object('outcome', 'done', 'firstSeenAt', v_row.first_seen_at, 'expiresAt', v_row.expires_at))
+                jsonb_build_object('outcome', 'done',
+                                   'firstSeenAt', v_row.first_seen_at, 'expiresAt', v_row.expires_at))
         returning id into action;
         state := 'reopened';
     end if;

@@ -1,4 +1,10 @@
 -- Gives each match its verdict, as ledger.JudgeResult does. It reads no table.
+--
+--   NEW      the record itself has made the row, so this is a redelivery
+--   SEEN     its raw hash, or its canonical hash in the same mode, equals the row's
+--   DRIFT    any other record that has a row
+--   INVALID  it has no key, and so no head
+--
 -- A Kafka tombstone gets none, so it is counted as NEW; a held one is SEEN without a row, like a held empty file.
 -- For p_firsts, see dedup_record_windows_1.
 create or replace function dedup_judge_2(

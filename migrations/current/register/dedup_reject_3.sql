@@ -25,16 +25,16 @@ set enable_seqscan = off
 set enable_bitmapscan = off
 as $$
 declare
-    v_now  timestamptz;
-    v_at   timestamptz;
-    v_was  text;
-    v_row  record;
-    v_seen record;
-    v_hour timestamptz;
+    v_now      timestamptz;
+    v_was      text;        -- the verdict under which the record was counted
+    v_hour     timestamptz; -- and the hour
+    v_event_at timestamptz; -- set if the record has no event yet, and gets one with this time
+    v_row      record;
+    v_seen     record;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_reject_3 works under read committed only, not %', current_setting('transaction_isolation')
-            using errcode = 'DL001';
+        raise exception 'dedup_reject_3 works under read committed only, not %',
+            current_setting('transaction_isolation') using errcode = 'DL001';
     end if;
     -- It closes a row, so it takes the scope lock as every writer does.
     perform 1 from dedup_scope s where s.scope = p_scope for no key update;
@@ -48,7 +48,9 @@ begin
         raise exception 'claim, timeline or D is not what the session left' using errcode = 'DL002';
     end if;
 
-    select d.ctid as place, d.first_seen_at, d.closed_by, min(d.first_seen_at) over () as counted_at into v_row from dedup_ledger d
+    -- 1. If it was NEW, it has rows. Close them.
+    select d.ctid as place, d.first_seen_at, d.closed_by, min(d.first_seen_at) over () as counted_at into v_row
+    from dedup_ledger d
     where d.h = p_h and d.key = p_key and d.scope = p_scope
       and d.origin_offset = p_offset and d.origin_epoch = p_epoch
       and d.origin_partition = p_partition and d.origin_topic = p_topic
@@ -67,64 +69,85 @@ begin
               and d.origin_partition = p_partition and d.origin_topic = p_topic;
         end loop;
         v_was := 'NEW';
-        v_at := v_row.counted_at; -- the hour where it was counted
+        v_event_at := v_row.counted_at; -- the hour where it was counted
     end if;
 
+    -- 2. Otherwise it was a duplicate. Correct its event, and take it off the counters of its row.
     if v_was is null then
-        select e.place, e.seen_at, e.status, e.delivered_as, e.row_first_seen_at, coalesce(e.row_key, e.key) as row_key into v_seen
-        from dedup_event_of_1(coalesce(p_scope, p_account), p_key, p_payload, p_topic, p_partition, p_epoch, p_offset) e;
+        select e.place, e.seen_at, e.status, e.delivered_as, e.row_first_seen_at, coalesce(e.row_key, e.key) as row_key
+        into v_seen
+        from dedup_event_of_1(
+            coalesce(p_scope, p_account), p_key, p_payload, p_topic, p_partition, p_epoch, p_offset) e;
         if found then
-            update dedup_sighting d set status = 'INVALID', state = 'open', reason = split_part(p_reason, '|', 1), delivered_as = null
-            where d.ctid = v_seen.place and d.seen_at = v_seen.seen_at and (d.status <> 'INVALID' or d.delivered_as = 'observed');
+            update dedup_sighting d
+            set status = 'INVALID', state = 'open', reason = split_part(p_reason, '|', 1), delivered_as = null
+            where d.ctid = v_seen.place and d.seen_at = v_seen.seen_at
+              and (d.status <> 'INVALID' or d.delivered_as = 'observed');
             if v_seen.status = 'INVALID' then
                 return;
             end if;
+
             v_was := v_seen.status;
             v_hour := date_trunc('hour', v_seen.seen_at, 'UTC');
             update dedup_ledger d
-            set retry_count = greatest(0, d.retry_count - 1), drift_count = greatest(0, d.drift_count - (v_was = 'DRIFT')::integer)
+            set retry_count = greatest(0, d.retry_count - 1),
+                drift_count = greatest(0, d.drift_count - (v_was = 'DRIFT')::integer)
             where d.h = case when v_seen.row_key = p_key then p_h else dedup_digest_1(p_scope, v_seen.row_key) end
               and d.scope = p_scope and d.key = v_seen.row_key and d.first_seen_at = v_seen.row_first_seen_at;
         elsif p_key is null then
             -- A Kafka tombstone has neither row nor event: assume the current hour.
             v_was := 'NEW';
-            v_at := v_now;
+            v_event_at := v_now;
         else
-            -- A duplicate without a stored event: assume the hour of the row's latest one.
-            v_at := v_now;
+            -- Its event was not kept. Judge it again by the first of its keys that has a live row, and assume the
+            -- hour of that row's latest duplicate. If d is an alias, p is its primary row.
+            v_event_at := v_now;
             select case when d.payload_sha256 = p_payload then 'SEEN'
-                        when d.hash_mode <> p_mode or p_mode = 'raw' or d.canonical_sha256 is distinct from p_canonical then 'DRIFT'
-                        else 'SEEN' end as status, coalesce(p.last_seen_at, d.last_seen_at) as last_seen_at,
+                        when d.hash_mode <> p_mode or p_mode = 'raw'
+                             or d.canonical_sha256 is distinct from p_canonical then 'DRIFT'
+                        else 'SEEN' end as status,
+                   coalesce(p.last_seen_at, d.last_seen_at) as last_seen_at,
                    coalesce(p.key, d.key) as row_key, coalesce(p.h, d.h) as row_h, d.first_seen_at
             into v_seen
             from (select p_h as h, p_key as key, 0 as nth
                   union all select unnest(k_h), unnest(k_key), generate_subscripts(k_h, 1)) x
-            join dedup_ledger d on d.h = x.h and d.key = x.key and d.scope = p_scope and d.closed_at is null and d.expires_at > v_now
-            left join dedup_ledger p on p.h = dedup_digest_1(p_scope, d.alias_of) and p.key = d.alias_of and p.scope = p_scope
+            join dedup_ledger d
+                on d.h = x.h and d.key = x.key and d.scope = p_scope and d.closed_at is null and d.expires_at > v_now
+            left join dedup_ledger p
+                on p.h = dedup_digest_1(p_scope, d.alias_of) and p.key = d.alias_of and p.scope = p_scope
                 and p.first_seen_at = d.first_seen_at
             order by x.nth, d.first_seen_at desc limit 1;
             if found then
                 v_was := v_seen.status;
-                v_at := v_seen.last_seen_at;
+                v_event_at := v_seen.last_seen_at;
                 update dedup_ledger d
-                set retry_count = greatest(0, d.retry_count - 1), drift_count = greatest(0, d.drift_count - (v_was = 'DRIFT')::integer)
-                where d.h = v_seen.row_h and d.scope = p_scope and d.key = v_seen.row_key and d.first_seen_at = v_seen.first_seen_at;
+                set retry_count = greatest(0, d.retry_count - 1),
+                    drift_count = greatest(0, d.drift_count - (v_was = 'DRIFT')::integer)
+                where d.h = v_seen.row_h and d.scope = p_scope and d.key = v_seen.row_key
+                  and d.first_seen_at = v_seen.first_seen_at;
             end if;
         end if;
     end if;
 
-    if v_at is not null then
-        v_hour := date_trunc('hour', v_at, 'UTC');
-        if to_regclass('public.dedup_sighting' || to_char(v_at at time zone 'UTC', '_YYYY_MM')) is null then
-            perform dedup_month_1(v_at);
+    -- 3. Give it an INVALID event, unless step 2 has corrected one.
+    if v_event_at is not null then
+        v_hour := date_trunc('hour', v_event_at, 'UTC');
+        if to_regclass('public.dedup_sighting' || to_char(v_event_at at time zone 'UTC', '_YYYY_MM')) is null then
+            perform dedup_month_1(v_event_at);
         end if;
-        insert into dedup_sighting (seen_at, row_first_seen_at, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
-                                    scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, source_name,
-                                    sent_by)
-        values (v_at, null, p_offset, p_partition, p_epoch, dedup_gate_kafka_1(), p_topic,
-                coalesce(p_scope, p_account), p_key, 'INVALID', 'open', split_part(p_reason, '|', 1), p_payload, p_source, split_part(p_account, ':', 2), p_time,
-                dedup_document_1(p_reason, 'name'), dedup_document_1(p_reason, 'sender'));
+        insert into dedup_sighting (
+            seen_at, row_first_seen_at, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
+            scope, key, status, state, reason,
+            payload_sha256, source_service, flow, record_time,
+            source_name, sent_by)
+        values (
+            v_event_at, null, p_offset, p_partition, p_epoch, dedup_gate_kafka_1(), p_topic,
+            coalesce(p_scope, p_account), p_key, 'INVALID', 'open', split_part(p_reason, '|', 1),
+            p_payload, p_source, split_part(p_account, ':', 2), p_time,
+            dedup_document_1(p_reason, 'name'), dedup_document_1(p_reason, 'sender'));
     end if;
+
+    -- 4. Move its hourly count.
     if v_was is not null then
         perform dedup_account_1(p_account, v_hour, 'INVALID', 1, p_bytes);
         perform dedup_account_1(p_account, v_hour, v_was, -1, -p_bytes);

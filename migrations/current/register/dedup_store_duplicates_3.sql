@@ -22,7 +22,8 @@ begin
     from unnest(p_verdicts) v
     where v.adds;
 
-    -- By ctid: nobody updates these rows without the scope lock. The range prunes months.
+    -- 1. Raise the counters. The ctids are still valid, because nobody updates these rows without the scope lock.
+    -- The range prunes months.
     update dedup_ledger d
     set retry_count = d.retry_count + x.retries,
         drift_count = d.drift_count + x.drifts,
@@ -34,6 +35,7 @@ begin
           group by v.hit) x
     where d.ctid = x.place and d.first_seen_at = x.row_first and d.first_seen_at between v_from and v_to;
 
+    -- 2. Where a row is beyond p_keep events, find the first line of each payload that has not been reviewed yet.
     if v_drifts then
         v_aliases := dedup_aliases_1(p_lines);
 
@@ -57,7 +59,7 @@ begin
         end loop;
     end if;
 
-    -- The ordinal includes the events that this chunk moved to the row.
+    -- 3. Insert the events. A duplicate's ordinal includes the events that this chunk moved to the row.
     with numbered as (
         select x.*,
                p_lines[x.line].observed and x.reason is distinct from 'correction' as observed,

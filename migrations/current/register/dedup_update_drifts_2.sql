@@ -23,7 +23,7 @@ begin
         select x.* into e
         from dedup_event_of_1(coalesce(l.scope, l.account), case when v.status <> 'INVALID' then l.key end,
                               l.payload, l.topic, l.partition, l.epoch, l."offset") x;
-        if not found then
+        if not found then -- its event was not kept
             continue when v.reason is distinct from 'correction';
 
             insert into dedup_sighting (
@@ -50,7 +50,7 @@ begin
             and (is_observed <> (e.delivered_as is not distinct from 'observed') or is_observed and e.state = 'open');
         reason_changed := v.status = 'DRIFT' and v.reason is distinct from e.reason and not dedup_reviewed_1(e.reason);
 
-        if mode_changed or reason_changed then
+        if mode_changed or reason_changed then -- decide anew whether it has a review item
             update dedup_sighting s
             set reason = v.reason,
                 row_first_seen_at = v.row_first, -- setting it lets dedup_review_once decide about the item
@@ -59,7 +59,7 @@ begin
                 canonical_sha256 = case when v.status = 'DRIFT' then l.canonical end,
                 hash_mode = case when v.status = 'DRIFT' then l.mode end
             where s.ctid = e.place and s.seen_at = e.seen_at;
-        elsif v.status = 'DRIFT' and (e.status = 'DRIFT' or v.reason = 'correction') then
+        elsif v.status = 'DRIFT' and (e.status = 'DRIFT' or v.reason = 'correction') then -- its item stays as it is
             update dedup_sighting s
             set status = v.status,
                 reason = v.reason,

@@ -1,5 +1,6 @@
--- Returns the time in which an equal copy counts as the resend of a rejected delivery. For a document, that is always.
--- Equal files without a number are separate messages, so one of them answers only the last rejection before it.
+-- Returns the range of time in which an equal copy counts as the resend of a rejected delivery. For a document, that
+-- is all time. Equal files without a number are separate messages, and each can replace only one rejected delivery.
+-- So a file's range lasts from its rejection until the next rejection of the same contents.
 --
 --   p_rejection  state.Decision
 create or replace function dedup_answered_during_1(p_rejection jsonb) returns tstzrange

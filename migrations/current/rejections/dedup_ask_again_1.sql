@@ -19,12 +19,13 @@ begin
         return false;
     end if;
 
-    -- An earlier line of the chunk delivers a version, or has opened the item.
-    if p_pending.last_line is not null and (p_pending.kinds ~ '^(change ?)+$') is not true
+    -- An earlier line of the chunk delivers a version that is more than an order's change, or has opened the item.
+    if (p_pending.last_line is not null and (p_pending.kinds ~ '^(change ?)+$') is not true)
        or dedup_among_1(p_facts, p_pending.in_review) then
         return false;
     end if;
 
+    -- Ask unless an item for the payload is open, or was dismissed after the last rejection.
     v_rejection := dedup_nothing_stands_1(p_line.scope, v_key, p_verdict.row_first);
     return v_rejection is not null and not exists (
         select

@@ -13,6 +13,7 @@ as $$
 declare
     latest record;
 begin
+    -- The last rejected delivery of the version that is to be released.
     select v.how, v.kind, v.at, v."offset", v.rejection into latest
     from dedup_versions_1(p_doc->>'scope', p_key, (p_doc->>'firstSeenAt')::timestamptz) v
     where v.rejected and case
@@ -33,8 +34,10 @@ begin
     if latest.kind = 'change' and exists (
         select from dedup_versions_1(p_doc->>'scope', p_key, (p_doc->>'firstSeenAt')::timestamptz) v
         where case
+            -- The consumer has a later change.
             when (v.at, v."offset") > (latest.at, latest."offset") then
                 v.kind = 'change' and not v.rejected and (v.release ? 'repeats') is not true
+            -- The order before it was rejected too, and its own item is dismissed or left to a held copy.
             else v.kind <> 'change' and exists (
                 select from dedup_decision d
                 where d.id = (v.rejection->>'id')::uuid and d.item_state in ('held', 'dismissed'))

@@ -12,6 +12,7 @@ begin
           where v.status = 'DRIFT' and v.reason is distinct from 'drift.repeated') m
     where exists (select from dedup_rejections_1(m.scope, m.key, m.row_first));
 
+    -- Find the open items whose rejected version one of the chunk's lines has, in a scope that may share it.
     for item in
         select distinct d.id, d.doc, l.scope, l.key, l.payload
         from unnest(p_lines) l,
@@ -25,6 +26,7 @@ begin
                or l.scope like '%:\_observed' and not l.observed)
           and l.key not like 'file:%' -- in its next window, an equal file is another message
     loop
+        -- Close the item if another row has delivered that payload after the rejection.
         update dedup_decision d set item_state = 'repeated'
         where d.id = item.id and exists (
             select from dedup_ledger r, dedup_versions_1(r.scope, coalesce(r.alias_of, r.key), r.first_seen_at) v

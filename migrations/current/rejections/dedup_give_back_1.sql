@@ -14,7 +14,8 @@
 --   p_withdrawn  nobody has judged the payload, so a held copy with the same bytes gets the item too
 --   action       the audit event, also that of an earlier call; null after a first dry run
 create or replace function dedup_give_back_1(
-    p_dry boolean, p_actor text, p_reason text, p_scope text, p_key text, p_first timestamptz, p_delivery text, p_place text, p_withdrawn boolean,
+    p_dry boolean, p_actor text, p_reason text, p_scope text, p_key text, p_first timestamptz,
+    p_delivery text, p_place text, p_withdrawn boolean,
     out action bigint, out repeated boolean, out facts jsonb
 )
 language plpgsql volatile
@@ -25,51 +26,76 @@ set enable_bitmapscan = off
 set jit = off
 as $$
 declare
-    d    record;
-    held record;
+    sent record; -- the delivery
+    held record; -- an equal copy that was held because of it
 begin
     perform dedup_lock_scopes_1(dedup_gate_any_1(), array[p_scope], null, null);
-    select r.action, r.facts into action, facts from dedup_rejections_1(p_scope, p_key, p_first) r where r.facts->>'delivery' = p_delivery;
+    select r.action, r.facts into action, facts
+    from dedup_rejections_1(p_scope, p_key, p_first) r where r.facts->>'delivery' = p_delivery;
     repeated := found;
     if repeated then
         return;
     end if;
-    with history as (select x.*, row_number() over (order by x.at, x."offset") as n
-                     from dedup_versions_1(p_scope, p_key, p_first) x)
-    select x.*, (select count(*) from history h where h.version = x.version and h.n < x.n and not h.rejected) as equal_before,
-           exists (select from history h where h.version = x.version and h.n > x.n and not h.rejected) as delivered_since,
-           array(select encode(substr(h.version, 1, 8), 'hex') from history h
-                 where h.n < (select min(f.n) from history f where f.version = x.version) order by h.n desc limit 100) as earlier
-    into strict d from history x where x.delivery = p_delivery;
 
-    -- A copy that waited for one withdrawn row still waits when the next is withdrawn.
+    -- Find the delivery, and what came before and after it.
+    with history as (
+        select x.*, row_number() over (order by x.at, x."offset") as n from dedup_versions_1(p_scope, p_key, p_first) x
+    )
+    select x.*,
+           (select count(*) from history h
+            where h.version = x.version and h.n < x.n and not h.rejected) as equal_before,
+           exists (select from history h
+                   where h.version = x.version and h.n > x.n and not h.rejected) as delivered_since,
+           array(select encode(substr(h.version, 1, 8), 'hex') from history h
+                 where h.n < (select min(f.n) from history f where f.version = x.version)
+                 order by h.n desc limit 100) as earlier
+    into strict sent
+    from history x where x.delivery = p_delivery;
+
+    -- The partner's resend may have come before the rejection, and was then held. Find it, to offer it for review.
     select e.*, l.first_seen_at, coalesce((e.event).hash_mode, l.hash_mode) as mode into held
     from dedup_ledger l, dedup_row_events_1(p_scope, p_key, l.first_seen_at) e
-    where l.h = dedup_digest_1(p_scope, p_key) and l.scope = p_scope and l.key = p_key and (l.first_seen_at = p_first or p_withdrawn and l.closed_by = 'withdrawn')
-      and case when e.status = 'SEEN' then coalesce(l.canonical_sha256, l.payload_sha256) else coalesce((e.event).canonical_sha256, (e.event).payload_sha256) end = d.version
-      and (e.state is null and e.reason is distinct from 'correction' and (e.event).delivered_as is null or p_withdrawn and (e.event).delivered_as = 'equal')
-      and (p_withdrawn or (e.event).payload_sha256 <> d.payload
-           and (d.how = 'release' or (e.seen_at, e.origin_offset) > (d.at, d."offset") or e.seen_at = d.at))
-      and (e.event).origin_gate <> dedup_gate_import_1() and not d.delivered_since
+    where l.h = dedup_digest_1(p_scope, p_key) and l.scope = p_scope and l.key = p_key
+      -- A copy that waited for one withdrawn row still waits when the next is withdrawn.
+      and (l.first_seen_at = p_first or (p_withdrawn and l.closed_by = 'withdrawn'))
+      -- It has the same version,
+      and case when e.status = 'SEEN' then coalesce(l.canonical_sha256, l.payload_sha256)
+               else coalesce((e.event).canonical_sha256, (e.event).payload_sha256) end = sent.version
+      -- and has neither gone to clean nor a review item.
+      and ((e.state is null and e.reason is distinct from 'correction' and (e.event).delivered_as is null)
+           or (p_withdrawn and (e.event).delivered_as = 'equal'))
+      -- After a rejection it must have other bytes, and must not be older than the delivery.
+      and (p_withdrawn
+           or ((e.event).payload_sha256 <> sent.payload
+               and (sent.how = 'release' or (e.seen_at, e.origin_offset) > (sent.at, sent."offset")
+                    or e.seen_at = sent.at)))
+      and (e.event).origin_gate <> dedup_gate_import_1() and not sent.delivered_since
       and (p_withdrawn
            or (e.event).payload_sha256 not in (select r.payload from dedup_rejections_1(p_scope, p_key, p_first) r))
       and not exists (select from dedup_in_gap_1(e.origin_topic, e.origin_partition, e.origin_epoch, e.origin_offset))
     order by (e.event).origin_gate, e.seen_at desc, e.origin_offset desc limit 1; -- only a Kafka record can be released
 
     facts := jsonb_strip_nulls(jsonb_build_object(
-        'delivery', p_delivery, 'sha256', encode(d.payload, 'hex'), 'version', encode(d.version, 'hex'), 'flow', d.flow,
-        'deliveredAt', d.at,
+        'delivery', p_delivery, 'sha256', encode(sent.payload, 'hex'), 'version', encode(sent.version, 'hex'),
+        'flow', sent.flow,
+        'deliveredAt', sent.at,
         'review', case when not p_withdrawn then dedup_review_facts_1(p_scope, p_key, p_first, p_delivery) end,
-        'released', d.how = 'release' and not d.release ? 'repeats' or exists (
-            select from dedup_equal_drifts_2(p_scope, p_key, p_first, d.payload, null, null) e where e.delivered_as = 'observed' and dedup_reviewed_1(e.reason)),
-        'topic', d.topic, 'partition', d.partition, 'offset', d."offset", 'earlier', d.earlier, 'equalBefore', d.equal_before,
-        'item', nullif(dedup_delivery_1(held.origin_topic, held.origin_partition, held.origin_offset, held.seen_at), ''), 'mode', held.mode));
+        'released', (sent.how = 'release' and not sent.release ? 'repeats') or exists (
+            select from dedup_equal_drifts_2(p_scope, p_key, p_first, sent.payload, null, null) e
+            where e.delivered_as = 'observed' and dedup_reviewed_1(e.reason)),
+        'topic', sent.topic, 'partition', sent.partition, 'offset', sent."offset",
+        'earlier', sent.earlier, 'equalBefore', sent.equal_before,
+        'item', nullif(
+            dedup_delivery_1(held.origin_topic, held.origin_partition, held.origin_offset, held.seen_at), ''),
+        'mode', held.mode));
+
     if not p_dry then
         perform dedup_offer_copy_1(p_scope, p_key, held.first_seen_at, facts);
 
         -- Its trigger calls dedup_open_item_1.
         insert into dedup_action (actor, kind, scope, key, place, reason, detail)
-        values (p_actor, 'reject', p_scope, p_key, left(p_place, 300), p_reason, jsonb_build_object('outcome', 'done', 'firstSeenAt', p_first, 'rejected', facts))
+        values (p_actor, 'reject', p_scope, p_key, left(p_place, 300), p_reason,
+                jsonb_build_object('outcome', 'done', 'firstSeenAt', p_first, 'rejected', facts))
         returning id into action;
     end if;
 end

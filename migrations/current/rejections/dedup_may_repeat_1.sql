@@ -1,5 +1,6 @@
--- May a copy be the resend of a rejected delivery? A file without a number is that under the same transport ID, or
--- if it is uploaded again. Another sender's equal file is not, nor is the retry of a copy that came earlier.
+-- May an equal copy be the resend of a rejected delivery? For a document it always may. A file without a number may
+-- if it has the rejected file's transport ID, or if the same sender uploads it again under a new one. Another
+-- sender's equal file is another message, and so is the retry of a copy that came earlier.
 create or replace function dedup_may_repeat_1(p_line dedup_line_2, p_verdict dedup_verdict_1) returns boolean
 language plpgsql stable
 as $$
@@ -31,6 +32,7 @@ begin
         return false;
     end if;
 
+    -- A known transport ID makes it the retry of an earlier copy.
     return not exists (
         select from dedup_transfers_1(
             array[p_line.envelope], p_verdict.row_first - interval '1 hour', now() + interval '1 hour') t

@@ -1,7 +1,8 @@
--- Applies a rejection to the row that would hold its resend, if it was made under another key of the same file.
+-- Copies a rejection to the row that would hold its resend, if it was made under another key of the same file.
+-- Otherwise the resend would be held although the consumer wants it. One file has two keys in two cases:
 --
---   An import has a row or event beside the row of its file; see dedup_reject_import_1.
---   A restore has undone dedup_rekey_row_1, and left the rejection under the document's key.
+--   - An import has given its document a row or event beside the file's row; see dedup_reject_import_1.
+--   - A restore has undone dedup_rekey_row_1. The row has the file's key again, and the rejection the document's.
 create or replace function dedup_rejected_elsewhere_1(
     p_lines dedup_line_2[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[]
 ) returns void
@@ -28,6 +29,7 @@ begin
         continue when verdict.status = 'SEEN' and met.gate <> dedup_gate_import_1() and met.key not like 'file:%';
         v_first := dedup_delivery_1(met.topic, met.partition, met."offset", met.first_seen_at);
 
+        -- The second case.
         if met.key like 'file:%' then
             perform dedup_copy_rejection_1(r.action, this.scope, met.key, met.first_seen_at, r.facts)
             from dedup_decision d, dedup_rejections_1(d.doc->>'scope', d.doc->>'key', met.first_seen_at) r
@@ -35,6 +37,7 @@ begin
               and d.doc->>'key' <> met.key and r.facts->>'delivery' = v_first;
         end if;
 
+        -- The first case, for an imported later version or first copy.
         if verdict.status = 'DRIFT' then
             perform dedup_reject_import_1(
                 this.scope, met.key, met.first_seen_at, dedup_delivery_1(null, null, e."offset", e.seen_at), e.payload)

@@ -6,7 +6,12 @@ create or replace function dedup_rejections_1(p_scope text, p_key text, p_first 
 returns table (action bigint, at timestamptz, payload bytea, version bytea, facts jsonb)
 language sql stable
 as $$
-    select a.id, a.at, decode(a.detail#>>'{rejected,sha256}', 'hex'), decode(a.detail#>>'{rejected,version}', 'hex'), a.detail->'rejected'
-    from (select a.* from public.dedup_action a where a.scope = p_scope collate "C" and a.key = p_key collate "C" and a.kind = 'reject' offset 0) a
+    select a.id, a.at,
+           decode(a.detail#>>'{rejected,sha256}', 'hex'),
+           decode(a.detail#>>'{rejected,version}', 'hex'),
+           a.detail->'rejected'
+    from (select a.* from public.dedup_action a
+          where a.scope = p_scope collate "C" and a.key = p_key collate "C" and a.kind = 'reject'
+          offset 0) a
     where a.detail ? 'rejected' and (a.detail->>'firstSeenAt')::timestamptz = p_first
 $$;

@@ -1,4 +1,5 @@
--- dedup_resend_1 for a release that repeats a rejected delivery. It returns state.Held.
+-- dedup_resend_1 for a release that sends a rejected delivery again. It returns state.Held, whose field 'how' is set
+-- if the consumer has got the payload or a replacement in the meantime, or may get it from the partner.
 --
 --   p_queued_at  of this release; null if it is not queued yet
 create or replace function dedup_send_again_1(p_doc jsonb, p_step text, p_queued_at timestamptz) returns jsonb
@@ -8,7 +9,7 @@ declare
     v_id    constant uuid := p_doc->>'repeats';
     v_first constant timestamptz := p_doc->>'firstSeenAt';
     item    dedup_decision;
-    v_alone boolean;
+    v_only_delivery boolean;
     v_held  jsonb;
     v_how   text;
     v_at    timestamptz;
@@ -19,13 +20,13 @@ begin
     select d.* into item from dedup_decision d where d.id = v_id;
 
     -- Usually the message has only its original delivery, and then there is nothing to compare it with.
-    v_alone := item.doc#>'{rejected,released}' = 'false' and not dedup_may_have_versions_1(
+    v_only_delivery := item.doc#>'{rejected,released}' = 'false' and not dedup_may_have_versions_1(
         p_doc->>'scope', p_doc->>'rowKey', v_first, (p_doc->>'id')::uuid);
 
     v_held := jsonb_build_object('rowKey', p_doc->'rowKey', 'caution', case
-        when v_alone then dedup_state_caution_1(p_doc)
+        when v_only_delivery then dedup_state_caution_1(p_doc)
         else dedup_caution_1(p_doc, p_doc->>'rowKey') end);
-    if p_step = 'send' and v_alone is not true then
+    if p_step = 'send' and v_only_delivery is not true then
         v_held := v_held || jsonb_build_object(
             'follows', dedup_last_corrections_1(p_doc->>'scope', p_doc->>'rowKey', v_first));
     end if;
@@ -34,7 +35,7 @@ begin
             select jsonb_build_object('actor', a.actor, 'reason', a.reason, 'at', a.at)
             from dedup_action a where a.id = item.item_action));
     end if;
-    if p_doc ? 'again' then
+    if p_doc ? 'again' then -- --again skips the checks below
         return v_held;
     end if;
 
@@ -43,11 +44,12 @@ begin
         return v_held || jsonb_build_object('how', 'behind');
     end if;
 
-    if v_alone is not true then
+    -- Has the same row delivered something in its place?
+    if v_only_delivery is not true then
         select * into v_how, v_at from dedup_successor_1(item.doc, coalesce(p_queued_at, 'infinity'));
     end if;
 
-    -- Other rules may have given the document another row.
+    -- Or has a row that other key rules gave the document?
     if v_how is null and p_doc->'document' ? 'elsewhere' then
         select 'document', v.at into v_how, v_at
         from jsonb_array_elements(p_doc#>'{document,elsewhere}') o,

@@ -17,6 +17,7 @@ declare
     v_during constant tstzrange := dedup_answered_during_1(p_rejection);
 begin
     with versions as (
+        -- Every delivery of the message, with the earliest time that is known for it.
         select v.*,
                least(v.at, (v.rejection->>'at')::timestamptz, (v.rejection#>>'{rejected,deliveredAt}')::timestamptz)
                    as sent_at,
@@ -24,8 +25,10 @@ begin
         from dedup_versions_1(p_rejection->>'scope', p_rejection->>'key', (p_rejection->>'firstSeenAt')::timestamptz) v
         where not v.queued or v.at < p_queued_before
     ), own as materialized (
+        -- The rejected one.
         select v.* from versions v where v.delivery = p_rejection#>>'{rejected,delivery}'
     ), others as (
+        -- How each of the others relates to it. A release is sent later than its offset suggests.
         select v.*,
                v.payload = own.payload or v.version = own.version
                    or (v.release ? 'versionOf' and v.release->>'matched' like 'body:%') is true as equal,
@@ -38,6 +41,7 @@ begin
         from own, versions v
         where v.delivery <> own.delivery and not v.other_message
     ), judged as (
+        -- The first case that applies counts. Null: this delivery does not take the rejected one's place.
         select o.sent_at, case
             when o.release->>'repeats' = p_rejection->>'id' then 'repeated'
             when o.release ? 'repeats' and dedup_is_file_1(o.kind) then null

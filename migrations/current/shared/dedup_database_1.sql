@@ -6,7 +6,8 @@ language plpgsql stable
 set search_path = pg_catalog, public, pg_temp
 as $$
 declare
-    v_oids text := (select d.oid from pg_database d where d.datname = current_database()) || '/' || 'dedup_meta'::regclass::oid;
+    v_oids text := (select d.oid from pg_database d where d.datname = current_database())
+        || '/' || 'dedup_meta'::regclass::oid;
 begin
     return (select c.system_identifier from pg_control_system() c) || '/' || v_oids;
 exception when feature_not_supported or insufficient_privilege or undefined_function then

@@ -8,7 +8,8 @@ set plan_cache_mode = force_generic_plan
 set enable_seqscan = on
 as $$
 declare
-    v_end constant timestamptz := (date_trunc('month', p_at at time zone 'UTC') + interval '1 month') at time zone 'UTC';
+    v_end constant timestamptz :=
+        (date_trunc('month', p_at at time zone 'UTC') + interval '1 month') at time zone 'UTC';
 begin
     if exists (select from dedup_ledger d where d.first_seen_at >= v_end) then
         return 'infinity';

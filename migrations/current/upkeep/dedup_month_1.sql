@@ -18,7 +18,8 @@ begin
     foreach v_table in array array['dedup_ledger', 'dedup_sighting'] loop
         v_month := v_table || to_char(v_from, '_YYYY_MM');
         continue when exists (select from pg_class where relname = v_month and relnamespace = 'public'::regnamespace);
-        execute format('create table public.%I (like public.%I including defaults including constraints including storage)',
+        execute format(
+            'create table public.%I (like public.%I including defaults including constraints including storage)',
             v_month, v_table);
         -- Free space lets a duplicate update its row in place, without two new index entries.
         if v_table = 'dedup_ledger' then

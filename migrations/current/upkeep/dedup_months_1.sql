@@ -22,7 +22,8 @@ begin
     loop
         select count(*) = 2 into v_there from pg_class
         where relnamespace = 'public'::regnamespace
-          and relname in ('dedup_ledger' || to_char(v_month, '_YYYY_MM'), 'dedup_sighting' || to_char(v_month, '_YYYY_MM'));
+          and relname in ('dedup_ledger' || to_char(v_month, '_YYYY_MM'),
+                          'dedup_sighting' || to_char(v_month, '_YYYY_MM'));
         exit when not v_there;
         v_month := v_month + interval '1 month';
     end loop;

@@ -16,7 +16,8 @@ begin
         return;
     end if;
     execute format('lock table public.%I', v_month);
-    execute format('create index if not exists %I on public.%I (substr(payload_sha256, 1, 7))', v_month || '_payload', v_month);
+    execute format('create index if not exists %I on public.%I (substr(payload_sha256, 1, 7))',
+                   v_month || '_payload', v_month);
     if (select indisvalid from pg_index where indexrelid = to_regclass(v_month || '_payload')) then
         execute format('drop index if exists public.%I', v_month || '_payload_bloom');
     end if;

@@ -10,7 +10,7 @@ set search_path = pg_catalog, public, pg_temp
 as $$
 declare
     c_range constant integer := 64; -- pages
-    v       record;
+    v       record; -- a month that has a bloom index; reached is the page up to which that is summarized
     v_from  bigint;
     v_to    bigint;
 begin
@@ -18,7 +18,8 @@ begin
         return false;
     end if;
     for v in
-        select t.oid::regclass as month, t.relallvisible as visible, x.oid as index, x.relfilenode as file, b.pages as reached,
+        select t.oid::regclass as month, t.relallvisible as visible, x.oid as index, x.relfilenode as file,
+               b.pages as reached,
                coalesce(pg_relation_size(t.oid), 0) / current_setting('block_size')::bigint as pages
         from pg_inherits m join pg_class t on t.oid = m.inhrelid
         join pg_index i on i.indrelid = t.oid and i.indisvalid
@@ -28,7 +29,8 @@ begin
     loop
         v_from := v.reached;
         v_to := v_from + p_ranges * c_range;
-        -- Each insert into a summarized range logs its whole summary, so the last one stays out.
+        -- Wait until the table has grown a whole range beyond v_to. Each insert into a summarized range would log
+        -- its whole summary.
         continue when v.pages between v_from and v_to + c_range - 1;
         begin
             -- Waiting for this lock would cancel an autovacuum.
@@ -44,7 +46,8 @@ begin
                 exit when brin_summarize_range(v.index, v_from) > 0;
                 v_from := v_from + c_range;
             end loop;
-            delete from dedup_bloom b where b.index_file = v.file or b.index_file not in (select relfilenode from pg_class);
+            delete from dedup_bloom b
+            where b.index_file = v.file or b.index_file not in (select relfilenode from pg_class);
             insert into dedup_bloom values (v.file, greatest(0, v_from - c_range));
             return true; -- to commit this before a step that may be interrupted
         end if;

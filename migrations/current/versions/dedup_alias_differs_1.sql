@@ -1,4 +1,9 @@
--- Returns the reason code of a DRIFT that is not keyed by its document, should it need a review.
+-- dedup_differs_1 for a message that is keyed by its envelope or an ID. It returns the reason code that a clerk sees,
+-- should the DRIFT need a review:
+--
+--   drift.same_body       only an alias made from the document's body led it to its row
+--   drift.other_document  it has another number than the original, or is a report with other content
+--   the verdict's reason  otherwise, such as hash.body/4
 --
 --   p_other    from dedup_other_documents_1
 --   p_aliases  the line's, separated by spaces

@@ -1,5 +1,10 @@
--- For a delivered payload that is not keyed by its document: returns the delivery that it takes back, or null.
--- Only a match by a key that stays the same in a new envelope can be a change back.
+-- dedup_comes_back_1 for a message that is keyed by its envelope, and has its document's number as an alias:
+--
+--     order 1 says 20 under the control number 7, then 10 under 8, then 20 under 9
+--     the third has a new primary key, and finds the first one's row by the alias
+--
+-- It returns when the version in between was delivered, or null if the record is only a resend. That is always so if
+-- it matched by its primary key or another key of its transmission.
 --
 --   p_last  see dedup_reverts_1
 create or replace function dedup_alias_returns_1(p_lines dedup_line_2[], p_verdict dedup_verdict_1, p_last integer)
@@ -19,7 +24,8 @@ begin
         return null;
     end if;
 
-    -- A known envelope makes it a resend. A line before the row's first one has met another row, and does not count.
+    -- It is a resend if this payload has come in this envelope before. First look at the chunk's earlier lines.
+    -- One before the row's first line has met another row, and does not count.
     for n in greatest(l.head, p_verdict.head) .. l.line - 1 loop
         continue when p_lines[n].head is distinct from l.head;
         if p_lines[n].payload = l.payload or p_lines[n].mode = l.mode and p_lines[n].canonical = l.canonical then
@@ -27,7 +33,7 @@ begin
         end if;
     end loop;
 
-    -- Of the stored copies, the caller has seen only DRIFT events. Those of the first version are SEEN.
+    -- Then at the stored copies. The caller has checked the DRIFT events, but copies of the first version are SEEN.
     if p_verdict.status = 'SEEN' then
         perform from (select s.* from dedup_sighting s where s.scope = l.scope and s.key = l.key limit 200) s
         where s.status = 'SEEN' and s.row_first_seen_at = p_verdict.row_first and s.row_key = v_key

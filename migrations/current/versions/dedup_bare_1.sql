@@ -1,4 +1,5 @@
--- Names a version without its attachments and mail text, as docalias.Bare does. The planner inlines it.
+-- Returns a name that a document has with and without attachments or mail text, as docalias.Bare does. A package
+-- has that name as its alias body:bare/HASH. For a bare document it is made from its own hash. The planner inlines it.
 --
 --   p_aliases  of its record, separated by spaces
 create or replace function dedup_bare_1(p_canonical bytea, p_aliases text) returns text

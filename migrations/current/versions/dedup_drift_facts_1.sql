@@ -23,7 +23,8 @@ declare
     last_line    dedup_line_2;
     same_reading boolean;
 begin
-    -- Not a loop over the query: its cursor would flatten p_lines, and each subscript would scan them.
+    -- 1. Sort the verdicts, and find for each the first one of its row that has the same bytes, version or envelope.
+    -- The results go into arrays, because a loop's cursor would flatten p_lines, and each subscript would scan them.
     with copies as (
         select n, p_verdicts[n].head, a.key, a.payload, coalesce(a.canonical, a.payload) as hash, a.mode, a.envelope
         from unnest(p_undecided) n, lateral (select (p_lines[p_verdicts[n].line]).*) a
@@ -43,6 +44,7 @@ begin
         v := p_verdicts[v_order[i]];
         l := p_lines[v.line];
 
+        -- 2. Read the ledger, unless the line before has asked it the same.
         same_reading := v.fresh and last_verdict.fresh
             and (v.head, v.status, l.key, l.mode)
                 = (last_verdict.head, last_verdict.status, last_line.key, last_line.mode)
@@ -57,6 +59,7 @@ begin
             facts := dedup_stored_facts_1(p_gate, p_lines, l, v);
         end if;
 
+        -- 3. Add what the chunk shows.
         facts.nth := v_order[i];
         facts.head := v.head;
         facts.hash_ids := array[v_bytes[i], -v_versions[i]]; -- the sign keeps versions apart from bytes

@@ -36,6 +36,7 @@ as $$
     select count(*) > 0 as exist,
            bool_or(e.own) is true as own,
            coalesce(
+               -- 'difference' stands for an ordinary review item, whose reason is worked out again.
                min(case when e.binding then e.reason when e.item then 'difference' end) filter (where e.own),
                -- It came while its bytes were in review.
                case when bool_or(e.own and e.state is null and public.dedup_reviewed_1(e.reason))

@@ -5,7 +5,9 @@
 --     as2 alone is enforced, and brings the order
 --
 -- dedup_only_observed_1 says the same of later versions.
-create or replace function dedup_first_only_observed_1(p_line dedup_line_2, p_verdict dedup_verdict_1, p_row dedup_row_1)
+create or replace function dedup_first_only_observed_1(
+    p_line dedup_line_2, p_verdict dedup_verdict_1, p_row dedup_row_1
+)
 returns boolean
 language plpgsql volatile
 as $$

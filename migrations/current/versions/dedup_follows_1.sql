@@ -12,6 +12,7 @@ as $$
     select case
         when p_kind in ('original', 'blanket') then 'change' = all(p_delivered)
         when p_kind = 'release' then p_delivered <@ '{blanket,change}'
-        when p_kind = 'shipment' then p_delivered[1] <> 'cancellation' and p_delivered[cardinality(p_delivered)] = 'cancellation'
+        when p_kind = 'shipment' then
+            p_delivered[1] <> 'cancellation' and p_delivered[cardinality(p_delivered)] = 'cancellation'
     end is true
 $$;

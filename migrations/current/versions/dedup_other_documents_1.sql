@@ -15,11 +15,12 @@ declare
     v_other     boolean[] := array_fill(false, array[cardinality(p_lines)]);
     v_aliases   integer[] := array_fill(0, array[cardinality(p_lines)]); -- per line: its first alias
     v           dedup_verdict_1;
-    a           dedup_line_2;
-    v_known     boolean;
-    i           integer;
-    k           integer;
+    v_alias     dedup_line_2;
+    v_known     boolean; -- the original has that alias too
+    v_next      integer; -- the line of the record's next alias
+    v_original  integer; -- the line of an alias of the original
 begin
+    -- The lines of aliases come after those of all records.
     for n in reverse cardinality(p_lines) .. 1 loop
         exit when p_lines[n].alias_of is null;
         v_aliases[p_lines[n].line] := n;
@@ -34,32 +35,34 @@ begin
             continue;
         end if;
 
+        -- The second case: only a transmission's key has matched.
         v_other[v.line] := v.row_key is not null and coalesce(dedup_envelope_1(v.matched), false);
-        i := v_aliases[v.line];
-        while p_lines[i].line = v.line loop
-            a := p_lines[i];
-            i := i + 1;
-            continue when dedup_envelope_1(a.key);
 
-            -- Does the original have this alias too?
-            if a.key = v.matched then
+        -- The first case: the original lacks one of the record's aliases.
+        v_next := v_aliases[v.line];
+        while p_lines[v_next].line = v.line loop
+            v_alias := p_lines[v_next];
+            v_next := v_next + 1;
+            continue when dedup_envelope_1(v_alias.key);
+
+            if v_alias.key = v.matched then
                 v_known := true;
-            elsif v.hit > 0 then
+            elsif v.hit > 0 then -- the original is stored
                 v_known := exists (select from dedup_ledger d
-                                   where d.ctid = any(dedup_places_1(a.scope, a.key, v.row_first, null))
+                                   where d.ctid = any(dedup_places_1(v_alias.scope, v_alias.key, v.row_first, null))
                                      and d.first_seen_at = v.row_first
-                                     and coalesce(d.alias_of, d.key) = coalesce(v.row_key, a.alias_of));
-            else -- the original is in this chunk
-                v_known := p_lines[v.head].head = a.head;
-                k := v_aliases[v.head];
-                while p_lines[k].line = v.head loop
-                    v_known := v_known or p_lines[k].head = a.head;
-                    k := k + 1;
+                                     and coalesce(d.alias_of, d.key) = coalesce(v.row_key, v_alias.alias_of));
+            else -- the original is in this chunk, where equal keys have the same head
+                v_known := p_lines[v.head].head = v_alias.head;
+                v_original := v_aliases[v.head];
+                while p_lines[v_original].line = v.head loop
+                    v_known := v_known or p_lines[v_original].head = v_alias.head;
+                    v_original := v_original + 1;
                 end loop;
             end if;
 
-            v_other[v.line] := not v_known or v_other[v.line] and a.key not like 'document:%';
-            exit when a.key like 'document:%';
+            v_other[v.line] := not v_known or (v_other[v.line] and v_alias.key not like 'document:%');
+            exit when v_alias.key like 'document:%';
         end loop;
     end loop;
 

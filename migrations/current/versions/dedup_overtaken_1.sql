@@ -1,6 +1,11 @@
--- Says whether a change's record is over five minutes older than that of the last delivered version, on another
--- partition or through the API, where the time of the request counts. Missing and future times and imports say nothing.
--- An original may have passed behind its changes, so it hides no earlier delivery.
+-- Says whether a change arrives after a newer version of its document, which it would undo:
+--
+--     change 1 is written at 10:00 to partition 0, which has a backlog
+--     change 2 is written at 10:30 to partition 1, and is delivered first
+--
+-- It is true if the record is over five minutes older than that of the last delivered version, on another partition.
+-- For an API request, the time of the request counts. Missing and future times and imports say nothing.
+-- An original may have passed behind its changes, so if that was delivered last, the search goes on.
 --
 --   p_place  of the document's stored row, if it has one
 --   p_last   see dedup_reverts_1

@@ -12,12 +12,16 @@ set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 as $$
 begin
-    if not dedup_reviewed_1(new.reason) or not dedup_own_item_1(new.reason) and exists (
-        select from dedup_equal_drifts_2(new.scope, coalesce(new.row_key, new.key), new.row_first_seen_at, new.payload_sha256, null, null) e
+    if not dedup_reviewed_1(new.reason) or (not dedup_own_item_1(new.reason) and exists (
+        select
+        from dedup_equal_drifts_2(
+            new.scope, coalesce(new.row_key, new.key), new.row_first_seen_at, new.payload_sha256, null, null) e
         where e.state is not null and e.delivered_as is distinct from 'observed'
           and (e.gate = dedup_gate_kafka_1() or new.origin_gate <> dedup_gate_kafka_1())
+          -- An update must not find the event itself.
           and (e.seen_at, e.topic, e.partition, e.epoch, e."offset", tg_op)
-              is distinct from (new.seen_at, new.origin_topic, new.origin_partition, new.origin_epoch, new.origin_offset, 'UPDATE'))
+              is distinct from
+              (new.seen_at, new.origin_topic, new.origin_partition, new.origin_epoch, new.origin_offset, 'UPDATE')))
     then
         new.state := null;
     end if;

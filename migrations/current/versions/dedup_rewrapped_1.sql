@@ -23,6 +23,7 @@ begin
 
     return array(
         with changes as (
+            -- The chunk's declared changes. bare names the document without what is around it.
             select v.line, v.head, v.hit, v.row_first, p_lines[v.line].scope, p_lines[v.line].canonical,
                    coalesce(v.row_key, p_lines[v.line].key) as key,
                    dedup_bare_1(p_lines[v.line].canonical, v_aliases[v.line]) collate "C" as bare
@@ -31,8 +32,10 @@ begin
         ), documents as (
             select distinct c.head, c.hit, c.row_first, c.scope, c.key from changes c
         ), versions (line, head, bare, canonical) as (
+            -- Those changes, and as line 0 the earlier versions of their documents.
             select c.line, c.head, c.bare, c.canonical from changes c
             union all
+            -- The first copy.
             select 0, d.head, dedup_bare_1(first.canonical, case when d.hit = 0 then v_aliases[d.head] end),
                    first.canonical
             from documents d, coalesce(p_stored[d.hit].canonical, p_lines[d.head].canonical) first (canonical)
@@ -45,6 +48,7 @@ begin
                         and l.document_kind in ('change', 'cancellation', 'other'))
                   then cardinality(dedup_places_1(c.scope, c.bare, c.row_first, null)) > 0 end
             union all
+            -- The stored corrections.
             select 0, d.head, dedup_bare_1(e.canonical_sha256, e.aliases), e.canonical_sha256
             from documents d, lateral (
                 select s.canonical_sha256, s.aliases from dedup_sighting s
@@ -53,6 +57,7 @@ begin
                 order by s.seen_at desc, s.origin_offset desc limit 100) e
             where p_stored[d.hit].drift_count > 0
         )
+        -- A change is rewrapped if the earliest version with the same bare document has another hash.
         select x.line
         from (select v.line, v.canonical <> first_value(v.canonical) over same_document as rewrapped
               from versions v window same_document as (partition by v.head, v.bare order by v.line)) x

@@ -1,4 +1,5 @@
--- Returns the canonical hash of the last stored delivery of a record's document, or else that of its first copy.
+-- Returns the canonical hash of the version that the consumer has now, for dedup_adds_nothing_1. That is the last
+-- stored delivery of the record's document, or else its first copy. The array is empty if the consumer has none.
 -- What the consumer has rejected, or only an observed channel has sent, does not count.
 --
 -- A redelivered record gets those of all deliveries, because later ones may have followed its verdict.
@@ -24,7 +25,7 @@ begin
         from dedup_last_delivery_1(p_line.scope, v_key, p_verdict.row_first, v_key) d;
     end if;
 
-    if found then
+    if found then -- there is a later version
         if p_line.observed_flows is not null and not p_line.observed
            and dedup_only_observed_1(v_last, v_key, p_verdict.row_first) then
             return '{}';
@@ -32,6 +33,7 @@ begin
         return array[v_last.canonical];
     end if;
 
+    -- Otherwise it is the first copy, unless that was rejected or only observed.
     if p_has_rejection and exists (
         select from dedup_rejections_1(p_line.scope, v_key, p_verdict.row_first) r where r.payload = p_row.payload)
     then

@@ -15,6 +15,7 @@ begin
          facts.item_at, facts.open_item_at, facts.bytes_in_review
     from dedup_equal_copies_1(p_gate, l, v_key, v.row_first) c;
 
+    -- Has another record delivered the payload? A SEEN equals the first copy.
     facts.delivered := v.status = 'SEEN';
     if not facts.delivered then
         facts.release_modes := array(select r.mode from dedup_releases_1(l.scope, v_key, v.row_first) r);
@@ -27,6 +28,7 @@ begin
         end if;
     end if;
 
+    -- If so, has another version of the document followed?
     if facts.delivered and v.fresh and l.kind is not null then
         facts.replaced_at := dedup_reverts_1(p_lines, v.line, v_key, v.row_first, coalesce(v.matched, l.key), null);
     end if;

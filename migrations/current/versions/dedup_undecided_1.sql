@@ -17,10 +17,13 @@ begin
         )
         select v.ordinality from unnest(p_verdicts) with ordinality v
         where v.status = 'DRIFT' or v.status = 'SEEN' and case
+            -- The first version was only observed.
             when p_reverts and p_lines[v.line].observed_flows is not null and v.hit in (table changed_before)
                  and dedup_first_only_observed_1(p_lines[v.line], p_verdicts[v.ordinality], p_stored[v.hit]) then true
+            -- It may be the resend of a rejected delivery.
             when v.hit = any(p_rejected_rows) then
                 not v.fresh or dedup_may_repeat_1(p_lines[v.line], p_verdicts[v.ordinality])
+            -- Otherwise it could only be a change back, which needs a change before it.
             when not p_reverts then false
             when not (v.hit in (table changed_before) or v.head in (table changed_in_chunk)) then false
             when dedup_is_file_1(p_lines[v.line].kind) then false -- it has no versions
