@@ -34,11 +34,17 @@ func quickStart(term *terminal) {
 	term.follow("dedup try")
 	require.NotContains(term.t, term.follow("dedup init payments"), "config activate")
 	term.follow("dedup run")
-	term.run(`echo '{"order":1,"total":120}' | kcat -P -b localhost -t raw-ingest.orders -k acme:orders -H dedup-key=order-1`)
+	const changed = `echo '{"order":1,"total":120}' | kcat -P -b localhost -t raw-ingest.orders -k acme:orders -H dedup-key=order-1`
+	term.run(changed)
+	term.drained()
+	term.says("dedup-outcome: review", "dedup topics tail duplicates -n 1")
+	term.says("1", "dedup review -o jsonl | wc -l")
+	term.run("dedup release raw-ingest.orders/2/2 --reason 'a correction'")
+	term.run(changed)
 	term.drained()
 	term.delivered("clean.payments", 2)
-	term.delivered("clean.orders", 2)
-	term.delivered("duplicates", 4)
+	term.delivered("clean.orders", 3)
+	term.delivered("duplicates", 5)
 	term.says("dedup-reason: drift.repeated\ndedup-outcome: resend", "dedup topics tail duplicates -n 1")
 }
 
