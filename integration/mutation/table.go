@@ -902,7 +902,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	{
 		name:    "fast: a row that is drained twice counts twice",
 		file:    "migrations/current/api/dedup_drain_1.sql",
-		changes: []change{{`when r.own then 2`, `when false then 2`}},
+		changes: []change{{`when r.own then c_known`, `when false then c_known`}},
 		in:      cold, test: "TestDrain", says: `Not equal`,
 	},
 	{
