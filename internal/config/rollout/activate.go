@@ -310,13 +310,7 @@ func (a *Activation) printLookup(w io.Writer) {
 				"A changed 810, 850, 856 or EDIFACT message still meets its stored original; a changed 820, 835, 210 or 880 does not.\n"+
 				"To hold redated XML invoices too, set invoice_date: year.")
 		}
-		if a.WasKeyVersion < int(msgkey.Version5) {
-			_, _ = fmt.Fprintln(w, version5)
-		}
-		if a.WasKeyVersion < int(msgkey.Version6) {
-			_, _ = fmt.Fprintln(w, version6)
-		}
-		_, _ = fmt.Fprintln(w, version7)
+		a.printVersionChanges(w)
 	}
 	if a.formats != "" {
 		_, _ = fmt.Fprintln(w, a.formats)

@@ -123,7 +123,7 @@ func TestTheAPIMakesNoOldKeyAfterAFilterHasFollowed(t *testing.T) {
 
 func TestAnUpgradedHubFollowsItsFirstChange(t *testing.T) {
 	t.Parallel()
-	for v := msgkey.Version5; v <= msgkey.Version6; v++ {
+	for v := msgkey.Version5; v < msgkey.CurrentVersion(); v++ {
 		_, _, known := configured(t, hubWith()+"\nformats: known")
 		l := ledgerWith(append(known.older, known)[v-msgkey.Version1].rules())
 		require.True(t, l.process(t, hubWith()).filters(t))

@@ -17,7 +17,7 @@ func (a *Activation) noteRollout(c *change) {
 
 	a.Restart = c.restart
 	for _, r := range c.replaced {
-		if !slices.Contains(r.Keys, rules.ChangedByVersion7) {
+		if !slices.ContainsFunc(r.Keys, rules.IsVersionMark) {
 			a.KeyGlobs = append(a.KeyGlobs, r.Keys...)
 		}
 	}

@@ -102,7 +102,8 @@ func (s *Set) otherSettings(whole KeyRules) (others KeyRules) {
 			if isType(r) {
 				return name != typeAccounts
 			}
-			return slices.Contains(keySettings(), name) || name == "mode" && s.preset.Hub && r.Key == ""
+			choosesLedgerScope := name == "mode" && s.preset.Hub && r.Key == "" // observed channels have their own
+			return choosesLedgerScope || slices.Contains(keySettings(), name)
 		}
 
 		other := r
