@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/base/pgtimeout"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold/internal/query"
 )
@@ -163,7 +164,7 @@ order by 3, 4`
 // range. It reads all of the ledger.
 func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Range) (all []ledger.Orphan, err error) {
 	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, "set local statement_timeout = 0"); err != nil {
+		if _, err := tx.Exec(ctx, pgtimeout.LiftForTransaction); err != nil {
 			return err
 		}
 		rows, _ := tx.Query(ctx, orphansSQL, uuid.UUID(of.Topic), of.Partition, in.From.Epoch, in.From.Offset, in.To.Epoch, in.To.Offset) // CollectRows returns the error

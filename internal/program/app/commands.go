@@ -143,5 +143,8 @@ func withImportGuard[T any](
 	if err := guard.Check(ctx); err != nil {
 		return nil, ExplainPostgres(cfg.Postgres, err)
 	}
+	if lacking := guard.Lacking(); lacking != "" {
+		log.Warn(lacking, "fix", rollout.LackingRepair)
+	}
 	return do(l, set, guard)
 }
