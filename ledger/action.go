@@ -46,6 +46,15 @@ type Change struct {
 	Retire    bool
 	Gap       *Gap
 	Gaps      []Gap // recorded in addition to Gap
+	// Open creates this position at To, with Outputs, and no other field applies. The change
+	// fails like one with an outdated token if the position exists.
+	Open *PositionKey
+}
+
+// Arrival is what the ledger stores of a raw record, apart from its key and address.
+type Arrival struct {
+	PayloadSHA256 [32]byte
+	RecordTime    time.Time
 }
 
 // Orphan is a live row whose record lies in a gap, with its known duplicates.

@@ -35,16 +35,24 @@ func (o Outputs) Bind(topic string, id TopicID) {
 	if o[topic] == nil {
 		o[topic] = map[int32]int64{}
 	}
-	is := int64(binary.BigEndian.Uint64(id[:]) >> 1)
-	if was, known := o[topic][outputTopicID]; known && was != is {
+	if o.Replaced(topic, id) {
 		for n := range o[topic] {
 			if n >= 0 {
 				o[topic][n] = 0
 			}
 		}
 	}
-	o[topic][outputTopicID] = is
+	o[topic][outputTopicID] = storedID(id)
 }
+
+// Replaced reports whether the offsets belong to another topic of that name: a deleted one,
+// or one on another cluster.
+func (o Outputs) Replaced(topic string, id TopicID) bool {
+	was, known := o[topic][outputTopicID]
+	return known && was != storedID(id)
+}
+
+func storedID(id TopicID) int64 { return int64(binary.BigEndian.Uint64(id[:]) >> 1) }
 
 // PositionRow is dedup_position of one raw partition.
 type PositionRow struct {

@@ -14,7 +14,7 @@ import (
 
 // guardStarts blocks the partitions that need an operator's decision before they
 // start, and returns the others.
-func (s *starter) guardStarts(ctx context.Context, ready []*part, all positions) (allowed []*part, err error) {
+func (s *starter) guardStarts(ctx context.Context, ready []*part, all positions, b bounds) (allowed []*part, err error) {
 	var otherLedger string
 	if all != nil && slices.ContainsFunc(ready, func(p *part) bool { return all[p.id] == nil }) {
 		if otherLedger, err = s.topicOfOtherLedger(ctx, all); err != nil {
@@ -22,9 +22,12 @@ func (s *starter) guardStarts(ctx context.Context, ready []*part, all positions)
 		}
 	}
 	for _, p := range ready {
-		switch old := s.predecessor(p, all); {
+		switch old, mirrored := s.predecessor(p, all), s.mirroredFrom(p, all, b); {
 		case all[p.id] == nil && otherLedger != "":
 			s.assigned.blockUnfenced(p, blockedOtherLedger, otherLedgerMessage(otherLedger))
+		case mirrored != "":
+			s.assigned.blockUnfenced(p, blockedPredecessor, "the topic and its clean topic were replaced, as on a mirror, "+
+				"so its records may have been filtered already: run dedup topics retire "+mirrored)
 		case old != "":
 			s.assigned.blockUnfenced(p, blockedPredecessor, "the topic's predecessor has registered records that may never have been committed, "+
 				"and their copies here would be dropped as duplicates: run dedup topics retire "+old)
@@ -70,6 +73,24 @@ func (s *starter) predecessor(p *part, all positions) (old string) {
 		case row.Topic != p.topic && s.proc.names.of(id.Topic) == row.Topic: // both exist here
 		case all[p.id] == nil || row.Group == s.cfg.Group:
 			old = max(old, row.Topic+"@"+id.Topic.String()) // the same one each time
+		}
+	}
+	return old
+}
+
+// mirroredFrom returns NAME@ID of an unretired topic whose records p may hold as copies, or "".
+// Only its retirement finds out which of them have an output.
+func (s *starter) mirroredFrom(p *part, all positions, b bounds) (old string) {
+	if all[p.id] != nil {
+		return ""
+	}
+	if _, end, err := b.of(p); err == nil && end.Offset == 0 {
+		return ""
+	}
+	clean := s.router.routes[p.topic].Clean
+	for _, row := range all {
+		if s.router.layout.Mirrors(row, p.topic, clean) {
+			old = max(old, row.Topic+"@"+row.Partition.Topic.String()) // the same one each time
 		}
 	}
 	return old

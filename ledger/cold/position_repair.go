@@ -3,7 +3,9 @@ package cold
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -99,6 +101,9 @@ func (l *Ledger) Repair(ctx context.Context, a ledger.Action, changes []ledger.C
 }
 
 func change(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
+	if c.Open != nil {
+		return openPosition(ctx, tx, c)
+	}
 	to := ledger.Position{}
 	if c.To != nil {
 		to = *c.To
@@ -131,6 +136,61 @@ func change(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
 		}
 	}
 	return nil
+}
+
+func openPosition(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
+	outputs, err := outputsText(c.Outputs)
+	if err != nil {
+		return err
+	}
+	key, at := c.Open, ledger.Position{}
+	if c.To != nil {
+		at = *c.To
+	}
+	tag, err := tx.Exec(ctx, openSQL, uuid.UUID(key.Partition.Topic), key.Partition.Partition, key.Topic, key.Group,
+		uuid.UUID(ledger.NewFencingToken()), at.Epoch, at.Offset, outputs, key.Intake)
+	if err == nil && tag.RowsAffected() != 1 {
+		err = ledger.ErrFenced
+	}
+	if err != nil {
+		return fmt.Errorf("opening the position of %s: %w", key.Partition, err)
+	}
+	return nil
+}
+
+const firstDeliverySQL = `
+select x.origin_epoch, x.origin_offset
+from (select d.origin_epoch, d.origin_offset, d.payload_sha256, d.record_time from dedup_ledger d
+      where d.origin_topic = $1 and d.origin_partition = $2
+      union all
+      select s.origin_epoch, s.origin_offset, s.payload_sha256, s.record_time from dedup_sighting s
+      where s.origin_topic = $1 and s.origin_partition = $2 and s.status like 'DRIFT' and s.reason = 'correction') x
+where (x.payload_sha256, x.record_time) in (select * from unnest($3::bytea[], $4::timestamptz[]))
+order by 1, 2 limit 1`
+
+// FirstDelivery returns the earliest record of a partition that was NEW or a correction and is
+// one of the arrivals. It reads all of the ledger.
+func (l *Ledger) FirstDelivery(ctx context.Context, of ledger.Partition, among []ledger.Arrival) (at ledger.Position, found bool, err error) {
+	var payloads [][]byte
+	var recordTimes []time.Time
+	for i := range among {
+		payloads = append(payloads, among[i].PayloadSHA256[:])
+		recordTimes = append(recordTimes, storable(among[i].RecordTime))
+	}
+	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(ctx, "set local statement_timeout = 0"); err != nil {
+			return err
+		}
+		row := tx.QueryRow(ctx, firstDeliverySQL, uuid.UUID(of.Topic), of.Partition, payloads, recordTimes)
+		return row.Scan(&at.Epoch, &at.Offset)
+	})
+	if errors.Is(err, pgx.ErrNoRows) {
+		return at, false, nil
+	}
+	if err != nil {
+		return at, false, classify("looking for the originals of mirrored records", err)
+	}
+	return at, true, nil
 }
 
 // A full scan: origins are not indexed, and this runs once per gap with decided records.

@@ -65,7 +65,8 @@ func (r *run) retire(ctx context.Context, _ step) error {
 	}
 	for _, id := range r.deletedRaw {
 		if r.model.positions[partition{id, 0}] {
-			if _, err := r.mustSucceed(ctx, []string{"topics", "retire", r.kafka.topics[raw].name + "@" + id}, "--assume=committed"); err != nil {
+			retire := []string{"topics", "retire", r.kafka.topics[raw].name + "@" + id}
+			if _, err := r.mustSucceed(ctx, retire, "--assume=committed", "--recover", "--accept-gap"); err != nil {
 				return err
 			}
 		}

@@ -156,7 +156,12 @@ func (g *Gate) continues(ctx context.Context, h *Home) (proven bool, err error) 
 	if err := g.awaitOriginal(ctx, h, group); err != nil || proven {
 		return proven, err
 	}
-	return g.anyExists(ctx, ours)
+	// A retirement gives positions to a topic's mirror, which the home has never read.
+	return g.anyExists(ctx, slices.DeleteFunc(ours, h.replacesRetired))
+}
+
+func (h *Home) replacesRetired(t Topic) bool {
+	return slices.ContainsFunc(h.Topics, func(old Topic) bool { return old.Retired && old.Name == t.Name })
 }
 
 func (g *Gate) anyExists(ctx context.Context, topics []Topic) (bool, error) {

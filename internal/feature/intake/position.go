@@ -64,13 +64,14 @@ func (x *session) locate(ctx context.Context, w partition, was position) (p posi
 	if was.Partition == p.Partition {
 		at, exact = at.Max(was.W), true
 	}
+	p.Outputs = row.Outputs
 	if p.W = row.W.Max(at); !found {
-		if err = x.checkNew(asking, key, l, offset); err == nil && !exact {
+		if err = x.checkNew(asking, key, l, offset, end.Offset > 0); err == nil && !exact {
 			p.W, err = resume.Resolve(asking, x.adm, start.Offset, start, end)
 		}
 	}
 	if err == nil && !exact {
-		p.W, err = x.afterLastOutput(ctx, l, p.W, start, end)
+		p.W, err = x.afterLastOutput(ctx, l, &p.Advance, start, end)
 		// Only the next file replaces the offset, so an idle partition would repeat this at each start.
 		if offset.At >= 0 && max(offset.At, p.W.Offset) > start.Offset && offset.At != p.W.Offset {
 			x.Log.Warn("the group's offset was set by another tool and is ignored; to skip files use dedup skip", "topic", w.topic, "partition", w.number, "offset", offset.At)
@@ -87,7 +88,7 @@ func (x *session) locate(ctx context.Context, w partition, was position) (p posi
 }
 
 // checkNew refuses to create a position where the filter is blocked too.
-func (x *session) checkNew(ctx context.Context, key ledger.PositionKey, l *topics.Layout, offset kadm.Offset) error {
+func (x *session) checkNew(ctx context.Context, key ledger.PositionKey, l *topics.Layout, offset kadm.Offset, hasFiles bool) error {
 	raw := x.Planner.Router.RawOf(key.Topic)
 	if topics.OfOtherLedger(x.Positions.ID(), offset.Metadata) {
 		return errors.New("the group's offsets were committed with another ledger: correct postgres.url, or run dedup topics adopt " + raw)
@@ -97,6 +98,11 @@ func (x *session) checkNew(ctx context.Context, key ledger.PositionKey, l *topic
 	if i := slices.IndexFunc(all, func(s ledger.PartitionState) bool { return s.Partition.Topic == rawID && s.Group != x.Kafka.Group }); i >= 0 {
 		return fmt.Errorf("%s is filtered by group %q, not %q", raw, all[i].Group, x.Kafka.Group)
 	}
+	if hasFiles {
+		if err := x.checkMirror(ctx, raw, all); err != nil {
+			return err
+		}
+	}
 	for i := range all {
 		if s := &all[i]; s.Topic == key.Topic && s.Partition.Partition == key.Partition.Partition && s.Partition != key.Partition && !s.Retired {
 			x.lost.Inc() // the number is unknown
@@ -105,6 +111,25 @@ func (x *session) checkNew(ctx context.Context, key ledger.PositionKey, l *topic
 		}
 	}
 	return err
+}
+
+// checkMirror fails until the raw topic of a lost cluster is retired, which finds the first file to split.
+func (x *session) checkMirror(ctx context.Context, raw string, all []ledger.PartitionState) error {
+	clean, _ := x.Planner.Router.Clean(raw) // "" if it has no route
+	if clean == "" {
+		return nil
+	}
+	l, err := topics.FetchLayout(ctx, x.adm, raw, clean)
+	if err != nil {
+		return err
+	}
+	for i := range all {
+		if l.Mirrors(&all[i], raw, clean) {
+			return fmt.Errorf("%s and its clean topic were replaced, as on a mirror, so these files may have been split already: "+
+				"run dedup topics retire %s@%s", raw, raw, all[i].Partition.Topic)
+		}
+	}
+	return nil
 }
 
 // fitLog saves a position, and moves it past a truncation or deleted files.

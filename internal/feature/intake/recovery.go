@@ -20,9 +20,10 @@ import (
 	"dedupledger/topics"
 )
 
-// afterLastOutput returns the position after the last file that the raw topic has, or else from.
+// afterLastOutput returns the position after the last file that the raw topic has, or else the saved one.
 // A part's address may be that of a deleted topic or a truncated log, so its file must match too.
-func (x *session) afterLastOutput(ctx context.Context, l *topics.Layout, from ledger.Position, start, end kadm.ListedOffset) (ledger.Position, error) {
+func (x *session) afterLastOutput(ctx context.Context, l *topics.Layout, saved *ledger.Advance, start, end kadm.ListedOffset) (ledger.Position, error) {
+	from := saved.W
 	next, err := resume.AfterTruncation(ctx, x.adm, from, end)
 	if err != nil {
 		return from, err
@@ -31,7 +32,7 @@ func (x *session) afterLastOutput(ctx context.Context, l *topics.Layout, from le
 	if waiting == nil {
 		return from, err
 	}
-	last, err := x.lastOutputs(ctx, l, waiting)
+	last, err := x.lastOutputs(ctx, l, waiting, saved.Outputs)
 	for _, rec := range last {
 		offset := originOf(rec).Offset
 		if err != nil || offset < waiting.Offset {
@@ -51,10 +52,15 @@ func (x *session) afterLastOutput(ctx context.Context, l *topics.Layout, from le
 
 // lastOutputs returns, for each raw partition, the last record that the stage has committed from
 // a file's partition. Parts have their file's timestamp, so older records need not be read.
-func (x *session) lastOutputs(ctx context.Context, l *topics.Layout, file *kgo.Record) (map[int32]*kgo.Record, error) {
+// The records before the offsets in mirrored came from another cluster, perhaps without the other
+// parts of their file, so they do not count.
+func (x *session) lastOutputs(ctx context.Context, l *topics.Layout, file *kgo.Record, mirrored ledger.Outputs) (map[int32]*kgo.Record, error) {
 	raw, last := x.Planner.Router.RawOf(file.Topic), map[int32]*kgo.Record{}
 	if l.Count(raw) == 0 && !l.Hidden(raw) {
 		return last, nil
+	}
+	if id, _ := l.ID(raw); mirrored.Replaced(raw, id) {
+		mirrored = nil
 	}
 	const skew = 10 * time.Minute // between the clocks of gateways and brokers
 	starts, startErr := x.adm.ListOffsetsAfterMilli(ctx, max(0, min(file.Timestamp.UnixMilli(), time.Now().UnixMilli())-skew.Milliseconds()), raw)
@@ -64,7 +70,7 @@ func (x *session) lastOutputs(ctx context.Context, l *topics.Layout, file *kgo.R
 	for n := range l.Count(raw) {
 		if n == file.Partition || l.Count(raw) != l.Count(file.Topic) {
 			start, end, unlisted := resume.Bounds{Start: starts, End: ends}.Of(raw, n)
-			ranges, err = append(ranges, kafkarange.Range{Topic: raw, Partition: n, From: start.Offset, To: end.Offset}), cmp.Or(err, unlisted)
+			ranges, err = append(ranges, kafkarange.Range{Topic: raw, Partition: n, From: max(start.Offset, mirrored[raw][n]), To: end.Offset}), cmp.Or(err, unlisted)
 		}
 	}
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"dedupledger/internal/program/command/importer"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
+	"dedupledger/processor"
 )
 
 // Activate runs `dedup config activate`.
@@ -67,7 +68,7 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 	if err != nil {
 		return nil, nil, fmt.Errorf("compiling the topic names: %w", err)
 	}
-	c, _, err := openAdmitted(ctx, cfg, "dedup settle", reachesOffsets, log)
+	c, home, err := openAdmitted(ctx, cfg, "dedup settle", reachesOffsets, log)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -78,6 +79,9 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 		return nil, nil, fmt.Errorf("making the Kafka client: %w", err)
 	}
 	stores = &admin.Stores{Ledger: c, Client: cl, Kafka: kafka, Router: router, Group: cfg.Kafka.Group, Log: log}
+	stores.Recover = func(ctx context.Context, lost []processor.FormerPartition) (int64, error) {
+		return recoverFormer(ctx, cfg, c, home, lost, log)
+	}
 	return stores, func() { cl.Close(); c.Close() }, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
+	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -24,6 +25,7 @@ type Ledger interface {
 	// Repair returns ledger.ErrFenced if a fencing token has changed.
 	Repair(ctx context.Context, a ledger.Action, changes []ledger.Change) error
 	Orphans(ctx context.Context, id ledger.Partition, in ledger.Range) ([]ledger.Orphan, error)
+	FirstDelivery(ctx context.Context, id ledger.Partition, among []ledger.Arrival) (at ledger.Position, found bool, err error)
 }
 
 // Stores holds the Kafka and PostgreSQL clients.
@@ -34,6 +36,8 @@ type Stores struct {
 	Router *topics.Router
 	Group  string       // kafka.group
 	Log    *slog.Logger // receives progress lines; may be nil
+	// Recover restores the ledger's rows from the outputs of a topic that is gone. It returns their number.
+	Recover func(ctx context.Context, lost []processor.FormerPartition) (int64, error)
 }
 
 // Order holds the options common to all commands.

@@ -19,45 +19,65 @@ const (
 	AssumeAborted   Assumption = "aborted"
 )
 
+// Retirement names a topic to retire, and holds the operator's choices.
+type Retirement struct {
+	Topic     string
+	ID        ledger.TopicID
+	Assume    Assumption
+	Recover   bool // first restore what the ledger lacks from the outputs
+	AcceptGap bool // recover although retention may have deleted some of those
+}
+
 // Retire closes the positions of a topic that is deleted or no longer filtered. Messages
-// registered from it without an output become orphans, whose next copy is NEW.
-func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.TopicID, assume Assumption) (*Report, error) {
-	return s.apply(ctx, "retire", o, func(ctx context.Context) (*plan, error) {
-		names, err := s.topicNames(ctx)
-		if err != nil {
+// registered from it without an output become orphans, whose next copy is NEW. If the topic
+// was mirrored, the copies get positions at their first record in doubt.
+func (s *Stores) Retire(ctx context.Context, o Order, r Retirement) (*Report, error) {
+	report, err := s.apply(ctx, "retire", o, func(ctx context.Context) (*plan, error) { return s.planRetirement(ctx, r) })
+	if behind, isBehind := errors.AsType[*behindError](err); isBehind && r.Recover {
+		return s.recoverAndRetire(ctx, o, r, behind)
+	}
+	return report, err
+}
+
+func (s *Stores) planRetirement(ctx context.Context, r Retirement) (*plan, error) {
+	names, err := s.topicNames(ctx)
+	if err != nil {
+		return nil, err
+	}
+	name, exists := names[r.ID]
+	if exists && (s.Router.IsRaw(name) || s.Router.RawOf(name) != "") {
+		return nil, fmt.Errorf("topic id %s belongs to %s, which still exists: first delete it, or take it out of the configuration", r.ID, name)
+	}
+	all, err := s.Ledger.PartitionStates(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("reading partition positions: %w", err)
+	}
+	own := slices.DeleteFunc(slices.Clone(all), func(state ledger.PartitionState) bool { return state.Partition.Topic != r.ID })
+	switch {
+	case len(own) == 0:
+		return nil, fmt.Errorf("no position of topic id %s: the known IDs are in dedup_position.topic_id", r.ID)
+	case own[0].Topic != r.Topic:
+		return nil, fmt.Errorf("topic id %s was %s, not %s", r.ID, own[0].Topic, r.Topic)
+	}
+	p := &plan{place: r.Topic + "@" + r.ID.String()}
+	rows := len(own)
+	if own = slices.DeleteFunc(own, func(state ledger.PartitionState) bool { return state.Retired }); len(own) == 0 {
+		p.acts = []Act{{Partition: r.Topic, Text: fmt.Sprintf("all %d partitions of topic id %s are retired", rows, r.ID)}}
+		return p, nil
+	}
+	if exists {
+		if err := s.requireUnconsumed(ctx, own); err != nil {
 			return nil, err
 		}
-		name, exists := names[id]
-		if exists && (s.Router.IsRaw(name) || s.Router.RawOf(name) != "") {
-			return nil, fmt.Errorf("topic id %s belongs to %s, which still exists: first delete it, or take it out of the configuration", id, name)
-		}
-		all, err := s.Ledger.PartitionStates(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("reading partition positions: %w", err)
-		}
-		all = slices.DeleteFunc(all, func(state ledger.PartitionState) bool { return state.Partition.Topic != id })
-		switch {
-		case len(all) == 0:
-			return nil, fmt.Errorf("no position of topic id %s: the known IDs are in dedup_position.topic_id", id)
-		case all[0].Topic != topic:
-			return nil, fmt.Errorf("topic id %s was %s, not %s", id, all[0].Topic, topic)
-		}
-		p := &plan{place: topic + "@" + id.String()}
-		rows := len(all)
-		if all = slices.DeleteFunc(all, func(state ledger.PartitionState) bool { return state.Retired }); len(all) == 0 {
-			p.acts = []Act{{Partition: topic, Text: fmt.Sprintf("all %d partitions of topic id %s are retired", rows, id)}}
-			return p, nil
-		}
-		if exists {
-			if err := s.requireUnconsumed(ctx, all); err != nil {
-				return nil, err
-			}
-		}
-		if all[0].Intake {
-			return p, s.retireIntake(ctx, p, all, exists, assume)
-		}
-		return p, s.retireAll(ctx, p, all, names, assume)
-	})
+	}
+	if own[0].Intake {
+		return p, s.retireIntake(ctx, p, own, exists, r.Assume)
+	}
+	found, err := s.search(ctx, own, all, names)
+	if err != nil {
+		return nil, err
+	}
+	return p, s.retireAll(ctx, p, found, r.Assume)
 }
 
 // requireUnconsumed fails while a filter may still commit records of an existing topic. It raises
@@ -111,47 +131,33 @@ func (s *Stores) retireIntake(ctx context.Context, p *plan, states []ledger.Part
 	return nil
 }
 
-func (s *Stores) retireAll(ctx context.Context, p *plan, states []ledger.PartitionState, existing map[ledger.TopicID]string, assume Assumption) (err error) {
-	outcomes := map[int32]*outcome{}
-	for _, state := range states {
-		c := &outcome{state: state, earlier: map[int32]bool{}}
-		c.clean, _ = s.Router.Clean(state.Topic) // "" if it is no longer routed
-		if state.W.Less(state.D) {
-			if c.rows, err = s.Ledger.Orphans(ctx, state.Partition, ledger.Range{From: state.W, To: state.D}); err != nil {
-				return fmt.Errorf("%s: %w", partitionName(state), err)
-			}
-		}
-		outcomes[state.Partition.Partition] = c
-	}
-	logs, err := s.outputLogsOf(ctx, outcomes, existing)
-	if err != nil {
-		return err
-	}
-	feeders, err := s.feedersOf(ctx, states, existing)
-	if err != nil {
-		return err
-	}
-	if err := s.searchOutputs(ctx, logs, outcomes, feeders); err != nil {
+func (s *Stores) retireAll(ctx context.Context, p *plan, found *findings, assume Assumption) error {
+	if err := found.requireCurrentLedger(); err != nil {
 		return err
 	}
 	var orphans []Orphan
-	for _, state := range states {
-		if err := s.retire(ctx, p, outcomes[state.Partition.Partition], logs, assume); err != nil {
+	for _, c := range found.inOrder() {
+		if c.hasNoRow {
+			continue
+		}
+		if err := s.checkMirrorLag(ctx, c, found.mirror); err != nil {
+			return err
+		}
+		if err := s.retire(ctx, p, c, found.logs, assume); err != nil {
 			return err
 		}
 		orphans = append(orphans, p.acts[len(p.acts)-1].Orphans...)
 	}
 	p.detail = orphansDetail(orphans)
-	for _, f := range feeders {
-		err = errors.Join(err, s.reportFiles(ctx, p, f))
+	for _, f := range found.feeders {
+		if err := s.reportFiles(ctx, p, f); err != nil {
+			return err
+		}
 	}
-	return err
+	return s.planStarts(ctx, p, found)
 }
 
 func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLogs, assume Assumption) (err error) {
-	if err := s.checkMirrorLag(ctx, c); err != nil {
-		return err
-	}
 	state, gaps := c.state, c.gaps()
 	switch doubt := c.doubt(logs); {
 	case doubt == "", assume == AssumeAborted:
@@ -178,16 +184,51 @@ func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLog
 	return err
 }
 
-// checkMirrorLag looks for committed messages after the last one in clean. Their
-// mirrored raw copies would be dropped as duplicates.
-func (s *Stores) checkMirrorLag(ctx context.Context, c *outcome) error {
-	if !c.reachesBack() || !c.cleanEnd.Less(c.state.W) {
-		return nil
+// checkMirrorLag looks for committed messages that are not in clean. Their mirrored raw copies
+// would be dropped as duplicates.
+func (s *Stores) checkMirrorLag(ctx context.Context, c *outcome, m *mirror) error {
+	from, err := s.firstUnproven(ctx, c, m)
+	if err != nil || !from.Less(c.state.W) {
+		return err
 	}
-	rows, err := s.Ledger.Orphans(ctx, c.state.Partition, ledger.Range{From: c.cleanEnd, To: c.state.W})
+	rows, err := s.Ledger.Orphans(ctx, c.state.Partition, ledger.Range{From: from, To: c.state.W})
 	if err != nil {
 		return fmt.Errorf("%s: %w", partitionName(c.state), err)
 	}
-	c.rows, c.lagging = append(rows, c.rows...), len(rows) > 0
+	if missing := c.withoutOutput(rows); len(missing) > 0 {
+		c.rows, c.lagging, c.lagsFrom = append(missing, c.rows...), true, from
+	}
 	return nil
+}
+
+// firstUnproven returns the position from which on clean may lack committed messages.
+func (s *Stores) firstUnproven(ctx context.Context, c *outcome, m *mirror) (ledger.Position, error) {
+	from := c.state.W
+	lower := func(to ledger.Position) {
+		if to.Less(from) {
+			from = to
+		}
+	}
+	if c.reachesBack() {
+		lower(c.cleanEnd)
+	}
+	copies := m.rawCopies(c.state.Partition.Partition)
+	if copies == nil {
+		return from, nil
+	}
+	if delivered := copies.match.afterDelivery; delivered != nil {
+		lower(*delivered)
+		return from, nil
+	}
+
+	// No delivery shows where the copies begin. Only the ledger can tell them from new records.
+	arrivals, err := s.firstInDoubt(ctx, copies)
+	if err != nil || len(arrivals) == 0 {
+		return from, err
+	}
+	at, found, err := s.Ledger.FirstDelivery(ctx, c.state.Partition, arrivals)
+	if found {
+		lower(at)
+	}
+	return from, err
 }

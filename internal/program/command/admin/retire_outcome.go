@@ -6,80 +6,146 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// outcome collects what became of a partition's records between its committed and
-// decided offsets.
+// laterEpochs is how many leader elections are expected at most since a backup.
+const laterEpochs = 1000
+
+// outcome collects what became of a partition's records.
 type outcome struct {
-	state ledger.PartitionState
-	clean string          // its clean topic, or "" if the configuration no longer routes it
-	rows  []ledger.Orphan // the live rows in that range
-	found []ledger.Position
-	// earlier holds the clean partitions with an output from before the range. Outputs
-	// are ordered, so retention has deleted none of the range there.
+	state    ledger.PartitionState
+	hasNoRow bool            // the partition may have been added after the backup
+	clean    string          // its clean topic, or "" if the configuration no longer routes it
+	moved    bool            // that topic was replaced too
+	rows     []ledger.Orphan // the live rows that may lack an output
+	found    []ledger.Position
+	epoch    int32 // the latest that an output in clean has shown
+	// earlier holds the clean partitions with an output from before the committed offset. Outputs
+	// are ordered, so retention has deleted no later one there.
 	earlier map[int32]bool
 	// cleanEnd is the position after the last record found in clean.
 	cleanEnd ledger.Position
-	// lagging is true if clean lacks committed messages. The range then starts at cleanEnd.
-	lagging bool
+	// lagging is true if clean lacks committed messages. The range in doubt then starts at lagsFrom.
+	lagging  bool
+	lagsFrom ledger.Position
+	// newer counts the outputs of records that the ledger has not decided.
+	newer int
+	// known has the output partitions in use, each with the offset after the last output that the
+	// ledger has saved, or 0.
+	known     ledger.Outputs
+	cleanSeen string // the topic in which its deliveries were found; a mirror may have renamed it
 }
 
 // add notes an output if it proves that it came from this topic ID, and reports whether it does.
-func (c *outcome) add(o *topics.Output, partition int32) bool {
+// The epoch of at is certain only in clean.
+func (c *outcome) add(o *topics.Output, partition int32) (at ledger.Position, ours bool) {
 	id, w, d := c.state.Partition.Topic, c.state.W, c.state.D
 	if o.Released || o.ReplayID != "" || !o.MayBeFrom(c.state.Topic, id) {
-		return false
+		return at, false
 	}
-	epoch, inClean := o.Epoch(id, 0, d.Epoch)
-	if !inClean {
-		if o.TopicID != id || w.Epoch != d.Epoch {
-			return o.TopicID == id
-		}
-		epoch = d.Epoch
+	epoch, inClean := c.epochOf(o)
+	if !inClean && o.TopicID != id {
+		return at, false
 	}
-	at := ledger.Position{Epoch: epoch, Offset: o.Origin.Offset}
+	at = ledger.Position{Epoch: epoch, Offset: o.Origin.Offset}
+	if !at.Less(d) {
+		c.newer++
+	}
 	if inClean {
+		c.epoch = max(c.epoch, epoch)
 		c.cleanEnd = c.cleanEnd.Max(ledger.Position{Epoch: epoch, Offset: at.Offset + 1})
 	}
-	switch {
-	case at.Less(w) && inClean:
+	if inClean && at.Less(w) {
 		c.earlier[partition] = true
-	case !at.Less(w) && at.Less(d):
+	}
+	epochIsCertain := inClean || w.Epoch == d.Epoch && !at.Less(w)
+	if epochIsCertain && at.Less(d) {
 		c.found = append(c.found, at)
 	}
-	return true
+	return at, true
+}
+
+// epochOf returns the leader epoch of a record in clean, and the decided one for any other output.
+func (c *outcome) epochOf(o *topics.Output) (epoch int32, inClean bool) {
+	id, d := c.state.Partition.Topic, c.state.D
+	latest := max(c.epoch, d.Epoch)
+	if epoch, inClean = o.Epoch(id, 0, latest); !inClean && o.Origin.Offset >= d.Offset {
+		epoch, inClean = o.Epoch(id, latest+1, latest+laterEpochs)
+	}
+	if !inClean {
+		return d.Epoch, false
+	}
+	return epoch, true
+}
+
+// notePlace keeps where a recovery has to read.
+func (c *outcome) notePlace(rec *kgo.Record, o *topics.Output, at ledger.Position) {
+	if o.ID != uuid.Nil {
+		c.cleanSeen = rec.Topic
+	}
+	if c.known[rec.Topic] == nil {
+		c.known[rec.Topic] = map[int32]int64{}
+	}
+	from := c.known[rec.Topic][rec.Partition]
+	if at.Offset < c.state.W.Offset {
+		from = max(from, rec.Offset+1)
+	}
+	c.known[rec.Topic][rec.Partition] = from
 }
 
 // complete reports whether older outputs cannot change the result.
-func (c *outcome) complete() bool { return c.reachesBack() || len(c.gaps()) == 0 }
+func (c *outcome) complete() bool {
+	if c.reachesBack() {
+		return true
+	}
+	cleanUnseen := c.moved && c.state.D.Offset > 0 && c.cleanEnd == ledger.Position{}
+	return !cleanUnseen && c.newer == 0 && len(c.gaps()) == 0
+}
 
-// reachesBack reports whether all clean outputs went to one partition, and the search
-// has passed the start of the range there.
-func (c *outcome) reachesBack() bool {
+// onePartition reports whether all clean outputs went to the raw partition's number.
+func (c *outcome) onePartition() bool {
 	outs := c.state.Outputs
 	count := outs[c.clean][ledger.OutputCount]
-	onePartition := count > 0 && count == outs[c.state.Topic][ledger.OutputCount]
-	return onePartition && c.earlier[c.state.Partition.Partition]
+	return count > 0 && count == outs[c.state.Topic][ledger.OutputCount]
+}
+
+// reachesBack reports whether all clean outputs went to one partition, and the search
+// has passed the committed offset there.
+func (c *outcome) reachesBack() bool {
+	return c.onePartition() && c.earlier[c.state.Partition.Partition]
+}
+
+func comparePositions(a, b ledger.Position) int {
+	return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Offset, b.Offset))
+}
+
+func (c *outcome) withoutOutput(rows []ledger.Orphan) []ledger.Orphan {
+	slices.SortFunc(c.found, comparePositions)
+	return slices.DeleteFunc(rows, func(row ledger.Orphan) bool {
+		_, found := slices.BinarySearchFunc(c.found, row.Origin.At(), comparePositions)
+		return found
+	})
 }
 
 // gaps returns the range after the last output, and any range between two outputs
 // that has a row. A mirror copies each partition at its own pace, so the outputs that
 // it has need not be contiguous.
 func (c *outcome) gaps() (gaps []ledger.Range) {
-	slices.SortFunc(c.found, func(a, b ledger.Position) int {
-		return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Offset, b.Offset))
-	})
+	slices.SortFunc(c.found, comparePositions)
 	from := c.state.W
 	if c.lagging {
-		from = c.cleanEnd
+		from = c.lagsFrom
 	}
 	for _, at := range c.found {
 		if between := (ledger.Range{From: from, To: at}); from.Less(at) && len(c.rowsIn(between)) > 0 {
 			gaps = append(gaps, between)
 		}
-		from = ledger.Position{Epoch: at.Epoch, Offset: at.Offset + 1}
+		from = from.Max(ledger.Position{Epoch: at.Epoch, Offset: at.Offset + 1})
 	}
 	if from.Less(c.state.D) {
 		gaps = append(gaps, ledger.Range{From: from, To: c.state.D})
@@ -101,7 +167,7 @@ func (c *outcome) doubt(logs outputLogs) string {
 	if c.lagging {
 		return fmt.Sprintf("those before %d were committed but are missing from this cluster's clean topic, so only the old cluster's consumers can have read them", c.state.W.Offset)
 	}
-	if c.complete() {
+	if c.reachesBack() || len(c.gaps()) == 0 {
 		return ""
 	}
 	names := []string{c.clean}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -24,35 +25,138 @@ const (
 // outputLogs holds the bounds of the topics that may contain a raw topic's outputs.
 type outputLogs struct{ starts, ends kadm.ListedOffsets }
 
+func (l outputLogs) topics() []string { return slices.Sorted(maps.Keys(l.ends)) }
+
+// isTrimmed reports whether a partition of the topic has lost its first records.
+func (l outputLogs) isTrimmed(topic string) bool {
+	for _, start := range l.starts[topic] {
+		if start.Offset > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// findings is what this cluster has of a raw topic that is to be retired.
+type findings struct {
+	outcomes map[int32]*outcome
+	logs     outputLogs
+	feeders  []*feeder
+	mirror   *mirror // nil unless the topic has a successor that lacks positions
+}
+
+func (f *findings) inOrder() (all []*outcome) {
+	for _, n := range slices.Sorted(maps.Keys(f.outcomes)) {
+		all = append(all, f.outcomes[n])
+	}
+	return all
+}
+
+// search reads the outputs and the mirror of the raw topic that has the positions own.
+func (s *Stores) search(ctx context.Context, own, all []ledger.PartitionState, existing map[ledger.TopicID]string) (f *findings, err error) {
+	f = &findings{}
+	if f.mirror, err = s.readMirror(ctx, own, all, existing); err != nil {
+		return nil, err
+	}
+	if f.outcomes, err = s.newOutcomes(ctx, own, f.mirror); err != nil {
+		return nil, err
+	}
+	if f.logs, err = s.outputLogsOf(ctx, f, existing); err != nil {
+		return nil, err
+	}
+	if f.feeders, err = s.feedersOf(ctx, own, existing); err != nil {
+		return nil, err
+	}
+	if err := s.searchOutputs(ctx, f); err != nil {
+		return nil, err
+	}
+	return f, s.matchMirror(ctx, f)
+}
+
+func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, m *mirror) (outcomes map[int32]*outcome, err error) {
+	clean, _ := s.Router.Clean(own[0].Topic) // "" if it is no longer routed
+	outcomes = map[int32]*outcome{}
+	add := func(state ledger.PartitionState) *outcome {
+		c := &outcome{state: state, clean: clean, moved: m != nil && m.moved, earlier: map[int32]bool{}, known: ledger.Outputs{}}
+		outcomes[state.Partition.Partition] = c
+		return c
+	}
+	for _, state := range own {
+		c := add(state)
+		if !state.W.Less(state.D) {
+			continue
+		}
+		if c.rows, err = s.Ledger.Orphans(ctx, state.Partition, ledger.Range{From: state.W, To: state.D}); err != nil {
+			return nil, fmt.Errorf("%s: %w", partitionName(state), err)
+		}
+	}
+	for n := range m.partitions() {
+		if outcomes[n] == nil {
+			state := ledger.PartitionState{Topic: own[0].Topic, Partition: ledger.Partition{Topic: own[0].Partition.Topic, Partition: n}}
+			state.Group = own[0].Group
+			add(state).hasNoRow = true
+		}
+	}
+	return outcomes, nil
+}
+
 // searchOutputs finds the outputs of a deleted topic by their headers, because stored
 // output offsets mean nothing on a mirror. It reads backwards from the log ends in
 // growing windows until every outcome is known or the logs are exhausted.
-func (s *Stores) searchOutputs(ctx context.Context, logs outputLogs, open map[int32]*outcome, feeders []*feeder) error {
-	read, logged := 0, time.Now()
-	each := func(rec *kgo.Record) {
-		if read++; s.Log != nil && time.Since(logged) > searchProgress {
-			logged = time.Now()
-			s.Log.Info("searching the output topics", "records", read)
-		}
-		if o, err := topics.ReadOutput(rec); err == nil && open[o.Origin.Partition] != nil && open[o.Origin.Partition].add(&o, rec.Partition) {
-			for _, f := range feeders {
-				f.add(rec, &o)
-			}
-		}
+func (s *Stores) searchOutputs(ctx context.Context, f *findings) error {
+	reach, err := s.reachOf(ctx, f.mirror, f.logs)
+	if err != nil {
+		return err
 	}
-	for done, depth := int64(0), int64(searchWindow); ; done, depth = depth, 4*depth {
-		ranges := logs.window(done, depth)
+	each := s.withProgress("searching the output topics", f.add)
+	for done, depth := int64(0), max(searchWindow, reach); ; done, depth = depth, 4*depth {
+		ranges := f.logs.window(done, depth)
 		// The first round also shows whether a mirror lags.
-		complete := done > 0 && !slices.ContainsFunc(feeders, func(f *feeder) bool { return f.from() < f.end && !f.inClean && !f.reused })
-		for _, o := range open {
-			complete = complete && o.complete()
-		}
-		if complete || len(ranges) == 0 {
+		if done > 0 && f.complete() || len(ranges) == 0 {
 			return nil
 		}
 		if err := s.readOutputs(ctx, ranges, each); err != nil {
 			return err
 		}
+	}
+}
+
+func (f *findings) add(rec *kgo.Record) {
+	o, err := topics.ReadOutput(rec)
+	c := f.outcomes[o.Origin.Partition]
+	if err != nil || c == nil {
+		return
+	}
+	at, ours := c.add(&o, rec.Partition)
+	if !ours {
+		f.mirror.addOther(&o)
+		return
+	}
+	c.notePlace(rec, &o, at)
+	f.mirror.addOutput(rec, &o, at)
+	for _, feeder := range f.feeders {
+		feeder.add(rec, &o)
+	}
+}
+
+func (f *findings) complete() bool {
+	for _, c := range f.outcomes {
+		if !c.complete() {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(f.feeders, func(f *feeder) bool { return f.from() < f.end && !f.inClean && !f.reused })
+}
+
+// withProgress logs now and then how many records each has been given.
+func (s *Stores) withProgress(message string, each func(*kgo.Record)) func(*kgo.Record) {
+	read, logged := 0, time.Now()
+	return func(rec *kgo.Record) {
+		if read++; s.Log != nil && time.Since(logged) > searchProgress {
+			logged = time.Now()
+			s.Log.Info(message, "records", read)
+		}
+		each(rec)
 	}
 }
 
@@ -67,9 +171,12 @@ func (l outputLogs) window(done, depth int64) (ranges []kafkarange.Range) {
 }
 
 // outputLogsOf lists the output topics that the positions name, and their mirrors.
-func (s *Stores) outputLogsOf(ctx context.Context, open map[int32]*outcome, existing map[ledger.TopicID]string) (l outputLogs, err error) {
+func (s *Stores) outputLogsOf(ctx context.Context, f *findings, existing map[ledger.TopicID]string) (l outputLogs, err error) {
 	var stored, names []string
-	for _, o := range open {
+	if f.mirror != nil { // a tenant may have got its own topics after the backup
+		stored = f.mirror.layout.Outputs(f.mirror.route)
+	}
+	for _, o := range f.outcomes {
 		stored = append(stored, o.clean)
 		for topic := range o.state.Outputs {
 			if topic != o.state.Topic && !slices.Contains(stored, topic) {

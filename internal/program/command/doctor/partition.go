@@ -48,6 +48,7 @@ type Stray struct {
 	Count int
 	Open  int  // partitions with decided records that are not known to be committed
 	Split bool // the split stage fed it
+	Moved bool // it and its clean topic have successors, as on a mirror
 }
 
 // Positions is the state of all raw partitions.
@@ -279,6 +280,10 @@ func (p *snapshot) strays(router *topics.Router) []Stray {
 			all = append(all, Stray{Topic: p.names[id], ID: id.Topic.String(), Split: router.Intake(p.names[id]) != ""})
 		}
 		all[i].Count++
+		if route := p.routes[all[i].Topic]; route != nil {
+			state := ledger.PartitionState{PositionRow: *row, Partition: id, Topic: all[i].Topic}
+			all[i].Moved = all[i].Moved || p.layout.Mirrors(&state, route.Raw, route.Clean)
+		}
 		if row.W.Less(row.D) {
 			all[i].Open++
 		}

@@ -41,17 +41,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 	}
 	p.judgeUnsynced(&fs)
 	for _, s := range p.Strays {
-		text := "%s with id %s no longer exists; the ledger still has %s for it"
-		if s.Open > 0 {
-			text += fmt.Sprintf(", %d with records that were decided and perhaps never committed", s.Open)
-		}
-		level := Warn
-		if s.Open > 0 && slices.ContainsFunc(p.Partitions, func(part Partition) bool { return topics.Succeeds(part.Topic, s.Topic) }) {
-			level, text = Fail, text+"; its successor is blocked until it is retired"
-		} else if s.Split {
-			level, text = Fail, text+"; retiring it shows whether files vanished with it"
-		}
-		fs.add(level, areaPositions, fmt.Sprintf("dedup topics retire %s@%s --reason ...", s.Topic, s.ID), text, s.Topic, s.ID, counted(s.Count, "position"))
+		p.judgeStray(&fs, s)
 	}
 	for i := range p.Omitted {
 		p.Omitted[i].judge(&fs)
@@ -62,6 +52,25 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 		}
 	}
 	return fs.orOK(areaPositions, "%s consistent with Kafka", counted(len(p.Partitions), "partition"))
+}
+
+// judgeStray reports the positions of a topic that no longer exists.
+func (p *Positions) judgeStray(fs *Findings, s Stray) {
+	text := "%s with id %s no longer exists; the ledger still has %s for it"
+	if s.Open > 0 {
+		text += fmt.Sprintf(", %d with records that were decided and perhaps never committed", s.Open)
+	}
+	level := Warn
+	hasSuccessor := slices.ContainsFunc(p.Partitions, func(part Partition) bool { return topics.Succeeds(part.Topic, s.Topic) })
+	switch {
+	case s.Open > 0 && hasSuccessor:
+		level, text = Fail, text+"; its successor is blocked until it is retired"
+	case s.Moved:
+		level, text = Fail, text+"; its clean topic was replaced too, so mirrored records wait until it is retired"
+	case s.Split:
+		level, text = Fail, text+"; retiring it shows whether files vanished with it"
+	}
+	fs.add(level, areaPositions, fmt.Sprintf("dedup topics retire %s@%s --reason ...", s.Topic, s.ID), text, s.Topic, s.ID, counted(s.Count, "position"))
 }
 
 const unsyncedText = "API requests for scopes shared with Kafka get 503 ledger.behind_kafka: since PostgreSQL was restarted or restored, no filter has verified "
@@ -114,6 +123,8 @@ func (p *Positions) judgeBlocked(fs *Findings, part *Partition, running bool) {
 	case part.Stand.OtherLedger:
 		held(Fail, fmt.Sprintf("correct postgres.url, restore a backup, or stop the filters and run: dedup topics adopt %s --reason ...", part.Topic),
 			"the group's offset was committed with another ledger")
+	case part.Stand.Gone != "" && part.Stand.Ours:
+		held(Fail, part.repairs("outputs_gone"), "%s, and %s: the keys of %s cannot all be recovered", part.lost(), part.Stand.Gone, part.unknown())
 	case part.Stand.Gone != "":
 		held(Fail, part.repairs("outputs_gone"), "%s, and %s: whether %s have outputs is unknown", part.lost(), part.Stand.Gone, part.unknown())
 	case part.Reported.Reason != "" && running:
@@ -129,6 +140,9 @@ func (p *Positions) judgeBlocked(fs *Findings, part *Partition, running bool) {
 func (p *Partition) repairs(reason string) string {
 	switch reason {
 	case "outputs_gone":
+		if p.Stand.Ours { // the group's offset shows what is committed, so there is nothing to assume
+			return fmt.Sprintf("restore a newer backup, or: dedup repair %s --accept-gap --reason ...", p)
+		}
 		return fmt.Sprintf("dedup repair %s --assume committed|aborted --reason ...", p)
 	case "topics":
 		return "dedup topics ensure " + p.Topic

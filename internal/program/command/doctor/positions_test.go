@@ -59,8 +59,8 @@ func TestJudgePositions(t *testing.T) {
 			func(p *Partition) {
 				p.Row.W, p.Row.D = at(100), at(100)
 				p.Stand = processor.PartitionState{Found: true, Ours: true, Learns: true, From: at(100), At: at(8812), Gone: "clean.as2/3 starts at 9, needed from 1"}
-			}, "FAIL positions raw-ingest.as2/3 blocked: PostgreSQL lost commits up to 8812, and clean.as2/3 starts at 9, needed from 1: whether 100..8811 have outputs is unknown",
-			"dedup repair raw-ingest.as2/3 --assume committed|aborted --reason ...",
+			}, "FAIL positions raw-ingest.as2/3 blocked: PostgreSQL lost commits up to 8812, and clean.as2/3 starts at 9, needed from 1: the keys of 100..8811 cannot all be recovered",
+			"restore a newer backup, or: dedup repair raw-ingest.as2/3 --accept-gap --reason ...",
 		},
 		"log start": {
 			func(p *Partition) { p.Start, p.End, p.Stable = 8820, 8830, 8830 }, "FAIL positions raw-ingest.as2/3: records 8812..8819 were deleted before they were read; the filter resumes at 8820 and records a gap",

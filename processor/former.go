@@ -1,0 +1,140 @@
+package processor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/fetchbudget"
+)
+
+// FormerPartition is a raw partition that no longer exists, while its outputs or their mirrors do.
+type FormerPartition struct {
+	Key   ledger.PositionKey
+	Epoch int32          // the latest leader epoch of its outputs
+	Clean string         // the topic that has its deliveries now
+	From  ledger.Outputs // the output partitions to read, each with its first offset
+}
+
+// RecoverFormer restores the ledger's rows from the outputs after the partition's committed offset,
+// and returns their number. No session can do that, because none is assigned such a partition.
+// cfg needs only Kafka, the Router, what reads a record, and the ledger's Positions and Previous.
+func RecoverFormer(ctx context.Context, cfg *Config, adm *kadm.Client, former *FormerPartition) (int64, error) {
+	token := ledger.NewFencingToken()
+	row, err := claimFormer(ctx, cfg.Ledger.Positions, former.Key, token)
+	if err != nil {
+		return 0, err
+	}
+	f := newFormerRecovery(cfg, former, &row, token)
+	r, err := f.proc.openReader(ctx, adm, former.From, f.partitions, func(rec *kgo.Record) (recoveredOutput, bool) {
+		return f.keepByOffset(ctx, rec)
+	})
+	if err != nil {
+		return 0, err
+	}
+	defer r.close()
+	for {
+		t, more, err := r.next(ctx)
+		if err = errors.Join(err, f.hashes.err); err != nil {
+			return f.count, err
+		}
+		if more {
+			f.add(&t)
+		}
+		if !more || len(f.batch) == ledger.MaxChunk {
+			err = f.flush(ctx)
+		}
+		if !more || err != nil {
+			return f.count, err
+		}
+	}
+}
+
+// claimFormer creates the position if the backup is older than the partition.
+func claimFormer(ctx context.Context, positions Positions, key ledger.PositionKey, token ledger.FencingToken) (ledger.PositionRow, error) {
+	if _, err := positions.OpenPosition(ctx, key, token, ledger.Position{}, nil); err != nil {
+		return ledger.PositionRow{}, err
+	}
+	row, _, err := positions.Claim(ctx, key, token)
+	return row, err
+}
+
+// formerRecovery is a recovery without the raw log. It records no gap, and takes the leader
+// epochs from the outputs in clean.
+type formerRecovery struct {
+	*recovery
+	logged time.Time
+}
+
+func newFormerRecovery(cfg *Config, former *FormerPartition, row *ledger.PositionRow, token ledger.FencingToken) *formerRecovery {
+	key := former.Key
+	proc := &Processor{cfg: *cfg, budget: fetchbudget.New(fetchbudget.Default)}
+	w := &recovery{
+		cluster: &cluster{&env{proc: proc, cfg: cfg, log: cfg.Log}},
+		p:       part{topicPartition: topicPartition{key.Topic, key.Partition.Partition}, id: key.Partition, token: token},
+		l:       recoveryRange{verify: true, outs: row.Outputs},
+		latest:  former.Epoch, clean: former.Clean, seq: row.Seq, decided: row.D, last: row.W,
+	}
+	w.hashes.decoder = decoder{input: cfg.Input, keyer: cfg.Keyer, values: valuesOf(cfg.Values, key.Topic, false)}
+	w.hashes.ledger = cfg.Ledger.Previous
+	if route, err := cfg.Router.Route(key.Topic); err == nil {
+		w.hashes.fixed = route.Fixed()
+	}
+	for topic, starts := range former.From {
+		for n := range starts {
+			w.partitions = append(w.partitions, topicPartition{topic, n})
+		}
+	}
+	return &formerRecovery{recovery: w, logged: time.Now()}
+}
+
+// keepByOffset lets the reader merge the outputs by raw offset alone, because the epochs of
+// duplicates and dead letters are unknown.
+func (f *formerRecovery) keepByOffset(ctx context.Context, rec *kgo.Record) (recoveredOutput, bool) {
+	if o, err := topics.ReadOutput(rec); err != nil || o.Origin.Offset < f.last.Offset {
+		return recoveredOutput{}, false
+	}
+	t, kept := f.keep(ctx, rec)
+	t.origin.Epoch = 0
+	return t, kept
+}
+
+// add gives an output outside clean the epoch of the record before it.
+func (f *formerRecovery) add(t *recoveredOutput) {
+	origin := &t.recovered.Origin
+	if origin.Offset < f.last.Offset { // a mirror that restarts copies some records twice
+		return
+	}
+	if !t.clean {
+		origin.Epoch = f.last.Epoch
+	}
+	if !t.clean && origin.Offset >= f.decided.Offset {
+		origin.Epoch = max(origin.Epoch, f.decided.Epoch)
+	}
+	f.batch, f.last = append(f.batch, t.recovered), origin.Next()
+}
+
+func (f *formerRecovery) flush(ctx context.Context) (err error) {
+	if len(f.batch) == 0 {
+		return nil
+	}
+	f.seq, f.decided, err = f.learn(ctx, &ledger.RecoveryBatch{
+		Partition: f.p.id, Claim: f.p.token, Learned: f.batch, To: f.last, Outputs: f.l.outs, KnownSeq: f.seq, KnownD: f.decided,
+	})
+	if err != nil {
+		return fmt.Errorf("saving recovered rows: %w", err)
+	}
+	f.count += int64(len(f.batch))
+	f.batch = f.batch[:0]
+	if time.Since(f.logged) > recoveryProgress {
+		f.logged = time.Now()
+		f.log.Info("recovering ledger rows from the output topics", "topic", f.p.topic, "partition", f.p.partition, "records", f.count)
+	}
+	return nil
+}
