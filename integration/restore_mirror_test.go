@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -20,25 +21,31 @@ func TestRetireWithoutMirroredOutputs(t *testing.T) {
 	require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
 }
 
-// The mirror copied all of raw, but not the end of clean.
+// The mirror copied all of raw, but not the end of clean, or nothing of it.
 //
 //suite:full
 func TestRetireWithALaggingMirror(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Hub: true, Partitions: 1})
-	b.produce(t, distinctOrders("a", 30)...)
-	f := b.start(t, 0, oneSession)
-	b.awaitDrained(t)
-	f.term(t)
-	old := ask[string](t, b, `select topic || '@' || topic_id from dedup_position where not intake`)
-	records := append(b.committedIn(t, b.raw[0]), b.committedIn(t, b.clean[0])[:20]...)
-	b.recreate(t, b.raw[0], b.clean[0])
-	b.copyIn(t, records, false)
-	b.act(t, 1, "cannot tell whether records 20..29", nil, "topics", "retire", old)
-	b.act(t, 0, "10 offsets from 20 on", nil, "topics", "retire", old, "--assume", "aborted")
-	b.start(t, 0, oneSession)
-	b.awaitDrained(t)
-	b.requireClean(t, 30)
+	for _, copied := range []int{20, 0} {
+		t.Run(fmt.Sprint(copied, " in clean"), func(t *testing.T) {
+			t.Parallel()
+			b := newBundle(t, setup{Hub: true, Partitions: 1})
+			b.produce(t, distinctOrders("a", 30)...)
+			f := b.start(t, 0, oneSession)
+			b.awaitDrained(t)
+			f.term(t)
+			old := ask[string](t, b, `select topic || '@' || topic_id from dedup_position where not intake`)
+			records := append(b.committedIn(t, b.raw[0]), b.committedIn(t, b.clean[0])[:copied]...)
+			b.recreate(t, b.raw[0], b.clean[0])
+			b.copyIn(t, records, false)
+			b.act(t, 1, fmt.Sprintf("cannot tell whether records %d..29", copied), nil, "topics", "retire", old)
+			b.act(t, 0, fmt.Sprintf("%d offsets from %d on", 30-copied, copied), nil, "topics", "retire", old, "--assume", "aborted")
+			b.start(t, 0, oneSession)
+			b.awaitDrained(t)
+			b.requireClean(t, 30)
+			require.Empty(t, b.committedIn(t, b.duplicates), "records that were judged again")
+		})
+	}
 }
 
 // Messages that crashWithUnknownOutcome leaves in each state.
