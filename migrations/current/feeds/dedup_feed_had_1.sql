@@ -15,6 +15,10 @@ begin
     ) or exists (
         select from dedup_row_events_1(p_line.scope, p_line.key, p_row.first_seen_at) e
         where (e.event).feed = p_line.feed and e.row_key is null
-          and (e.status = 'SEEN' or (e.event).canonical_sha256 = p_line.canonical));
+          and (e.status = 'SEEN' or (e.event).canonical_sha256 = p_line.canonical)
+    ) or exists ( -- a copy that an earlier answer has delivered left no event
+        select from dedup_ledger d
+        where d.feed = p_line.feed and d.first_seen_at >= p_row.first_seen_at
+          and (d.canonical_sha256 = p_line.canonical) is true);
 end
 $$;
