@@ -24,11 +24,14 @@ func uploadHeaders(n int64) []kgo.RecordHeader {
 	}
 }
 
-// storeAnswers gives the hub's tenants n answers. It waits for their receipts, so that those are not measured.
+// storeAnswers gives the hub's tenants n answers, half of them wide. It waits for their receipts, so that those are not measured.
 func (h *hub) storeAnswers(n int) {
 	const insert = `
 insert into dedup_action (actor, kind, scope, key, place, reason, detail)
-select 'clerk', 'feed.answer', 'tenant' || i % $2 || ':as2', 'feed:' || left(md5(i::text), 16), 'counts', 'a stock list',
+select 'clerk', 'feed.answer', 'tenant' || i % $2 || ':as2',
+       case when i % 2 = 0 then 'feed:' || left(md5(i::text), 16)
+            else 'content:' || left(md5(i::text), 16) || ':' || encode(sha256(i::text::bytea), 'hex') end,
+       'counts', 'a stock list',
        '{"outcome": "done", "feed": {"sender": "partner", "name": "stock.csv"}}'
 from generate_series(1, $1::integer) i`
 	const written = `select count(*) from dedup_decision where kind = 'feed.answer' and written_to <> ''`

@@ -71,7 +71,7 @@ type Feed struct {
 	Files  []FeedFile  `json:"files" nullable:"false" doc:"the 10 newest that were delivered on arrival and the 10 newest others, newest first"`
 
 	More           bool         `json:"more,omitempty" doc:"it has older files; GET /v1/feeds/held lists all that were held"`
-	ContentAnswers []FeedAnswer `json:"contentAnswers,omitempty" doc:"its answers for one content, which outrank the wide one"`
+	ContentAnswers []FeedAnswer `json:"contentAnswers,omitempty" nullable:"false" doc:"its answers for one content, which outrank the wide one"`
 }
 
 // AnswerRequest is the body of POST /v1/feeds/answer.
@@ -98,7 +98,7 @@ type Coverage struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Names      []string `json:"names" nullable:"false" doc:"the file's name, or those of a mail's attachments, with # for each number"`
-	Formats    []string `json:"formats,omitempty" doc:"pdf, binary, json, xml, text, or line for a text of one line; absent if the file is empty or cannot be read"`
+	Formats    []string `json:"formats,omitempty" nullable:"false" doc:"pdf, binary, json, xml, text, or line for a text of one line; absent if the file is empty or cannot be read"`
 	FormatOnly bool     `json:"formatOnly,omitempty" doc:"the files share no first line, XML root or JSON members, so they can be price lists and orders alike"`
 }
 
@@ -132,7 +132,7 @@ type AnswerResponse struct {
 
 	WaitingCopies int64        `json:"waitingCopies,omitempty" doc:"with thisContent: those of the open items that have this content"`
 	Covers        *Coverage    `json:"covers,omitempty" doc:"present when a wide answer is given"`
-	AlsoForgotten []FeedAnswer `json:"alsoForgotten,omitempty" doc:"the feed's other answers that were forgotten"`
+	AlsoForgotten []FeedAnswer `json:"alsoForgotten,omitempty" nullable:"false" doc:"the feed's other answers that were forgotten"`
 }
 
 // WaitingFeeds returns one page of the feeds with open items, each as its newest item (GET /v1/review/feeds).

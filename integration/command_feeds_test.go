@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -91,6 +92,25 @@ func TestFeedsAreAnsweredFromTheShell(t *testing.T) {
 	require.Len(t, d.openItems(), 1)
 	d.decide(0, "release", lists[3].Place)
 	delivered(sold, stockList, sold)
+
+	t.Log("nor is an earlier one, which may be another site's")
+	const north, south = "site;stock\nN;1\n", "site;stock\nS;1\n"
+	sites := d.upload("sites/s-1.csv", north, "sites/s-2.csv", south, "sites/s-1.csv", north, "sites/s-2.csv", south, "sites/s-2.csv", south)
+	require.Regexp(t, `(?s)s-#\.csv.*left open: 1`, d.decide(1, "release", sites[4].Place, "--always", "--others=dismiss"))
+	require.Len(t, d.openItems(), 1)
+	delivered(north, south, south)
+
+	t.Log("an answer for one content leaves the feed's other files alone")
+	d.decide(2, "dismiss", sites[2].Place, "--this-content")
+	require.Contains(t, d.decide(0, "dismiss", sites[3].Place, "--always", "--this-content"), "still wait: 1")
+	d.decide(0, "release", d.upload("sites/s-1.csv", north)[0].Place, "--always", "--this-content", "--others=send")
+	held := d.upload("sites/s-1.csv", north, "sites/s-2.csv", south)[1].Place
+	delivered(north, north, north)
+	sitesFeed := regexp.MustCompile(`(\w{16}) .*hold the copies`).FindStringSubmatch(d.as("maria", 0, "feeds"))[1]
+	d.decide(0, "feeds", "forget", sitesFeed, "--only=wide")
+	require.Equal(t, 2, strings.Count(d.decide(0, "feeds", "forget", sitesFeed), "of this file"))
+	d.shows(held, "feeds", "held", sitesFeed)
+	d.shows(sitesFeed, "feeds", "--forgotten")
 
 	d.upload("kiosk/order.csv", shopOrder)
 	require.Regexp(t, `kiosk .*shop`, d.as("maria", 0, "review"), "it equals another sender's")

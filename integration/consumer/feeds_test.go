@@ -110,6 +110,10 @@ func TestFeedsOnOneHub(t *testing.T) {
 	h.oldListsAreNotSentAgain("lists")
 	h.answersApplyToRequests("requests")
 	h.answersMoveAndAreErased("moving")
+	h.nothingTodayDecidesNoOrder("nothing")
+	h.aLoopDecidesNoOtherOrder("orders")
+	h.aDeliveredLoopIsNoticedAndUndone("noticed")
+	h.aMailShowsItsAttachments("mails")
 	h.stateOutranksRowsOfOlderRules("typed")
 }
 

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -24,6 +25,9 @@ const (
 	comesAgain = "DRIFT correction"
 )
 
+// pause is the longest between two copies of a loop.
+const pause = 6 * time.Hour
+
 // shop is a sender with one feed. It is a model of what its clerk and its consumer expect.
 type shop struct {
 	tenant, name string
@@ -36,6 +40,11 @@ type shop struct {
 	answer   string
 	decided  int64   // by that answer
 	rejected *upload // and not uploaded again
+
+	clock     time.Time
+	arrived   map[string]time.Time // by contents: the last upload that was no retry
+	own       map[string]string    // by contents: its answer
+	withdrawn bool                 // one of those was replaced, and the wide answer counts its files since
 }
 
 // upload is one transmission.
@@ -49,9 +58,14 @@ type upload struct {
 // draw returns the next record, which may be a retry, and its outcome.
 func (s *shop) draw() (*upload, *kgo.Record) {
 	u := &upload{id: fmt.Sprint(s.name, len(s.files))}
+	s.clock = s.clock.Add(time.Minute)
+	if s.random.IntN(6) == 0 && time.Since(s.clock) > 2*pause {
+		s.clock = s.clock.Add(pause)
+	}
+
 	switch {
 	case s.empty:
-		u.outcome = s.byAnswer(asksEmpty, true)
+		u.outcome = s.byAnswer("", asksEmpty, true)
 	case len(s.files) > 0 && s.random.IntN(4) == 0:
 		earlier := s.files[s.random.IntN(len(s.files))]
 		u = &upload{contents: earlier.contents, id: earlier.id, outcome: retried}
@@ -65,7 +79,13 @@ func (s *shop) draw() (*upload, *kgo.Record) {
 
 	u.open = u.outcome == asksEqual || u.outcome == asksEmpty
 	s.files = append(s.files, u)
-	return u, fileRecord(s.tenant, s.name, u.id, u.contents)
+	if u.outcome != retried {
+		s.arrived[u.contents] = s.clock
+	}
+
+	rec := fileRecord(s.tenant, s.name, u.id, u.contents)
+	rec.Timestamp = s.clock
+	return u, rec
 }
 
 func (s *shop) outcomeOf(contents string) string {
@@ -77,11 +97,17 @@ func (s *shop) outcomeOf(contents string) string {
 		s.known[contents] = true
 		return firstCopy
 	}
-	return s.byAnswer(asksEqual, slices.ContainsFunc(s.files, func(u *upload) bool { return u.contents == contents }))
+	return s.byAnswer(contents, asksEqual, slices.ContainsFunc(s.files, func(u *upload) bool { return u.contents == contents }))
 }
 
-func (s *shop) byAnswer(asks string, equalsOwn bool) string {
-	switch {
+func (s *shop) byAnswer(contents, asks string, equalsOwn bool) string {
+	switch own := s.own[contents]; {
+	case own == client.AnswerCounts:
+		return counted
+	case own == client.AnswerRepeats && s.clock.Sub(s.arrived[contents]) <= pause:
+		return repeated
+	case own == client.AnswerRepeats && s.answer == own: // the list of answers counts it for the content's
+		return repeated
 	case s.answer == client.AnswerCounts:
 		s.decided++
 		return counted
@@ -110,7 +136,10 @@ func TestAnswersHoldThroughKillsAndRestores(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		random, known := rand.New(rand.NewPCG(seed, 9)), map[string]bool{}
 		for _, name := range []string{"north", "south", "trigger"} {
-			shops = append(shops, &shop{tenant: fmt.Sprint("t", seed), name: name, empty: name == "trigger", random: random, known: known})
+			shops = append(shops, &shop{
+				tenant: fmt.Sprint("t", seed), name: name, empty: name == "trigger", random: random, known: known,
+				clock: time.Now().Add(-20 * pause), arrived: map[string]time.Time{}, own: map[string]string{},
+			})
 		}
 	}
 
@@ -166,14 +195,19 @@ func (h *feedHub) checkAnswers(shops []*shop, exact bool) {
 		}
 		feed, err := h.api.Feed(h.t.Context(), s.feed)
 		require.NoError(h.t, err)
+		require.Len(h.t, feed.ContentAnswers, len(s.own))
 		require.Equal(h.t, s.answer != "", feed.Answer != nil)
 		if feed.Answer == nil {
 			continue
 		}
 
 		require.Equal(h.t, []string{s.answer, s.name}, []string{feed.Answer.Answer, feed.Answer.Sender})
-		require.GreaterOrEqual(h.t, feed.Answer.Decided, s.decided)
-		require.True(h.t, !exact || feed.Answer.Decided == s.decided, "%d decided, want %d", feed.Answer.Decided, s.decided)
+		decided := feed.Answer.Decided
+		for _, own := range feed.ContentAnswers {
+			decided += own.Decided
+		}
+		require.GreaterOrEqual(h.t, decided, s.decided)
+		require.True(h.t, !exact || s.withdrawn || feed.Answer.Decided == s.decided, "%d decided, want %d", feed.Answer.Decided, s.decided)
 	}
 }
 
@@ -181,14 +215,17 @@ func (h *feedHub) clerkRound(shops []*shop) {
 	var released []string
 	for _, s := range shops {
 		asked, delivered := s.last(asksEqual, asksEmpty), s.last(firstCopy, counted)
-		switch choice := s.random.IntN(6); {
+		switch choice := s.random.IntN(9); {
 		case asked == nil:
 		case choice < 3:
 			h.answerFor(s, asked, []string{client.AnswerCounts, client.AnswerRepeats}[s.random.IntN(2)])
-		case choice == 3 && s.answer != "":
+		case choice > 5 && !s.empty:
+			h.answerForContent(s, asked, []string{client.AnswerCounts, client.AnswerRepeats, client.AnswerRepeats}[choice-6])
+		case choice == 3 && (s.answer != "" || len(s.own) > 0):
 			_, err := h.api.ForgetAnswer(h.t.Context(), &client.ForgetRequest{Feed: s.feed, Reason: "unsure"})
 			require.NoError(h.t, err)
 			s.answer = ""
+			clear(s.own)
 		case asked.open && !s.empty:
 			asked.open = false
 			released = append(released, asked.output["dedup-origin"])
@@ -214,5 +251,13 @@ func (h *feedHub) answerFor(s *shop, asked *upload, answer string) {
 		s.decided = 0
 	}
 	s.feed, s.answer = done.Feed, answer
+	asked.open = asked.open && answer == client.AnswerCounts
+}
+
+func (h *feedHub) answerForContent(s *shop, asked *upload, answer string) {
+	done := h.answerContent(asked.output["dedup-origin"], answer)
+	require.Equal(h.t, s.own[asked.contents], done.Before)
+	s.withdrawn = s.withdrawn || done.Before != ""
+	s.feed, s.own[asked.contents] = done.Feed, answer
 	asked.open = asked.open && answer == client.AnswerCounts
 }

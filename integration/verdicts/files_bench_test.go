@@ -2,6 +2,7 @@ package verdicts
 
 import (
 	"crypto/rand"
+	"encoding/hex"
 	"fmt"
 	"strings"
 	"testing"
@@ -25,7 +26,7 @@ type uploads struct {
 	decoder *processor.Evaluator
 	advance ledger.Advance
 	offset  int64
-	feed    string
+	last    ledger.Registration
 	spent   time.Duration // on keys and in PostgreSQL
 }
 
@@ -78,7 +79,7 @@ func (u *uploads) register(b *testing.B, equal bool) {
 		chunk.Registrations = append(chunk.Registrations, reg)
 		u.advance.NewD = origin.Next()
 		u.offset++
-		u.feed = reg.Document.Feed
+		u.last = reg
 	}
 	chunk.Advances = []ledger.Advance{u.advance}
 	_, err := postgres.Register(b.Context(), chunk)
@@ -86,13 +87,16 @@ func (u *uploads) register(b *testing.B, equal bool) {
 	u.spent += time.Since(began)
 }
 
-// answer decides about the tenant's feed, after some files that do not count.
-func (u *uploads) answer(b *testing.B, answer string) {
+// answer decides about the tenant's feed or its last content, after some files that do not count.
+func (u *uploads) answer(b *testing.B, answer string, thisContent bool) {
 	b.Helper()
-	u.register(b, false)
+	u.register(b, thisContent)
 	u.spent = 0
 
-	a := &review.Answer{Feed: u.feed, Scope: u.advance.Partition.Topic.String() + ":sftp", Answer: answer, Actor: "clerk", Reason: "asked"}
+	a := &review.Answer{Feed: u.last.Document.Feed, Scope: u.last.Account, Answer: answer, Actor: "clerk", Reason: "asked"}
+	if thisContent {
+		a.Contents = hex.EncodeToString(u.last.CanonicalSHA256[:])
+	}
 	require.NoError(b, cold.FeedStore{Ledger: postgres}.Answer(b.Context(), a, ""))
 }
 
@@ -107,12 +111,13 @@ func BenchmarkUnknownFiles(b *testing.B) {
 		b.ReportMetric(unknown.spent.Seconds()/content.spent.Seconds(), "ratio")
 	})
 
-	for _, answer := range []string{review.NoAnswer, client.AnswerCounts, client.AnswerRepeats} {
-		b.Run("ten times the equal copies, answer "+answer, func(b *testing.B) {
+	for _, name := range []string{review.NoAnswer, client.AnswerCounts, client.AnswerRepeats, client.AnswerRepeats + " for one content"} {
+		answer, thisContent := strings.CutSuffix(name, " for one content")
+		b.Run("ten times the equal copies, answer "+name, func(b *testing.B) {
 			var few, many time.Duration
 			for b.Loop() {
 				loop := newUploads(b)
-				loop.answer(b, answer)
+				loop.answer(b, answer, thisContent)
 				for n := range 10 {
 					if loop.register(b, true); n == 0 {
 						few += loop.spent
