@@ -20,6 +20,14 @@ func TestAClerkAnswersOnce(t *testing.T) {
 		"initech/prices.csv", prices, "initech/prices.csv", prices, "initech/prices.csv", newPrices, "initech/prices.csv", newPrices,
 		"kiosk/order.csv", shopOrder, "<i>depot/done.ok", "", "globex/scans.7z", testwrap.SevenZip())
 	d.uploadCopies(3, "canteen/milk.csv", standing)
+
+	const (
+		longName = "purchasing.central-warehouse@northern-food-wholesale.example/Purchase_Orders_Central_Warehouse_Frozen_Goods_Northern_Region_2027-01-04.pdf"
+		scan     = "\x00\x01a scanned order"
+	)
+	d.decide(0, "release", d.uploadCopies(3, longName, scan)[2], "--always")
+	d.uploadCopies(20, longName, scan)
+
 	invoice := string(invoicePayableTo("DE89370400440532013000").Value)
 	earlier := strings.Replace(strings.Replace(invoice, "INV-7", "INV-6", 1), "UNB+UNOC:3+", "UNB+UNOC:3+1", 1)
 	d.upload("globex/1.edi", earlier, "globex/2.edi", strings.Replace(earlier, "86:50", "86:60", 1),
@@ -27,11 +35,11 @@ func TestAClerkAnswersOnce(t *testing.T) {
 	before := len(d.received())
 
 	browse(t, "feeds.test.js", map[string]string{"server": d.f.url})
-	require.Equal(t, []string{stockList, standing, standing, shopOrder, "", testwrap.SevenZip()}, d.received()[before:])
+	require.Equal(t, []string{stockList, standing, standing, shopOrder, "", testwrap.SevenZip(), shopOrder, shopOrder}, d.received()[before:])
 
 	var verdicts []string
-	for _, r := range d.upload("globex/stock-12.csv", stockList, "webshop/order.csv", shopOrder, "canteen/milk.csv", standing) {
+	for _, r := range d.upload("globex/stock-12.csv", stockList, "webshop/order.csv", shopOrder, "canteen/milk.csv", standing, longName, scan) {
 		verdicts = append(verdicts, r.Verdict)
 	}
-	require.Equal(t, []string{"NEW", "SEEN", "DRIFT"}, verdicts, "the last answer was forgotten")
+	require.Equal(t, []string{"NEW", "SEEN", "DRIFT", "SEEN"}, verdicts, "the canteen's answer was forgotten")
 }

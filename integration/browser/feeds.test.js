@@ -44,22 +44,25 @@ test("a changed account comes first, and each feed is one row at the end", async
   await open("/review");
   await rows.first().getByText("Bank account changed").waitFor();
   const texts = await rows.allInnerTexts();
-  assert.deepEqual(texts.map((text) => /INV-\d|waiting/.exec(text)?.[0]), ["INV-7", "INV-6", ...Array(5).fill("waiting")]);
+  assert.deepEqual(texts.map((text) => /INV-\d|waiting/.exec(text)?.[0]), ["INV-7", "INV-6", ...Array(6).fill("waiting")]);
   assert.match(await rows.filter({ hasText: "12 files waiting" }).innerText(), /order\.csv\s+webshop/);
   assert.match(await rows.filter({ hasText: "kiosk" }).innerText(), /webshop/, "it equals another sender's");
-  assert.match(await page.getByLabel("Queue").innerText(), /Documents\s+7\s+Dead letters\s+2/);
+  assert.match(await page.getByLabel("Queue").innerText(), /Documents\s+8\s+Dead letters\s+2/);
 
-  await page.getByRole("link", { name: "Review 9" }).click();
+  await page.getByRole("link", { name: "Review 10" }).click();
   await page.locator(".field-change").nth(1).waitFor();
   assert.deepEqual([...(await photograph(page, "feed-queue")), ...(await violations(page))], []);
+  const share = await rows.first().evaluate((row) => (row.querySelector(".time")?.clientWidth ?? 0) / row.clientWidth);
+  assert.ok(share > 0 && share < 0.2, `the times take ${share} of the width`);
   await page.getByRole("link", { name: "12 files waiting" }).click();
   await page.getByText("12 rows").waitFor();
 });
 
-test("the dialog shows the recent files and both risks, and sends the newest list", async () => {
-  await answer("partner=globex", "Each one counts", "dismiss the others");
+test("the dialog shows the file, what each answer covers and risks, and sends the newest list", async () => {
+  await answer("partner=globex", "Each one counts", "dismiss its copy");
   const text = await dialog.innerText();
-  assert.match(text, /stock-11.csv\s+B\s+waiting.*stock-9.csv\s+B\s+delivered.*stock-8.csv\s+A\s+delivered/s);
+  assert.match(text, /item;stock\nA-100;5.*stock-11.csv.*the same\s+waiting.*stock-8.csv.*other\s+delivered/s);
+  assert.match(text, /Deliver each copy.*Hold the copies.*stock-#.csv with the first line item;stock.*Each one counts/s);
   assert.match(text, /delivered again.*same lines is held.*earlier state/s);
   assert.doesNotMatch(text, /YAML|class|DRIFT|[0-9a-f]{16}/);
   assert.deepEqual([...(await photograph(page, "feed-dialog")), ...(await violations(page))], []);
@@ -67,14 +70,14 @@ test("the dialog shows the recent files and both risks, and sends the newest lis
 });
 
 test("all standing orders are sent, but no list behind a newer one", async () => {
-  await answer("partner=canteen", "Each one counts", "Send all 2");
+  await answer("partner=canteen", "Deliver each copy", "Send all 2");
   assert.match(await confirm(), /Sent: 2 files/);
   await open("/review?partner=initech");
   await page.getByRole("link", { name: "2 files waiting" }).click();
   await page.getByText("2 rows").waitFor();
   await rows.first().getByRole("link", { name: "prices.csv" }).click();
   await page.getByRole("button", { name: "Answer once…" }).click();
-  for (const option of ["Each one counts", "dismiss the others"]) await dialog.getByLabel(option).check();
+  for (const option of ["Each one counts", "decide on the others later"]) await dialog.getByLabel(option).check();
   await photograph(page, "feed-outdated");
   assert.equal(await dialog.getByLabel("Send it anyway").isChecked(), false);
   assert.match(await confirm(), /Saved.*Not sent.*Left open.*1 file/s);
@@ -87,7 +90,7 @@ test("releasing all of a loop sends one copy, and its answer closes the others",
   assert.match(await confirm(), /Left open.*11 × order.csv from webshop.*Done: 1 item/s);
   assert.equal(await dialog.locator("[name=confirmed]").count(), 0);
   await photograph(page, "feed-bulk");
-  await answer("partner=webshop", "They are repeats");
+  await answer("partner=webshop", "Hold the copies");
   assert.match(await confirm(), /Dismissed: 11 files/);
 });
 
@@ -103,13 +106,42 @@ test("an empty file and an archive are delivered", async () => {
   await page.getByText("No open dead letters").waitFor();
 });
 
+test("a loop that a wide answer delivers is shown, and its copies can be held", async () => {
+  await answer("partner=purchasing.central-warehouse@northern-food-wholesale.example", "Each one counts");
+  assert.match(await dialog.innerText(), /binary.*a price list and an order alike/s);
+  assert.deepEqual(await photograph(page, "feed-binary"), []);
+
+  await open("/");
+  await page.getByText("Each copy is delivered").scrollIntoViewIfNeeded();
+  assert.deepEqual([...(await photograph(page, "feed-loop")), ...(await violations(page))], []);
+  await page.getByRole("button", { name: "Hold its copies…" }).click();
+  await dialog.getByLabel("Hold the copies").check();
+  assert.match(await confirm(), /Saved: Hold the copies/);
+});
+
 test("the page of answers says who gave each, and forgets one", async () => {
   await open("/feeds");
-  assert.equal(await rows.count(), 5);
-  assert.match(await rows.filter({ hasText: "done.ok" }).innerText(), /<i>depot.*Each one counts.*\s1\s+maria/s);
+  assert.equal(await rows.count(), 7);
+  assert.match(await rows.filter({ hasText: "done.ok" }).innerText(), /<i>depot.*Each one counts.*\s1\s+\d{4}-.*maria/s);
   assert.deepEqual([...(await photograph(page, "feeds")), ...(await violations(page))], []);
+  assert.ok(await page.locator(".scroll").evaluate((list) => list.scrollWidth <= list.clientWidth), "each Forget is in sight");
   await page.getByRole("link", { name: "milk.csv" }).click();
   await page.getByText("Recent files").waitFor();
   await page.getByRole("button", { name: "Forget" }).click();
   assert.match(await confirm(), /Done/);
+  await open("/feeds?show=forgotten");
+  assert.match(await rows.innerText(), /milk.csv.*Deliver each copy/s);
+});
+
+test("a feed's page lists all held files, and releases a selection", async () => {
+  await open("/feeds");
+  await page.getByRole("link", { name: "order.csv" }).click();
+  const boxes = page.getByLabel("Held files").locator("tbody input");
+  await boxes.first().waitFor();
+  assert.equal(await boxes.count(), 11);
+  for (const i of [0, 10]) await boxes.nth(i).check();
+  assert.deepEqual([...(await photograph(page, "feed-page")), ...(await violations(page))], []);
+  await page.getByRole("button", { name: "Release the selected…" }).click();
+  await dialog.getByLabel("Send them anyway").check();
+  assert.match(await confirm(), /Done: 2 items/);
 });

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { settled } from "./chromium.js";
 
-const sizes = { wide: { width: 1360, height: 900 }, narrow: { width: 390, height: 844 } };
+const sizes = { wide: { width: 1366, height: 900 }, narrow: { width: 390, height: 844 } };
 
 /**
  * Shows the open page in both widths and colour schemes, and saves pictures if

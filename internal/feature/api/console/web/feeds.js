@@ -1,28 +1,17 @@
+import { answerChoices, answerName, answerOf } from "./answers.js";
 import { get, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { fill, h } from "./dom.js";
+import { coverage, firstLines, readPreview, recentFiles } from "./feedfiles.js";
 import { counted, messageName, number } from "./format.js";
 import { url } from "./navigation.js";
 import { sendAll, summary } from "./requests.js";
-import { table } from "./table.js";
-import { choice, field, link, loading, notice, time } from "./ui.js";
+import { choice, field, loading, notice } from "./ui.js";
 
 /** @typedef {import("./operations.js").Item} Item */
 /** @typedef {import("./dialog.js").Attempt} Attempt */
 
-export const answerNames = { counts: "Each one counts", repeats: "They are repeats" };
-
-/** What each answer does, and its risk. */
-const meanings = {
-  equal: {
-    counts: ["Deliver them. Right for a list that has not changed, or a file that says “nothing today”.", "If the partner resends an order, it is delivered again."],
-    repeats: ["Hold them, also those that wait now. Right for a file that is sent in a loop.", "A new order with the same lines is held, and so is a list that returns to an earlier state. Nobody is told."],
-  },
-  empty: {
-    counts: ["Deliver them. Right if the receiver waits for an empty file, as a signal.", "An upload that has failed is delivered as an empty file too."],
-    repeats: ["Hold them, also those that wait now. Right if the receiver does not need them.", "Nobody notices an upload that has failed and left an empty file."],
-  },
-};
+const TAKE_BACK = "You can take your answer back on the page Feeds.";
 
 /** Whether an answer can decide this item. @param {Item} item */
 export const isFeedItem = ({ feed, reason = "" }) => Boolean(feed) && ["drift.equal_file", "empty_payload"].includes(reason);
@@ -30,89 +19,114 @@ export const isFeedItem = ({ feed, reason = "" }) => Boolean(feed) && ["drift.eq
 /** The queue with each waiting file of an item's feed. @param {Item} item */
 export const feedUrl = ({ feed, status }) => url("/review", { queue: status === "INVALID" && "invalid", feed });
 
-/** Equal files get the same letter. @param {Api["FeedFile"][]} files newest first @param {boolean | undefined} empty */
-export function recentFiles(files, empty) {
-  const contents = [...new Set(files.map((file) => file.contents).reverse())];
-  const letterOf = (/** @type {Api["FeedFile"]} */ file) => String.fromCharCode("A".charCodeAt(0) + contents.indexOf(file.contents));
-  /** @type {Column<Api["FeedFile"]>[]} */
-  const columns = [
-    { name: "Arrived", cell: (file) => (file.place ? link(url("/review", { place: file.place }), time(file.at)) : time(file.at)) },
-    { name: "File", kind: "wide", cell: (file) => h("bdi", {}, file.name) },
-    { name: "Content", cell: (file) => (empty ? "empty" : letterOf(file)) },
-    { name: "Outcome", cell: (file) => [file.outcome, file.byAnswer && " by the answer"] },
-  ];
-  return h(
-    "div",
-    "recent",
-    h("strong", {}, "Recent files"),
-    !empty && h("span", "muted", " Equal ones have the same letter."),
-    h("div", { className: "rows", tabIndex: 0 }, table(columns, files)),
-  );
-}
+/** A dry run also says why a file can have no answer. @param {Item} item @param {boolean} thisContent */
+const tryAnswer = ({ place }, thisContent) => post("/v1/feeds/answer", { place, answer: "counts", thisContent, reason: "dry run", dryRun: true });
 
-/** Asks the one question of a feed. @param {Item} item one of its waiting files */
+/** Asks what becomes of a file's later copies. @param {Item} item a waiting file of a feed */
 export function askAboutFeed(item) {
   const empty = item.status === "INVALID";
-  const [history, questions] = [h("div", "slot"), h("div", "questions")];
+  const [seen, questions] = [h("div", "seen"), h("div", "questions")];
   let until = "";
 
   /** @param {Attempt["report"]} report */
   async function check(report) {
     report(loading());
-    const [feed, counts, outdated] = await Promise.all([
+    const [feed, counts, outdated, wide, own] = await Promise.all([
       get("/v1/feeds/files", { feed: item.feed }),
       get("/v1/review/counts", { feed: item.feed }),
       !empty && isOutdated(item.place),
-      post("/v1/feeds/answer", { place: item.place, answer: "counts", reason: "dry run", dryRun: true }), // says why this feed can have none
+      tryAnswer(item, false),
+      tryAnswer(item, true),
     ]);
+    const preview = empty ? "The file is empty." : await readPreview(item.place);
     until = counts.until;
-    const answered = feed.answer && notice("info", `${feed.answer.actor} has already answered “${answerNames[feed.answer.answer]}”: ${feed.answer.reason}`);
-    fill(history, recentFiles(feed.files, empty), answered);
-    fill(questions, answerFields(empty, counts.drifts + counts.deadLetters, outdated));
+
+    const sending = h("fieldset", "choices sending");
+    const waiting = { all: wide.waiting, copies: empty ? wide.waiting : (own.waitingCopies ?? 0) };
+    const choices = empty ? answerChoices("empty", "Every empty file of this sender and name") : [answerChoices("content", "Only this content"), answerChoices("wide", "Every equal file of its feed", coverage(wide.covers, preview))];
+    fill(seen, whatWasSeen(item, feed, own.contents, preview));
+    fill(questions, choices, sending);
+    for (const option of questions.querySelectorAll("input")) {
+      const { answer, thisContent } = answerOf(option.value);
+      option.onchange = () => fill(sending, answer === "counts" && sendingFields(thisContent ? waiting.copies : waiting.all, waiting.copies, outdated));
+    }
     return true; // an Enter that was typed meanwhile has chosen nothing
   }
 
   confirm({
     title: messageName(item),
-    effect: `What should happen whenever this file comes ${empty ? "empty" : "with the same content as before"}? You can take your answer back on the page Feeds.`,
+    effect: `What should happen whenever this file comes ${empty ? "empty" : "with the same content as before"}? ${TAKE_BACK}`,
     verb: "Save answer",
     irreversible: true,
     noDryRun: true,
-    subject: [history, item.otherSender && notice("warn", "This file equals one from another sender, ", h("bdi", {}, item.otherSender), ". So it may be an order of its own, and no repeat.")],
+    subject: seen,
     fields: questions,
     check,
     async send(attempt) {
-      const done = await post("/v1/feeds/answer", { place: item.place, answer: attempt.values.answer, ...attempt.common });
-      const saved = [notice("ok", `Saved: ${answerNames[done.answer]}.`), done.warning && notice("warn", done.warning)];
-      if (done.answer === "counts") return [saved, await sendWaiting(item, until, attempt)];
-      const left = done.waiting > 0 && notice("warn", `Left open, because they equal another feed's file or are being sent: ${counted(done.waiting, "file")}.`);
-      return [saved, notice("ok", `Dismissed: ${counted(done.dismissed, "file")}.`), left];
+      const done = await saveAnswer(item.place, attempt);
+      return [saved(done), done.answer === "counts" ? await sendWaiting(item, done, until, attempt) : dismissed(done)];
     },
   });
 }
 
-/** @param {boolean} empty @param {number} waiting files @param {boolean} outdated the feed has delivered a later file */
-function answerFields(empty, waiting, outdated) {
-  const sending = h(
-    "fieldset",
-    { className: "choices sending", disabled: true },
-    waiting > 1 ? h("legend", {}, `${number(waiting)} files wait now`) : !outdated && h("p", "muted", "The file that waits is sent now."),
-    waiting > 1 && [
-      choice("others", "dismiss", "Send this one, and dismiss the others. For a list, the newest is enough"),
-      choice("others", "send", `Send all ${number(waiting)}, oldest first. For orders, each is needed`),
-      choice("others", "keep", "Send this one, and decide on the others later"),
-    ],
+/** Asks about a file that a wide answer delivers again and again. @param {Api["FeedFile"]} file its newest copy @param {number} deliveries */
+export function askAboutLoop(file, deliveries) {
+  const seen = h("div", "seen");
+  confirm({
+    title: file.name || "An unnamed file",
+    effect: `“Each one counts” has delivered this file ${number(deliveries)} times. If it is an order, tell the receiver. ${TAKE_BACK}`,
+    verb: "Save answer",
+    irreversible: true,
+    noDryRun: true,
+    subject: seen,
+    fields: h("div", "questions", answerChoices("content", "Only this content")),
+    async check() {
+      fill(seen, h("strong", {}, "This file"), firstLines(await readPreview(file.place)));
+      return true;
+    },
+    send: async (attempt) => saved(await saveAnswer(file.place, attempt)),
+  });
+}
+
+/** @param {Item} item @param {Api["Feed"]} feed @param {string | undefined} contents the item's @param {Api["FilePreview"] | string} preview */
+function whatWasSeen(item, feed, contents, preview) {
+  const given = [...(feed.contentAnswers ?? []).filter((a) => a.contents === contents), ...(feed.answer ? [feed.answer] : [])];
+  const contentOf = (/** @type {Api["FeedFile"]} */ file) => (!contents || file.contents === contents ? "the same" : "other");
+  return [
+    item.otherSender && notice("warn", "This file equals one from another sender, ", h("bdi", {}, item.otherSender), ". So it may be an order of its own, and no repeat."),
+    given.map((a) => notice("info", `${a.actor} has already answered “${answerName(a)}”: ${a.reason}`)),
+    h("strong", {}, "This file"),
+    firstLines(preview),
+    h("strong", {}, "Recent files of its feed"),
+    recentFiles(feed.files, contentOf),
+  ];
+}
+
+/** @param {number} covered waiting files @param {number} copies those with this content @param {boolean} outdated the feed has delivered a later file */
+function sendingFields(covered, copies, outdated) {
+  return [
+    covered > 1 ? h("legend", {}, `${number(covered)} such files wait now`) : !outdated && h("p", {}, "This file is sent now."),
+    copies > 1 && choice("others", "dismiss", `Send this one, and dismiss its ${copies === 2 ? "copy" : `${number(copies - 1)} copies`}`),
+    covered > 1 && [choice("others", "send", `Send all ${number(covered)}, oldest first. For orders, each is needed`), choice("others", "keep", "Send this one, and decide on the others later")],
     outdated && notice("warn", "A later file has been delivered since. An older list would replace it, so this one is sent only if you tick the box."),
     outdated && field("Send it anyway", { type: "checkbox", name: "anyway" }),
-  );
-  const answers = /** @type {const} */ (["counts", "repeats"]).map((answer) => {
-    const [effect, risk] = meanings[empty ? "empty" : "equal"][answer];
-    const option = choice("answer", answer, h("strong", {}, answerNames[answer]), h("div", {}, effect), h("div", "muted", `Risk: ${risk}`));
-    option.onchange = () => void (sending.disabled = answer !== "counts");
-    return option;
-  });
-  return [h("fieldset", { className: "choices answers", ariaLabel: "Your answer" }, answers), sending];
+  ];
 }
+
+/** @param {string | undefined} place @param {Attempt} attempt */
+const saveAnswer = (place, { values, common }) => post("/v1/feeds/answer", { place, ...answerOf(values.answer), ...common });
+
+/** @param {Api["AnswerResponse"]} done */
+const saved = (done) => [notice("ok", `Saved: ${answerName(done)}.`), done.warning && notice("warn", done.warning)];
+
+/** What an answer that holds files has done with those that waited. @param {Api["AnswerResponse"]} done */
+function dismissed({ contents, dismissed: count, waiting, waitingCopies = 0 }) {
+  const why = contents ? "they have other contents" : "they equal another feed's file or are being sent";
+  return [notice("ok", `Dismissed: ${counted(count, "file")}.`), leftOpen("they came after a pause and may be new orders", waitingCopies), leftOpen(why, waiting - waitingCopies)];
+}
+
+/** @param {string} why @param {number} files */
+const leftOpen = (why, files) => files > 0 && notice("warn", `Left open, because ${why}: ${counted(files, "file")}.`);
 
 /** Whether a file's feed has delivered a later one. @param {string | undefined} place */
 async function isOutdated(place) {
@@ -135,28 +149,25 @@ async function waitingFiles(feed, until) {
   return files;
 }
 
-/** The files that follow the chosen one and differ from it. If they were dismissed, the receiver would keep an older list. @param {Api["ReviewItem"][]} waiting @param {Item} chosen */
-function laterContents(waiting, chosen) {
-  const at = waiting.findIndex((file) => file.place === chosen.place);
-  return at < 0 ? [] : waiting.slice(at + 1).filter((file) => file.key !== waiting[at].key);
-}
-
-/** Deals with the files that waited for "Each one counts". @param {Item} item @param {string} until @param {Attempt} attempt */
-async function sendWaiting(item, until, attempt) {
+/**
+ * Deals with the files that waited for an answer that delivers them. It dismisses only copies of the file that it
+ * sends, because another content may be another site's list.
+ * @param {Item} item @param {Api["AnswerResponse"]} answer @param {string} until @param {Attempt} attempt
+ */
+async function sendWaiting(item, answer, until, attempt) {
   const { others, anyway } = attempt.values;
   const waiting = await waitingFiles(item.feed, until);
-  const places = others === "send" ? waiting.map((file) => file.place) : [item.place ?? ""];
+  const copies = waiting.filter((file) => file.key === item.key);
+  const covered = answer.contents ? copies : waiting;
+  const places = others === "send" ? covered.map((file) => file.place) : [item.place ?? ""];
   const action = item.status === "INVALID" ? "redrive" : "release"; // the filter now delivers an empty file
   const withheld = action === "release" && !anyway && places.length > 0 && (await isOutdated(places.at(-1)));
 
   const sent = await sendAll(action, withheld ? [] : places, attempt, { expectState: "open" });
   const results = [withheld ? notice("warn", "Not sent, because a later file has been delivered. Dismiss it if the receiver does not need it.") : outcomeOf("Sent", sent, attempt)];
-  if (others === "dismiss" && !sent.some((one) => one.problem)) {
-    const later = new Set(laterContents(waiting, item));
-    const rest = waiting.filter((file) => file.place !== item.place && !later.has(file)).map((file) => file.place);
-    if (rest.length > 0) results.push(outcomeOf("Dismissed", await sendAll("dismiss", rest, attempt), attempt));
-    if (later.size > 0) results.push(notice("warn", `Left open, because they came later and have other contents: ${counted(later.size, "file")}.`));
-  }
+  const rest = copies.filter((file) => file.place !== item.place).map((file) => file.place);
+  if (others === "dismiss" && rest.length > 0 && !sent.some((one) => one.problem)) results.push(outcomeOf("Dismissed", await sendAll("dismiss", rest, attempt), attempt));
+  if (answer.contents || others !== "send") results.push(leftOpen("they have other contents", waiting.length - copies.length));
   return results;
 }
 

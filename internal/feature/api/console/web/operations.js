@@ -8,7 +8,7 @@ import { changedAccounts, NO_RESENDS, otherDocuments, tally } from "./safeguards
 import { button, field, later, loading, notice, shortcut, time } from "./ui.js";
 
 /** @typedef {import("./requests.js").Outcome} Outcome */
-/** @typedef {{place?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, asIs?: boolean, feed?: string, copies?: number, otherSender?: string, sourceName?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
+/** @typedef {{place?: string, key?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, asIs?: boolean, feed?: string, copies?: number, otherSender?: string, sourceName?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
 /** @typedef {keyof typeof operations} Operation */
 
 export const operations = {

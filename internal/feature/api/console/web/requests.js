@@ -3,7 +3,7 @@ import { h } from "./dom.js";
 import { counted, messageName } from "./format.js";
 import { badge, code, loading, notice } from "./ui.js";
 
-/** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, deliveredAt?: string, problem?: Api["Problem"]}} Outcome */
+/** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, deliveredAt?: string, cautionCode?: string, problem?: Api["Problem"]}} Outcome */
 /** @typedef {import("./dialog.js").Attempt} Attempt */
 /** @typedef {import("./operations.js").Item} Item */
 /** @typedef {import("./operations.js").Operation} Operation */

@@ -63,14 +63,16 @@ export const evidenceLink = (message) => h("a", { href: url("/v1/evidence", mess
 /** @param {string} at */
 export const time = (at) => h("time", { dateTime: at, title: new Date(at).toString() }, timestamp(at));
 
-/** Until when an item can be sent. @param {Api["Deadline"] | undefined} d */
-export function deadline(d) {
-  if (!d) return null;
+/** How long an item can still be sent. @param {Api["Deadline"]} d */
+export function timeLeft(d) {
   const hours = (Date.parse(d.at) - Date.now()) / HOUR;
   const left = hours < 48 ? counted(Math.floor(hours), "hour") : counted(Math.floor(hours / 24), "day");
-  const text = hours < 0 ? "passed: the file may be gone" : `${left} left`;
-  return [time(d.at), h("small", hours < 7 * 24 ? "warn" : "", text, d.assumed && " (assumed)")];
+  const text = hours < 0 ? "deadline passed: the file may be gone" : `${left} left`;
+  return h("small", { className: hours < 7 * 24 ? "warn" : "", title: `Until ${timestamp(d.at)}` }, text, d.assumed && " (assumed)");
 }
+
+/** Until when an item can be sent. @param {Api["Deadline"] | undefined} d */
+export const deadline = (d) => d && [time(d.at), timeLeft(d)];
 
 /** The record's timestamp. Older rows, imports and API calls have none. @param {string | undefined} at */
 export const received = (at) => (at ? time(at) : h("span", "muted", "unknown"));
@@ -84,14 +86,20 @@ export const timeColumns = (of) => [
   { name: "Processed", kind: "csv", value: (row) => of(row)[1] },
 ];
 
+/** Lets a name wrap between its words, but not before its extension. @param {string} name */
+const breakable = (name) => name.split(/(?<=[-_/@]|\.(?=.{5}))/).map((part, i) => [i > 0 && h("wbr"), part]);
+
+/** @param {string | undefined} name */
+export const fileName = (name) => name && h("bdi", "file-name", breakable(name));
+
 /** The file name and Message-ID that a copy came with. @param {{sourceName?: string} | undefined} copy */
-export const sourceName = (copy) => copy?.sourceName && h("bdi", "came-as", copy.sourceName);
+export const sourceName = (copy) => copy?.sourceName && h("bdi", "came-as", breakable(copy.sourceName));
 
 /** Who sent a file that names no partner itself. @param {{sender?: string}} copy */
 export const sentBy = ({ sender }) => sender && [" from ", h("bdi", {}, sender)];
 
 /** Links to a copy by its number, or else its name. @param {string} href @param {Api["ReviewItem"]} copy */
-export const copyLink = (href, copy) => [link(href, decoded(copy.document) || sourceName(copy) || code(copy.place), "document"), copy.document && copy.sourceName && copy.sourceName !== decoded(copy.document) && h("small", {}, sourceName(copy))];
+export const copyLink = (href, copy) => [link(href, fileName(decoded(copy.document)) || sourceName(copy) || code(copy.place), "document"), copy.document && copy.sourceName && copy.sourceName !== decoded(copy.document) && h("small", {}, sourceName(copy))];
 
 /** CSV columns that say whose message a row is. @template Row @param {(row: Row) => {scope?: string, key?: string, sender?: string}} of @returns {Column<Row>[]} */
 export const partyColumns = (of) => [

@@ -1,11 +1,13 @@
+import { answerName } from "../answers.js";
 import { get, post } from "../api.js";
 import { confirm } from "../dialog.js";
 import { h } from "../dom.js";
-import { answerNames, recentFiles } from "../feeds.js";
+import { recentFiles } from "../feedfiles.js";
+import { heldFiles } from "../heldfiles.js";
 import { live } from "../live.js";
-import { url } from "../navigation.js";
-import { listing } from "../table.js";
-import { button, card, empty, filters, heading, link, notice, time } from "../ui.js";
+import { here, url } from "../navigation.js";
+import { listing, table } from "../table.js";
+import { button, card, code, empty, fileName, filters, heading, link, notice, tabs, time } from "../ui.js";
 
 const SECONDS = 15;
 
@@ -13,54 +15,69 @@ const SECONDS = 15;
 const filesOf = (answer) => (answer.name || "Unnamed files") + (answer.empty ? " (empty)" : "");
 
 /** @param {Api["FeedAnswer"]} answer */
-const nameOf = (answer) => [h("bdi", {}, filesOf(answer)), " from ", h("bdi", {}, answer.sender || answer.scope)];
+const nameOf = (answer) => [fileName(filesOf(answer)), " from ", fileName(answer.sender || answer.scope)];
 
-/** @param {View} view */
-export async function feeds(view) {
-  const { tenant, flow, feed } = view.query;
-  if (feed) return oneFeed(view, feed);
-  /** @type {Column<Api["FeedAnswer"]>[]} */
-  const columns = [
-    { name: "File", value: filesOf, cell: (a) => link(url("/feeds", { feed: a.feed }), h("bdi", {}, filesOf(a))) },
-    { name: "Sender", value: (a) => a.sender, cell: (a) => [h("bdi", {}, a.sender), h("small", {}, a.scope)] },
-    { name: "Answer", kind: "wide", value: (a) => answerNames[a.answer], cell: (a) => [answerNames[a.answer], h("small", {}, a.reason)] },
-    { name: "Files decided", kind: "number", value: (a) => a.decided },
-    { name: "Given by", value: (a) => a.actor, cell: (a) => [a.actor, h("small", {}, time(a.at))] },
-    { name: "", kind: "buttons", cell: (a) => forgetButton(view, a) },
-    { name: "Given at", kind: "csv", value: (a) => a.at },
+/** @param {View} view @param {boolean} forgotten @returns {Column<Api["FeedAnswer"]>[]} */
+function answerColumns({ me }, forgotten) {
+  const mayForget = me.roles.includes("operate") && !forgotten;
+  const fileOf = (/** @type {Api["FeedAnswer"]} */ a) => [link(url("/feeds", { feed: a.feed }), fileName(filesOf(a))), h("small", {}, a.sender && [fileName(a.sender), " · "], a.scope)];
+  return [
+    { name: "File", kind: "wide", value: filesOf, cell: fileOf },
+    { name: "Sender", kind: "csv", value: (a) => a.sender },
+    { name: "Answer", kind: "wide", value: answerName, cell: (a) => [answerName(a), h("small", {}, a.reason)] },
+    { name: "Files decided", kind: forgotten ? "csv" : "number", value: (a) => a.decided },
+    { name: "Last decided", kind: forgotten ? "csv" : "time", value: (a) => a.lastDecidedAt, cell: (a) => (a.lastDecidedAt ? time(a.lastDecidedAt) : "never") },
+    { name: forgotten ? "Forgotten by" : "Given by", value: (a) => a.actor, cell: (a) => [fileName(a.actor), h("small", {}, time(a.at))] },
+    { name: "", kind: mayForget ? "buttons" : "csv", cell: (a) => button("Forget", () => forget(a), "small") },
+    { name: forgotten ? "Forgotten at" : "Given at", kind: "csv", value: (a) => a.at },
     { name: "Reason", kind: "csv", value: (a) => a.reason },
     { name: "Scope", kind: "csv", value: (a) => a.scope },
     { name: "Feed", kind: "csv", value: (a) => a.feed },
+    { name: "Contents", kind: "csv", value: (a) => a.contents },
   ];
-  const none = empty("feeds", "No answers", "If a partner sends an equal or empty file, the review queue asks you once. Your answer then appears here.");
-  const source = (cursor = "") => get("/v1/feeds", { tenant, flow, cursor });
+}
+
+/** @param {View} view */
+export async function feeds(view) {
+  const { tenant, flow, feed, show } = view.query;
+  if (feed) return oneFeed(view, feed);
+
+  const forgotten = show === "forgotten";
+  const which = tabs("Answers", [["In force", here({ show: "" }), !forgotten], ["Forgotten", here({ show: "forgotten" }), forgotten]]);
+  const none = empty("feeds", forgotten ? "No forgotten answers" : "No answers", "If a partner sends an equal or empty file, the review queue asks you once. Your answer then appears here.");
+  const source = (cursor = "") => get("/v1/feeds", { tenant, flow, cursor, show: forgotten ? "forgotten" : "all" });
   return [
     heading("Feeds", "Files that come again and again, and what happens to their equal or empty copies", filters(view, { tenant: "Tenant", flow: "Flow" })),
-    card("Answers", live(SECONDS, source, (first) => listing("feeds", source, columns, none, { first }))),
+    card("Answers", live(SECONDS, source, (first) => listing("feeds", source, answerColumns(view, forgotten), none, { first })), which),
   ];
 }
 
 /** @param {View} view @param {string} feed */
 async function oneFeed(view, feed) {
-  const { answer, files } = await get("/v1/feeds/files", { feed });
-  if (!answer) return [heading("Feed", "It has no answer, so its equal or empty files go to review"), recentFiles(files, false)];
-  return [heading(nameOf(answer), `${answer.actor} has answered “${answerNames[answer.answer]}”: ${answer.reason}`, forgetButton(view, answer)), recentFiles(files, answer.empty)];
+  const [{ answer, contentAnswers = [], files, more }, held] = await Promise.all([get("/v1/feeds/files", { feed }), heldFiles(view.me, feed)]);
+  const answers = answer ? [...contentAnswers, answer] : contentAnswers;
+  const name = answers.length > 0 ? nameOf(answers[0]) : fileName(files[0].name || "Unnamed files");
+  const about = answers.length > 0 ? "An answer for one content outranks the wide one" : "It has no answer, so its equal or empty files go to review";
+  const contentOf = (/** @type {Api["FeedFile"]} */ file) => code(file.contents?.slice(0, 8)) || "empty";
+  return [
+    heading(name, about),
+    answers.length > 0 && card("Answers", table(answerColumns(view, false), answers)),
+    held,
+    card("Recent files", recentFiles(files, contentOf), more && h("span", "muted", "The feed has older files too")),
+  ];
 }
-
-/** @param {View} view @param {Api["FeedAnswer"]} answer */
-const forgetButton = ({ me }, answer) => me.roles.includes("operate") && button("Forget", () => forget(answer), "small");
 
 /** @param {Api["FeedAnswer"]} answer */
 function forget(answer) {
   confirm({
-    title: `Forget the answer “${answerNames[answer.answer]}”`,
+    title: `Forget the answer “${answerName(answer)}”`,
     verb: "Forget",
-    effect: "The next equal or empty file goes to review again. Files that were held stay held.",
+    effect: "Its next file goes to review again, unless another answer of the feed decides. Files that were held stay held, and the feed's page lists them.",
     subject: h("strong", "about", nameOf(answer)),
     noDryRun: true,
     async send({ common }) {
-      const { warning } = await post("/v1/feeds/forget", { feed: answer.feed, ...common });
-      return [notice("ok", "Done: this feed asks again."), warning && notice("warn", warning)];
+      const { warning } = await post("/v1/feeds/forget", { feed: answer.feed, only: answer.contents ?? "wide", ...common });
+      return [notice("ok", "Done: the answer is forgotten."), warning && notice("warn", warning)];
     },
   });
 }

@@ -1,12 +1,13 @@
 import { get } from "../api.js";
 import { barChart, countsOf, outcomesIn, outcomesOf, periodsOf, rangeOf, sparkline, swatch, totalOf } from "../chart.js";
 import { h } from "../dom.js";
+import { askAboutLoop } from "../feeds.js";
 import { atLeast, bytes, counted, duration, hoursAgo, messageName, number, percent, scopeName } from "../format.js";
 import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
 import { listing } from "../table.js";
-import { badge, card, code, empty, filters, heading, link, messageLink, notice, partyColumns, sentBy, sourceName, time } from "../ui.js";
+import { badge, button, card, code, empty, fileName, filters, heading, link, messageLink, notice, partyColumns, sentBy, sourceName, time } from "../ui.js";
 import { flowTable } from "./flows.js";
 
 const SECONDS = 30;
@@ -21,7 +22,7 @@ export async function overview(view) {
     "div",
     "pair",
     card("Waiting for review", live(SECONDS, newest, openItems), link(url("/review", { tenant, flow }), "Open the queue")),
-    card("Retry loops", loops(tenant), link(url("/partners", { tenant, flow, sort: "loops" }), "By partner")),
+    card("Retry loops", loops(view.me, tenant), link(url("/partners", { tenant, flow, sort: "loops" }), "By partner")),
   );
   return [
     heading("Overview", `Outcomes of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow" }), range.tabs),
@@ -57,14 +58,23 @@ function charts(totals, hours) {
 function openItems([{ items }, counts]) {
   if (items.length === 0) return empty("ok", "Nothing to review", "Changed resends and dead letters appear here.");
   const rows = items.map((s) => {
-    const about = h("div", {}, s.document ? messageName(s) : [sourceName(s), sentBy(s), (s.sourceName || s.sender) && ": ", s.summary], h("small", {}, `${scopeName(s.scope, s.flow)} · processed `, time(s.seenAt)));
+    const about = h("div", {}, s.document ? fileName(messageName(s)) : [sourceName(s), sentBy(s), (s.sourceName || s.sender) && ": ", s.summary], h("small", {}, `${scopeName(s.scope, s.flow)} · processed `, time(s.seenAt)));
     return link(url("/review", { place: s.place }), [about, badge(s.result)], "item");
   });
   return [rows, h("footer", "total", `The newest of ${atLeast(counts.drifts + counts.deadLetters, counts.capped)}`)];
 }
 
-/** @param {string} [tenant] */
-function loops(tenant) {
+/** A loop whose copies a wide answer delivers. @param {Api["Identity"]} me @param {Api["LoopItem"]} loop @param {Api["FeedFile"]} file */
+function deliveredLoop(me, loop, file) {
+  const answer = me.roles.includes("operate") && button("Hold its copies…", () => askAboutLoop(file, loop.repeats), "small");
+  return [
+    link(url("/feeds", { feed: loop.feed }), [fileName(file.name || "An unnamed file"), sentBy(loop)]),
+    h("div", "feed-tools", h("span", "badge FAIL", "Each copy is delivered"), answer),
+  ];
+}
+
+/** @param {Api["Identity"]} me @param {string} [tenant] */
+function loops(me, tenant) {
   const source = async (cursor = "") => {
     const { groups = [], next } = await get("/v1/sightings", { tenant, groupBy: "key", since: hoursAgo(24), limit: 5, cursor });
     return { items: groups, next };
@@ -72,12 +82,12 @@ function loops(tenant) {
   /** @type {Column<Api["LoopItem"]>[]} */
   const columns = [
     { name: "Scope", kind: "csv", value: (l) => l.scope },
-    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [messageLink(l), h("small", {}, `${scopeName(l.scope, l.flow)} · first processed `, time(l.firstSeenAt))] },
+    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [l.delivered ? deliveredLoop(me, l, l.delivered) : messageLink(l), h("small", {}, `${scopeName(l.scope, l.flow)} · first processed `, time(l.firstSeenAt))] },
     ...partyColumns((/** @type {Api["LoopItem"]} */ l) => l),
     { name: "Source", kind: "csv", value: (l) => l.sourceService },
     { name: "Duplicates", kind: "number", value: (l) => l.repeats },
     { name: "Every", kind: "number", value: (l) => duration(l.intervalSeconds) },
   ];
-  const none = empty("ok", "No new retry loops", "Keys that began to loop in the last 24 hours appear here, from 20 resends on.");
+  const none = empty("ok", "No new retry loops", "Keys that began to loop in the last 24 hours appear here, from 20 resends on. So do files that an answer has delivered as often.");
   return live(SECONDS, source, (first) => listing("retry-loops", source, columns, none, { first }));
 }

@@ -8,7 +8,7 @@ import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, operate, redriveAll } from "../operations.js";
 import { filterOf, itemUrl, loadAll, loadQueue, rowCount, rowsOf } from "../queue.js";
 import { listing } from "../table.js";
-import { button, card, code, copyLink, deadline, empty, failure, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time, timeColumns } from "../ui.js";
+import { button, card, code, copyLink, empty, failure, fileName, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time, timeLeft } from "../ui.js";
 import { worklist } from "../worklist.js";
 import { record } from "./record.js";
 
@@ -71,10 +71,10 @@ function items({ me, query }) {
   const columns = [
     ...work.columns,
     { name: "Document", value: (s) => decoded(s.document), cell: (s) => copyLink(itemUrl(query, s.place, rows.indexOf(s)), s) },
-    { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, scopeName(s.scope, s.flow))] },
+    { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [fileName(partnerName(s.partner)), h("small", {}, scopeName(s.scope, s.flow))] },
     { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [suspect.has(s.place) && !readsPayloads(me) && h("span", "badge FAIL", "Bank account changed"), changeOf(me, s), feedTools(me, s), s.afterRejection && !s.rejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && !s.copies && h("small", {}, code(s.reason))] },
-    ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
-    { name: drift ? "Release by" : "Redrive by", kind: "time", cell: (s) => [deadline(s.deadline), s.deadline && (s.copies ?? 1) > 1 && h("small", {}, "for the newest file")] },
+    { name: "Received", kind: "time", value: (s) => s.recordTime, cell: (s) => [time(s.recordTime ?? s.seenAt), s.deadline && timeLeft(s.deadline), s.deadline && (s.copies ?? 1) > 1 && h("small", {}, "for the newest file")] },
+    { name: "Processed", kind: "csv", value: (s) => s.seenAt },
     { name: "Tenant", kind: "csv", value: (s) => s.scope.split(":")[0] },
     { name: "Flow", kind: "csv", value: (s) => s.flow },
     { name: "Key", kind: "csv", value: (s) => s.key },

@@ -1,0 +1,76 @@
+import { get } from "./api.js";
+import { confirm } from "./dialog.js";
+import { fill, h } from "./dom.js";
+import { counted, decoded, messageName } from "./format.js";
+import { url } from "./navigation.js";
+import { sendAll, summary } from "./requests.js";
+import { tally } from "./safeguards.js";
+import { listing } from "./table.js";
+import { button, card, code, copyLink, empty, field, notice, outcome, timeColumns } from "./ui.js";
+
+/** An empty file and an API request have nothing to send. @param {Api["ReviewItem"]} file */
+const isReleasable = (file) => Boolean(file.key) && file.origin.gate === "kafka" && ["duplicate", "dismissed"].includes(file.outcome ?? "");
+
+/** Every file of a feed that an answer has held or a person has dismissed, to release some. @param {Api["Identity"]} me @param {string} feed */
+export async function heldFiles(me, feed) {
+  const mayAct = me.roles.includes("operate");
+  /** Newest first. @type {Api["ReviewItem"][]} */
+  let files = [];
+  /** @type {Set<Api["ReviewItem"]>} */
+  const chosen = new Set();
+  const all = h("input", { type: "checkbox", ariaLabel: "Select all that are listed", onchange: () => choose(files.filter(isReleasable), all.checked) });
+  const send = button("Release the selected…", () => release(files.filter((file) => chosen.has(file)).reverse()), "small");
+  send.disabled = true;
+
+  /** @param {Api["ReviewItem"][]} some @param {boolean} on */
+  function choose(some, on) {
+    for (const file of some) chosen[on ? "add" : "delete"](file);
+    for (const [file, box] of boxes) box.checked = chosen.has(file);
+    send.disabled = chosen.size === 0;
+  }
+
+  /** @type {Map<Api["ReviewItem"], HTMLInputElement>} */
+  const boxes = new Map();
+  /** @param {Api["ReviewItem"]} file */
+  function checkbox(file) {
+    const box = h("input", { type: "checkbox", ariaLabel: `Select ${file.place}`, checked: chosen.has(file), onchange: () => choose([file], !chosen.has(file)) });
+    boxes.set(file, box);
+    return box;
+  }
+
+  /** @type {Column<Api["ReviewItem"]>[]} */
+  const columns = [
+    { name: "", kind: mayAct ? "check" : "csv", head: all, cell: (file) => isReleasable(file) && checkbox(file) },
+    { name: "File", kind: "wide", value: (file) => decoded(file.document), cell: (file) => copyLink(url("/review", { place: file.place }), file) },
+    { name: "Content", cell: (file) => code(file.key?.split(":").at(-1)?.slice(0, 8)) || "empty" },
+    { name: "Outcome", value: outcome },
+    ...timeColumns((/** @type {Api["ReviewItem"]} */ file) => [file.recordTime, file.seenAt]),
+    { name: "Record", kind: "csv", value: (file) => file.place },
+  ];
+  const none = empty("ok", "No file was held", "Files that an answer holds appear here, and so do dismissed ones.");
+  const source = (cursor = "") => get("/v1/feeds/held", { feed, cursor });
+  const list = await listing("held-files", source, columns, none, { before: (rows) => (files = rows) });
+  return card("Held files", list, mayAct && files.length > 0 && send);
+}
+
+/** Unlike the queue's release of many, it sends equal files too, because each may be an order. @param {Api["ReviewItem"][]} files oldest first */
+function release(files) {
+  const places = files.map((file) => file.place);
+  const [warning, box] = [h("div", "slot"), h("div", "slot")];
+  confirm({
+    title: `Release ${counted(files.length, "held file")}`,
+    verb: "Release",
+    effect: "Delivers each of them once, oldest first, also if they are equal. This cannot be undone.",
+    irreversible: true,
+    subject: [tally(files.map(messageName)), warning],
+    fields: box,
+    async check(report) {
+      const [last] = await sendAll("release", places.slice(-1), { values: {}, common: { reason: "dry run", dryRun: true }, report });
+      if (last?.cautionCode !== "followed") return false;
+      fill(warning, notice("warn", "This feed has delivered a later file. If these are lists, the receiver ends with an older one."));
+      fill(box, field("Send them anyway", { type: "checkbox", name: "anyway", required: true }));
+      return true;
+    },
+    send: async (attempt) => summary(await sendAll("release", places, attempt), attempt, files),
+  });
+}
