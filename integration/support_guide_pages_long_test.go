@@ -109,6 +109,7 @@ func (l *commandLog) covers(mention string) bool {
 var notFollowed = regexp.MustCompile(strings.Join([]string{
 	`^dedup init \S+ --key \S+( --schema-registry \S+)?$`, // the tests of the recipes, in command_try_test.go
 	`^(helm|kubectl) `,                  // TestChartOnAnAPIServer has no kubelet, so it runs their equivalents
+	`^connect-mirror-maker|site lost'$`, // TestSiteLossWithMirrorMaker
 	`^docker `,                          // make long-docker
 	`^(make|npm|go install|dedup demo)`, // .ci/run
 	`^go test .* -bench `,               // the methods of the measurements
