@@ -132,6 +132,7 @@ func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
 	b.requireClean(t, 9+2)
 	f.awaitLog(t, fmt.Sprintf(`awaited="%s/0 (outputs_gone)"`, b.raw[0]))
 	b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where not intake and partition = 0`)
+	require.Contains(t, b.try(t, withoutRedis(), "doctor").stdout, "dedup repair "+b.raw[0]+"/0 --accept-gap")
 	b.act(t, 0, "recovers from the remaining outputs", withoutRedis(), "repair", b.raw[0]+"/0", "--accept-gap")
 	f.term(t) // a start is quicker than the next check of a blocked partition
 	b.launch(t, 0, withoutRedis()...)

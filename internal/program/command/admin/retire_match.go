@@ -3,6 +3,7 @@ package admin
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 
 	"dedupledger/ledger"
@@ -93,6 +94,9 @@ func (m *matcher) find(id digest, from int64) *trace {
 
 // take reports whether the record can be accounted for.
 func (m *matcher) take(rec *copied) bool {
+	if rec.millis >= m.expired { // later records are as young, whatever their producers say
+		m.expired = math.MinInt64
+	}
 	t := m.find(rec.id, m.last+1)
 	if t == nil {
 		return m.takeUntraced(rec)

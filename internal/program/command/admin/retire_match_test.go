@@ -54,6 +54,12 @@ func TestFirstRecordInDoubt(t *testing.T) {
 	}
 }
 
+func TestAnOldTimestampAfterANewOneHasNotExpired(t *testing.T) {
+	t.Parallel()
+	records := []copied{{id: digest{'a'}, millis: 9}, {id: digest{'b'}, millis: 1}, {id: digest{'c'}, millis: 9}}
+	require.Equal(t, 1, matchCopies(records, tracesOf("A.C"), 5).skipped)
+}
+
 // tracesOf starts at offset 0 again after a bar.
 func tracesOf(outputs string) (traces []trace) {
 	for run := range strings.SplitSeq(outputs, "|") {
