@@ -16,8 +16,6 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
-
-	"dedupledger/internal/base/pgtimeout"
 )
 
 // Options of Up. The zero value is the default.
@@ -147,12 +145,12 @@ func open(url string, lockTimeout time.Duration) (*sql.DB, error) {
 	if err := AdaptToProxy(config); err != nil {
 		return nil, err
 	}
-	return stdlib.OpenDB(*config, stdlib.OptionAfterConnect(liftTimeouts)), nil
+	return stdlib.OpenDB(*config, stdlib.OptionAfterConnect(liftTransactionTimeout)), nil
 }
 
-// liftTimeouts covers transaction_timeout, which older servers would refuse as a startup parameter.
-func liftTimeouts(ctx context.Context, conn *pgx.Conn) error {
-	_, err := conn.Exec(ctx, pgtimeout.LiftForSession)
+// liftTransactionTimeout is no startup parameter, because servers before PostgreSQL 17 would refuse it.
+func liftTransactionTimeout(ctx context.Context, conn *pgx.Conn) error {
+	_, err := conn.Exec(ctx, `select set_config(name, '0', false) from pg_settings where name = 'transaction_timeout'`)
 	return err
 }
 
