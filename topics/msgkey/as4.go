@@ -5,14 +5,14 @@ import (
 	"encoding/base64"
 )
 
-// maxEncodedSOAP is the most octets of a SOAP part with a transfer encoding: it
-// is copied, and a few kilobytes are usual.
+// maxEncodedSOAP limits a SOAP part with a transfer encoding, because decoding copies it. A few
+// kilobytes are usual.
 const maxEncodedSOAP = 4 << 20
 
 // fromAS4 is the extractor "as4": as4:{PartyId of From}/{MessageId} of the one
 // eb:UserMessage. The AS4 profile of ebMS 3.0 detects duplicates by the
 // MessageId, which a retry keeps; RefToMessageId and the Message-ID of MIME are
-// other things. With From no access point can take another's id.
+// not used. The key includes From, so that no access point can use up another's IDs.
 func fromAS4(m *Message, p payload, with *settings) (Found, Code, bool) {
 	contentType, _ := m.header(HeaderContentType)
 	if p.format == Empty {
@@ -36,19 +36,23 @@ func fromAS4(m *Message, p payload, with *settings) (Found, Code, bool) {
 	return newKey("as4", Field{from}, Field{id}), "", true
 }
 
-// soapPart finds the SOAP part. Strict, the closing delimiter must stand behind
-// it, or a message that was cut in a later part would take the key of the
-// complete one; lenient, any delimiter.
+// soapPart finds the SOAP part. Unless lenient, it requires the closing delimiter: a message that
+// was cut off in a later part would otherwise take the key of the complete one.
 func (e *entity) soapPart(lenient bool) ([]byte, Code) {
 	root := e.lone
 	if e.parts {
 		var closed, ok bool
-		if root, closed, ok = e.root(); !ok || !closed && !lenient {
+		root, closed, ok = e.root()
+		completeEnough := closed || lenient
+		if !ok || !completeEnough {
 			return nil, AS4BadMultipart
 		}
 	}
 	soap, ok := root.decoded(maxEncodedSOAP)
-	if !ok || e.mime && !bytes.HasPrefix(clean(soap).data, []byte("<")) {
+	if !ok {
+		return nil, AS4NoSOAPPart
+	}
+	if e.mime && !bytes.HasPrefix(clean(soap).data, []byte("<")) {
 		return nil, AS4NoSOAPPart
 	}
 	return soap, ""
@@ -58,15 +62,16 @@ func (e *entity) soapPart(lenient bool) ([]byte, Code) {
 // It reads all parts, up to the closing delimiter or the last that is there.
 func (e *entity) root() (root part, closed, ok bool) {
 	m := e.multipart
-	for named := false; !closed; {
+	for foundStart := false; !closed; {
 		p, last, more := m.next()
 		if !more {
 			return root, false, ok
 		}
 		closed = last
 		first := !ok
-		if is := len(m.start) > 0 && bytes.Equal(p.contentID(), m.start); first || is && !named {
-			root, ok, named = p, true, is
+		isStart := len(m.start) > 0 && bytes.Equal(p.contentID(), m.start)
+		if first || (isStart && !foundStart) {
+			root, ok, foundStart = p, true, isStart
 		}
 	}
 	return root, closed, ok
@@ -74,8 +79,8 @@ func (e *entity) root() (root part, closed, ok bool) {
 
 func (p part) contentID() []byte { return withoutBrackets(headerField(p.header, "content-id")) }
 
-// decoded takes the transfer encoding off a body; one that has any may have at
-// most limit octets. ok is false if it is malformed or unknown.
+// decoded removes a body's transfer encoding. ok is false if that is malformed or unknown, or if an
+// encoded body has more than limit bytes.
 func (p part) decoded(limit int) (body []byte, ok bool) {
 	switch encoding := p.encoding(); {
 	case encoding == identity:

@@ -2,11 +2,10 @@ package msgkey
 
 import "bytes"
 
-// Canonical reports whether value is a key as this package writes them, so
-// that it is taken as it is: a scheme of the documentation, ":" and text of
-// the key grammar (its bytes only, %XX in upper case, at most MaxKey
-// characters in all), or the hashed form. The scheme op is the filter's own
-// and never canonical from outside.
+// Canonical reports whether value already has the form of this package's keys, so that it can be
+// used as it is. Such a key has at most MaxKey characters: a documented scheme, a colon, and
+// percent-encoded text with %XX in upper case. A long key is cut, and ends in ~ and its hash.
+// The scheme op is reserved for the filter, and is never canonical.
 func Canonical(value []byte) bool { return CurrentVersion().canonical(value) }
 
 func (v Version) canonical(value []byte) bool {
@@ -16,9 +15,13 @@ func (v Version) canonical(value []byte) bool {
 	}
 	// Version 1 stored a sender's own "idoc:4711" under hdr. It must stay there, so later
 	// schemes count only with the shape that their extractor produces.
-	if x := byScheme[string(scheme)]; !knownScheme(scheme) && (x == nil || v < x.since || !Extractable(v.withoutFlow(value))) {
-		return false
+	if !knownScheme(scheme) {
+		x := byScheme[string(scheme)]
+		if x == nil || v < x.since || !Extractable(v.withoutFlow(value)) {
+			return false
+		}
 	}
+
 	head, sum, hashed := bytes.Cut(text, []byte("~"))
 	if !hashed {
 		return grammatical(text)
@@ -50,6 +53,7 @@ func knownScheme(scheme []byte) bool {
 	return false
 }
 
+// grammatical reports whether text has only a key's own characters and %XX.
 func grammatical(text []byte) bool {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
@@ -76,14 +80,15 @@ func withoutCutEscape(head []byte) []byte {
 	return head
 }
 
-func isUpperHex(c byte) bool { return c >= '0' && c <= '9' || c >= 'A' && c <= 'F' }
+func isUpperHex(c byte) bool { return isDigit(c) || (c >= 'A' && c <= 'F') }
 
 func lowerHexSum(sum []byte) bool {
 	if len(sum) != 64 {
 		return false
 	}
 	for _, c := range sum {
-		if (c < '0' || c > '9') && (c < 'a' || c > 'f') {
+		isLetter := c >= 'a' && c <= 'f'
+		if !isDigit(c) && !isLetter {
 			return false
 		}
 	}

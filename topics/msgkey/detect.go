@@ -30,7 +30,8 @@ func detect(value []byte) payload {
 	case p.utf16:
 		return p
 	case p.format == FormatEDIFACT || p.format == FormatX12:
-		if len(p.data) <= 3 || !alphanumeric(p.data[3]) && p.data[3] != ' ' || edi.StartsWithUNA(p.data) {
+		tagEnds := len(p.data) <= 3 || (!alphanumeric(p.data[3]) && p.data[3] != ' ')
+		if tagEnds || edi.StartsWithUNA(p.data) {
 			return p
 		}
 		// Otherwise it is a word, such as ISABEL.
@@ -45,7 +46,11 @@ func isFramedJSON(value []byte) bool { return startsJSON(value[registryFrame:], 
 // startsJSON recognizes JSON after a frame. If the frame is certain, it may be truncated.
 func startsJSON(doc []byte, certain bool) bool {
 	doc = skipBlanks(doc)
-	return certain && hasPrefix(doc, `{"`) || (hasPrefix(doc, "{") || hasPrefix(doc, "[")) && validJSON(doc)
+	if certain && hasPrefix(doc, `{"`) {
+		return true
+	}
+	opens := hasPrefix(doc, "{") || hasPrefix(doc, "[")
+	return opens && validJSON(doc)
 }
 
 func hasFrame(value []byte) bool { return len(value) > registryFrame && hasPrefix(value, "\x00\x00") }
@@ -73,11 +78,20 @@ func skipMailboxLines(data []byte) payload {
 		switch {
 		case hasPrefix(rest, "UNB+"), edi.StartsWithUNA(rest):
 			return payload{data: rest, format: FormatEDIFACT}
-		case hasPrefix(rest, "ISA") && len(rest) > 6 && !alphanumeric(rest[3]) && rest[4] == '0' && rest[3] == rest[6]:
+		case startsWithISA(rest):
 			return payload{data: rest, format: FormatX12}
 		}
 	}
 	return payload{data: data}
+}
+
+// startsWithISA matches ISA*0?* with any separator.
+func startsWithISA(data []byte) bool {
+	if !hasPrefix(data, "ISA") || len(data) < len("ISA*00*") {
+		return false
+	}
+	separator := data[isaElement]
+	return !alphanumeric(separator) && data[len("ISA*")] == '0' && data[len("ISA*00")] == separator
 }
 
 // containerCode names a binary container, or returns KeyNotFound.
@@ -195,13 +209,17 @@ func headerLines(data []byte) bool {
 			return !first
 		}
 		folded := line[0] == ' ' || line[0] == '\t'
-		if folded && first || !folded && !fieldName(line) {
+		if folded && first {
+			return false
+		}
+		if !folded && !fieldName(line) {
 			return false
 		}
 		data = rest
 	}
 }
 
+// fieldName reports whether a line starts with a header's name and its colon.
 func fieldName(line []byte) bool {
 	for i, c := range line {
 		if c == ':' {
@@ -275,7 +293,7 @@ func fromSniffed(m *Message, p payload, with *settings) (Found, Code, bool) {
 			continue
 		}
 		f, code, found := x.extract(m, p, with)
-		if code == "" || found && with.endsChain(code, &p) {
+		if code == "" || (found && with.endsChain(code, &p)) {
 			return f, code, true
 		}
 		if found && reason == KeyNotFound {
@@ -294,7 +312,7 @@ func (s *settings) unreadable(f Format, value []byte) Code {
 		return containerCode(value)
 	case f == Unknown:
 		return KeyNotFound
-	case s.v2():
+	case s.v2(): // it reads the formats below
 	case f == FormatTradacoms:
 		return TradacomsNotSupported
 	case f == FormatHL7:

@@ -12,18 +12,19 @@ const wideFrame = 9
 // detect3 extends detect for version 3. It recognizes more frames and separators, and
 // does not take a table's first heading for an EDI tag.
 func detect3(value []byte) payload {
-	wide := len(value) > wideFrame && hasPrefix(value, "\x00\x00\x00\x00\x00") && !isFramedJSON(value)
-	if wide && startsJSON(value[wideFrame:], true) {
+	hasWideFrame := len(value) > wideFrame && hasPrefix(value, "\x00\x00\x00\x00\x00") && !isFramedJSON(value)
+	if hasWideFrame && startsJSON(value[wideFrame:], true) {
 		return clean(value[wideFrame:])
 	}
 	p := detect(value)
 	switch {
-	case wide && len(value)-len(p.data) < wideFrame && p.isAccidental():
+	case hasWideFrame && len(value)-len(p.data) < wideFrame && p.isAccidental(): // a byte of the ID looked like a format
 		return payload{data: value}
 	case p.utf16:
 		return p
 	case p.isHeading():
-		if p = skipMailboxLines(p.data); p.isHeading() {
+		p = skipMailboxLines(p.data)
+		if p.isHeading() {
 			return payload{data: value}
 		}
 		return p
@@ -52,7 +53,11 @@ func (p *payload) isHeading() bool {
 	case FormatX12:
 		return !opensX12(p.data)
 	case FormatHL7:
-		return len(p.data) > len("MSH|") && (alphanumeric(p.data[4]) || p.data[4] == '"')
+		if len(p.data) <= len("MSH|") {
+			return false
+		}
+		next := p.data[len("MSH|")]
+		return alphanumeric(next) || next == '"'
 	case formatIDoc:
 		after := p.data[len(idocControl):]
 		return len(after) > 0 && after[0] != ' ' && !hasPrefix(after, "_U")
@@ -61,6 +66,7 @@ func (p *payload) isHeading() bool {
 	}
 }
 
+// opensEDIFACT reports whether data that starts with an EDIFACT tag goes on like an interchange, even a damaged one.
 func opensEDIFACT(data []byte) bool {
 	if hasPrefix(data, "UNB+") || edi.StartsWithUNA(data) {
 		return true
@@ -70,12 +76,14 @@ func opensEDIFACT(data []byte) bool {
 		return true // a syntax identifier, after damaged or undeclared separators
 	}
 	if hasPrefix(data, "UNA") {
-		return !bytes.ContainsFunc(head(data[len("UNA"):], edi.UNALength-len("UNA")), isAlphanumeric) || bytes.Contains(start, []byte("UNB+"))
+		separators := head(data[len("UNA"):], edi.UNALength-len("UNA"))
+		return !bytes.ContainsFunc(separators, isAlphanumeric) || bytes.Contains(start, []byte("UNB+"))
 	}
 	after := bytes.TrimLeft(data[len("UNB"):], "\r\n")
 	return len(after) == 0 || after[0] == '+' || after[0] == edi.LevelB().Element
 }
 
+// opensX12 is opensEDIFACT for data that starts with ISA.
 func opensX12(data []byte) bool {
 	const secondQualifier = 18 // where ISA03 begins
 	if hasPrefix(data, "ISA*") {
@@ -86,7 +94,8 @@ func opensX12(data []byte) bool {
 		return true
 	}
 	qualifier, _, closed := bytes.Cut(start[len("ISA*"):], start[isaElement:isaElement+1])
-	if digits(trimmed(qualifier)) && (len(qualifier) == 2 || !closed) && !bytes.ContainsAny(start, "\r\n") {
+	mayHaveTwoDigits := len(qualifier) == 2 || !closed // as ISA01 has
+	if mayHaveTwoDigits && digits(trimmed(qualifier)) && !bytes.ContainsAny(start, "\r\n") {
 		return true
 	}
 	_, _, code := openISA(head(data, maxMailboxBytes), true)
@@ -98,7 +107,8 @@ func isAlphanumeric(r rune) bool { return r < 0x80 && alphanumeric(byte(r)) } //
 // hasHL7Separators recognizes a header segment by its five or six distinct separators, as
 // in MSH^~|\&^.
 func hasHL7Separators(data []byte) bool {
-	if len(data) < len("MSH|^~\\&") || !hasPrefix(data, "MSH") && !hasPrefix(data, "FHS") && !hasPrefix(data, "BHS") {
+	isHeader := hasPrefix(data, "MSH") || hasPrefix(data, "FHS") || hasPrefix(data, "BHS")
+	if !isHeader || len(data) < len("MSH|^~\\&") {
 		return false
 	}
 	separators := data[len("MSH"):len("MSH|^~\\&")]
@@ -112,5 +122,14 @@ func hasHL7Separators(data []byte) bool {
 
 // isAccidental reports whether a payload has no more of its format than the first byte.
 func (p *payload) isAccidental() bool {
-	return p.format == FormatMIME || p.format == FormatXML && p.root == nil || p.format == FormatJSON && !validJSON(p.data)
+	switch p.format {
+	case FormatMIME:
+		return true
+	case FormatXML:
+		return p.root == nil
+	case FormatJSON:
+		return !validJSON(p.data)
+	default:
+		return false
+	}
 }

@@ -11,7 +11,9 @@ import (
 func edifactDocuments(data []byte, with *settings) (all documents, numbered bool) {
 	numbered = eachMessage(data, func(s *service, _ []byte, d businessDocument, body []byte) bool {
 		s.readHeading(body, &d)
-		return all.add(&d) || with.alias && d.kind == "CONTRL"
+		added := all.add(&d)
+		isIgnoredReceipt := with.alias && d.kind == "CONTRL"
+		return added || isIgnoredReceipt
 	})
 	return all, numbered
 }
@@ -155,7 +157,8 @@ func x12Documents(data []byte, with *settings) (all documents, numbered bool) {
 	numbered = eachSet(data, with, func(h *isa, in group, st, body []byte) ([]byte, bool) {
 		heading, rest := h.cut(bytes.TrimLeft(body, outerBlanks))
 		d := h.document(st, heading)
-		if with.alias && (d.kind == "997" || d.kind == "999") {
+		isReceipt := d.kind == "997" || d.kind == "999"
+		if with.alias && isReceipt {
 			return rest, true
 		}
 		if with.alias && d.number == "" && slices.Contains(x12Unique, d.kind) {

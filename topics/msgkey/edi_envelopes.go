@@ -26,9 +26,14 @@ type ServiceSegment struct {
 // cannot read on. lenient accepts an ISA that is not padded.
 func WalkEnvelopes(value []byte, lenient bool, visit func(ServiceSegment) bool) Code {
 	p := detect3(value)
-	if p.utf16 || p.format != FormatEDIFACT && p.format != FormatX12 || &p.data[len(p.data)-1] != &value[len(value)-1] {
+	isEDI := p.format == FormatEDIFACT || p.format == FormatX12
+	if p.utf16 || !isEDI {
 		return KeyNotFound
 	}
+	if transcoded := &p.data[len(p.data)-1] != &value[len(value)-1]; transcoded {
+		return KeyNotFound // offsets into the copy would not fit the value
+	}
+
 	w := envelopeWalk{value: value, rest: p.data, lenient: lenient, visit: visit}
 	interchange := w.edifact
 	if p.format == FormatX12 {
@@ -47,9 +52,10 @@ type envelopeWalk struct {
 	value, rest      []byte
 	lenient, stopped bool
 	visit            func(ServiceSegment) bool
-	others           int
+	others           int // becomes ServiceSegment.After
 
-	// In wrapped X12, rest is a copy without line breaks. It had left bytes at the offset at.
+	// In wrapped X12, rest is a copy without line breaks. offset maps it back to the value: the last
+	// time it did, len(rest) was left, and the result was at.
 	wrapped  bool
 	at, left int
 }
@@ -103,23 +109,24 @@ func (w *envelopeWalk) edifact(start int) Code {
 	w.emit(ServiceSegment{Tag: "UNB", Start: start, Separator: s.Element, Reference: string(reference)}, s.SkipBlanks(data))
 	for !w.stopped {
 		end, closed := s.SegmentEnd(w.rest)
-		var segment, behind []byte
+		var segment, after []byte
 		switch {
 		case closed:
-			segment, behind = w.rest[:end+1], w.rest[end+1:]
+			segment, after = w.rest[:end+1], w.rest[end+1:]
 		case s.isOpenUNZ(w.rest, reference):
 			segment = w.rest
 		default:
 			return EDIFACTNoUNZ
 		}
 		if segment[0] != 'U' {
-			w.others, w.rest = w.others+min(end, 1), s.SkipBlanks(behind)
+			w.others, w.rest = w.others+min(end, 1), s.SkipBlanks(after)
 			continue
 		}
 		found := s.serviceSegment(segment)
-		switch found.Start = w.offset(); found.Tag {
+		found.Start = w.offset()
+		switch found.Tag {
 		case "":
-			w.others, w.rest = w.others+1, s.SkipBlanks(behind)
+			w.others, w.rest = w.others+1, s.SkipBlanks(after)
 		case "UNA", "UNB", "UIB":
 			return EDIFACTNoUNZ
 		case "UNZ":
@@ -127,10 +134,10 @@ func (w *envelopeWalk) edifact(start int) Code {
 				return EDIFACTUNZMismatch
 			}
 			found.Reference = string(reference)
-			w.finish(found, behind, []byte{s.Terminator})
+			w.finish(found, after, []byte{s.Terminator})
 			return ""
 		default:
-			w.emit(found, s.SkipBlanks(behind))
+			w.emit(found, s.SkipBlanks(after))
 		}
 	}
 	return ""
@@ -159,10 +166,12 @@ func (s *service) serviceSegment(segment []byte) ServiceSegment {
 func (w *envelopeWalk) isa() (isa, []byte, Code) {
 	_, _, _, unbroken := splitISA(w.rest)
 	at := w.offset()
-	switch broken := bytes.ContainsAny(head(w.value[at:], isaTerminator), "\r\n"); {
+	broken := bytes.ContainsAny(head(w.value[at:], isaTerminator), "\r\n")
+	readableAsItIs := unbroken && w.lenient // a short ISA ends before the line break
+	switch {
 	case w.wrapped && !broken: // by itself, this interchange would not be unwrapped
 		return isa{}, nil, X12ISALayout
-	case !w.wrapped && broken && (!unbroken || !w.lenient):
+	case !w.wrapped && broken && !readableAsItIs:
 		w.rest = unwrap(w.rest)
 		w.wrapped, w.at, w.left = true, at, len(w.rest)
 	}
@@ -182,22 +191,23 @@ func (w *envelopeWalk) x12(start int) Code {
 		if len(w.rest) == 0 || hasPrefix(w.rest, "ISA") {
 			return X12NoIEA
 		}
-		segment, behind := h.cut(w.rest)
+		segment, after := h.cut(w.rest)
 		found := h.serviceSegment(segment)
-		switch found.Start = w.offset(); found.Tag {
+		found.Start = w.offset()
+		switch found.Tag {
 		case "":
-			w.others, w.rest = w.others+min(len(segment), 1), skipBlanks(behind)
+			w.others, w.rest = w.others+min(len(segment), 1), skipBlanks(after)
 		case "IEA":
-			if behind == nil {
+			if after == nil {
 				found.Reference = strings.TrimRight(found.Reference, trailingBlanks)
 			}
 			if w.lenient {
 				found.Reference = strings.Repeat("0", max(0, controlDigits-len(found.Reference))) + found.Reference
 			}
-			w.finish(found, behind, h.terminator)
+			w.finish(found, after, h.terminator)
 			return ""
 		default:
-			w.emit(found, skipBlanks(behind))
+			w.emit(found, skipBlanks(after))
 		}
 	}
 	return ""
@@ -233,7 +243,8 @@ func Interchanges(value []byte) (numbers []string) {
 		if !s.Opens && tag != "UNB" && tag != "ISA" {
 			continue
 		}
-		if header = append(header, strings.TrimSuffix(s.Text, s.Terminator)+s.Terminator...); tag == "" {
+		header = append(header, strings.TrimSuffix(s.Text, s.Terminator)+s.Terminator...)
+		if tag == "" {
 			continue // a UNA
 		}
 		if !s.Closed || WalkEnvelopes(header, true, list) != "" || len(numbers) == maxListed {

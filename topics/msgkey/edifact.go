@@ -10,7 +10,8 @@ import (
 // fromEDIFACT is the extractor "edifact":
 // edifact:{S002}/{S003}/{0020}, and /T for a test. ISO 9735 (UNB, note): "The
 // combination of the values carried in data elements S002, S003 and 0020 shall
-// be used to identify uniquely the interchange".
+// be used to identify uniquely the interchange". Those are the sender, the recipient and the
+// control reference: UNB+UNOC:3+A:14+B:14+250101:1200+77' gets the key edifact:A:14/B:14/77.
 func fromEDIFACT(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	f, code := edifact(p.data, with)
 	return f, code, true
@@ -92,20 +93,20 @@ const (
 	unbTest      = 11 // 0035
 )
 
-// unb is what is kept of a UNB segment. The key grows while the segment is
-// read, as its elements stand in the key's order.
+// unb is what is kept of a UNB segment. The key is built while the segment is
+// read, because both have their fields in the same order.
 type unb struct {
 	key    []byte
 	date   []byte // encoded
-	field  int    // where the field in work begins in key
-	refLen int    // octets of 0020 before the encoding
+	field  int    // the index in key at which its last field begins
+	refLen int    // the length of the control reference before it is encoded
 
 	syntax, sender, recipient bool // found and well formed
 	test                      byte // 0035, if it is one character
 }
 
-// read consumes the segment and its terminator. Then key[field:] is 0020. It
-// takes and gives values, so that the caller's buffers stay on its stack.
+// read consumes the segment and its terminator. Then key[field:] is the control reference.
+// The methods of unb return a copy, because a pointer would move the caller's buffers to the heap.
 func (u unb) read(s *service, data []byte) (unb, []byte, Code) {
 	var scratch [64]byte
 	for element, position := unbSyntax, 0; ; {
@@ -114,7 +115,8 @@ func (u unb) read(s *service, data []byte) (unb, []byte, Code) {
 			return u, nil, EDIFACTUNBUnterminated
 		}
 		u = u.take(element, position, bytes.Trim(value, " "), end)
-		switch data = rest; end {
+		data = rest
+		switch end {
 		case edi.EndComponent:
 			position++
 		case edi.EndElement:
@@ -130,12 +132,18 @@ func (u unb) take(element, position int, value []byte, end edi.Ending) unb {
 	first := position == 0
 	switch element {
 	case unbSyntax:
-		u.syntax = u.syntax || first && syntaxID(value)
+		if first {
+			u.syntax = syntaxID(value)
+		}
 	case unbSender:
-		u.sender = u.sender || first && len(value) > 0
+		if first {
+			u.sender = len(value) > 0
+		}
 		u = u.append(value, ':', first, end)
 	case unbRecipient:
-		u.recipient = u.recipient || first && len(value) > 0
+		if first {
+			u.recipient = len(value) > 0
+		}
 		u = u.append(value, '/', first, end)
 	case unbDate:
 		if first {
@@ -199,8 +207,12 @@ func (u unb) suffix(with *settings) string {
 // syntaxID matches data element 0001: UNOA to UNOZ, and IATA and IATB in
 // travel.
 func syntaxID(v []byte) bool {
-	return len(v) == 4 && isUpper(v[0]) && isUpper(v[1]) && isUpper(v[2]) &&
-		(isUpper(v[3]) || v[3] >= '0' && v[3] <= '9')
+	if len(v) != 4 {
+		return false
+	}
+	hasAgency := isUpper(v[0]) && isUpper(v[1]) && isUpper(v[2])
+	hasLevel := isUpper(v[3]) || isDigit(v[3])
+	return hasAgency && hasLevel
 }
 
 func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
@@ -231,7 +243,8 @@ func (s *service) appendMessage(key, segment []byte) []byte {
 	start := len(key) + 1
 	key = append(key, '/')
 	for at, value := range s.Values(segment) {
-		if at.Element > 2 || at.Element == 0 && string(value) != "UNH" {
+		otherTag := at.Element == 0 && string(value) != "UNH"
+		if otherTag || at.Element > 2 {
 			break
 		}
 		if at.Element > 0 && at.Position == 0 {
@@ -241,6 +254,7 @@ func (s *service) appendMessage(key, segment []byte) []byte {
 	return endField(key, start)
 }
 
+// edifactGroups reports whether a key has a field for each group (UNG).
 func (s *settings) edifactGroups() bool {
 	return s.v2() && (s.EDIFACTMessages || s.X12Level == X12Groups)
 }
@@ -260,10 +274,9 @@ func (s *service) appendGroup(key, segment []byte) []byte {
 
 const trailingBlanks = edi.Padding
 
-// checkTrailer scans from after UNB to the end: one UNZ whose element 2 is
-// ref (0020, encoded), and nothing after it. A second interchange is refused:
-// a key from the first alone would drop the others when a retry bundles them
-// differently. Lenient, that is all that is refused.
+// checkTrailer requires that the data after UNB ends with one UNZ that repeats ref, the encoded
+// control reference. A second interchange is refused: a key from the first alone would drop the
+// others when a retry bundles them differently. In lenient mode nothing else is refused.
 func (s *service) checkTrailer(data, ref []byte, with *settings) Code {
 	lenient := with.Lenient
 	blanks := " \t\r\n"
@@ -291,7 +304,8 @@ func (s *service) checkTrailer(data, ref []byte, with *settings) Code {
 	}
 }
 
-// skipUserSegments passes complete segments, up to one that may be a service segment.
+// skipUserSegments is a shortcut past the document's own segments. It stops at the first one that
+// may be a service segment, such as UNH or UNZ, or that is incomplete.
 func (s *service) skipUserSegments(data []byte) []byte {
 	for {
 		before, _, _ := bytes.Cut(data, []byte{'U'}) // every service segment's tag starts with it
@@ -299,9 +313,12 @@ func (s *service) skipUserSegments(data []byte) []byte {
 		for last >= 0 && s.Released(data[:last]) {
 			last = bytes.LastIndexByte(data[:last], s.Terminator)
 		}
-		if data = data[last+1:]; len(data) == 0 || data[0] <= ' ' || data[0] == 'U' {
+		data = data[last+1:]
+		if len(data) == 0 || data[0] <= ' ' || data[0] == 'U' {
 			return data
 		}
+
+		// The U was inside a value.
 		end, ok := s.SegmentEnd(data)
 		if !ok {
 			return data
@@ -324,35 +341,38 @@ func opensInterchange(tag [3]byte) bool {
 	return false
 }
 
-func (s *service) checkUNZ(segment, behind, ref []byte) Code {
+func (s *service) checkUNZ(segment, after, ref []byte) Code {
 	if !s.refersTo(segment, ref) {
 		return EDIFACTUNZMismatch
 	}
-	for len(behind) > 0 && (behind[0] == s.Terminator || strings.IndexByte(trailingBlanks, behind[0]) >= 0) {
-		behind = behind[1:]
+	for len(after) > 0 && (after[0] == s.Terminator || strings.IndexByte(trailingBlanks, after[0]) >= 0) {
+		after = after[1:]
 	}
-	if len(behind) == 0 {
+	if len(after) == 0 {
 		return ""
 	}
-	if tag, _ := s.Tag(behind); opensInterchange(tag) {
+	if tag, _ := s.Tag(after); opensInterchange(tag) {
 		return EDIFACTMultipleInterchanges
 	}
 	return EDIFACTNoUNZ
 }
 
-// refersTo compares UNZ element 2 with 0020 of UNB, both encoded. A segment
-// whose tag only begins with UNZ refers to nothing.
+// refersTo reports whether segment is a UNZ whose element 2 is ref, the encoded control reference.
 func (s *service) refersTo(segment, ref []byte) bool {
 	var encoded [64]byte
 	got := encoded[:0]
 	for at, value := range s.Values(segment) {
-		if at.Element == 0 && (string(value) != "UNZ" || at.End != edi.EndElement) {
-			break
+		if at.Element == 0 {
+			isUNZ := string(value) == "UNZ" && at.End == edi.EndElement
+			if !isUNZ {
+				break
+			}
 		}
 		if at.Element == 2 {
 			got = append(appendPart(got, trimmed(value)), ':')
 		}
-		if at.End == edi.EndSegment || at.Element == 2 && at.End == edi.EndElement {
+		refEnded := at.Element == 2 && at.End == edi.EndElement
+		if refEnded || at.End == edi.EndSegment {
 			return bytes.Equal(endField(got, 0), ref)
 		}
 	}

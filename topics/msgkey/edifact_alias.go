@@ -34,11 +34,16 @@ func (c *contents) readEDIFACT(with *settings) (numbered bool) {
 			d.series = d.subtype
 		}
 		d.effect = effectOf(d.kind, &t, d.function)
-		if d.declared = slices.Contains(edifactChanges, d.function); !d.declared && t.changes == "" {
+		d.declared = slices.Contains(edifactChanges, d.function)
+		if !d.declared && t.changes == "" {
 			t.refers = "" // an original's references are to other documents
 		}
-		d.declared = d.declared || !d.isCopy && (t.changes != "" || d.isRevised())
-		if d.function = "9"; d.declared {
+		changesByTypeOrRevision := t.changes != "" || d.isRevised()
+		if changesByTypeOrRevision && !d.isCopy {
+			d.declared = true
+		}
+		d.function = "9" // an original's, so that all versions share their alias
+		if d.declared {
 			d.version, d.revision = "", ""
 		}
 		if t.changes != "" {
@@ -61,7 +66,8 @@ const (
 // isRevised reports whether C106 counts beyond the first version.
 func (d *businessDocument) isRevised() bool {
 	version := strings.TrimLeft(d.version, "0")
-	return version != "" && version != "1" || strings.TrimLeft(d.revision, "0") != ""
+	isLaterVersion := version != "" && version != "1"
+	return isLaterVersion || strings.TrimLeft(d.revision, "0") != ""
 }
 
 // readReferences finds, before the first line, the issuer and the document that a change refers to.

@@ -8,11 +8,15 @@ import (
 	"dedupledger/internal/core/edi"
 )
 
-// translation maps the bytes of an interchange to those of its form, which has the
-// separators of ediForm. formEscape marks the bytes that need more than a lookup.
+// The hash mode body hashes an interchange's form: its segments with the fixed separators of
+// ediForm, and without the envelope's control numbers and times. So a document has the same hash in
+// every transmission. The code is written for speed, and copies most bytes through a table.
+
+// translation maps the bytes of an interchange to those of its form. formEscape marks the bytes
+// that need more than a lookup.
 type translation [256]byte
 
-// asData is a table, never changed.
+// asData is the translation in which no byte is a separator. It is never changed.
 var asData = func() (t translation) {
 	for c := range 256 {
 		t[c] = byte(c)
@@ -28,7 +32,8 @@ func (t *translation) run(form, data []byte) (longer, rest []byte) {
 	form = slices.Grow(form, len(data))
 	room := form[len(form):][:len(data)]
 	for i, c := range data {
-		if c = t[c]; c == formEscape {
+		c = t[c]
+		if c == formEscape {
 			return form[:len(form)+i], data[i:]
 		}
 		room[i] = c
@@ -39,7 +44,8 @@ func (t *translation) run(form, data []byte) (longer, rest []byte) {
 // all appends the translation of data. Marked bytes are data.
 func (t *translation) all(form, data []byte) []byte {
 	for {
-		if form, data = t.run(form, data); len(data) == 0 {
+		form, data = t.run(form, data)
+		if len(data) == 0 {
 			return form
 		}
 		form, data = appendData(form, data[0]), data[1:]
@@ -81,7 +87,7 @@ func edifactBody(form, data []byte) ([]byte, remarks, bool) {
 	}
 	x := interchange{service: s, repetition: '*'}
 	if s.Advised {
-		x.comma, x.repetition = data[5] == ',', data[7]
+		x.comma, x.repetition = data[unaDecimalMark] == ',', data[unaRepetition]
 	}
 	start := len(form)
 	form, ok := x.rewrite(form, rest)
@@ -97,7 +103,7 @@ func edifactBody(form, data []byte) ([]byte, remarks, bool) {
 
 func (x *interchange) unb() []byte { return x.header[:x.headerLen] }
 
-// appendCharset adds 0001 and 0133 of the UNB. The byte A3 is £ in UNOC and Ł in UNOD.
+// appendCharset adds the UNB's syntax identifier and encoding. The byte A3 is £ in UNOC and Ł in UNOD.
 func (x *interchange) appendCharset(form []byte) []byte {
 	const encoding = 3
 	s001 := elementOf(x.unb(), unbSyntax)
@@ -123,6 +129,7 @@ func tradacomsBody(form, data []byte) ([]byte, remarks, bool) {
 	return form, x.check.finish(), ok
 }
 
+// compile fills the table with the interchange's separators.
 func (x *interchange) compile() {
 	x.table = asData
 	x.table['\r'], x.table['\n'], x.table[x.Terminator] = formEscape, formEscape, formEscape
@@ -132,22 +139,26 @@ func (x *interchange) compile() {
 	x.table[x.Element], x.table[x.Component] = formElement, formComponent
 }
 
+// rewrite appends the form of data, and reports whether it has one.
 func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
 	x.compile()
-	start, ok := len(form), true
+	start, ok := len(form), true // the current segment is form[start:]
 	for ok {
-		if form, data = x.table.run(form, data); len(data) == 0 {
+		form, data = x.table.run(form, data)
+		if len(data) == 0 {
 			return x.finish(form, start)
 		}
 		c := data[0]
-		switch data = data[1:]; {
+		data = data[1:]
+		switch {
 		case c == x.Terminator:
 			form, ok = x.endSegment(form, start)
 			form, data = x.ordinary(form, x.SkipBlanks(data))
 			start = len(form)
-		case x.Dropped(c):
+		case x.Dropped(c): // a line break
 		case x.Releases && c == x.Release:
-			if data = x.Skip(data, "\r\n"); len(data) == 0 {
+			data = x.Skip(data, "\r\n")
+			if len(data) == 0 {
 				return nil, false
 			}
 			form, data = appendData(form, data[0]), data[1:]
@@ -161,13 +172,15 @@ func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
 // ordinary is a shortcut for rewrite. It appends whole segments as long as they are no
 // envelope or BGM and need only the table, as nearly all do.
 func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
-	if x.tradacoms || x.comma || len(data) == 0 || data[0] == 'U' || data[0] == 'B' || data[0] == x.Terminator {
+	if x.tradacoms || x.comma || !startsOrdinary(data, x.Terminator) {
 		return form, data
 	}
 	form = slices.Grow(form, len(data))
-	room, table, terminator, done := form[len(form):][:len(data)], &x.table, x.Terminator, 0
+	room, table, terminator := form[len(form):][:len(data)], &x.table, x.Terminator
+	done := 0 // the bytes of whole segments
 	for i, c := range data {
-		if room[i] = table[c]; room[i] != formEscape {
+		room[i] = table[c]
+		if room[i] != formEscape {
 			continue
 		}
 		if c != terminator {
@@ -175,7 +188,7 @@ func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
 		}
 		room[i], done = formTerminator, i+1
 		x.check.segments++
-		if done == len(data) || data[done] == 'U' || data[done] == 'B' || data[done] <= ' ' || data[done] == terminator {
+		if !startsOrdinary(data[done:], terminator) || data[done] <= ' ' {
 			break
 		}
 	}
@@ -183,12 +196,19 @@ func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
 	return form[:len(form)+done], x.SkipBlanks(data[done:])
 }
 
-// finish accepts a last segment without its terminator only if it is the trailer. For the
-// remarks that is no trailer.
+// startsOrdinary is false if the next segment is missing or empty, or may be an envelope (UN…) or BGM.
+func startsOrdinary(data []byte, terminator byte) bool {
+	return len(data) > 0 && data[0] != 'U' && data[0] != 'B' && data[0] != terminator
+}
+
+// finish accepts a last segment without its terminator only if it is the trailer. The remarks
+// then report the trailer as missing.
 func (x *interchange) finish(form []byte, start int) ([]byte, bool) {
-	last := bytes.TrimRight(form[start:], trailingBlanks)
-	if len(last) > 0 && (!hasPrefix(last, "UNZ\x1D") && !hasPrefix(last, "END=") || !fits(last, 2)) {
-		return nil, false
+	if last := bytes.TrimRight(form[start:], trailingBlanks); len(last) > 0 {
+		isTrailer := hasPrefix(last, "UNZ\x1D") || hasPrefix(last, "END=")
+		if !isTrailer || !fits(last, 2) {
+			return nil, false
+		}
 	}
 	return form[:start], x.content
 }
@@ -205,8 +225,8 @@ func (x *interchange) endSegment(form []byte, start int) ([]byte, bool) {
 		kept = tradacomsContent(segment)
 	case hasPrefix(segment, "BGM\x1D"):
 		kept = bgmContent(segment)
-	case len(segment) < 3 || segment[0] != 'U':
-	case !x.begun:
+	case len(segment) < 3 || segment[0] != 'U': // the document's own segments are kept whole
+	case !x.begun: // UNB
 		x.check.edifact(segment, nil)
 		x.readSyntax(elementOf(segment, unbSyntax))
 		x.headerLen = copy(x.header[:], segment)
@@ -220,7 +240,9 @@ func (x *interchange) endSegment(form []byte, start int) ([]byte, bool) {
 	if x.comma {
 		swapDecimalMarks(kept)
 	}
-	x.content = x.content || x.begun && len(kept) > 0 && !hasPrefix(kept, "UNG")
+	if !x.content {
+		x.content = x.begun && len(kept) > 0 && !hasPrefix(kept, "UNG")
+	}
 	x.begun = true
 	return closeSegment(form, start, kept), true
 }
@@ -246,7 +268,8 @@ func (x *interchange) readSyntax(s001 []byte) {
 func swapDecimalMarks(segment []byte) {
 	start := 0
 	for end := 0; end <= len(segment); end++ {
-		if end < len(segment) && (segment[end] < formElement || segment[end] > formComponent) {
+		valueEnds := end == len(segment) || (segment[end] >= formElement && segment[end] <= formComponent)
+		if !valueEnds {
 			continue
 		}
 		value := segment[start:end]

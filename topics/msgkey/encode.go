@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// MaxKey is the most characters a key has; all are ASCII, so octets and
-// columns too.
+// MaxKey is the longest key, in characters. They are ASCII, so each is one byte.
 const MaxKey = 200
 
 // hashedPrefix is how much of a longer key stays readable before its hash.
@@ -15,17 +14,18 @@ const hashedPrefix = 110
 
 const upperHex = "0123456789ABCDEF"
 
-// Field is one field of a key: its parts in order, as raw octets. Empty parts
+// Field is one field of a key: its parts in order, not yet encoded. Empty parts
 // at its end do not count.
 type Field []string
 
-// Encode builds a key. It is injective: two lists of fields give the same key
+// Encode builds a key such as scheme:a:b/c from the fields {a, b} and {c}. Special bytes in a part
+// become %XX. It is injective: two lists of fields give the same key
 // only if they are equal but for empty parts at a field's end. A key longer
 // than MaxKey takes the hashed form
 // scheme ":" first 110 characters "~" hex(SHA-256(full key)).
 func Encode(scheme string, fields ...Field) string { return limit(encode(scheme, fields...)) }
 
-// encode gives the key before the 200-character rule.
+// encode returns the full key, however long it is.
 func encode(scheme string, fields ...Field) string {
 	var stack [256]byte
 	return string(appendKey(stack[:0], scheme, fields...))
@@ -84,7 +84,7 @@ func fieldSeparator(i int) byte {
 }
 
 // endField drops the empty parts at the end of the field that begins at start.
-// An encoded part holds no colon, so what stands there is separators alone.
+// An encoded part holds no colon, so trailing colons are always separators.
 func endField(b []byte, start int) []byte {
 	for len(b) > start && b[len(b)-1] == ':' {
 		b = b[:len(b)-1]
@@ -92,7 +92,7 @@ func endField(b []byte, start int) []byte {
 	return b
 }
 
-// appendPart writes the octets of one part.
+// appendPart appends one part, percent-encoded.
 func appendPart[T ~string | ~[]byte](dst []byte, part T) []byte {
 	dst = reserve(dst, len("%XX")*len(part))
 	for i := range len(part) {
@@ -106,14 +106,14 @@ func appendPart[T ~string | ~[]byte](dst []byte, part T) []byte {
 	return dst
 }
 
-// plain reports the octets that stand for themselves in a part.
+// plain reports whether a byte needs no percent-encoding.
 func plain(c byte) bool { return keyBytes[c] }
 
 func alphanumeric(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
 }
 
-// limit applies the 200-character rule to a full key. "~" is never written by
+// limit cuts a key that is longer than MaxKey, and adds its hash. "~" is never written by
 // the encoding, so a hashed key equals no plain one. The cut may fall into a
 // %XX.
 func limit(full string) string {

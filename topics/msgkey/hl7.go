@@ -17,7 +17,8 @@ const (
 )
 
 // fromHL7 extracts hl7:{MSH-3}:{MSH-4}/{MSH-5}:{MSH-6}/{MSH-9}/{MSH-10} from an HL7 v2
-// message, followed by the processing ID (MSH-11) unless it is production.
+// message, followed by the processing ID (MSH-11) unless it is production. Those are the sending
+// and the receiving application with their facilities, the message type and the control ID.
 func fromHL7(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	header, code := hl7Header(&p, with)
 	if code != "" {
@@ -31,10 +32,12 @@ func fromHL7(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if with.v3() && msh[2] != "" {
 		normalizeMSH(msh[:12], header[3] == '|')
 	}
-	if msh[2] == "" || msh[10] == "" || with.v3() && isPlaceholderNumber(msh[10]) {
+	separators, controlID := msh[2], msh[10]
+	meansNothing := with.v3() && isPlaceholderNumber(controlID)
+	if separators == "" || controlID == "" || meansNothing {
 		return Found{}, HL7MissingControlID, true
 	}
-	component := msh[2][:1]
+	component := separators[:1]
 	kind := strings.SplitN(msh[9], component, 3)
 	key := appendKey(make([]byte, 0, MaxKey), HL7, msh[3:5], msh[5:7], kind[:min(len(kind), 2)], msh[10:11])
 	mode, _, _ := strings.Cut(msh[11], component)
@@ -46,8 +49,13 @@ func hl7Test(mode string, with *settings) string {
 	if with.v3() {
 		mode = strings.ToUpper(mode)
 	}
-	if mode == "T" || mode == "D" || with.v3() && (mode == "N" || mode == "V") {
+	switch mode {
+	case "T", "D": // training, debugging
 		return "/" + mode
+	case "N", "V": // non-production testing, validation
+		if with.v3() {
+			return "/" + mode
+		}
 	}
 	return ""
 }
@@ -98,9 +106,10 @@ func hl7Header(p *payload, with *settings) (header []byte, code Code) {
 			break
 		}
 		at += i
-		// Otherwise it is part of a field value.
-		begins := at == 0 || strings.IndexByte("\r\n"+mllpStart+mllpEnd, data[at-1]) >= 0
-		isHeader := begins && bytes.HasPrefix(data[at:], tag) || hasPrefix(data[at:], "MSH|"+hl7Encoding) || with.v3() && hasHL7Separators(data[at:])
+		// MSH is part of a field value, unless it starts a line or separators follow it.
+		startsLine := at == 0 || strings.IndexByte("\r\n"+mllpStart+mllpEnd, data[at-1]) >= 0
+		hasSeparators := hasPrefix(data[at:], "MSH|"+hl7Encoding) || (with.v3() && hasHL7Separators(data[at:]))
+		isHeader := hasSeparators || (startsLine && bytes.HasPrefix(data[at:], tag))
 		if !isHeader {
 			continue
 		}

@@ -86,7 +86,8 @@ func identifyInterchange(data []byte, own *Found, with *settings) Identity {
 	if class == classState {
 		id.Report = lone.body
 	}
-	if class == classMoney || slices.Contains(postings, lone.kind) || lone.timed && slices.Contains(callOffs, lone.kind) {
+	isTimedCallOff := lone.timed && slices.Contains(callOffs, lone.kind)
+	if class == classMoney || slices.Contains(postings, lone.kind) || isTimedCallOff {
 		message, _ := envelope(data, &settings{Options: Options{Version: with.Version, Lenient: with.Lenient, EDIFACTMessages: true, X12Level: X12Transactions}})
 		id.Body, id.message = docalias.BodyPrefix+parties[len(":"):]+encodeField(lone.kind)+"/"+lone.body+c.test, message.full
 	}
@@ -154,7 +155,9 @@ func isTimeOfDay(time string) bool {
 
 func identifyInvoice(data []byte, own *Found) Identity {
 	id := Identity{Key: own.full, Kind: docalias.Other, Money: true, timeless: true}
-	if _, fields, _ := strings.Cut(own.full, ":"); own.Extractor == CII || own.Extractor == UBL && !isUpper(fields[0]) {
+	_, fields, _ := strings.Cut(own.full, ":")
+	isUBLInvoice := own.Extractor == UBL && !isUpper(fields[0]) // the key of any other starts with its root's name
+	if own.Extractor == CII || isUBLInvoice {
 		id.Key, id.Kind = sharedScheme+":"+fields, docalias.InvoiceKind(own.Extractor, amountDue(data))
 	}
 	return id

@@ -21,20 +21,36 @@ const edifactCreatedAt, x12CreatedAt = "DTM\x1D137\x1F", "DTM\x1D097\x1D"
 // created. The hash of a message with id.Body includes its envelope and a date, if one is given: the same
 // body in another envelope may be a second payment, so it must not be SEEN.
 func (m Mode) Identified(msg *Message, id *Identity, date string) (stored string, sum [sha256.Size]byte, ok bool) {
-	m.compact, m.timeless = m.name == HashBody, m.name == HashBody && id.timeless
+	m.compact = m.name == HashBody
+	m.timeless = m.compact && id.timeless
 	m.bare = id.Type != ""
-	known := id.Key != "" || id.Report != "" || id.Body != ""
-	if inner := msg.Enclosed; m.compact && id.unstamped != nil {
-		if msg = (&Message{Value: id.unstamped}); m.masks && inner != nil {
+	if !m.compact {
+		sum, ok = m.Canonical(msg)
+		return m.String(), sum, ok
+	}
+
+	// Choose what is hashed: the document without its time of creation, or without its wrapper.
+	inner := msg.Enclosed
+	identified := id.Key != "" || id.Report != "" || id.Body != ""
+	switch {
+	case id.unstamped != nil:
+		msg = &Message{Value: id.unstamped}
+		if m.masks && inner != nil {
 			msg.Supplements = inner.Supplements
 		}
-	} else if m.compact && known && inner != nil && (inner.sbdh == nil || bodyPayload(inner.Value).format != FormatXML) {
-		msg = inner
+	case identified && inner != nil:
+		isXMLInSBDH := inner.sbdh != nil && bodyPayload(inner.Value).format == FormatXML
+		if !isXMLInSBDH {
+			msg = inner
+		}
 	}
-	if m.compact && id.Form != nil {
+	if id.Form != nil {
 		msg = &Message{Value: id.Form, Container: msg.raw(), Supplements: msg.Supplements}
 	}
-	if sum, ok = m.Canonical(msg); !ok || !m.compact || id.Key == "" && id.Body == "" && !msg.hasXML {
+
+	sum, ok = m.Canonical(msg)
+	asWithoutPreset := id.Key == "" && id.Body == "" && !msg.hasXML
+	if !ok || asWithoutPreset {
 		return m.String(), sum, ok
 	}
 	if m.masks && id.Key != "" {
@@ -46,8 +62,9 @@ func (m Mode) Identified(msg *Message, id *Identity, date string) (stored string
 	return HashIdentity + m.stored[len(HashIdentity):], sum, true
 }
 
-// withoutTime shortens the form of an interchange, in place, by its document's time of day of creation.
-// That is among the segments before the first party, reference or line. With masks it masks the time instead.
+// withoutTime removes the time of day at which the document was created from the form of an
+// interchange, in place. That time is in the segments before the first party, reference or line.
+// With masks it masks the time instead.
 func withoutTime(form []byte, masks bool) []byte {
 	for start := 0; start < len(form); {
 		segment, rest, _ := bytes.Cut(form[start:], []byte{formTerminator})
@@ -61,7 +78,7 @@ func withoutTime(form []byte, masks bool) []byte {
 		case masks:
 			maskSegment(segment)
 		case string(tag) == "BSN":
-			kept = bytes.TrimRight(withoutElement(segment, 4), "\x1D")
+			kept = bytes.TrimRight(withoutElement(segment, 4), "\x1D") // BSN04 is the time of a ship notice
 		case string(tag) == "DTM":
 			kept = dayOfCreation(segment)
 		}
@@ -83,7 +100,10 @@ func dayOfCreation(dtm []byte) []byte {
 		return dtm
 	}
 	stamp, format, _ := bytes.Cut(dtm[len(edifactCreatedAt):], []byte{formComponent})
-	if day := dayLength(len(stamp), string(format)); day < len(stamp) || string(format) == "101" || string(format) == "102" {
+	day := dayLength(len(stamp), string(format))
+	hasTime := day < len(stamp)
+	isDate := string(format) == "101" || string(format) == "102" // it loses its format code too, to equal a cut one
+	if hasTime || isDate {
 		return dtm[:len(edifactCreatedAt)+day]
 	}
 	return dtm
@@ -102,12 +122,14 @@ func dayLength(length int, format string) int {
 
 // isCreationTime recognizes that element of UBL and of KSeF, at a depth in the document.
 func isCreationTime(depth int, local []byte) bool {
-	return depth == 2 && string(local) == "IssueTime" || depth == 3 && string(local) == "DataWytworzeniaFa"
+	return (depth == 2 && string(local) == "IssueTime") || (depth == 3 && string(local) == "DataWytworzeniaFa")
 }
 
 // withoutCXMLTime returns the value of an attribute, but only the day of a request's own date.
 func withoutCXMLTime(element []byte, a *attribute, masks bool) []byte {
-	if name := string(a.name); (name == "orderDate" || name == "noticeDate" || name == "invoiceDate") && strings.HasSuffix(string(element), "Header") {
+	name := string(a.name)
+	isRequestDate := name == "orderDate" || name == "noticeDate" || name == "invoiceDate"
+	if isRequestDate && strings.HasSuffix(string(element), "Header") {
 		day, clock, timed := bytes.Cut(a.value, []byte("T"))
 		if masks && timed {
 			return slices.Concat(day, []byte("T"), maskedXMLTime(clock))

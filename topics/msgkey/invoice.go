@@ -26,15 +26,15 @@ type invoice struct {
 	seen, done bool // the document has begun, and ended
 
 	kind    string
-	number  string              // BT-1
-	date    string              // BT-2 as YYYY-MM-DD, "" if it is no date
+	number  string              // BT-1, the invoice number
+	date    string              // BT-2, the issue date, as YYYY-MM-DD; "" if it is no date
 	dated   bool                // there is a BT-2
 	sellers [sellerKinds]string // encoded fields, by Seller.index
 	local   [sellerKinds]bool   // the identifier has no scheme, so other parties may have it too
 
 	with       *settings
 	test       bool
-	typed      bool   // BT-3 was read
+	typed      bool   // BT-3, the type code, was read
 	selfBilled bool   // the buyer chose the number
 	buyer      string // encoded; only if selfBilled
 	account    string // the only identifier in some UBL 2.0 profiles
@@ -48,17 +48,23 @@ func (v *invoice) finish() Code {
 	return ""
 }
 
-// offer keeps the first identifier of a kind.
+// offer keeps the seller's first identifier of each kind. Only a global one replaces a local one.
 func (v *invoice) offer(kind Seller, scheme, value []byte) {
 	taxNumber := kind == SellerVAT || kind == SellerTax
 	if taxNumber {
 		value = vatNumber(value)
 	}
 	at := &v.sellers[kind.index()]
-	local := v.with.globalFirst && (kind == SellerID || kind == SellerRegistration) && isLocalScheme(scheme)
-	if *at != "" && (local || !v.local[kind.index()]) || len(value) == 0 || v.with.v2() && isPlaceholder(kind, value) {
+	hasScheme := kind == SellerID || kind == SellerRegistration
+	local := v.with.globalFirst && hasScheme && isLocalScheme(scheme)
+	replacesLocal := !local && v.local[kind.index()]
+	if *at != "" && !replacesLocal {
 		return
 	}
+	if len(value) == 0 || (v.with.v2() && isPlaceholder(kind, value)) {
+		return
+	}
+
 	v.local[kind.index()] = local
 	var stack [128]byte
 	b := append(append(stack[:0], kind...), ':')
@@ -122,7 +128,7 @@ func (v *invoice) party() string {
 		return string(appendPart([]byte(v.sellers[i]+":"), v.name))
 	case i >= 0:
 		return v.sellers[i]
-	case !slices.Contains(v.with.Sellers, SellerID):
+	case !slices.Contains(v.with.Sellers, SellerID): // the settings allow no substitute
 	case !isPlaceholder(SellerID, []byte(v.account)):
 		return encode(string(SellerID), Field{"account", v.account})
 	case !isPlaceholder(SellerID, []byte(v.name)):
@@ -131,7 +137,7 @@ func (v *invoice) party() string {
 	return ""
 }
 
-// key joins kind, seller, BT-1, BT-2 and, for self-billing, the buyer.
+// key joins the kind, seller, number, date and, for self-billing, the buyer.
 func (v *invoice) key(scheme string, codes invoiceCodes, with *settings) (Found, Code) {
 	seller, needsDate := v.party(), with.InvoiceDate != InvoiceNoDate
 	switch {
@@ -169,11 +175,15 @@ func isoDate(v string) (string, bool) {
 	if len(v) < len("2006-01-02") || !datePattern(v[:10], "dddd-dd-dd") || !monthAndDay(v[5:7], v[8:10]) {
 		return "", false
 	}
-	zone := strings.TrimPrefix(strings.TrimPrefix(v[10:], "+"), "-")
-	if v[10:] != "" && v[10:] != "Z" && (zone == v[10:] || !datePattern(zone, "dd:dd")) {
+	date, zone := v[:10], v[10:]
+	if zone == "" || zone == "Z" {
+		return date, true
+	}
+	offset := strings.TrimPrefix(strings.TrimPrefix(zone, "+"), "-")
+	if hasSign := offset != zone; !hasSign || !datePattern(offset, "dd:dd") {
 		return "", false
 	}
-	return v[:10], true
+	return date, true
 }
 
 // basicDate takes YYYYMMDD (UNTDED 2379, format 102).
@@ -194,7 +204,11 @@ func datePattern(v, pattern string) bool {
 		return false
 	}
 	for i := range len(v) {
-		if pattern[i] == 'd' && !isDigit(v[i]) || pattern[i] != 'd' && v[i] != pattern[i] {
+		matches := v[i] == pattern[i]
+		if pattern[i] == 'd' {
+			matches = isDigit(v[i])
+		}
+		if !matches {
 			return false
 		}
 	}

@@ -236,7 +236,7 @@ func unquote(quoted []byte) (string, bool) {
 	return string(out), true
 }
 
-// escaped reads one character behind a backslash; length 0 for a surrogate
+// escaped reads the escape that starts text, such as \n. length is 0 for a surrogate
 // without its other half.
 func escaped(text []byte) (r rune, length int) {
 	if text[1] != 'u' {

@@ -58,7 +58,10 @@ func (m *jsonMemo) index(data []byte) bool {
 }
 
 // valid is validJSON. m may be nil.
-func (m *jsonMemo) valid(data []byte) bool { return m.takes(data) && m.index(data) || validJSON(data) }
+func (m *jsonMemo) valid(data []byte) bool {
+	indexed := m.takes(data) && m.index(data)
+	return indexed || validJSON(data)
+}
 
 // validJSON is json.Valid, which is slower and so judges only what jsonIndex refuses.
 func validJSON(data []byte) bool {

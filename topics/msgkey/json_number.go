@@ -20,19 +20,26 @@ func numberLength(data []byte) int {
 		at++
 	}
 	n := digitBytes.span(data[at:])
-	if n == 0 || n > 1 && data[at] == '0' {
+	hasLeadingZero := n > 1 && data[at] == '0'
+	if n == 0 || hasLeadingZero {
 		return 0
 	}
-	if at += n; hasPrefix(data[at:], ".") {
+	at += n
+
+	// The fraction.
+	if hasPrefix(data[at:], ".") {
 		if n = digitBytes.span(data[at+1:]); n == 0 {
 			return 0
 		}
 		at += 1 + n
 	}
-	if at == len(data) || data[at] != 'e' && data[at] != 'E' {
+
+	// The exponent.
+	if at == len(data) || (data[at] != 'e' && data[at] != 'E') {
 		return at
 	}
-	if at++; hasPrefix(data[at:], "+") || hasPrefix(data[at:], "-") {
+	at++
+	if hasPrefix(data[at:], "+") || hasPrefix(data[at:], "-") {
 		at++
 	}
 	if n = digitBytes.span(data[at:]); n == 0 {
@@ -45,7 +52,8 @@ func numberLength(data []byte) int {
 // it refuses one that is not the shortest spelling of a float64, and integers from 2^53.
 func appendNumber(b, number []byte, floats bool) ([]byte, bool) {
 	unsigned := bytes.TrimPrefix(number, []byte("-"))
-	if len(unsigned) <= floatDigits && unsigned[0] != '0' && digitBytes.span(unsigned) == len(unsigned) {
+	isShortInteger := len(unsigned) <= floatDigits && unsigned[0] != '0' && digitBytes.span(unsigned) == len(unsigned)
+	if isShortInteger {
 		return append(b, number...), true
 	}
 	var room [32]byte
@@ -85,15 +93,15 @@ func decimalOf(b, unsigned []byte) (significant []byte, point int, ok bool) {
 func appendDecimal(b, significant []byte, point int) []byte {
 	const zeros = "000000000000000000000"
 	switch n := len(significant); {
-	case n <= point && point <= len(zeros):
+	case n <= point && point <= len(zeros): // 12300
 		return append(append(b, significant...), zeros[:point-n]...)
-	case 0 < point && point <= len(zeros):
+	case 0 < point && point <= len(zeros): // 1.23
 		return append(append(append(b, significant[:point]...), '.'), significant[point:]...)
-	case -6 < point && point <= 0:
+	case -6 < point && point <= 0: // 0.00123
 		return append(append(append(b, "0."...), zeros[:-point]...), significant...)
-	case n == 1:
+	case n == 1: // 1e+30
 		b = append(b, significant[0], 'e')
-	default:
+	default: // 1.23e+30
 		b = append(append(append(b, significant[0], '.'), significant[1:]...), 'e')
 	}
 	if point > 0 {

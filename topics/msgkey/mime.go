@@ -8,8 +8,8 @@ import (
 	"mime/quotedprintable"
 )
 
-// maxBoundary is the most octets of a boundary. RFC 2046 §5.1.1 has 70; senders
-// of more are let pass, within reason.
+// maxBoundary limits the length of a boundary. RFC 2046 §5.1.1 allows 70 bytes, but some senders
+// use more.
 const maxBoundary = 200
 
 // multipart is a MIME entity of several parts (RFC 2046 §5.1).
@@ -19,21 +19,21 @@ type multipart struct {
 	body      []byte // what is not read yet
 }
 
-// part is one of them. The slices point into the data.
+// part is one part of a multipart. The slices point into the data.
 type part struct{ header, body []byte }
 
 // entity is a payload as MIME sees it.
 type entity struct {
 	multipart
 
-	parts bool // it has parts; else single is what it consists of
-	mime  bool // it has parts, or header lines before single
-	lone  part // without parts
+	parts bool // it is a multipart
+	mime  bool // it is a multipart, or lone has header lines
+	lone  part // all of it, unless it is a multipart
 }
 
 // readEntity finds the parts of a payload: by the record's Content-Type, else by
 // header lines in the payload, else by a first line that is a delimiter. ok is
-// false if it says that it has parts and does not say how they are told apart.
+// false for a multipart without a usable boundary, and for header lines without an end.
 func readEntity(contentType []byte, p payload) (e entity, ok bool) {
 	if isMultipart(contentType) {
 		return entityOf(contentType, p.data)
@@ -68,13 +68,13 @@ func withBoundary(boundary, start, body []byte) (entity, bool) {
 		return entity{}, false
 	}
 	m := multipart{delimiter: append([]byte("--"), boundary...), start: withoutBrackets(start), body: body}
-	if _, closed, ok := m.cut(); !ok || closed { // what stands before the first part
+	if _, closed, ok := m.cut(); !ok || closed { // skips the preamble
 		return entity{}, false
 	}
 	return entity{multipart: m, parts: true, mime: true}, true
 }
 
-// next reads the part behind a delimiter. closed says that it is the last; ok is
+// next reads the part after a delimiter. closed says that it is the last; ok is
 // false if no delimiter follows it, or its header does not end in 64 KiB.
 func (m *multipart) next() (p part, closed, ok bool) {
 	data, closed, ok := m.cut()
@@ -87,8 +87,8 @@ func (m *multipart) next() (p part, closed, ok bool) {
 	return p, closed, ok
 }
 
-// cut takes what stands before the next delimiter. The line break before a
-// delimiter belongs to it.
+// cut consumes the body up to and including the next delimiter, and returns the text before it.
+// The line break before a delimiter belongs to the delimiter.
 func (m *multipart) cut() (before []byte, closed, ok bool) {
 	for from := 0; ; {
 		i := bytes.Index(m.body[from:], m.delimiter)
@@ -138,7 +138,7 @@ func splitHeader(data []byte) (header, body []byte, ok bool) {
 		if end < 0 {
 			break
 		}
-		if line := data[at : at+end]; len(line) == 0 || len(line) == 1 && line[0] == '\r' {
+		if line := data[at : at+end]; len(line) == 0 || string(line) == "\r" {
 			return data[:at], data[at+end+1:], true
 		}
 		at += end + 1
@@ -146,8 +146,8 @@ func splitHeader(data []byte) (header, body []byte, ok bool) {
 	return nil, nil, false
 }
 
-// headerField is the unfolded value of the first field of a name, in lower
-// case, or nil.
+// headerField returns the unfolded value of the first field with a name, or nil. The name must be
+// in lower case.
 func headerField(header []byte, name string) []byte {
 	for len(header) > 0 {
 		end := fieldEnd(header)
@@ -169,7 +169,8 @@ func fieldEnd(header []byte) int {
 			return len(header)
 		}
 		at += i + 1
-		if at == len(header) || header[at] != ' ' && header[at] != '\t' {
+		continues := at < len(header) && (header[at] == ' ' || header[at] == '\t')
+		if !continues {
 			return at
 		}
 	}
@@ -259,8 +260,7 @@ func (p part) encoding() transferEncoding {
 	return unknownEncoding
 }
 
-// reader gives the body without its transfer encoding; false for one that is
-// unknown.
+// reader decodes the body. It returns false for an unknown transfer encoding.
 func (p part) reader() (io.Reader, bool) {
 	body := bytes.NewReader(p.body)
 	switch p.encoding() {

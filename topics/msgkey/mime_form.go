@@ -9,10 +9,10 @@ import (
 	"io"
 )
 
-// maxUnpacked is how many octets the parts of a message may unpack to.
+// maxUnpacked is how many bytes the parts of a message may unpack to.
 const maxUnpacked = 256 << 20
 
-// Octets before the hash of a part.
+// Bytes before the hash of a part.
 const (
 	partAsIs     = 'p'
 	partUnpacked = 'g'

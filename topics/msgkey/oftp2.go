@@ -5,9 +5,8 @@ import (
 	"encoding/base64"
 )
 
-// Octets of the command SFID (RFC 5024 §5.3.3), counted from 0. OFTP 1 (RFC
-// 2204 §5.3.3) has the same length of fields with a shorter date and time, so
-// what lies behind them lies at the same places.
+// Offsets in the Start File command, SFID (RFC 5024 §5.3.3). OFTP 1 (RFC 2204 §5.3.3) has a shorter
+// date and time after more reserved bytes, so its later fields have the same offsets.
 const (
 	sfidDSN    = 1
 	sfidDate   = 30
@@ -21,7 +20,7 @@ const (
 	oftp1SFIDDate = 36
 	oftp1SFIDTime = 42
 
-	// maxSFID is the most octets of the header: the command with the longest
+	// maxSFID limits the length of the header: the command with the longest
 	// description, in base64, and room for line breaks.
 	maxSFID = 4096
 )
@@ -38,8 +37,8 @@ type virtualFile struct{ orig, dest, dsn, date, time []byte }
 // fromOFTP2 is the extractor "oftp2": oftp2:{ORIG}/{DEST}/{DSN}/{DATE}/{TIME}.
 // RFC 5024 §1.5.2: "The Dataset Name, Date, and Time attributes are assigned by
 // the Virtual File's originator and are used to uniquely identify a file". A
-// record with any of its headers is OFTP2; the command SFID counts before
-// fields of it.
+// record with any of the OFTP2 headers is such a file. The header with the whole
+// SFID takes precedence over those with single fields.
 func fromOFTP2(m *Message, _ payload, with *settings) (Found, Code, bool) {
 	sfid, _ := m.header(HeaderOFTP2SFID)
 	f, found := virtualFileOf(m)
@@ -95,7 +94,9 @@ func readSFID(encoded []byte, oftp1 bool) (virtualFile, bool) {
 }
 
 func (f virtualFile) check(oftp1 bool) Code {
-	old := oftp1 && len(f.date) == oftp1Date
+	isOFTP1 := oftp1 && len(f.date) == oftp1Date
+	dateFits := len(f.date) == oftp2Date || isOFTP1
+	timeFits := len(f.time) == oftp2Time || (isOFTP1 && len(f.time) == oftp1Time)
 	switch {
 	case len(f.dsn) == 0:
 		return OFTP2MissingDSN
@@ -103,16 +104,15 @@ func (f virtualFile) check(oftp1 bool) Code {
 		return OFTP2MissingOrig
 	case len(f.dest) == 0:
 		return OFTP2MissingDest
-	case !digits(f.date) || len(f.date) != oftp2Date && !old:
+	case !dateFits || !digits(f.date):
 		return OFTP2BadDate
-	case !digits(f.time) || len(f.time) != oftp2Time && (!old || len(f.time) != oftp1Time):
+	case !timeFits || !digits(f.time):
 		return OFTP2BadTime
 	}
 	return ""
 }
 
-// digits says nothing of the calendar: a date identifies here, nobody counts
-// with it.
+// digits is all that a date must be here, because it only identifies a file.
 func digits(v []byte) bool { return all(v, isDigit) }
 
 func rightTrimmed(field []byte) []byte { return bytes.TrimRight(field, " ") }

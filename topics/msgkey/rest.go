@@ -1,12 +1,12 @@
 package msgkey
 
-// maxIdempotencyKey is the most octets of an Idempotency-Key.
+// maxIdempotencyKey is the longest Idempotency-Key, in bytes.
 const maxIdempotencyKey = 255
 
 // fromREST is the extractor "rest": rest:{client}/{Idempotency-Key} of the
 // record's headers (draft-ietf-httpapi-idempotency-key-header-07). The draft
 // leaves the scope of a key to the server; two clients that count from 1 must
-// not meet, so the client is a part of it. A record with either header is REST.
+// not collide, so the key names the client. A record with either header is REST.
 func fromREST(m *Message, _ payload, _ *settings) (Found, Code, bool) {
 	client, hasClient := m.header(HeaderClientID)
 	value, hasKey := m.header(HeaderIdempotencyKey)
@@ -48,10 +48,12 @@ func sfString(value []byte) ([]byte, bool) {
 		c := value[i]
 		switch {
 		case c == '"':
-			behind := value[i+1:]
-			return out, len(behind) == 0 || trimBlanks(behind)[0] == ';'
+			after := value[i+1:]
+			return out, len(after) == 0 || trimBlanks(after)[0] == ';'
 		case c == '\\':
-			if i++; i == len(value) || value[i] != '"' && value[i] != '\\' {
+			i++
+			validEscape := i < len(value) && (value[i] == '"' || value[i] == '\\')
+			if !validEscape {
 				return nil, false
 			}
 		case c < ' ' || c > '~':
@@ -64,7 +66,7 @@ func sfString(value []byte) ([]byte, bool) {
 	return nil, false
 }
 
-// visible reports whether all octets are ASCII from least to "~".
+// visible reports whether all bytes are ASCII from least to "~".
 func visible(value []byte, least byte) bool {
 	for _, c := range value {
 		if c < least || c > '~' {

@@ -205,7 +205,8 @@ func (c *sbdhCheck) headerValue(parent, name string, value []byte) {
 func describesTransmission(parent, name, value string) bool {
 	switch parent {
 	case "DocumentIdentification", "StandardBusinessDocumentHeader":
-		return name == "InstanceIdentifier" || name == "HeaderVersion" && value == "1.0" || name == "MultipleType" && value == "false"
+		isDefault := (name == "HeaderVersion" && value == "1.0") || (name == "MultipleType" && value == "false")
+		return name == "InstanceIdentifier" || isDefault
 	case "DOCUMENTID":
 		return value == "busdox-docid-qns" || value == "peppol-doctype-wildcard"
 	case "PROCESSID":
@@ -230,8 +231,14 @@ func (c *sbdhCheck) finish() remarks {
 		version, c.space + "::" + c.root + "##" + c.customization + "::" + version, c.profile,
 	}
 	for i, stated := range c.stated {
-		party := i < len(roles) // it is mandatory, and has no case
-		if party && !strings.EqualFold(stated, right[i]) || !party && (stated != "" || c.peppol) && stated != right[i] {
+		var wrong bool
+		switch {
+		case i < len(roles): // a party is mandatory, and has no case
+			wrong = !strings.EqualFold(stated, right[i])
+		case stated != "", c.peppol: // only Peppol requires the others
+			wrong = stated != right[i]
+		}
+		if wrong {
 			c.add(sbdhRepeated[i], 0, []byte(stated))
 		}
 	}

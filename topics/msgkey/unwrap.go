@@ -16,7 +16,7 @@ func (m *Message) Unwrap() *Message {
 	}
 	inner := Message{}
 	switch p := bodyPayload(m.Value); {
-	case p.utf16:
+	case p.utf16: // it is not opened
 	case p.format == FormatXML:
 		if p.mayBe(sbdhRoot) && bytes.Contains(p.data, []byte(peppolEnvelope)) {
 			inner.Value, inner.sbdh = binaryContent(p.data)
@@ -31,7 +31,8 @@ func (m *Message) Unwrap() *Message {
 	return &Message{Value: inner.Value, Header: m.Header, Container: m.raw(), sbdh: inner.sbdh}
 }
 
-// binaryContent returns nil unless a well-formed envelope holds nothing but base64.
+// binaryContent decodes the BinaryContent of a Peppol envelope. It returns nil unless the envelope
+// is well formed and holds exactly that, in base64.
 func binaryContent(data []byte) (content []byte, header *sbdhCheck) {
 	header = &sbdhCheck{}
 	w := newWalker(data, wrappedSteps, XMLNotWellFormed)
@@ -39,10 +40,11 @@ func binaryContent(data []byte) (content []byte, header *sbdhCheck) {
 		switch at, ended, code := w.next(); {
 		case code != "", at == checkRoot, at == checkBinary && content != nil:
 			return nil, nil
-		case at == nowhere:
+		case at == nowhere: // the end of the document
 			return content, header
 		case at == checkBinary && !ended:
-			if from = w.at; string(w.attr("mimeType")) != "application/pdf" {
+			from = w.at
+			if string(w.attr("mimeType")) != "application/pdf" {
 				header.given("mimeType", 0, w.attr("mimeType"))
 			}
 			header.given("encoding", 0, w.attr("encoding"))
@@ -74,7 +76,7 @@ func onlyPart(contentType []byte, p payload) (content []byte) {
 	b := bodyHasher{budget: maxBodyUnpacked}
 	for range maxBodyDepth {
 		e, ok := readEntity(contentType, p)
-		if !ok || !e.mime || !e.parts && headerField(e.lone.header, HeaderContentType) == nil {
+		if !ok || !e.mime || e.isPlainContent() {
 			break
 		}
 		if e.parts {
@@ -88,6 +90,11 @@ func onlyPart(contentType []byte, p payload) (content []byte) {
 		contentType, p = headerField(e.lone.header, HeaderContentType), bodyPayload(content)
 	}
 	return content
+}
+
+// isPlainContent reports whether an entity wraps nothing: it has neither parts nor a Content-Type.
+func (e *entity) isPlainContent() bool {
+	return !e.parts && headerField(e.lone.header, HeaderContentType) == nil
 }
 
 // signedPart returns the first part of multipart/signed (RFC 1847), whose second is its signature.
@@ -110,12 +117,15 @@ func (m *Message) Attachments() (all [][]byte, complete bool) {
 	var walk func(contentType, content []byte, depth int) bool
 	walk = func(contentType, content []byte, depth int) bool {
 		e, ok := readEntity(contentType, bodyPayload(content))
-		if !ok || !e.parts && headerField(e.lone.header, HeaderContentType) == nil || hasPrefix(content, "-----BEGIN ") { // PEM looks like a delimiter
+		isPEM := hasPrefix(content, "-----BEGIN ") // which looks like a delimiter
+		if !ok || isPEM || e.isPlainContent() {
 			if !isSignature(contentType) && len(trimBlanks(content)) > 0 {
 				all = append(all, content)
 			}
 			return true
 		}
+
+		// Visit each part, or the entity's only one.
 		for closed := false; ok && !closed; closed = closed || !e.parts {
 			if e.parts {
 				e.lone, closed, ok = e.next()
@@ -124,7 +134,11 @@ func (m *Message) Attachments() (all [][]byte, complete bool) {
 				e.lone.header = encodingComment.ReplaceAll(e.lone.header, []byte("$1"))
 			}
 			content, decoded := b.contentOf(e.lone)
-			ok = ok && decoded && depth < maxBodyDepth && len(all) < maxBodyParts && walk(headerField(e.lone.header, HeaderContentType), content, depth+1)
+			withinLimits := depth < maxBodyDepth && len(all) < maxBodyParts
+			if !ok || !decoded || !withinLimits {
+				return false
+			}
+			ok = walk(headerField(e.lone.header, HeaderContentType), content, depth+1)
 		}
 		return ok
 	}

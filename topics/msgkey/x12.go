@@ -10,7 +10,8 @@ import (
 // fromX12 is the extractor "x12": x12:{05}:{06}/{07}:{08}/{13} of ISA, and /T
 // or /I when the usage indicator ISA15 is not P. X12.5 §5.1.2: qualifiers, ids
 // and the control number "shall by themselves be unique within a reasonably
-// extended time frame".
+// extended time frame". Those are the sender, the receiver and the control number, as in
+// x12:ZZ:ACME/ZZ:SHOP/000000077.
 func fromX12(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	f, code := x12(p.data, with)
 	return f, code, true
@@ -40,8 +41,8 @@ func x12(data []byte, with *settings) (Found, Code) {
 	return newInterchange(key, h.suffix(), appendPart(date[:0], h.date)), ""
 }
 
-// key writes the four ids and the control number. Blanks around an id go, on
-// both sides, as right-justified ids exist; inner ones and case stay.
+// key appends both parties with their qualifiers, and the control number. An ID has no blanks on
+// either side, because some senders right-justify it. Inner blanks and case are kept.
 func (h *isa) key(b []byte) []byte {
 	b = append(b, "x12:"...)
 	b = append(appendPart(b, h.senderQualifier), ':')
@@ -51,8 +52,8 @@ func (h *isa) key(b []byte) []byte {
 	return appendPart(b, h.control)
 }
 
-// suffix keeps an indicator that the standard does not know as a field of its
-// own too: a number range that is not production never meets production's.
+// suffix returns the key's field for the usage indicator. Even an unknown indicator gets one, so
+// that only production interchanges share their control numbers.
 func (h *isa) suffix() string {
 	switch h.usage {
 	case 'P':
@@ -65,9 +66,8 @@ func (h *isa) suffix() string {
 	return "/" + string(appendPart(nil, []byte{h.usage}))
 }
 
-// unwrap removes the line breaks of a file that was wrapped at 80 columns: one
-// copy, and only for such files. A break as the terminator itself (octet 105)
-// is no wrapping.
+// unwrap returns a copy without line breaks if the file was wrapped, as at 80 columns. That shows
+// as a break inside the ISA, before its terminator. Any other file is returned as it is.
 func unwrap(data []byte) []byte {
 	if !bytes.ContainsAny(data[:min(len(data), isaTerminator)], "\r\n") {
 		return data
@@ -81,7 +81,7 @@ func unwrap(data []byte) []byte {
 	return out
 }
 
-// Octets of the fixed-width ISA segment, counted from 0.
+// Offsets in the fixed-width ISA segment.
 const (
 	isaElement    = 3 // first element separator
 	isaComponent  = 104
@@ -92,7 +92,7 @@ const (
 // isa is what is read of an ISA segment. The slices point into the data.
 type isa struct {
 	element    byte
-	terminator []byte // one octet, or a whole UTF-8 character
+	terminator []byte // one byte, or a whole UTF-8 character
 
 	senderQualifier, sender     []byte // ISA05, ISA06
 	receiverQualifier, receiver []byte // ISA07, ISA08
@@ -132,7 +132,7 @@ func readISA(data []byte) (h isa, body []byte, code Code) {
 
 func trimmed(field []byte) []byte { return bytes.Trim(field, " ") }
 
-// isaFits checks that the element separator stands at its 16 places and
+// isaFits checks that the element separator is at its 16 offsets and
 // nowhere else in the segment.
 func isaFits(data []byte) bool {
 	places := [...]int{3, 6, 17, 20, 31, 34, 50, 53, 69, 76, 81, 83, 89, 99, 101, 103}
@@ -144,8 +144,7 @@ func isaFits(data []byte) bool {
 	return bytes.Count(data[isaElement:isaComponent], data[isaElement:isaElement+1]) == len(places)
 }
 
-// terminatorAt takes the whole character where the octet begins one: U+2026
-// has been seen.
+// terminatorAt returns a whole UTF-8 character, because some senders end segments with U+2026.
 func terminatorAt(data []byte) []byte {
 	_, size := utf8.DecodeRune(data[isaTerminator:])
 	return data[isaTerminator : isaTerminator+size]
@@ -171,15 +170,14 @@ func (h *isa) check(component byte) Code {
 
 // Bounds of an ISA that is not padded.
 const (
-	looseElements = 15 // in front of ISA16
-	looseLength   = 20 // octets of one
+	looseElements = 15 // before ISA16
+	looseLength   = 20 // the longest element, in bytes
 	controlDigits = 9  // of ISA13
 )
 
-// openISA is readISA, but if lenient it takes an ISA whose elements are not of their fixed width: it
-// counts separators. ISA16 is one octet, and the terminator stands behind it.
-// ISA13 has 1 to 9 digits and is padded with zeros, as it would be in a strict
-// ISA. The codes are those of the strict reader.
+// openISA is readISA, but in lenient mode it also accepts elements that lack their fixed width.
+// It pads the control number with zeros to nine digits, so that the key is that of a strict ISA.
+// The reason codes are those of readISA.
 func openISA(data []byte, lenient bool) (h isa, body []byte, code Code) {
 	if !lenient || len(data) <= isaElement {
 		return readISA(data)
@@ -200,6 +198,8 @@ func openISA(data []byte, lenient bool) (h isa, body []byte, code Code) {
 	return h, body, h.check(component)
 }
 
+// splitISA reads an ISA by counting separators. ISA16, the component separator, is one byte, and
+// the terminator follows it.
 func splitISA(data []byte) (h isa, body []byte, component byte, ok bool) {
 	if len(data) <= isaElement { // a file of "ISA" and line breaks, unwrapped
 		return isa{}, nil, 0, false
@@ -229,13 +229,14 @@ func splitISA(data []byte) (h isa, body []byte, component byte, ok bool) {
 	return h, data[at+1+size:], data[at], true
 }
 
-// levels yields every GS, and at the lower level every ST.
+// levels yields every group header (GS), and for X12Transactions every transaction set header (ST).
 func (h *isa) levels(data []byte, level X12Level) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for len(data) > 0 {
 			var segment []byte
 			segment, data = h.cut(skipBlanks(h.skipUserSegments(data)))
-			if (h.is(segment, "GS") || h.is(segment, "ST") && level == X12Transactions) && !yield(segment) {
+			wanted := h.is(segment, "GS") || (h.is(segment, "ST") && level == X12Transactions)
+			if wanted && !yield(segment) {
 				return
 			}
 		}
@@ -253,20 +254,20 @@ func (h *isa) appendElements(key, segment []byte, numbers ...int) []byte {
 			key = append(appendPart(key, trimmed(value)), ':')
 			numbers = numbers[1:]
 		}
-		if segment = rest; !more {
+		if !more {
 			break
 		}
+		segment = rest
 	}
 	return endField(key, start)
 }
 
-// checkTrailer walks the segments behind ISA to the end: one IEA whose element
-// 2 is ISA13, and nothing behind it. Lenient, only a second interchange is
-// refused.
+// checkTrailer requires that the data after ISA ends with one IEA that repeats the control number.
+// In lenient mode only a second interchange is refused.
 func (h *isa) checkTrailer(data []byte, lenient bool) Code {
 	blanks := " \t\r\n" // indented files exist
 	if lenient {
-		blanks = trailingBlanks // as behind an IEA, which is a segment like any other
+		blanks = trailingBlanks // as after an IEA, which is a segment like any other
 	}
 	for {
 		data = bytes.TrimLeft(h.skipUserSegments(data), blanks)
@@ -279,17 +280,17 @@ func (h *isa) checkTrailer(data []byte, lenient bool) Code {
 		if bytes.HasPrefix(data, []byte("ISA")) {
 			return X12MultipleInterchanges
 		}
-		segment, behind := h.cut(data)
+		segment, after := h.cut(data)
 		if h.is(segment, "IEA") && !lenient {
-			return h.checkIEA(segment, behind)
+			return h.checkIEA(segment, after)
 		}
-		data = behind
+		data = after
 	}
 }
 
-func (h *isa) checkIEA(segment, behind []byte) Code {
+func (h *isa) checkIEA(segment, after []byte) Code {
 	elements := segment[len("IEA*"):]
-	if behind == nil { // the last segment may lack its terminator
+	if after == nil { // the last segment may lack its terminator
 		elements = bytes.TrimRight(elements, trailingBlanks)
 	}
 	_, control, _ := bytes.Cut(elements, []byte{h.element})
@@ -297,13 +298,13 @@ func (h *isa) checkIEA(segment, behind []byte) Code {
 	if !bytes.Equal(trimmed(control), h.control) {
 		return X12IEAMismatch
 	}
-	for len(behind) > 0 {
+	for len(after) > 0 {
 		switch {
-		case bytes.HasPrefix(behind, h.terminator):
-			behind = behind[len(h.terminator):]
-		case strings.IndexByte(trailingBlanks, behind[0]) >= 0:
-			behind = behind[1:]
-		case bytes.HasPrefix(behind, []byte("ISA")):
+		case bytes.HasPrefix(after, h.terminator):
+			after = after[len(h.terminator):]
+		case strings.IndexByte(trailingBlanks, after[0]) >= 0:
+			after = after[1:]
+		case bytes.HasPrefix(after, []byte("ISA")):
 			return X12MultipleInterchanges
 		default:
 			return X12NoIEA

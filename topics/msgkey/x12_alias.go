@@ -22,13 +22,15 @@ func (c *contents) readX12(with *settings) (numbered bool) {
 			return body, true
 		}
 		d.kind, d.function, d.group = cmp.Or(t.changes, kind), "00", in
-		if h.readIdentity(body, &t, &d); d.issuer != "" {
+		h.readIdentity(body, &t, &d)
+		if d.issuer != "" {
 			c.sender = string(h.sender)
 		}
 		if kind == "835" && d.unpaid && !strings.ContainsAny(d.number, "123456789") {
 			d.class = classOnce // without a cheque or transfer, payers write a constant
 		}
-		if c.v5 && kind == "850" && d.class == classVersions && d.release == "" && d.effect == docalias.Original {
+		isOriginalOrder := kind == "850" && d.class == classVersions && d.effect == docalias.Original
+		if c.v5 && isOriginalOrder && d.release == "" {
 			d.effect = cmp.Or(orderKinds[d.subtype], d.effect)
 		}
 		if d.class == classOnce {
@@ -44,10 +46,16 @@ func (c *contents) readX12(with *settings) (numbered bool) {
 	})
 }
 
-// readIdentity reads a set up to its first line item.
+// readIdentity reads a set's beginning segment and its issuer, at most up to its first line item.
 func (h *isa) readIdentity(data []byte, t *documentType, d *typedDocument) {
 	const partyID = 4 // of N1
-	for begun := false; len(data) > 0 && (!begun || t.issuers != nil && (d.issuer == "" || d.issuerRank > 1)); {
+	for begun := false; len(data) > 0; {
+		hasBestIssuer := d.issuer != "" && d.issuerRank <= 1
+		needsIssuer := t.issuers != nil && !hasBestIssuer
+		if begun && !needsIssuer {
+			return
+		}
+
 		var segment []byte
 		segment, data = h.cut(bytes.TrimLeft(data, outerBlanks))
 		switch id, _, _ := bytes.Cut(head(segment, len("BIG*")), []byte{h.element}); string(id) {
@@ -60,7 +68,9 @@ func (h *isa) readIdentity(data []byte, t *documentType, d *typedDocument) {
 			amount := h.field(head(segment, maxDocumentHeader), 2)
 			d.unpaid = amount != "" && strings.Trim(amount, "0.") == ""
 		case "REF":
-			if ref := head(segment, maxDocumentHeader); !begun && t.x12.segment == layoutTRN.segment && slices.Contains([]string{"CK", "TN"}, h.field(ref, 1)) {
+			ref := head(segment, maxDocumentHeader)
+			lacksTRN := !begun && t.x12.segment == layoutTRN.segment
+			if lacksTRN && slices.Contains([]string{"CK", "TN"}, h.field(ref, 1)) { // a cheque or transaction number
 				d.number = cmp.Or(d.number, h.field(ref, 2))
 			}
 		case "N1":
@@ -72,6 +82,7 @@ func (h *isa) readIdentity(data []byte, t *documentType, d *typedDocument) {
 	}
 }
 
+// readBeginning reads the segment that has a set's number, such as BIG of an invoice.
 func (h *isa) readBeginning(segment []byte, t *documentType, d *typedDocument) {
 	value := func(position int) string {
 		if position == 0 {
@@ -84,7 +95,8 @@ func (h *isa) readBeginning(segment []byte, t *documentType, d *typedDocument) {
 	d.number, d.release, d.subtype = value(at.number), value(at.release), value(at.subtype)
 	d.version, d.year = d.release, yearOf(date, len(date) == len("YYMMDD"))
 	d.effect = effectOf(d.kind, t, function)
-	d.declared = slices.Contains(x12Changes, function) || t.changes != "" && !slices.Contains(x12Copies, function)
+	isChangeByType := t.changes != "" && !slices.Contains(x12Copies, function)
+	d.declared = isChangeByType || slices.Contains(x12Changes, function)
 	if issuer := value(at.issuer); issuer != "" && !isPlaceholder(SellerID, []byte(issuer)) {
 		d.issuer = issuer
 	}
@@ -102,11 +114,16 @@ func (h *isa) readBeginning(segment []byte, t *documentType, d *typedDocument) {
 // repeats a body gets that body's hash, and so becomes its version.
 func (c *contents) hashSet(h *isa, table *translation, data []byte, at *x12Layout, declared bool) string {
 	hash := sha256.New()
-	var form, stamp, neutral []byte
-	length, dated := 0, at.segment != "BRA"
+	var form []byte
+
+	// The beginning segment is stamp[:length]. neutral is the same without its creation time.
+	var stamp, neutral []byte
+	length := 0
+
+	dated := at.segment != "BRA" // it has another date; a receiving advice has one only with a DTM
 	for stamped := at.function > 0; len(data) > 0; {
 		data = bytes.TrimLeft(data, outerBlanks)
-		segment, behind := h.cut(data)
+		segment, rest := h.cut(data)
 		if h.is(segment, "SE") || h.is(segment, "ST") {
 			break
 		}
@@ -124,7 +141,7 @@ func (c *contents) hashSet(h *isa, table *translation, data []byte, at *x12Layou
 			}
 			_, _ = c.claims.Write(form)
 		}
-		data, dated = behind, dated || h.is(segment, "DTM")
+		data, dated = rest, dated || h.is(segment, "DTM")
 	}
 	if stamp != nil && dated { // equal receipts without a date of their own may be those of two days
 		c.replace(stamp, length, neutral)
@@ -149,8 +166,13 @@ func (h *isa) unstamp(segment []byte, at *x12Layout, anyPurpose bool) []byte {
 	separator := []byte{h.element}
 	elements := bytes.SplitN(segment, separator, maxDocumentHeader)
 	for i, value := range elements {
-		if slices.Contains(at.created, i) || i == at.function && (anyPurpose || string(value) == "00" || slices.Contains(x12Copies, string(value))) {
+		if slices.Contains(at.created, i) {
 			elements[i] = nil
+		} else if i == at.function {
+			isOriginalOrCopy := string(value) == "00" || slices.Contains(x12Copies, string(value))
+			if anyPurpose || isOriginalOrCopy {
+				elements[i] = nil
+			}
 		}
 	}
 	for len(elements[len(elements)-1]) == 0 {

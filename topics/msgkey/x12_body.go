@@ -2,7 +2,8 @@ package msgkey
 
 import "bytes"
 
-// x12Body appends the transaction sets of an interchange. It gives up where x12Form does.
+// x12Body appends what the hash mode body hashes: the transaction sets of an interchange, without the
+// envelope's control numbers and times. It returns false where x12Form does, and if they are empty.
 func x12Body(form, data []byte) ([]byte, remarks, bool) {
 	whole := unwrap(data)
 	table := asData
@@ -15,29 +16,35 @@ func x12Body(form, data []byte) ([]byte, remarks, bool) {
 	if h.usage != 'P' {
 		form = append(appendData(form, h.usage), formTerminator)
 	}
+	wrapped := len(whole) != len(data)
 	for content := false; ; {
-		if segment, behind, ok := h.nextUserSegment(rest); ok { // a shortcut: nearly all are only translated
-			form, rest, content = append(table.all(form, segment), formTerminator), behind, true
+		if segment, after, ok := h.nextUserSegment(rest); ok { // a shortcut: nearly all are only translated
+			form, rest, content = append(table.all(form, segment), formTerminator), after, true
 			check.segments++
 			continue
 		}
 		rest = skipBlanks(rest)
-		if len(rest) == 0 || rest[0] < ' ' && len(bytes.TrimLeft(rest, trailingBlanks)) == 0 {
+		onlyPadding := len(rest) == 0 || (rest[0] < ' ' && len(bytes.TrimLeft(rest, trailingBlanks)) == 0)
+		if onlyPadding {
 			return form, check.finish(), content
 		}
-		raw := h.binaryEnd(rest)
-		segment, behind := h.cut(rest)
-		if hasPrefix(rest, "ISA") || raw > 0 && len(whole) != len(data) || behind == nil && !h.is(segment, "IEA") {
+		binaryEnd := h.binaryEnd(rest)
+		segment, after := h.cut(rest)
+		binaryMayBeDamaged := binaryEnd > 0 && wrapped
+		unterminated := after == nil && !h.is(segment, "IEA")
+		if hasPrefix(rest, "ISA") || binaryMayBeDamaged || unterminated {
 			return nil, nil, false
 		}
 		start := len(form)
-		form = appendX12Segment(form, segment, raw, &h, &table)
-		if behind != nil {
+		form = appendX12Segment(form, segment, binaryEnd, &h, &table)
+		if after != nil {
 			check.segment(form[start:])
 		}
 		kept := x12Content(form[start:])
-		content = content || len(kept) > 0 && !hasPrefix(kept, "GS\x1D")
-		form, rest = closeSegment(form, start, kept), behind
+		if len(kept) > 0 && !hasPrefix(kept, "GS\x1D") {
+			content = true
+		}
+		form, rest = closeSegment(form, start, kept), after
 	}
 }
 
@@ -46,13 +53,15 @@ func readSeparators(data []byte, table *translation) (h isa, body []byte, ok boo
 	h, body, code := readISA(data)
 	if code != "" {
 		var component byte
-		if h, body, component, ok = splitISA(data); !ok || h.check(component) != "" || alphanumeric(component) || alphanumeric(h.element) {
+		h, body, component, ok = splitISA(data)
+		if !ok || h.check(component) != "" || alphanumeric(component) || alphanumeric(h.element) {
 			return isa{}, nil, false
 		}
 		table[component], table[h.element] = formComponent, formElement
 		return h, body, true
 	}
-	if c := data[isaRepetition]; string(data[isaVersion:isaVersion+5]) >= firstRepeating && !alphanumeric(c) && c != ' ' {
+	hasRepetitions := string(data[isaVersion:isaVersion+len(firstRepeating)]) >= firstRepeating
+	if c := data[isaRepetition]; hasRepetitions && !alphanumeric(c) && c != ' ' {
 		table[c] = formRepetition
 	}
 	if c := data[isaComponent]; !alphanumeric(c) {
@@ -62,16 +71,18 @@ func readSeparators(data []byte, table *translation) (h isa, body []byte, ok boo
 	return h, body, true
 }
 
-// appendX12Segment translates a segment. In BIN and BDS, what stands between the length
-// and raw is data, whatever it looks like.
-func appendX12Segment(form, segment []byte, raw int, h *isa, table *translation) []byte {
-	if raw == 0 {
+// appendX12Segment translates a segment. In BIN and BDS, the bytes between the length
+// and binaryEnd are data, even if they look like separators.
+func appendX12Segment(form, segment []byte, binaryEnd int, h *isa, table *translation) []byte {
+	if binaryEnd == 0 {
 		return table.all(form, segment)
 	}
 	elements := binElements
 	if h.is(segment, "BDS") {
 		elements = bdsElements
 	}
-	start, _ := elementBounds(segment[:raw], h.element, elements)
-	return table.all(asData.all(table.all(form, segment[:start]), segment[start:raw]), segment[raw:])
+	start, _ := elementBounds(segment[:binaryEnd], h.element, elements)
+	form = table.all(form, segment[:start])
+	form = asData.all(form, segment[start:binaryEnd])
+	return table.all(form, segment[binaryEnd:])
 }

@@ -36,7 +36,11 @@ func (c *x12Check) isa(segment []byte, h *isa) {
 	}
 	c.unless(isDate(e[date], len("YYMMDD")) && isTime(e[time], len("HHMM")), "ISA time", 0)
 	separator := len(e[standard]) == 1 && !alphanumeric(e[standard][0]) && e[standard][0] != ' '
-	if repeats := string(e[version]) >= firstRepeating; repeats && !separator || !repeats && string(e[standard]) != "U" {
+	valid := string(e[standard]) == "U"
+	if string(e[version]) >= firstRepeating { // from then on, ISA11 is the repetition separator
+		valid = separator
+	}
+	if !valid {
 		c.add("ISA11", 0, e[standard])
 	}
 	if request := string(e[acknowledge]); request != "0" && request != "1" {
@@ -91,7 +95,12 @@ func (c *x12Check) st(segment []byte) {
 	if string(c.gs01.get()) != x12Groups[string(e[1])] {
 		c.add("GS01", c.messages, c.gs01.get())
 	}
-	if version := c.gs08.get(); len(e[3]) > 0 && !bytes.Equal(version, e[3]) || len(e[3]) == 0 && string(version) != x12Usual {
+	version := c.gs08.get()
+	isExpected := string(version) == x12Usual
+	if len(e[3]) > 0 { // ST03 repeats it
+		isExpected = bytes.Equal(version, e[3])
+	}
+	if !isExpected {
 		c.add("GS08", c.messages, version)
 	}
 }

@@ -2,7 +2,7 @@ package msgkey
 
 import "bytes"
 
-// This file cuts the text behind an ISA into segments.
+// This file cuts the text after an ISA into segments.
 
 // isUserSegment reports whether data starts with a segment that is no envelope, no beginning of
 // a document and no binary data. In doubt it says no.
@@ -46,8 +46,8 @@ func (h *isa) is(segment []byte, id string) bool {
 	return len(segment) > len(id) && string(segment[:len(id)]) == id && segment[len(id)] == h.element
 }
 
-// cut splits off the first segment. behind is nil if it has no terminator.
-func (h *isa) cut(data []byte) (segment, behind []byte) {
+// cut splits off the first segment. after is nil if it has no terminator.
+func (h *isa) cut(data []byte) (segment, after []byte) {
 	from := h.binaryEnd(data)
 	i := bytes.Index(data[from:], h.terminator)
 	if i < 0 {
@@ -57,7 +57,7 @@ func (h *isa) cut(data []byte) (segment, behind []byte) {
 	return data[:i], data[i+len(h.terminator):]
 }
 
-// binaryEnd is where the raw octets of a BIN*n* or BDS*x*n* segment end, or 0.
+// binaryEnd is where the raw bytes of a BIN*n* or BDS*x*n* segment end, or 0.
 // They are skipped by length, else binary data could fake an IEA or ISA. A
 // length beyond the data leaves nothing: the file is truncated.
 func (h *isa) binaryEnd(data []byte) int {

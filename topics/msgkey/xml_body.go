@@ -5,7 +5,8 @@ import (
 	"io"
 )
 
-// role is what an open element means to a form.
+// role says how an element counts in the canonical form of XML, which is hashed. The order matters:
+// the tags of the roles before asSkipped are written, and those from asWrapper on are envelopes.
 type role uint8
 
 const (
@@ -61,10 +62,13 @@ func (s *xmlSelection) leave() bool {
 	return e.role < asSkipped
 }
 
+// child finds the role of an element. name[colon+1:] is its local name.
 func (s *xmlSelection) child(w *walker, parent selected, name []byte, colon int) selected {
 	e := selected{depth: parent.depth + 1}
 	if s.envelopes && parent.role >= asWrapper {
-		e.role = outerRole(parent.role, string(head(spaceOf(w, name[:max(colon, 0)]), len(wsSecurity)+1)), string(name[colon+1:]))
+		prefix := name[:max(colon, 0)]
+		space := head(spaceOf(w, prefix), len(wsSecurity)+1) // enough to tell it from the longest known one
+		e.role = outerRole(parent.role, string(space), string(name[colon+1:]))
 	} else if s.envelopes {
 		e.role = innerRole(parent.role, name[colon+1:])
 	}
@@ -74,18 +78,23 @@ func (s *xmlSelection) child(w *walker, parent selected, name []byte, colon int)
 	if parent.depth == 0 {
 		parent.paths = s.ignored.all()
 	}
-	var skip bool
+
+	var isIgnored bool
+	e.paths, isIgnored = s.follow(parent, name, colon, "")
 	isTime := s.timeless && isCreationTime(e.depth, name[colon+1:])
-	// The root stays: /id is meant for JSON, and must not empty a document <id>.
-	if e.paths, skip = s.follow(parent, name, colon, ""); skip && parent.depth > 0 || isTime && !s.masks {
+	switch {
+	case isIgnored && parent.depth > 0: // the root stays: /id is meant for JSON, and must not empty a document <id>
 		e.role = asSkipped
-	} else if isTime {
+	case isTime && s.masks:
 		e.role = asTime
+	case isTime:
+		e.role = asSkipped
 	}
 	return e
 }
 
-// follow matches a name with and without its prefix. mark is "@" for an attribute.
+// follow matches a name, with and without its prefix, against the ignored paths. It returns those
+// that go on below it, and whether one ends at it. mark is "@" for an attribute.
 func (s *xmlSelection) follow(parent selected, name []byte, colon int, mark string) (pathSet, bool) {
 	if parent.paths == 0 {
 		return 0, false
@@ -113,6 +122,10 @@ const (
 	wsAddressing2004 = "http://schemas.xmlsoap.org/ws/2004/08/addressing"
 )
 
+func isTransportNamespace(space string) bool {
+	return space == ebms || space == wsSecurity || space == wsAddressing || space == wsAddressing2004
+}
+
 // outerRole is the role of an element that only wrappers enclose.
 func outerRole(parent role, space, local string) role {
 	soap := space == soap11 || space == soap12
@@ -123,7 +136,7 @@ func outerRole(parent role, space, local string) role {
 		return asSOAPHeader
 	case space == sbdhSpace && local == "StandardBusinessDocumentHeader":
 		return asSkipped
-	case parent == asSOAPHeader && (space == ebms || space == wsSecurity || space == wsAddressing || space == wsAddressing2004):
+	case parent == asSOAPHeader && isTransportNamespace(space):
 		return asSkipped
 	case space == "" && local == "cXML":
 		return asCXML

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// charset is how a document's octets stand for characters. Keys are UTF-8, so
+// charset is a document's character encoding. Keys are always UTF-8, so
 // that one invoice in two encodings has one key.
 type charset uint8
 
@@ -19,7 +19,7 @@ const (
 
 // charsetOf knows the declared encodings that invoices come in. All of them are
 // supersets of ASCII, so that markup is the same in each. Others are refused;
-// "UTF-16" too, as what declares it in octets is not what it says.
+// "UTF-16" too, because a declaration that could be read as ASCII is not in UTF-16.
 func charsetOf(name []byte) (charset, bool) {
 	for _, known := range [...]struct {
 		name string
@@ -42,8 +42,7 @@ func charsetOf(name []byte) (charset, bool) {
 	return utf8Charset, false
 }
 
-// width is how many octets the character behind ASCII at the begin of data has;
-// 0 if there is none that XML takes.
+// width returns the length of the non-ASCII character that starts data, or 0 if XML does not allow it.
 func (c charset) width(data []byte) int {
 	switch c {
 	case utf8Charset:
@@ -107,7 +106,7 @@ func (c charset) appendDecoded(dst, text []byte) []byte {
 	}
 }
 
-// rune is the character of an octet behind ASCII in a charset of one octet each.
+// rune decodes a non-ASCII byte of a single-byte charset.
 func (c charset) rune(b byte) rune {
 	switch c {
 	case latin9Charset:

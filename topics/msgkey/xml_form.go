@@ -8,10 +8,10 @@ import (
 )
 
 // xmlForm writes a document as Exclusive XML Canonicalization 1.0 without
-// comments does (W3C, 18 July 2002), so its hash is that of what xmllint
-// --exc-c14n prints but for comments. It streams: memory does not grow with the
-// document. An external DOCTYPE is passed over, as in cXML; an internal subset,
-// and what is not well-formed, is not read.
+// comments does (W3C, 18 July 2002). That is the output of xmllint --exc-c14n,
+// except for comments. It streams, so memory does not grow with the document.
+// An external DOCTYPE, as in cXML, is skipped. It returns false for a document
+// that has an internal subset or is not well-formed.
 func (m Mode) xmlForm(b *bufio.Writer, msg *Message) bool {
 	p := clean(msg.Value)
 	return p.format == FormatXML && !p.utf16 && writeXML(b, p.data, &m, nil)
@@ -19,7 +19,8 @@ func (m Mode) xmlForm(b *bufio.Writer, msg *Message) bool {
 
 // writeXML writes the form without the ignored paths and, with a header to check, without envelopes.
 func writeXML(b *bufio.Writer, data []byte, m *Mode, header *sbdhCheck) bool {
-	c := canonicalXML{Writer: b, xmlSelection: xmlSelection{ignored: m.ignored, compact: m.compact, timeless: m.timeless, masks: m.masks, envelopes: header != nil}, header: header}
+	selection := xmlSelection{ignored: m.ignored, compact: m.compact, timeless: m.timeless, masks: m.masks, envelopes: header != nil}
+	c := canonicalXML{Writer: b, xmlSelection: selection, header: header}
 	return c.read(data) && c.content
 }
 
@@ -45,7 +46,8 @@ func (c *canonicalXML) read(data []byte) bool {
 	}
 }
 
-// canonicalXML is told what a walker reads, and writes it.
+// canonicalXML writes the canonical form. A walker calls its methods start, end, text, cdata and
+// instruction as it reads the document.
 type canonicalXML struct {
 	*bufio.Writer
 	xmlSelection
@@ -53,10 +55,10 @@ type canonicalXML struct {
 	header   *sbdhCheck // may be nil
 	budget   int64      // bytes of namespace names that may still be handled
 	rendered []binding  // namespace declarations written and in scope, innermost last
-	levels   []int      // how many were, before each open element
-	used     [][]byte   // prefixes of the element in work
+	levels   []int      // per open element: the length of rendered before it
+	used     [][]byte   // the prefixes that the current tag uses
 	attrs    []canonicalAttribute
-	ended    bool // the root element has
+	ended    bool // the root element has ended
 }
 
 type canonicalAttribute struct {
@@ -97,7 +99,7 @@ func (c *canonicalXML) start(w *walker, name []byte, colon int) {
 	_ = c.WriteByte('>')
 }
 
-// collect sorts the prefixes and attributes of the tag in work.
+// collect sorts the prefixes and attributes of the current tag.
 func (c *canonicalXML) collect(w *walker, prefix []byte) {
 	c.used, c.attrs = append(c.used[:0], prefix), c.attrs[:0]
 	for i := range w.attrs {
@@ -134,8 +136,8 @@ func spaceOf(w *walker, prefix []byte) []byte {
 	return space
 }
 
-// namespace writes a declaration if an output ancestor has not the same; the
-// empty default namespace only takes back one that was written.
+// namespace declares a prefix, unless a written ancestor has declared it alike. So xmlns="" appears
+// only to undo a default namespace that was written.
 func (c *canonicalXML) namespace(w *walker, prefix []byte) {
 	if string(prefix) == "xml" {
 		return
@@ -184,10 +186,12 @@ func (c *canonicalXML) end(w *walker, name []byte) {
 	c.ended = last == 0
 }
 
-// instruction writes a processing instruction; outside of the root element on a
-// line of its own. There it belongs to the envelope.
+// instruction writes a processing instruction. Outside the root element it gets a line of its
+// own, and counts as part of the envelope.
 func (c *canonicalXML) instruction(w *walker, target, text []byte) {
-	if r := c.inner().role; r == asSkipped || r >= asWrapper && c.envelopes {
+	r := c.inner().role
+	inOmittedEnvelope := r >= asWrapper && c.envelopes
+	if r == asSkipped || inOmittedEnvelope {
 		return
 	}
 	c.flushBlanks(w)
@@ -208,13 +212,15 @@ func (c *canonicalXML) instruction(w *walker, target, text []byte) {
 
 // text writes character data as it was written, with its references.
 func (c *canonicalXML) text(w *walker, raw []byte) {
-	switch r := c.inner().role; {
-	case len(raw) == 0, r == asSkipped, r >= asWrapper && isBlank(raw):
+	r := c.inner().role
+	mayOmitNextElement := len(c.ignored) > 0 || r > asContent
+	switch {
+	case len(raw) == 0, r == asSkipped, r >= asWrapper && isBlank(raw): // nothing is written
 	case r == asTime:
 		c.characters(w, maskedXMLTime(raw), true, false)
 	case c.compact && isBlank(raw):
 		c.blanks = raw
-	case (len(c.ignored) > 0 || r > asContent) && isBlank(raw):
+	case mayOmitNextElement && isBlank(raw): // its indentation would go with it
 		c.flushBlanks(w)
 		c.blanks = raw
 	default:
@@ -250,8 +256,8 @@ func (c *canonicalXML) cdata(w *walker, raw []byte) {
 	}
 }
 
-// value writes an attribute's value: literal white space is a space (XML 1.0
-// §3.3.3), white space by reference stays.
+// value writes an attribute's value. A literal tab or line break becomes a space (XML 1.0 §3.3.3),
+// while a reference such as &#9; is kept.
 func (c *canonicalXML) value(w *walker, raw []byte) {
 	c.characters(w, raw, true, true)
 }
@@ -261,8 +267,8 @@ var unescapedBytes = classOf(func(c byte) bool {
 	return c >= ' ' && c < utf8.RuneSelf && c != '&' && c != '<' && c != '>' && c != '"'
 })
 
-// characters ends lines as XML does (§2.11): CR LF and CR are LF, but for those
-// by reference.
+// characters writes text in UTF-8 with the canonical escapes. A literal CR LF or CR becomes LF
+// (XML 1.0 §2.11). With references, & starts one; in CDATA it does not.
 func (c *canonicalXML) characters(w *walker, raw []byte, references, attribute bool) {
 	for i := 0; i < len(raw); i++ {
 		switch b := raw[i]; {
@@ -274,7 +280,7 @@ func (c *canonicalXML) characters(w *walker, raw []byte, references, attribute b
 			r, size := reference(raw[i:])
 			c.rune(r, attribute)
 			i += max(size, 1) - 1
-		case b == '\r' && i+1 < len(raw) && raw[i+1] == '\n':
+		case b == '\r' && i+1 < len(raw) && raw[i+1] == '\n': // only the LF is written
 		case attribute && blank(b):
 			_ = c.WriteByte(' ')
 		case b == '\r':
@@ -295,7 +301,7 @@ func (c *canonicalXML) rune(r rune, attribute bool) {
 	_, _ = c.WriteRune(r)
 }
 
-// octet writes one of UTF-8, escaped where it must be. Errors stay in the
+// octet writes one byte of UTF-8, escaped where it must be. Errors stay in the
 // writer until Flush.
 func (c *canonicalXML) octet(b byte, attribute bool) {
 	escaped := ""

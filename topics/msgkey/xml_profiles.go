@@ -60,7 +60,8 @@ func ksefQuery(names ...string) *pathQuery {
 }
 
 func (x *xmlProfile) extract(_ *Message, p payload, with *settings) (Found, Code, bool) {
-	if x.roots != nil && !slices.Contains(x.roots, string(p.root)) || !bytes.Contains(head(p.data, maxValue), []byte(x.marker)) {
+	otherRoot := x.roots != nil && !slices.Contains(x.roots, string(p.root))
+	if otherRoot || !bytes.Contains(head(p.data, maxValue), []byte(x.marker)) {
 		return Found{}, XMLUnknownRoot, false
 	}
 	var f Found
@@ -97,7 +98,10 @@ func fatturaKey(v []Field, with *settings) (Found, Code) {
 	if len(seller) != 2 || !with.identifyInvoice(fields) {
 		return Found{}, FatturaPAMissingField
 	}
-	if kind := kinds[0]; slices.Contains(issuer, "CC") || kind >= "TD16" && kind <= "TD23" || kind == "TD28" || kind == "TD29" {
+	kind := kinds[0]
+	isBuyersKind := (kind >= "TD16" && kind <= "TD23") || kind == "TD28" || kind == "TD29"
+	issuedByBuyer := isBuyersKind || slices.Contains(issuer, "CC")
+	if issuedByBuyer {
 		fields = append(fields, buyer)
 	}
 	return newKey(FatturaPA, fields...), ""
@@ -128,7 +132,8 @@ func (s *settings) identifyInvoice(fields []Field) bool {
 	for i := range numbers {
 		numbers[i] = s.number(numbers[i])
 	}
-	if slices.ContainsFunc(fields[:3], Field.missing) || dates.missing() && s.InvoiceDate != InvoiceNoDate {
+	lacksDate := s.InvoiceDate != InvoiceNoDate && dates.missing()
+	if lacksDate || slices.ContainsFunc(fields[:3], Field.missing) {
 		return false
 	}
 	for i := range dates {

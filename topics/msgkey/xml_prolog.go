@@ -43,7 +43,7 @@ func (w *walker) cdata() Code {
 	return ""
 }
 
-// until gives what stands before end, and consumes both.
+// until returns the text before end, and consumes both.
 func (w *walker) until(end string) ([]byte, bool) {
 	n := bytes.Index(w.data[w.at:], []byte(end))
 	if n < 0 {
@@ -55,7 +55,7 @@ func (w *walker) until(end string) ([]byte, bool) {
 }
 
 // instruction reads a processing instruction, or the XML declaration at the
-// document's first octet.
+// start of the document.
 func (w *walker) instruction() Code {
 	first := w.at == 0
 	w.at += len("<?")
@@ -91,9 +91,10 @@ func (w *walker) xmlDeclaration(text []byte) Code {
 		return XMLNotWellFormed
 	}
 	encoding, named := d.pseudo("encoding")
-	standalone, said := d.pseudo("standalone")
+	standalone, hasStandalone := d.pseudo("standalone")
+	badStandalone := hasStandalone && string(standalone) != "yes" && string(standalone) != "no"
 	d.skipBlanks()
-	if d.at < len(text) || said && string(standalone) != "yes" && string(standalone) != "no" {
+	if d.at < len(text) || badStandalone {
 		return XMLNotWellFormed
 	}
 	if !named {
@@ -105,11 +106,12 @@ func (w *walker) xmlDeclaration(text []byte) Code {
 	return ""
 }
 
-// pseudo reads name="value" if it stands next. All but the first need white
-// space before them.
+// pseudo reads the declaration's pseudo-attribute name="value" if it comes next. All but the
+// first need white space before them.
 func (w *walker) pseudo(name string) (value []byte, ok bool) {
 	start := w.at
-	if blank := w.skipBlanks(); (blank || start == 0) && w.take(name) {
+	separated := w.skipBlanks() || start == 0
+	if separated && w.take(name) {
 		w.skipBlanks()
 		if w.take("=") {
 			w.skipBlanks()
@@ -122,9 +124,8 @@ func (w *walker) pseudo(name string) (value []byte, ok bool) {
 	return nil, false
 }
 
-// documentType reads a DOCTYPE, if the format has one at all: its external
-// identifier is not followed, and an internal subset is where entities would be
-// declared.
+// documentType reads a DOCTYPE. Only a format that has an external DTD may have one, and that DTD
+// is never fetched. An internal subset, in [ ], is refused because it could declare entities.
 func (w *walker) documentType() Code {
 	if len(w.open) > 0 || w.complete || w.doctype != nil || !w.skipBlanks() {
 		return XMLNotWellFormed
@@ -135,14 +136,14 @@ func (w *walker) documentType() Code {
 	}
 	w.doctype = name
 	blank := w.skipBlanks()
-	if w.at < len(w.data) && w.data[w.at] == '[' || !w.external {
+	if !w.external || w.atInternalSubset() {
 		return XMLDTDForbidden
 	}
 	if blank && !w.externalID() {
 		return XMLNotWellFormed
 	}
 	w.skipBlanks()
-	if w.at < len(w.data) && w.data[w.at] == '[' {
+	if w.atInternalSubset() {
 		return XMLDTDForbidden
 	}
 	if !w.take(">") {
@@ -150,6 +151,8 @@ func (w *walker) documentType() Code {
 	}
 	return ""
 }
+
+func (w *walker) atInternalSubset() bool { return w.at < len(w.data) && w.data[w.at] == '[' }
 
 // externalID reads SYSTEM "…" or PUBLIC "…" "…", or nothing.
 func (w *walker) externalID() bool {

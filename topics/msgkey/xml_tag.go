@@ -40,7 +40,8 @@ func (w *walker) attributes() Code {
 			w.at++
 			return w.checkAttributes()
 		case c == '/':
-			if w.at++; w.at == len(w.data) || w.data[w.at] != '>' {
+			w.at++
+			if w.at == len(w.data) || w.data[w.at] != '>' {
 				return XMLNotWellFormed
 			}
 			w.at++
@@ -92,10 +93,13 @@ func (w *walker) attribute() Code {
 
 // quoted reads an attribute's value and checks its characters.
 func (w *walker) quoted() (value []byte, ok bool) {
-	if w.at == len(w.data) || w.data[w.at] != '"' && w.data[w.at] != '\'' {
+	if w.at == len(w.data) {
 		return nil, false
 	}
 	quote := w.data[w.at]
+	if quote != '"' && quote != '\'' {
+		return nil, false
+	}
 	w.at++
 	start := w.at
 	for w.at < len(w.data) {
@@ -136,9 +140,8 @@ func (w *walker) endTag() (place, Code) {
 	return w.pop(), ""
 }
 
-// attr is the value of an attribute without a prefix, of the place that has
-// just opened: references resolved, white space collapsed. It is empty if there
-// is none.
+// attr returns an unprefixed attribute of the element that has just opened, with references
+// resolved and white space collapsed. It is empty if there is none.
 func (w *walker) attr(name string) []byte {
 	for i := range w.attrs {
 		if a := &w.attrs[i]; string(a.name) == name {
@@ -148,8 +151,8 @@ func (w *walker) attr(name string) []byte {
 	return nil
 }
 
-// qualifiedName reads a name with at most one colon, at neither end
-// (Namespaces in XML §4); colon is -1 without one.
+// qualifiedName reads a name such as ID or cbc:ID (Namespaces in XML §4). colon is the index of
+// its colon, or -1. In the loop, begins marks the first character of the prefix or the local name.
 func (w *walker) qualifiedName() (name []byte, colon int, ok bool) {
 	start := w.at
 	colon = -1
@@ -181,13 +184,18 @@ func (w *walker) qualifiedName() (name []byte, colon int, ok bool) {
 	return nil, 0, false // a name never ends a document
 }
 
-// nameOctet reports what names consist of within ASCII, the colon aside.
+// nameOctet reports whether an ASCII character other than the colon may be part of a name.
 func nameOctet(c byte, begins bool) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' ||
-		!begins && (c >= '0' && c <= '9' || c == '-' || c == '.')
+	switch {
+	case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c == '_':
+		return true
+	case c >= '0' && c <= '9', c == '-', c == '.':
+		return !begins
+	}
+	return false
 }
 
-// nameRune gives the width of a name character behind ASCII, 0 if it is none.
+// nameRune returns the length of the non-ASCII character at w.at, or 0 if it cannot be part of a name.
 func (w *walker) nameRune(begins bool) int {
 	if w.charset != utf8Charset {
 		var text [utf8.UTFMax]byte
@@ -204,15 +212,23 @@ func (w *walker) nameRune(begins bool) int {
 	return size
 }
 
-// nameCharacter is productions [4] and [4a] of XML 1.0 behind ASCII.
+// nameCharacter is NameStartChar, or NameChar unless begins, of XML 1.0 for non-ASCII characters.
 func nameCharacter(r rune, begins bool) bool {
 	switch {
 	case r >= 0xC0 && r <= 0x2FF:
 		return r != 0xD7 && r != 0xF7
 	case r == 0xB7, r >= 0x300 && r <= 0x36F, r == 0x203F, r == 0x2040:
 		return !begins
+	case r >= 0x370 && r <= 0x1FFF:
+		return r != 0x37E
+	case r >= 0x200C && r <= 0x200D,
+		r >= 0x2070 && r <= 0x218F,
+		r >= 0x2C00 && r <= 0x2FEF,
+		r >= 0x3001 && r <= 0xD7FF,
+		r >= 0xF900 && r <= 0xFDCF,
+		r >= 0xFDF0 && r <= 0xFFFD,
+		r >= 0x10000 && r <= 0xEFFFF:
+		return true
 	}
-	return r >= 0x370 && r <= 0x1FFF && r != 0x37E || r >= 0x200C && r <= 0x200D || r >= 0x2070 && r <= 0x218F ||
-		r >= 0x2C00 && r <= 0x2FEF || r >= 0x3001 && r <= 0xD7FF || r >= 0xF900 && r <= 0xFDCF ||
-		r >= 0xFDF0 && r <= 0xFFFD || r >= 0x10000 && r <= 0xEFFFF
+	return false
 }

@@ -30,8 +30,8 @@ func (w *walker) text() Code {
 	return XMLNotWellFormed // elements are open
 }
 
-// outside passes what may stand before and behind the root element: white
-// space, and at the very end what ends files of old systems.
+// outside skips the text before and after the root element. That may be white space, and at the
+// very end padding such as Ctrl-Z.
 func (w *walker) outside() Code {
 	w.skipBlanks()
 	if w.at == len(w.data) || w.data[w.at] == '<' {
@@ -59,8 +59,8 @@ func (w *walker) keep(raw []byte) Code {
 	return ""
 }
 
-// unusual passes one character that is no plain printable one of ASCII: a
-// reference, white space, or a character behind ASCII.
+// unusual consumes a reference, a control character or a non-ASCII character, and reports whether
+// XML allows it.
 func (w *walker) unusual(c byte) bool {
 	switch {
 	case c == '\n', c == '\t', c == '\r':
@@ -78,7 +78,7 @@ func (w *walker) unusual(c byte) bool {
 	return size > 0
 }
 
-// skipBlanks passes white space and reports whether there was any.
+// skipBlanks skips white space and reports whether there was any.
 func (w *walker) skipBlanks() bool {
 	start := w.at
 	for w.at < len(w.data) && blank(w.data[w.at]) {
@@ -89,7 +89,7 @@ func (w *walker) skipBlanks() bool {
 
 func blank(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' }
 
-// take consumes s if it stands here.
+// take consumes s if it comes next.
 func (w *walker) take(s string) bool {
 	if len(w.data)-w.at < len(s) || string(w.data[w.at:w.at+len(s)]) != s {
 		return false
@@ -98,9 +98,8 @@ func (w *walker) take(s string) bool {
 	return true
 }
 
-// content is the text of the place that has just ended: of the element itself,
-// with CDATA, without what its children hold; white space collapsed. It is
-// overwritten by the next one.
+// content returns the text of the element that has just ended, with white space collapsed. It
+// includes CDATA, but not the text of children. The next element overwrites it.
 func (w *walker) content() []byte { return collapse(w.value) }
 
 // collapse makes one space of every run of white space, and none at the ends,
@@ -152,8 +151,8 @@ func reference(data []byte) (r rune, size int) {
 	return r, end + 1
 }
 
-// maxReference is longer than every reference that people write; leading zeros
-// would have no end.
+// maxReference is longer than any real reference. Without a limit, one could have any number of
+// leading zeros.
 const maxReference = 32
 
 func characterReference(name []byte) (rune, bool) {
@@ -190,8 +189,14 @@ func digit(c byte) rune {
 	return 16
 }
 
-// character is production [2] of XML 1.0.
+// character reports whether XML 1.0 allows r in a document (production Char).
 func character(r rune) bool {
-	return r >= ' ' && r < 0xD800 || r == '\t' || r == '\n' || r == '\r' ||
-		r >= 0xE000 && r <= 0xFFFD || r >= 0x10000 && r <= utf8.MaxRune
+	switch {
+	case r == '\t', r == '\n', r == '\r',
+		r >= ' ' && r < 0xD800,
+		r >= 0xE000 && r <= 0xFFFD,
+		r >= 0x10000 && r <= utf8.MaxRune:
+		return true
+	}
+	return false
 }

@@ -14,15 +14,15 @@ const (
 	maxValue      = 64 << 10 // bytes of an identifying value as written
 )
 
-// place is an element that an extractor wants to see. A place is reached by
-// direct children only, so that an ID elsewhere in the document, in an
-// extension say, is never taken for the one that identifies it.
+// place names an element that an extractor wants to see, such as /Invoice/ID. Steps lead to it
+// from the root through direct children only. So an ID elsewhere, as in an extension, is never
+// taken for the invoice's own.
 type place uint8
 
 const (
 	nowhere  place = iota // any other element; as an event, the document's end
-	document              // what the root element is a child of
-	firstOwn              // the first place of an extractor's own
+	document              // the parent of the root element
+	firstOwn              // an extractor numbers its places from here
 )
 
 // anySpace in a step matches every namespace.
@@ -50,7 +50,7 @@ type walker struct {
 	// fetched, and an internal subset is refused all the same.
 	external bool
 
-	form     *canonicalXML // is told what is read, if there is one
+	form     *canonicalXML // gets all that is read; may be nil
 	charset  charset
 	doctype  []byte // name of the DOCTYPE
 	complete bool   // the root element has ended
@@ -178,10 +178,17 @@ func (w *walker) bounded(at place) Code {
 	return ""
 }
 
+// find returns the place of a child element, and whether its text is wanted.
 func (w *walker) find(parent place, space, local []byte) (to place, text bool) {
 	for i := range w.steps {
 		s := &w.steps[i]
-		if s.from == parent && (s.local == "*" || s.local == string(local) && (s.space == string(space) || s.space == anySpace)) {
+		if s.from != parent {
+			continue
+		}
+		if s.local == "*" {
+			return s.to, s.text
+		}
+		if s.local == string(local) && (s.space == string(space) || s.space == anySpace) {
 			return s.to, s.text
 		}
 	}
@@ -208,22 +215,22 @@ func (w *walker) read(f format) (code Code, found bool) {
 			code = f.take(w, at, ended)
 		}
 	}
-	// A DOCTYPE precedes the root element and has its name.
+	// A DOCTYPE has the name of the root element, and only cXML has one. So it can show that the
+	// document is of another format.
 	if code == XMLDTDForbidden && (string(w.doctype) == "cXML") != w.external {
 		code = w.unknown
 	}
 	return code, code != w.unknown
 }
 
-// mayBe reports that the root element may have one of these local names. Most
-// documents tell in their first octets, so a chain reads a document once and
-// not for every extractor that knows XML.
+// mayBe reports whether the root element may have one of these local names. The first bytes of
+// most documents show that, so a chain need not parse them once for each XML extractor.
 func (p *payload) mayBe(locals ...string) bool {
 	return p.root == nil || slices.Contains(locals, string(p.root))
 }
 
-// rootName is the local name of the root element, or nil where it takes a
-// reader to tell. A DOCTYPE is believed if it is cXML's: other formats have none.
+// rootName returns the local name of the root element, or nil if only a full parser could tell.
+// It trusts the name in a DOCTYPE only for cXML, because other formats have none.
 func rootName(data []byte) []byte {
 	for {
 		data = bytes.TrimLeft(data, " \t\r\n")
@@ -249,7 +256,7 @@ func rootName(data []byte) []byte {
 	}
 }
 
-// nameAt gives the local part of a name of ASCII that something ends.
+// nameAt returns the local part of the name that starts data, or nil unless that is complete and in ASCII.
 func nameAt(data []byte) []byte {
 	start := 0
 	for i, c := range data {

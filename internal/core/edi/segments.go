@@ -22,7 +22,8 @@ const (
 	maxValues       = 1 << 19 // of a segment
 
 	blanks = Padding + "\ufeff\x0b" // the last starts an MLLP frame
-	// UTF-8 has none of the bytes from firstSpare on.
+	// UTF-8 has none of the bytes from firstSpare on. So they can replace a separator of several bytes,
+	// and none can be a separator that never occurs.
 	firstSpare, none = 0xF5, 0xFF
 )
 
@@ -75,7 +76,8 @@ func Detect(text string) (syntax, mailbox string) {
 	}
 	for _, rest := range slices.AppendSeq([][]byte{body}, AfterMailboxLines(body)) {
 		r := reader{rest: head(rest, MaxMailboxBytes)}
-		if r.open(); r.syntax != "" {
+		r.open()
+		if r.syntax != "" {
 			return r.syntax, text[:len(text)-len(rest)]
 		}
 	}
@@ -128,13 +130,15 @@ func Segments(text string) iter.Seq[*Segment] {
 			body = hl7Breaks.Replace(body)
 		}
 		for r := (reader{rest: []byte(body)}); syntax != ""; {
-			if r.rest = bytes.TrimLeft(r.rest, blanks); len(r.rest) == 0 || !yield(r.next()) {
+			r.rest = bytes.TrimLeft(r.rest, blanks)
+			if len(r.rest) == 0 || !yield(r.next()) {
 				return
 			}
 		}
 	}
 }
 
+// reader cuts segments from rest, with the separators of the last header that it has met.
 type reader struct {
 	Service
 	syntax     string
@@ -148,10 +152,11 @@ type reader struct {
 func (r *reader) open() (length int, opens bool) {
 	s := LevelA()
 	tag, after := s.Tag(r.rest)
-	if after = s.Skip(after, "\r\n"); len(after) == 0 || alphanumeric(after[0]) || after[0] == ' ' {
-		return 0, false
+	after = s.Skip(after, "\r\n")
+	if len(after) == 0 || alphanumeric(after[0]) || after[0] == ' ' {
+		return 0, false // the tag is only the start of a word
 	}
-	first := len(r.rest) - len(after)
+	first := len(r.rest) - len(after) // the index of the first separator
 	switch string(tag[:]) {
 	case "UNA":
 		r.narrow(first, UNALength)
@@ -161,7 +166,8 @@ func (r *reader) open() (length int, opens bool) {
 		}
 	case "UNB":
 		for _, level := range [...]Service{r.Service, s, LevelB()} {
-			if after[0] == level.Element && (level.Advised || level == s || level == LevelB()) {
+			isEDIFACT := level.Advised || level == s || level == LevelB()
+			if isEDIFACT && after[0] == level.Element {
 				r.Service, r.syntax, r.Advised = level, EDIFACT, false // a UNA is for one interchange
 				return 0, true
 			}
@@ -169,12 +175,21 @@ func (r *reader) open() (length int, opens bool) {
 	case "ISA":
 		return r.openISA(first)
 	case "MSH", "FHS", "BHS":
-		if r.narrow(first, first+3); len(r.rest) > first+4 && !alphanumeric(r.rest[first+1]) && (r.syntax == "" || r.syntax == HL7) {
-			r.Service, r.syntax, r.repetition = Service{Element: r.rest[first], Component: r.rest[first+1], Terminator: '\r'}, HL7, r.rest[first+2]
-			return 0, true
-		}
+		return 0, r.openHL7(first)
 	}
 	return 0, false
+}
+
+// openHL7 reads the separators of fields, components and repetitions, as in MSH|^~\&.
+func (r *reader) openHL7(first int) bool {
+	r.narrow(first, first+3)
+	inOtherSyntax := r.syntax != "" && r.syntax != HL7
+	if inOtherSyntax || len(r.rest) <= first+4 || alphanumeric(r.rest[first+1]) {
+		return false
+	}
+	r.Service = Service{Element: r.rest[first], Component: r.rest[first+1], Terminator: '\r'}
+	r.syntax, r.repetition = HL7, r.rest[first+2]
+	return true
 }
 
 // openISA counts separators, because the elements may lack their padding.
@@ -183,11 +198,16 @@ func (r *reader) openISA(first int) (length int, opens bool) {
 	r.narrow(first, first+1)
 	start := head(r.rest, MaxMailboxBytes)
 	fields := bytes.SplitN(start, r.rest[first:first+1], elements+1)
-	component := len(start) - len(bytes.TrimLeft(fields[len(fields)-1], "\r\n"))
-	if r.narrow(component, component+1); len(fields) <= elements || len(bytes.TrimSpace(fields[1])) > len("0\r\n0") || component+1 >= len(r.rest) {
+	component := len(start) - len(bytes.TrimLeft(fields[len(fields)-1], "\r\n")) // the index of ISA16
+	r.narrow(component, component+1)
+	if len(fields) <= elements || component+1 >= len(r.rest) {
 		return 0, false
 	}
-	end := component + 1
+	if len(bytes.TrimSpace(fields[1])) > len("0\r\n0") {
+		return 0, false // ISA01 has two digits, and perhaps a line break between them
+	}
+
+	end := component + 1 // the index of the terminator
 	if after := bytes.TrimLeft(r.rest[end:], "\r\n"); len(after) > 0 && !alphanumeric(after[0]) && after[0] != ' ' && after[0] != '\t' {
 		end = len(r.rest) - len(after) // a line wraps before the terminator
 	}
@@ -204,16 +224,19 @@ func (r *reader) openISA(first int) (length int, opens bool) {
 	return end + 1, true
 }
 
-// narrow makes one byte of each separator at rest[from:to] that has several, such as U+2026.
+// narrow replaces each separator in rest[from:to] that has several bytes, such as U+2026, by a spare
+// byte throughout rest. The tokenizer knows only separators of one byte.
 func (r *reader) narrow(from, to int) {
 	for i := from; i < min(to, len(r.rest)); i++ {
 		if _, size := utf8.DecodeRune(r.rest[i:]); size > 1 && firstSpare+len(r.wide) < none {
 			char, spare := r.rest[i:i+size], []byte{byte(firstSpare + len(r.wide))} //nolint:gosec // G115: below none
-			r.rest, r.wide = slices.Concat(r.rest[:i], bytes.ReplaceAll(r.rest[i:], char, spare)), append(r.wide, string(char))
+			r.wide = append(r.wide, string(char))
+			r.rest = slices.Concat(r.rest[:i], bytes.ReplaceAll(r.rest[i:], char, spare))
 		}
 	}
 }
 
+// widen undoes narrow.
 func (r *reader) widen(text ...byte) string {
 	for i, char := range r.wide {
 		text = bytes.ReplaceAll(text, []byte{byte(firstSpare + i)}, []byte(char))
@@ -224,14 +247,21 @@ func (r *reader) widen(text ...byte) string {
 func (r *reader) next() *Segment {
 	length, opens := r.open()
 	s, end, closed := r.Service, length-1, true
-	if length > 0 {
+	if length > 0 { // UNA or ISA, which hold separators as data
 		s.Component, s.Terminator = none, none
 	} else if end, closed = s.SegmentEnd(r.rest); !closed {
 		end = len(r.rest)
 	}
 	text := head(r.rest, end+1)
 	r.rest = r.rest[len(text):]
-	segment := &Segment{r.syntax, r.widen(r.Element), r.widen(r.Terminator), lineBreaks.Replace(r.widen(text...)), nil, opens, closed}
+	segment := &Segment{
+		Syntax:     r.syntax,
+		Separator:  r.widen(r.Element),
+		Terminator: r.widen(r.Terminator),
+		Text:       lineBreaks.Replace(r.widen(text...)),
+		Opens:      opens,
+		Closed:     closed,
+	}
 	if r.syntax != EDIFACT || length == 0 { // UNA has no values
 		segment.Values = r.values(&s, append(text[:end:end], s.Terminator))
 	}
@@ -241,7 +271,8 @@ func (r *reader) next() *Segment {
 func (r *reader) values(s *Service, segment []byte) (all []Value) {
 	v := Value{Repetition: 1}
 	for at, text := range s.Values(segment) {
-		if v.Position++; at.Position == 0 {
+		v.Position++
+		if at.Position == 0 {
 			v = Value{Element: at.Element, Repetition: 1, Position: 1}
 		}
 		if at.Element > 0 && r.syntax == HL7 && hasPrefix(segment, "MSH") {
@@ -252,7 +283,8 @@ func (r *reader) values(s *Service, segment []byte) (all []Value) {
 			if r.syntax == HL7 {
 				part, text, more = bytes.Cut(text, []byte{r.repetition})
 			}
-			if v.Text = strings.Trim(r.widen(part...), Padding); v.Text != "" && len(all) < maxValues {
+			v.Text = strings.Trim(r.widen(part...), Padding)
+			if v.Text != "" && len(all) < maxValues {
 				all = append(all, v)
 			}
 			if !more {

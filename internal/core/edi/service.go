@@ -10,16 +10,16 @@ import (
 	"strings"
 )
 
-// Service holds the service characters of an interchange (ISO 9735, UNA), and
-// what follows from them.
+// Service holds the separators of an interchange, which ISO 9735 calls service characters. The release
+// character escapes the byte after it: by default, FTX+1?+1' has the one value 1+1.
 type Service struct {
 	Component, Element, Release, Terminator byte
 
 	Releases bool // there is a release character (before version 4 it may be absent)
 	Advised  bool // they come from a UNA
 
-	// CR and LF that are no service characters are dropped everywhere, inside
-	// values too: files wrapped at 80 columns break inside 0020.
+	// CR and LF are dropped everywhere unless they are separators. That includes values, because
+	// a file that is wrapped at 80 columns can break inside its control number.
 	dropCR, dropLF bool
 }
 
@@ -45,7 +45,8 @@ func LevelB() Service {
 	return Service{Component: byte(EndComponent), Element: byte(EndElement), Terminator: byte(EndSegment), dropCR: true, dropLF: true}
 }
 
-// ReadUNA reads the service string advice by position, or gives the default.
+// ReadUNA reads a service string advice such as UNA:+.? ' and returns the data after it. Without one it
+// returns the default.
 // The decimal mark and the repetition separator do not matter for the key.
 func ReadUNA(data []byte) (Service, []byte, bool) {
 	if !bytes.HasPrefix(data, []byte("UNA")) {
@@ -70,7 +71,8 @@ func (s *Service) valid() bool {
 		return false
 	}
 	for _, c := range [...]byte{s.Component, s.Element, s.Terminator} {
-		if c == ' ' || alphanumeric(c) || s.Releases && c == s.Release {
+		isRelease := s.Releases && c == s.Release
+		if c == ' ' || alphanumeric(c) || isRelease {
 			return false
 		}
 	}
@@ -79,15 +81,15 @@ func (s *Service) valid() bool {
 
 // Active reports whether c is a service character.
 func (s *Service) Active(c byte) bool {
-	return c == s.Component || c == s.Element || c == s.Terminator || s.Releases && c == s.Release
+	return c == s.Component || c == s.Element || c == s.Terminator || (s.Releases && c == s.Release)
 }
 
 // Dropped reports whether c is a line break that means nothing.
 func (s *Service) Dropped(c byte) bool {
-	return c == '\n' && s.dropLF || c == '\r' && s.dropCR
+	return (c == '\n' && s.dropLF) || (c == '\r' && s.dropCR)
 }
 
-// Ending is what stands behind a component.
+// Ending is the kind of separator that ends a component.
 type Ending uint8
 
 // Their values are the separators of level B.
@@ -97,15 +99,14 @@ const (
 	EndSegment   Ending = 0x1C
 )
 
-// Next reads a component into dst, with releases resolved and line breaks
-// Dropped, up to the separator behind it; ok is false if the data ends first.
+// Next appends one component to dst, without release characters and line breaks. ok is false if
+// the data ends before the component's separator.
 func (s *Service) Next(data, dst []byte) (value, rest []byte, end Ending, ok bool) {
 	released := false
 	for i, b := range data {
 		switch {
 		case s.Dropped(b):
-			// Also between a release character and what it Releases: the
-			// breaks were put in after the release characters.
+			// Even right after a release character, because lines are wrapped last.
 			continue
 		case released:
 			released = false
@@ -127,7 +128,7 @@ func (s *Service) Next(data, dst []byte) (value, rest []byte, end Ending, ok boo
 	return nil, nil, EndSegment, false
 }
 
-// Tag reads the three octets of a segment's tag; fewer leave zeros.
+// Tag reads the three bytes of a segment's tag; fewer leave zeros.
 func (s *Service) Tag(data []byte) (tag [3]byte, rest []byte) {
 	n := 0
 	for i, b := range data {
@@ -157,9 +158,9 @@ func (s *Service) SegmentEnd(data []byte) (int, bool) {
 	}
 }
 
-// Released reports whether the octet behind data is released: an odd number of
-// release characters stands before it. Looking back never passes the previous
-// terminator octet, so the scan stays linear.
+// Released reports whether the byte after data is escaped, that is whether data ends in an odd
+// number of release characters. It never looks back past the previous terminator, so scanning a
+// file stays linear.
 func (s *Service) Released(data []byte) bool {
 	if !s.Releases {
 		return false
@@ -177,10 +178,10 @@ func (s *Service) Released(data []byte) bool {
 	return odd
 }
 
-// SkipBlanks passes white space between segments.
+// SkipBlanks skips white space between segments.
 func (s *Service) SkipBlanks(data []byte) []byte { return s.Skip(data, " \t\r\n") }
 
-// Skip passes those of the blanks that are no service characters.
+// Skip removes the leading bytes that are among blanks, unless they are separators.
 func (s *Service) Skip(data []byte, blanks string) []byte {
 	for len(data) > 0 && data[0] <= ' ' && strings.IndexByte(blanks, data[0]) >= 0 && !s.Active(data[0]) {
 		data = data[1:]
@@ -191,9 +192,15 @@ func (s *Service) Skip(data []byte, blanks string) []byte {
 // ReadWrappedUNA is ReadUNA for an interchange that can start anywhere in a wrapped line.
 func ReadWrappedUNA(data []byte) (Service, []byte, bool) {
 	at := bytes.IndexAny(head(data, UNALength), "\r\n")
-	if at < 0 || StartsWithUNA(data) && (at == UNALength-1 || data[UNALength-1] > ' ') {
+	if at < 0 {
 		return ReadUNA(data)
 	}
+	// In a complete UNA, the line break is itself a separator.
+	if StartsWithUNA(data) && (at == UNALength-1 || data[UNALength-1] > ' ') {
+		return ReadUNA(data)
+	}
+
+	// Join the two lines.
 	rest := bytes.TrimLeft(data[at:], "\r\n")
 	una := append(bytes.Clone(data[:at]), head(rest, UNALength-at)...)
 	if !hasPrefix(una, "UNA") {
@@ -208,8 +215,8 @@ func StartsWithUNA(data []byte) bool {
 	return hasPrefix(data, "UNA") && len(data) > UNALength && hasPrefix(bytes.TrimLeft(data[UNALength:], " \t\r\n"), "UNB")
 }
 
-// Segments yields the complete segments with their tags. It advances data, which begins with the
-// segment that was yielded until the loop goes on.
+// Segments yields the complete segments with their tags, and consumes them from *data. Inside the
+// loop, and after a break, *data starts with the current segment.
 func (s *Service) Segments(data *[]byte) iter.Seq2[[3]byte, []byte] {
 	return func(yield func([3]byte, []byte) bool) {
 		for {
@@ -223,7 +230,7 @@ func (s *Service) Segments(data *[]byte) iter.Seq2[[3]byte, []byte] {
 	}
 }
 
-// Place is where a component stands. Both numbers count from 0, and the tag is element 0.
+// Place is the position of a component in its segment. Both numbers count from 0, and the tag is element 0.
 type Place struct {
 	Element, Position int
 	End               Ending
@@ -235,17 +242,22 @@ func (s *Service) Values(data []byte) iter.Seq2[Place, []byte] {
 		var at Place
 		var ok bool
 		for value := make([]byte, 0, 64); at.End != EndSegment; {
-			if value, data, at.End, ok = s.Next(data, value[:0]); !ok || !yield(at, value) {
+			value, data, at.End, ok = s.Next(data, value[:0])
+			if !ok || !yield(at, value) {
 				return
 			}
-			if at.Position++; at.End == EndElement {
+			at.Position++
+			if at.End == EndElement {
 				at.Element, at.Position = at.Element+1, 0
 			}
 		}
 	}
 }
 
-func alphanumeric(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' || '0' <= c && c <= '9' }
+func alphanumeric(c byte) bool {
+	const lowerCase = 0x20
+	return ('a' <= c|lowerCase && c|lowerCase <= 'z') || ('0' <= c && c <= '9')
+}
 
 func hasPrefix(data []byte, prefix string) bool { return string(head(data, len(prefix))) == prefix }
 
