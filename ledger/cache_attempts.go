@@ -42,7 +42,10 @@ func (h *HotCaller) recall(ctx context.Context, requests []Request, keys []Key, 
 
 // mayAsk is MayUseCache, extended to the named attempts that an AttemptCache can check.
 func (h *HotCaller) mayAsk(c *Request) bool {
-	return MayUseCache(c) || h.attempts != nil && !c.Claimed && plainRequest(c)
+	if MayUseCache(c) {
+		return true
+	}
+	return h.attempts != nil && !c.Claimed && plainRequest(c)
 }
 
 // ordinals returns the result of AddAttempts for each named hit, and 0 for the others.

@@ -29,7 +29,10 @@ func (h *HotCaller) callFast(ctx context.Context, requests []Request) (*Response
 		c := requests[i]
 		// If Redis's reply was lost, another process may already have written the row, so treat
 		// this as a retried attempt.
-		c.Named = c.Named || c.Claimed && (found[keyOf(&c)].Err != nil || found[keyOf(&c)].Own)
+		if c.Claimed && !c.Named {
+			reservation := found[keyOf(&c)]
+			c.Named = reservation.Err != nil || reservation.Own
+		}
 		rest, indexes = append(rest, c), append(indexes, i)
 	}
 	if len(rest) == 0 {
@@ -81,7 +84,9 @@ func (h *HotCaller) reserve(ctx context.Context, requests []Request, out *Respon
 
 // note stores a key's result, keeping an earlier error or own reservation.
 func (m reservedKeys) note(at scopedKey, a *ReservationResult) {
-	if was := m[at]; was == nil || was.Err == nil && !was.Own {
+	was := m[at]
+	keep := was != nil && (was.Err != nil || was.Own)
+	if !keep {
 		m[at] = a
 	}
 }

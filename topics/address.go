@@ -53,7 +53,12 @@ func ParseRecordAddress(text string) (RecordAddress, error) {
 // parseNumber reads a decimal number from 0 to limit without sign or leading
 // zeros.
 func parseNumber(text string, limit int64) (int64, bool) {
-	if text == "" || text[0] < '0' || len(text) > 1 && text[0] == '0' { // ParseInt allows a sign and leading zeros
+	if text == "" {
+		return 0, false
+	}
+	hasSign := text[0] < '0'
+	hasLeadingZero := len(text) > 1 && text[0] == '0'
+	if hasSign || hasLeadingZero { // which ParseInt allows
 		return 0, false
 	}
 	n, err := strconv.ParseInt(text, 10, 64)

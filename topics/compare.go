@@ -59,13 +59,16 @@ type comparison struct {
 // add records a mismatch. On a raw topic with a fixed scope it is a note, because that
 // topic's settings are its owner's choice.
 func (c *comparison) add(t *topicState, repair, format string, args ...any) {
-	if t.fixed && t.role == roleRaw {
+	if t.isFixedRaw() {
 		c.note(t, repair, format, args...)
 		return
 	}
 	c.found = append(c.found, Mismatch{Topic: t.name, Text: fmt.Sprintf(format, args...), Repair: repair})
 }
 
+func (t *topicState) isFixedRaw() bool { return t.fixed && t.role == roleRaw }
+
+// note records something that is worth knowing, but is no fault.
 func (c *comparison) note(t *topicState, repair, format string, args ...any) {
 	c.notes = append(c.notes, Mismatch{Topic: t.name, Text: fmt.Sprintf(format, args...), Repair: repair})
 }
@@ -83,7 +86,9 @@ func (c *comparison) listed(raws map[string]*topicState) {
 // raw-ingest.orders do.
 func (c *comparison) shared(t *topicState) {
 	r := c.plan.Router
-	if t.role == roleClean && len(t.raw) > 1 && r.fixed.cleans[t.name] != "" && strings.Contains(r.names.Clean, "$") {
+	ofSeveralRaws := t.role == roleClean && len(t.raw) > 1
+	meantForOne := r.fixed.cleans[t.name] != "" && strings.Contains(r.names.Clean, "$")
+	if ofSeveralRaws && meantForOne {
 		c.add(t, "rename one of them, or filter them in separate installations", "is the clean topic of %s: its consumers would get the records of each", strings.Join(t.raw, " and "))
 	}
 }
@@ -91,8 +96,10 @@ func (c *comparison) shared(t *topicState) {
 // cleanup reports compaction. With a fixed scope the record key is the producer's, so
 // compaction may be intended.
 func (c *comparison) cleanup(t *topicState) {
-	switch v, ok := t.settings[cfgCleanup]; {
-	case !ok || v == "delete" || t.fixed && t.role == roleRaw:
+	v, ok := t.settings[cfgCleanup]
+	switch {
+	case !ok, v == "delete", t.isFixedRaw():
+		return
 	case t.fixed:
 		c.note(t, c.set(t, cfgCleanup, "delete"),
 			"%s=%s: after a restore of PostgreSQL, the keys of compacted records cannot be recovered, and their resends pass", cfgCleanup, v)
@@ -111,7 +118,7 @@ func (c *comparison) set(t *topicState, key, value string) string {
 		c.plan.Bootstrap, t.name, key, value)
 }
 
-// topic runs the checks common to raw and output topics.
+// topic compares min.insync.replicas with the replication factor.
 func (c *comparison) topic(t *topicState) {
 	isr, ok := t.number(cfgMinISR)
 	switch {
@@ -143,7 +150,7 @@ func (c *comparison) retentionBytes(t *topicState) {
 		Topic: t.name, Repair: c.set(t, cfgKeepBytes, "-1"),
 		Text: fmt.Sprintf("%s %d: a larger partition loses its oldest records before %s, even unread ones", cfgKeepBytes, v, cfgRetention),
 	}
-	if v < segment && (!t.fixed || t.role != roleRaw) {
+	if v < segment && !t.isFixedRaw() {
 		c.found = append(c.found, m)
 	} else {
 		c.notes = append(c.notes, m)
@@ -213,7 +220,11 @@ func (c *comparison) backlog(raw, clean *topicState) {
 func (c *comparison) fewer(out *topicState, raws map[string]*topicState) {
 	var most *topicState
 	for _, name := range out.raw {
-		if raw := raws[name]; raw != nil && (most == nil || raw.partitions > most.partitions) {
+		raw := raws[name]
+		if raw == nil {
+			continue
+		}
+		if most == nil || raw.partitions > most.partitions {
 			most = raw
 		}
 	}
@@ -247,8 +258,10 @@ func (c *comparison) limits(out *topicState, raws map[string]*topicState) {
 	var keep, ahead int64 = -1, -1
 	for _, name := range out.raw {
 		raw := raws[name]
-		if v, ok := raw.retention(); ok && v > keep && (!raw.fixed || v < forever) { // see backlog
-			keep, longest = v, raw
+		retention, ok := raw.retention()
+		leftToBacklog := raw.fixed && retention == forever
+		if ok && retention > keep && !leftToBacklog {
+			keep, longest = retention, raw
 		}
 		// A raw topic with LogAppendTime has no future timestamps.
 		if v, ok := raw.number(cfgAfterMax); ok && v > ahead && raw.settings[cfgTimeType] == "CreateTime" {
@@ -276,7 +289,8 @@ func (t *topicState) number(key string) (int64, bool) {
 // retention returns retention.ms, or forever if it is -1 or a topic with a fixed scope is only compacted.
 func (t *topicState) retention() (int64, bool) {
 	v, ok := t.number(cfgRetention)
-	if v < 0 || t.fixed && t.settings[cfgCleanup] == "compact" {
+	onlyCompacted := t.fixed && t.settings[cfgCleanup] == "compact"
+	if v < 0 || onlyCompacted {
 		v = forever
 	}
 	return v, ok

@@ -122,7 +122,9 @@ func (p *pattern) group(name string) (*syntax.Regexp, error) {
 }
 
 func findGroup(t *syntax.Regexp, number int, name string) *syntax.Regexp {
-	if t.Op == syntax.OpCapture && (t.Cap == number && number > 0 || t.Name == name && name != "") {
+	hasNumber := number > 0 && t.Cap == number
+	hasName := name != "" && t.Name == name
+	if t.Op == syntax.OpCapture && (hasNumber || hasName) {
 		return t.Sub[0]
 	}
 	for _, sub := range t.Sub {

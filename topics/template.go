@@ -106,7 +106,7 @@ func (t *template) separate() string {
 		}
 	}
 	switch {
-	case at < 0 || !before && !after:
+	case at < 0, !before && !after:
 		return ""
 	case before && after:
 		return "has variables on both sides of {tenant}: two tenants could share a topic. Put {tenant} first or last"
@@ -182,7 +182,8 @@ func (t *template) fill(group func(name string) string) template {
 // name returns a scope's topic from a filled template. The zero Scope stands for a
 // malformed one.
 func (t *template) name(s Scope) string {
-	if s.Tenant == "" || t.parts != 0 && strings.IndexByte(s.Tenant, t.parts) >= 0 {
+	hasSeparator := t.parts != 0 && strings.IndexByte(s.Tenant, t.parts) >= 0
+	if s.Tenant == "" || hasSeparator {
 		s.Tenant = Unknown
 	}
 	s.Flow = cmp.Or(s.Flow, Unknown)

@@ -72,12 +72,14 @@ func (c *circuit) done(ctx context.Context, probe bool, err error) {
 	case err == nil:
 		c.reached, c.errors, c.why, c.words = true, 0, nil, ""
 	default:
-		if c.errors++; c.errors == 1 {
+		c.errors++
+		if c.errors == 1 {
 			c.since = c.now()
 		}
 		c.why, c.words = err, c.explain(err)
-		// An ACL error will recur, so open at once.
-		if refused := redis.IsPermissionError(err); refused || c.errors >= c.cfg.Errors && c.now().Sub(c.since) >= c.patience {
+		refused := redis.IsPermissionError(err) // that will recur, so open at once
+		keepsFailing := c.errors >= c.cfg.Errors && c.now().Sub(c.since) >= c.patience
+		if refused || keepsFailing {
 			c.open, c.until = true, c.now().Add(c.cfg.Open)
 			c.logFailure(ctx, refused)
 		}
@@ -87,7 +89,7 @@ func (c *circuit) done(ctx context.Context, probe bool, err error) {
 // timedOut covers the wait for a free connection, dialling and the login as well as the command.
 func timedOut(err error) bool {
 	timeout, is := errors.AsType[net.Error](err)
-	return is && timeout.Timeout() || errors.Is(err, redis.ErrPoolTimeout)
+	return (is && timeout.Timeout()) || errors.Is(err, redis.ErrPoolTimeout)
 }
 
 func (c *circuit) logFailure(ctx context.Context, refused bool) {
@@ -118,7 +120,9 @@ func (c *circuit) probed(ctx context.Context, err error) {
 		// Log once more if the cause changes, for example from unreachable to denied.
 		refused := redis.IsPermissionError(err)
 		words := c.explain(err)
-		changed := refused && !redis.IsPermissionError(c.why) || words != "" && words != c.words
+		newlyRefused := refused && !redis.IsPermissionError(c.why)
+		newExplanation := words != "" && words != c.words
+		changed := newlyRefused || newExplanation
 		c.until, c.why, c.words = c.now().Add(c.cfg.Open), err, words
 		if changed {
 			c.logFailure(ctx, refused)

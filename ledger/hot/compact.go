@@ -9,6 +9,11 @@ import (
 	"dedupledger/ledger"
 )
 
+// Format 2 is a short cache entry for a row that a Kafka record has made. Its numbers are big endian:
+//
+//	byte    0        1      2          4              12        28      32     36
+//	        version  flags  partition  first seen µs  topic ID  window  epoch  offset
+
 const (
 	compactVersion = 2
 	// compactSize is the longest string that Redis stores in one allocation with its header.
@@ -19,9 +24,11 @@ const (
 // records' clock it rounds the expiry down, which only sends a lookup to PostgreSQL sooner.
 func fitsCompact(f *ledger.CacheEntry) bool {
 	window := f.ExpiresAt.Sub(f.FirstSeenAt)
-	return f.Origin.Gate == ledger.IngressKafka && f.Origin.Partition >= 0 && f.Origin.Partition <= math.MaxUint16 &&
-		window >= 0 && (window%time.Second == 0 || f.RecordClock) && window/time.Second <= math.MaxUint32 &&
-		f.FirstSeenAt.UnixMicro() >= 0 && f.ExpiresAt.UnixMicro() <= maxMicros
+	originFits := f.Origin.Gate == ledger.IngressKafka && f.Origin.Partition >= 0 && f.Origin.Partition <= math.MaxUint16
+	inSeconds := window%time.Second == 0 || f.RecordClock
+	windowFits := window >= 0 && inSeconds && window/time.Second <= math.MaxUint32
+	timesFit := f.FirstSeenAt.UnixMicro() >= 0 && f.ExpiresAt.UnixMicro() <= maxMicros
+	return originFits && windowFits && timesFit
 }
 
 // encodeCompact appends an entry in format 2.
@@ -84,8 +91,13 @@ func newest(full, compact string) (ledger.CacheEntry, bool) {
 	}
 	a, hasA := decode([]byte(full))
 	b, hasB := decode([]byte(compact))
-	if hasA && (!hasB || a.FirstSeenAt.After(b.FirstSeenAt) || a.FirstSeenAt.Equal(b.FirstSeenAt) && !b.Closed) {
+	switch {
+	case !hasA:
+		return b, hasB
+	case !hasB, a.FirstSeenAt.After(b.FirstSeenAt):
+		return a, true
+	case a.FirstSeenAt.Equal(b.FirstSeenAt) && !b.Closed:
 		return a, true
 	}
-	return b, hasB
+	return b, true
 }

@@ -118,7 +118,8 @@ func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) i
 	if limit > 0 {
 		left = min(left, limit)
 	}
-	if !f.Closed && docalias.PresetHash(f.HashMode) != "" || ledger.IsShared(f.Scope) {
+	isLiveDocument := !f.Closed && docalias.PresetHash(f.HashMode) != ""
+	if isLiveDocument || ledger.IsShared(f.Scope) {
 		left = min(left, documentLife)
 	}
 	left -= elapsed

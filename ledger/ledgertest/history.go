@@ -134,13 +134,17 @@ func (h *history) verdict(r *record, now time.Time, fresh bool) ledger.Verdict {
 // meet finds or adds a result's row and checks it against earlier results.
 func (h *history) meet(r *record, now time.Time, fresh bool) *row {
 	e, k, by := &r.result.Entry, r.reg.Keys[0], r.result.Matched
-	if e.Scope != k.Scope || by == "" && e.Key != k.Key {
+	byPrimaryKey := by == ""
+	if e.Scope != k.Scope || (byPrimaryKey && e.Key != k.Key) {
 		h.note("%s %s was answered with the row of %s %s", k.Scope, k.Key, e.Scope, e.Key)
 	}
-	if by != "" && (!names(r.reg.Keys, by) || k.Key == e.Key && by == e.Key) {
+	noAliasInvolved := k.Key == e.Key && by == e.Key
+	if !byPrimaryKey && (!names(r.reg.Keys, by) || noAliasInvolved) {
 		h.note("%s %s was answered with the row of %s %s, by the key %s", k.Scope, k.Key, e.Scope, e.Key, by)
 	}
-	if now.Before(e.FirstSeenAt) || !now.Before(e.ExpiresAt) && (fresh || e.Origin != r.reg.Origin) {
+	redeliveredFirst := !fresh && e.Origin == r.reg.Origin // it keeps its row after the window
+	tooLate := !now.Before(e.ExpiresAt) && !redeliveredFirst
+	if now.Before(e.FirstSeenAt) || tooLate {
 		h.note("%s %s at %s: the row is not live, %s to %s", k.Scope, k.Key, now.Format(clockFormat),
 			e.FirstSeenAt.Format(clockFormat), e.ExpiresAt.Format(clockFormat))
 	}
@@ -239,7 +243,9 @@ func (h *history) finish() {
 		if r.clean != 1 {
 			h.note("%s %s: %d records of one window in clean", r.scope, r.key, r.clean)
 		}
-		if n := r.repeats; !r.recounted && (r.sum != n*(n+1)/2 || r.top != n) {
+		n := r.repeats
+		numberedOneToN := r.sum == n*(n+1)/2 && r.top == n
+		if !r.recounted && !numberedOneToN {
 			h.note("%s %s: %d repeats are numbered up to %d, sum %d", r.scope, r.key, n, r.top, r.sum)
 		}
 	}

@@ -152,7 +152,11 @@ func (f *follower) compareAccounts(h *history, got Accounts) {
 
 // sameResult ignores the duplicate counts of redeliveries, which may differ.
 func sameResult(a, b *ledger.Result, fresh bool) bool {
-	return a.Entry.Scope == b.Entry.Scope && a.Entry.Key == b.Entry.Key && sameRow(&a.Entry, &b.Entry) &&
-		a.Inserted == b.Inserted && a.Refused == b.Refused && a.Matched == b.Matched &&
-		(!fresh || a.Repeat == b.Repeat && a.Copy == b.Copy && a.Entry.DriftCount == b.Entry.DriftCount)
+	sameEntry := a.Entry.Scope == b.Entry.Scope && a.Entry.Key == b.Entry.Key && sameRow(&a.Entry, &b.Entry)
+	sameOutcome := a.Inserted == b.Inserted && a.Refused == b.Refused && a.Matched == b.Matched
+	if !sameEntry || !sameOutcome {
+		return false
+	}
+	sameCounts := a.Repeat == b.Repeat && a.Copy == b.Copy && a.Entry.DriftCount == b.Entry.DriftCount
+	return !fresh || sameCounts
 }

@@ -19,7 +19,11 @@ type refCopy struct {
 }
 
 func (c *refCopy) equals(reg *ledger.Registration) bool {
-	return c.PayloadSHA256 == reg.PayloadSHA256 || c.HashMode == reg.HashMode && c.HashMode != ledger.HashRaw && c.CanonicalSHA256 == reg.CanonicalSHA256
+	if c.PayloadSHA256 == reg.PayloadSHA256 {
+		return true
+	}
+	sameCanonicalMode := c.HashMode == reg.HashMode && c.HashMode != ledger.HashRaw
+	return sameCanonicalMode && c.CanonicalSHA256 == reg.CanonicalSHA256
 }
 
 func (c *refCopy) has(key string) bool {
@@ -28,7 +32,9 @@ func (c *refCopy) has(key string) bool {
 
 func isDocument(k ledger.Key) bool { return docalias.Is(k.Key) }
 
-// refCopies are the records of one message, in the order of their registration.
+// refCopies are the records of one message, in the order of their registration. Its methods are the
+// reference model's rule for changed payloads; start at drift. Their parameter by is the key that
+// led the new record to this message.
 type refCopies []*refCopy
 
 func (all refCopies) delivered(reg *ledger.Registration) bool {
@@ -47,22 +53,33 @@ func (all refCopies) otherDocument(reg *ledger.Registration, by string) bool {
 	if n := slices.IndexFunc(reg.Keys, isDocument); n > 0 {
 		return !all[0].has(reg.Keys[n].Key)
 	}
-	return reg.Keys[0].Key != all[0].Keys[0].Key && ledger.NamesEnvelope(by) ||
-		slices.ContainsFunc(reg.Keys[1:], func(k ledger.Key) bool { return !ledger.NamesEnvelope(k.Key) && !all[0].has(k.Key) })
+	onlyEnvelopeMatches := reg.Keys[0].Key != all[0].Keys[0].Key && ledger.NamesEnvelope(by)
+	unknownAlias := func(k ledger.Key) bool { return !ledger.NamesEnvelope(k.Key) && !all[0].has(k.Key) }
+	return onlyEnvelopeMatches || slices.ContainsFunc(reg.Keys[1:], unknownAlias)
+}
+
+// resent reports whether reg has come in this envelope before, if its payload is a known one.
+func (all refCopies) resent(reg *ledger.Registration, by string) bool {
+	if reg.Document.Kind != "" { // its key is its number, so only its bytes can tell
+		return slices.ContainsFunc(all, func(c *refCopy) bool { return c.PayloadSHA256 == reg.PayloadSHA256 })
+	}
+	if by == reg.Keys[0].Key || ledger.NamesEnvelope(by) {
+		return true
+	}
+	return slices.ContainsFunc(all, func(c *refCopy) bool { return c.Keys[0].Key == reg.Keys[0].Key && c.equals(reg) })
 }
 
 // reverted returns the copies from the last delivery on, if reg takes that delivery back: it brings
 // an earlier version in a new envelope.
 func (all refCopies) reverted(reg *ledger.Registration, by string) refCopies {
-	resent := slices.ContainsFunc(all, func(c *refCopy) bool { return c.Keys[0].Key == reg.Keys[0].Key && c.equals(reg) })
-	if resent = resent || by == reg.Keys[0].Key || ledger.NamesEnvelope(by); reg.Document.Kind != "" {
-		resent = slices.ContainsFunc(all, func(c *refCopy) bool { return c.PayloadSHA256 == reg.PayloadSHA256 })
-	}
-	if resent || !all.delivered(reg) {
+	if all.resent(reg, by) || !all.delivered(reg) {
 		return nil
 	}
+	deliversVersion := func(c *refCopy) bool {
+		return c.drift == ledger.ReasonCorrection || (c.delivered && c.has(by))
+	}
 	last := len(all) - 1
-	for last > 0 && all[last].drift != ledger.ReasonCorrection && (!all[last].delivered || !all[last].has(by)) {
+	for last > 0 && !deliversVersion(all[last]) {
 		last--
 	}
 	if all[last].equals(reg) {
@@ -108,16 +125,22 @@ func (all refCopies) covers(reg *ledger.Registration) bool {
 // treatment returns the on_drift that applies to a duplicate, and the reason that its review item would have.
 func (all refCopies) treatment(reg *ledger.Registration, by string) (on ledger.OnDrift, difference string) {
 	otherNumber := slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k.Key != by })
-	switch other := all.otherDocument(reg, by); {
+	other := all.otherDocument(reg, by)
+	isReport := reg.OnDrift == ledger.DriftReport
+	confirmedOther := other && (otherNumber || docalias.IsFile(by))
+	otherReport := isReport && reg.HashMode == all[0].HashMode
+
+	switch {
 	case strings.HasPrefix(by, docalias.BodyPrefix):
 		return ledger.DriftReview, ledger.ReasonSameBody
 	case other && reg.Document.Kind != "" && docalias.IsSecondForm(by):
 		return ledger.DriftReview, ""
-	case other && (otherNumber || docalias.IsFile(by)), reg.OnDrift == ledger.DriftReport && reg.HashMode == all[0].HashMode:
+	case confirmedOther, otherReport:
 		return ledger.DriftReview, ledger.ReasonOtherDocument
-	case other, reg.OnDrift == ledger.DriftReport:
+	case other, isReport:
 		return ledger.DriftReview, ""
 	case all.delivered(reg):
+		return reg.OnDrift, ""
 	case docalias.OtherSyntax(reg.Document.Kind, all[0].Document.Kind) && reg.OnDrift != ledger.DriftDrop:
 		return ledger.DriftReview, ledger.ReasonOtherSyntax
 	case reg.OnDrift == ledger.DriftDeclared && all.rewrapped(reg):
@@ -144,19 +167,23 @@ func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) s
 		}
 		return since.changeBack(reg, on)
 	}
+
+	itemWithSameBytes := func(c *refCopy) bool { return c.item && c.PayloadSHA256 == reg.PayloadSHA256 }
 	switch {
 	case all[0].equals(reg):
 		return ""
 	case all.delivered(reg), covered:
 		return ledger.ReasonRepeated
-	case on == ledger.DriftReview && slices.ContainsFunc(all, func(c *refCopy) bool { return c.item && c.PayloadSHA256 == reg.PayloadSHA256 }):
+	case on == ledger.DriftReview && slices.ContainsFunc(all, itemWithSameBytes):
 		return difference
 	case all.inReview(reg):
 		return ledger.ReasonRepeated
 	case on == ledger.DriftDrop:
 		return ledger.ReasonDropped
 	case on.Passes() && kafka && reg.HashMode == all[0].HashMode:
-		if kind := reg.Document.Kind; (on == ledger.DriftDeclared && !docalias.IsOriginal(kind) || docalias.Declares(kind)) && all.overtook(reg, now) {
+		kind := reg.Document.Kind
+		isChange := docalias.Declares(kind) || (on == ledger.DriftDeclared && !docalias.IsOriginal(kind))
+		if isChange && all.overtook(reg, now) {
 			return ledger.ReasonLate
 		}
 		return ledger.ReasonCorrection
@@ -167,9 +194,15 @@ func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) s
 // overtook reports whether the last delivery, or the last before an original, has overtaken reg.
 func (all refCopies) overtook(reg *ledger.Registration, now time.Time) bool {
 	for _, c := range slices.Backward(all) {
+		if !c.delivered {
+			continue
+		}
 		elsewhere := c.Origin.Topic != reg.Origin.Topic || c.Origin.Partition != reg.Origin.Partition
-		if late := elsewhere && docalias.Overtakes(c.RecordTime.UnixMilli(), reg.RecordTime.UnixMilli(), now.UnixMilli()); c.delivered && (late || !docalias.IsOriginal(c.Document.Kind)) {
-			return late
+		if elsewhere && docalias.Overtakes(c.RecordTime.UnixMilli(), reg.RecordTime.UnixMilli(), now.UnixMilli()) {
+			return true
+		}
+		if !docalias.IsOriginal(c.Document.Kind) {
+			return false
 		}
 	}
 	return false
@@ -195,7 +228,8 @@ func (r *Reference) onDrift(reg *ledger.Registration, row *ledger.Entry, by stri
 		return all[n].drift
 	}
 	c := &refCopy{Registration: *reg, drift: all.drift(reg, by, r.clock())}
-	changed := c.drift != ledger.ReasonRepeated && (c.drift != "" || !all[0].equals(reg))
+	seen := c.drift == "" && all[0].equals(reg)
+	changed := !seen && c.drift != ledger.ReasonRepeated
 	c.delivered = changed && (c.drift == ledger.ReasonCorrection || reg.Observe)
 	c.item = changed && !c.delivered && c.drift != ledger.ReasonDropped
 	r.copies[row] = append(all, c)
@@ -205,24 +239,34 @@ func (r *Reference) onDrift(reg *ledger.Registration, row *ledger.Entry, by stri
 // meetIssuers returns reg with the oldest live alias of its document, if it adds or omits the issuer.
 func (r *Reference) meetIssuers(reg *ledger.Registration, now time.Time) *ledger.Registration {
 	n := slices.IndexFunc(reg.Keys, isDocument)
-	if n < 0 || n == 0 && reg.Document.Kind == "" || reg.RecordClock {
+	sendersOwnKey := n == 0 && reg.Document.Kind == ""
+	if n < 0 || sendersOwnKey || reg.RecordClock {
 		return reg
 	}
 	own := reg.Keys[n]
 	known := slices.DeleteFunc(slices.Clone(r.documents), func(k ledger.Key) bool {
-		return k.Scope != own.Scope || ledger.WithoutIssuer(k.Key) != own.Key && k.Key != ledger.WithoutIssuer(own.Key) || r.live(reg, k, now) == nil
+		sameDocument := ledger.WithoutIssuer(k.Key) == own.Key || k.Key == ledger.WithoutIssuer(own.Key)
+		return k.Scope != own.Scope || !sameDocument || r.live(reg, k, now) == nil
 	})
 	if len(known) == 0 {
 		return reg
 	}
-	if row := r.live(reg, known[0], now); n == 0 && strings.Contains(own.Key, "/"+docalias.AnyVersion+"@") {
-		if r.owners[row] = cmp.Or(r.owners[row], own.Key); r.owners[row] != own.Key {
+
+	// A row without an issuer belongs to the first issuer that meets it.
+	namesIssuer := n == 0 && strings.Contains(own.Key, "/"+docalias.AnyVersion+"@")
+	if namesIssuer {
+		row := r.live(reg, known[0], now)
+		r.owners[row] = cmp.Or(r.owners[row], own.Key)
+		if r.owners[row] != own.Key {
 			return reg
 		}
 	}
+
 	met := *reg
 	met.Keys = slices.Clone(reg.Keys)
-	if met.Keys[n].Key = known[0].Key; slices.ContainsFunc(known, func(k ledger.Key) bool { return k.Key != known[0].Key }) {
+	met.Keys[n].Key = known[0].Key
+	severalIssuers := slices.ContainsFunc(known, func(k ledger.Key) bool { return k.Key != known[0].Key })
+	if severalIssuers {
 		met.OnDrift = ledger.DriftReview
 	}
 	return &met

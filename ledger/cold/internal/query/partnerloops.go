@@ -122,7 +122,11 @@ func (p *partnerSums) withWatched(ctx context.Context, s snapshot, all []candida
 		known[ledger.Key{Scope: all[i].scope, Key: all[i].key}] = true
 	}
 	for _, w := range state.Watched {
-		if !known[ledger.Key{Scope: w.Scope, Key: w.Key}] && Authorize(p.q.Tenants, w.Scope) == nil && (p.q.Flow == "" || p.q.Flow == w.Flow) {
+		if known[ledger.Key{Scope: w.Scope, Key: w.Key}] {
+			continue
+		}
+		flowMatches := p.q.Flow == "" || p.q.Flow == w.Flow
+		if flowMatches && Authorize(p.q.Tenants, w.Scope) == nil {
 			all = append(all, candidate{scope: w.Scope, key: w.Key, flow: w.Flow, sender: w.Sender, first: w.First})
 		}
 	}
@@ -146,7 +150,9 @@ func (p *partnerSums) addLoop(c *candidate) {
 		from := p.bounds[i]
 		t := review.Tally{Resends: between(from, to, u.resends), Drifts: between(from, to, u.drifts)}
 		t.Repeats = t.Drifts // a new version and a review item always have an event
-		if loops && (t != review.Tally{} || c.oldest.Before(to) && !c.newest.Before(from)) {
+		overlaps := c.oldest.Before(to) && !c.newest.Before(from)
+		activeInPeriod := t != review.Tally{} || overlaps
+		if loops && activeInPeriod {
 			t.Loops = 1
 		}
 		if t != (review.Tally{}) {

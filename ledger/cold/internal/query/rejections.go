@@ -98,13 +98,15 @@ func (r *rejection) mark(x *ledger.Sighting) {
 	ofRow := r.key == x.RowKey && r.first.Equal(x.RowFirstSeenAt)
 	isItem := equal && x.Reason == ledger.ReasonRejected && x.SeenAt.Equal(r.By.At)
 
-	if isItem || !x.DeliveredAt().IsZero() && r.names(&x.Origin, x.SeenAt, x.PayloadSHA256) {
+	isRejectedDelivery := !x.DeliveredAt().IsZero() && r.names(&x.Origin, x.SeenAt, x.PayloadSHA256)
+	if isItem || isRejectedDelivery {
 		x.Rejected = r.By.Reason
 		x.Rejection = &r.Rejection
 		return
 	}
 
-	repeats := equal && (x.Reason == ledger.ReasonRejected || x.Reason == ledger.ReasonCorrection && ofRow && r.By.At.Before(x.SeenAt))
+	passedAfterwards := x.Reason == ledger.ReasonCorrection && ofRow && r.By.At.Before(x.SeenAt)
+	repeats := equal && (x.Reason == ledger.ReasonRejected || passedAfterwards)
 	switch {
 	case repeats:
 		x.AfterRejection = r.By.Reason
