@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -103,13 +102,14 @@ func TestFeedsAreAnsweredFromTheShell(t *testing.T) {
 	t.Log("an answer for one content leaves the feed's other files alone")
 	d.decide(2, "dismiss", sites[2].Place, "--this-content")
 	require.Contains(t, d.decide(0, "dismiss", sites[3].Place, "--always", "--this-content"), "still wait: 1")
-	d.decide(0, "release", d.upload("sites/s-1.csv", north)[0].Place, "--always", "--this-content", "--others=send")
-	held := d.upload("sites/s-1.csv", north, "sites/s-2.csv", south)[1].Place
-	delivered(north, north, north)
-	sitesFeed := regexp.MustCompile(`(\w{16}) .*hold the copies`).FindStringSubmatch(d.as("maria", 0, "feeds"))[1]
+	sitesFeed := d.openItems()[0].Feed
 	d.decide(0, "feeds", "forget", sitesFeed, "--only=wide")
+	d.decide(0, "release", d.upload("sites/s-1.csv", north)[0].Place, "--always", "--this-content", "--others=send")
+	decided := d.upload("sites/s-1.csv", north, "sites/s-2.csv", south)
+	d.decide(0, "release", decided[0].Place, "--always", "--this-content")
+	delivered(north, north, north)
 	require.Equal(t, 2, strings.Count(d.decide(0, "feeds", "forget", sitesFeed), "of this file"))
-	d.shows(held, "feeds", "held", sitesFeed)
+	d.shows(decided[1].Place, "feeds", "held", sitesFeed)
 	d.shows(sitesFeed, "feeds", "--forgotten")
 
 	d.upload("kiosk/order.csv", shopOrder)

@@ -23,7 +23,10 @@ const (
 // answerFlags make a release or a dismissal a standing answer.
 type answerFlags struct{ always, thisContent bool }
 
-var errThisContent = errors.New("--this-content needs --always")
+var (
+	errThisContent = errors.New("--this-content needs --always")
+	errDelivered   = errors.New("nothing was sent or dismissed, because an answer has delivered this file already")
+)
 
 // storeAnswer answers about the one place that --always takes, and says what follows from that.
 func (f *actionFlags) storeAnswer(c *cobra.Command, server *apiClient, places []string, req client.AnswerRequest) (*client.AnswerResponse, error) {
@@ -150,6 +153,10 @@ func (r *releaseCommand) runAlways(c *cobra.Command, places []string) error {
 		return err
 	}
 	files, err := waitingWith(c, server, places[0], answer)
+	if errors.Is(err, errDelivered) && r.others == "" {
+		c.PrintErrln(err)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -198,7 +205,7 @@ func waitingWith(c *cobra.Command, server *apiClient, place string, answer *clie
 		return nil, err
 	}
 	if e.Place == nil || e.Place.Sighting == nil {
-		return nil, fmt.Errorf("nothing was sent, because %s has been delivered already", place)
+		return nil, errDelivered
 	}
 	chosen := e.Place.Sighting // the queue lists a record by its raw address, not by that in duplicates
 	items, err := openItems(c.Context(), server, url.Values{"feed": {answer.Feed}})
