@@ -68,7 +68,8 @@ func requireFindings(t *testing.T, said string, want ...string) {
 // it, and all is drained then.
 func TestDoctorOnAHealthySetUp(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2})
+	b := newBundle(t, setup{Partitions: 2, Unprepared: true})
+	operator := operate(t, b, true).topic
 	f := b.start(t, 0)
 	if b.restricted != "" { // the filter's own rights are enough but for this
 		requireFindings(t, b.doctor(t, 0), "warn topics not all settings could be compared: User:filter lacks DESCRIBE_CONFIGS on topic "+b.raw[0])
@@ -81,7 +82,7 @@ func TestDoctorOnAHealthySetUp(t *testing.T) {
 	b.awaitOutputs(t)
 	b.awaitStable(t, 2)
 	said := b.doctor(t, 0)
-	requireFindings(t, said, "ok kafka 1 broker", "transactions work (tried: begin, produce, abort on "+b.clean[0]+")",
+	requireFindings(t, said, "ok kafka 1 broker", "transactions work (tried: begin, produce, abort on "+operator+")",
 		"ok topics "+b.raw[0]+" 2, "+b.clean[0]+" 2, "+b.duplicates+" 2", "ok acl the filter has all required ACLs", "ok redis accepts writes",
 		"ok clocks this machine and Kafka, PostgreSQL, Redis within 2s", "ok group "+b.group+" is stable, 2 sessions",
 		"ok positions 2 partitions consistent", "ok months", "ok cache", "warn postgres no synchronous standby", "0 failures")

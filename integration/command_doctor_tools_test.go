@@ -18,6 +18,8 @@ import (
 func TestDoctorTellsTopicAndRight(t *testing.T) {
 	t.Parallel()
 	b := restrictedBundle(t, setup{Partitions: 1})
+	withOperatorTopic(t, b).grant(t) // for the test transaction
+	b.ensureTopics(t)
 	small := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "max.message.bytes", Value: new("1048588")}}
 	altered, err := b.admin.AlterTopicConfigs(t.Context(), small, b.clean[0])
 	require.NoError(t, err)

@@ -37,14 +37,14 @@ func (b *bundle) loseOnlyTheMarker(t *testing.T) {
 //suite:full
 func TestDoctorLeavesAnEmptiedOutputAlone(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1})
+	b := newBundle(t, setup{Partitions: 1, Unprepared: true})
+	operate(t, b, true)
 	b.letCompare(t)
 	b.loseOnlyTheMarker(t)
-	require.Contains(t, b.doctor(t, 0), "no transaction was tried")
+	require.Contains(t, b.doctor(t, 0), "transactions work")
 
 	f := b.start(t, 0, oneSession)
 	b.produce(t, in0(order("acme:edifact", "1", 5)))
 	b.awaitOutputAt(t, 0, 2, "SEEN")
 	f.term(t)
-	require.Contains(t, b.doctor(t, 0), "transactions work", "the stored offset is in the log again")
 }

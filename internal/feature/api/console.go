@@ -54,7 +54,7 @@ func (s *server) consoleRoutes() {
 	}, auth.RoleRead, s.status, http.StatusUnprocessableEntity)
 	handle(s, &huma.Operation{
 		OperationID: "doctor", Method: http.MethodPost, Path: "/v1/doctor", Summary: "Run the checks of dedup doctor",
-		Description: "Uses this process's credentials and aborts a test transaction on a clean topic. A result is reused for ten seconds. Requires access to all tenants.",
+		Description: "Uses this process's credentials and aborts a test transaction on the operator topic. A result is reused for ten seconds. Requires access to all tenants.",
 	}, auth.RoleOperate, s.doctor, http.StatusUnprocessableEntity)
 	handle(s, &huma.Operation{
 		OperationID: "tryFlow", Method: http.MethodPost, Path: "/v1/flows/try", Summary: "Try a message against a flow's rules",

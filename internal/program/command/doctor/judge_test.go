@@ -53,16 +53,16 @@ func (w *testWriter) Write(p []byte) (int, error) { *w = append(*w, p...); retur
 func TestJudgeCluster(t *testing.T) {
 	t.Parallel()
 	same := func(err error) error { return err }
-	healthy := Cluster{Brokers: 3, Versions: []string{"4.1"}, Trial: Trial{Topic: "clean.as2"}}
-	requireOne(t, healthy.Judge(same), "ok kafka 3 brokers, 4.1; transactions work (tried: begin, produce, abort on clean.as2)", "")
+	healthy := Cluster{Brokers: 3, Versions: []string{"4.1"}, Trial: Trial{Topic: "dedup-operator"}}
+	requireOne(t, healthy.Judge(same), "ok kafka 3 brokers, 4.1; transactions work (tried: begin, produce, abort on dedup-operator)", "")
 	untried := Cluster{Brokers: 1, Versions: []string{"4.1"}}
-	requireOne(t, untried.Judge(same), "ok kafka 1 broker, 4.1; no transaction was tried: there is no clean topic yet", "")
+	requireOne(t, untried.Judge(same), "ok kafka 1 broker, 4.1; no transaction was tried: the operator topic is missing, or this login may not write to it", "")
 
 	refused := healthy
 	refused.Trial.Err = errors.New("no")
-	requireOne(t, refused.Judge(same), "FAIL kafka transactions do not work (tried: begin, produce, abort on clean.as2): no", "check the broker logs for this error")
+	requireOne(t, refused.Judge(same), "FAIL kafka transactions do not work (tried: begin, produce, abort on dedup-operator): no", "check the broker logs for this error")
 	refused.Trial.Err = fmt.Errorf("beginning: %w", kerr.TransactionalIDAuthorizationFailed)
-	requireOne(t, refused.Judge(same), "FAIL kafka transactions do not work (tried: begin, produce, abort on clean.as2): "+kerr.TransactionalIDAuthorizationFailed.Error(), "dedup doctor --acls")
+	requireOne(t, refused.Judge(same), "FAIL kafka transactions do not work (tried: begin, produce, abort on dedup-operator): "+kerr.TransactionalIDAuthorizationFailed.Error(), "dedup doctor --acls")
 	refused.Trial.Err = kerr.ProducerFenced
 	requireOne(t, refused.Judge(same), "warn kafka another doctor tried a transaction at the same moment", "run dedup doctor again")
 	sick := Cluster{Brokers: 3, Versions: []string{"2.8", "3.5", "3.6", "4.1"}, Silent: []string{"broker 2: gone"}}

@@ -30,10 +30,9 @@ type Cluster struct {
 
 // Trial is the result of the test transaction.
 type Trial struct {
-	Topic  string // "": there was no clean topic to try it on
-	Unsafe bool   // it could have blocked a raw partition, so it was not tried
-	Err    error
-	Clock  Reading // the coordinator's clock; zero if unknown
+	Topic string // "": the operator topic is missing, or may not be written
+	Err   error
+	Clock Reading // the coordinator's clock; zero if unknown
 }
 
 // AskCluster lists the brokers and their versions.
@@ -67,10 +66,9 @@ func AskCluster(ctx context.Context, adm *kadm.Client) (Cluster, error) {
 	return c, nil
 }
 
-// Try begins a transaction, produces one empty record to a partition of a clean
-// topic and aborts it, under a transactional id of the group's own: a reader with
-// read_committed never sees it.
-func Try(ctx context.Context, opts []kgo.Opt, group, topic string, partition int32) Trial {
+// Try begins a transaction, produces one record to the operator topic and aborts it, under a
+// transactional id of the group's own. The record has a key, because that topic is compacted.
+func Try(ctx context.Context, opts []kgo.Opt, group, topic string) Trial {
 	t := Trial{Topic: topic}
 	id := group + "-doctor"
 	cl, err := kgo.NewClient(append(slices.Clone(opts), kgo.TransactionalID(id), kgo.TransactionTimeout(trialTimeout),
@@ -85,7 +83,7 @@ func Try(ctx context.Context, opts []kgo.Opt, group, topic string, partition int
 		return t
 	}
 	before := time.Now()
-	err = cl.ProduceSync(ctx, &kgo.Record{Topic: topic, Partition: partition, Headers: []kgo.RecordHeader{{Key: "dedup-doctor", Value: []byte("aborted")}}}).FirstErr()
+	err = cl.ProduceSync(ctx, &kgo.Record{Topic: topic, Key: []byte(id), Value: []byte(`{"doctor":"aborted"}`)}).FirstErr()
 	if err != nil {
 		t.Err = fmt.Errorf("producing: %w", err)
 	} else {
@@ -152,10 +150,8 @@ func (c *Cluster) Judge(explain func(error) error) (fs Findings) {
 	for _, feature := range c.Lacks {
 		fs.add(Fail, areaKafka, "use Kafka 3.6 or later", "a broker does not support %s, which the filter needs", feature)
 	}
-	transactions := "no transaction was tried: there is no clean topic yet"
+	transactions := "no transaction was tried: the operator topic is missing, or this login may not write to it"
 	switch {
-	case c.Trial.Unsafe:
-		transactions = "no transaction was tried: retention may have passed the filter's stored offsets in clean, where a test record would block its next start"
 	case c.Trial.Topic == "":
 	case errors.Is(c.Trial.Err, kerr.ProducerFenced), errors.Is(c.Trial.Err, kerr.InvalidProducerEpoch):
 		fs.add(Warn, areaKafka, "run dedup doctor again", "another doctor tried a transaction at the same moment")
