@@ -12,6 +12,10 @@ import (
 // DefaultIntake is topics.intake of a new hub.
 const DefaultIntake = "intake.{raw}"
 
+// mailChannel is a further channel of a new hub. It is no default, because that would change the
+// rules of every hub whose file names no channels.
+const mailChannel = "mail"
+
 // IsSet reports whether the file or a variable has a setting, even with its default value.
 func (c *Config) IsSet(path string) bool { return c.Places[path] != setting.Place{} }
 
@@ -22,6 +26,9 @@ func (c *Config) FollowLedger(active ledger.Rules) {
 	p := stored.Preset()
 	if active.Empty && !slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic) {
 		p = rules.Preset{Hub: true, Channels: c.Channels, Splits: true}
+		if !slices.Contains(p.Channels, mailChannel) {
+			p.Channels = slices.Concat(p.Channels, []string{mailChannel})
+		}
 	}
 	if c.Preset = rules.PresetNone; !p.Hub {
 		return

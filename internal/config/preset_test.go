@@ -1,6 +1,7 @@
 package config
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"testing"
@@ -39,4 +40,27 @@ func TestWrittenSettingsOverrideThoseOfANewHub(t *testing.T) {
 		require.Equal(t, want.scope, flow.LedgerScopeOf(invoice), text)
 		require.Equal(t, want.clean, c.Topics.Create.CleanRetention, text)
 	}
+}
+
+func TestOnlyANewHubGetsTheChannelMail(t *testing.T) {
+	t.Parallel()
+	load := func(environ ...string) *Config {
+		c, _, err := Load("", environ, "topics.raw")
+		require.NoError(t, err)
+		return c
+	}
+	follow := func(active ledger.Rules, environ ...string) []string {
+		c := load(append(environ, "DEDUP_PRESET=auto")...)
+		c.FollowLedger(active)
+		return c.Channels
+	}
+	older := load("DEDUP_PRESET=hub")
+	set, err := older.Rules()
+	require.NoError(t, err)
+	stored, err := json.Marshal(set.KeyRules(older.InputKeyRules()...))
+	require.NoError(t, err)
+
+	require.ElementsMatch(t, append(older.Channels, "mail"), follow(ledger.Rules{Empty: true}))
+	require.ElementsMatch(t, older.Channels, follow(ledger.Rules{Text: stored}))
+	require.Equal(t, []string{"edi"}, follow(ledger.Rules{Empty: true}, "DEDUP_CHANNELS=edi"))
 }

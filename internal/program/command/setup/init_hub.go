@@ -15,10 +15,6 @@ import (
 	"dedupledger/topics"
 )
 
-// mailChannel is written into a new hub's file. It is no default, because that would change the
-// rules of every hub whose file names no channels.
-const mailChannel = "mail"
-
 // fixScope gives the topics the scope of --scope. Only those of the raw pattern can have an intake topic.
 func (i *Init) fixScope(names []string) error {
 	router, err := i.cfg.Router()
@@ -94,9 +90,6 @@ func (i *Init) chooseRules(ctx context.Context) error {
 		c.FollowLedger(active)
 	case isNew && (asked == rules.PresetHub || !c.IsSet("preset")):
 		c.FollowLedger(active)
-		if active.Empty && !c.IsSet("channels") {
-			c.Channels = slices.Concat(c.Channels, []string{mailChannel})
-		}
 		if c.Preset == rules.PresetHub || asked == rules.PresetHub {
 			i.writePreset()
 		}
