@@ -27,7 +27,7 @@ type initCommand struct {
 
 func newInit(p *program) *cobra.Command {
 	i := &initCommand{program: p, work: setup.Init{
-		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, KeyWarnings: keyWarnings, UnreadID: unreadID,
+		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, KeyWarnings: keyWarnings, UnreadID: unreadID, ScopeElsewhere: app.ScopeElsewhere,
 		ActiveRules: app.ActiveRules, CheckNewHub: app.CheckNewHub, CheckRedis: app.CheckRedis, ExplainPostgres: app.ExplainPostgres, Doctor: app.Doctor,
 	}}
 	c := &cobra.Command{

@@ -36,6 +36,7 @@ type Init struct {
 	// These need the program's wiring.
 	KeyWarnings     func(ctx context.Context, cfg *config.Config, topic string) ([]string, error)
 	UnreadID        func(ctx context.Context, cfg *config.Config, topic string) (key string, err error)
+	ScopeElsewhere  ScopeElsewhere
 	ActiveRules     func(context.Context, *config.Config) (ledger.Rules, error)
 	CheckNewHub     func(context.Context, *config.Config, ledger.Rules) error
 	CheckRedis      func(context.Context, *config.Config) error

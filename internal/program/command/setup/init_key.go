@@ -38,6 +38,7 @@ func (i *Init) addKeyed(ctx context.Context) error {
 	k := &i.keying
 	k.c, k.a, k.topics = i.cfg, &i.addition, i.Keyed
 	k.from, k.option, k.isNew = i.ScopeFrom, i.option, i.unsaved != nil
+	k.elsewhere = i.ScopeElsewhere
 	k.fixedInLedger = func(topic string) bool { return fixesScope(active(), topic) }
 	if err := k.run(ctx, &today); err != nil {
 		return fmt.Errorf("%s: %w", i.Path, err)
@@ -194,7 +195,7 @@ func (i *Init) suggestKey(ctx context.Context, topic string) error {
 	if err != nil || key == "" {
 		return err
 	}
-	steps, err := Suggest(ctx, i.cfg, i.Path, topic, key)
+	steps, err := Suggest(ctx, i.cfg, i.Path, topic, key, i.ScopeElsewhere)
 	if err != nil {
 		return err
 	}

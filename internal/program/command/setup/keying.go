@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"dedupledger/internal/config"
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/topics"
@@ -18,6 +20,10 @@ type RefusalError string
 func (e RefusalError) Error() string { return string(e) }
 
 func refuse(format string, args ...any) error { return RefusalError(fmt.Sprintf(format, args...)) }
+
+// ScopeElsewhere asks the ledger for a scope of one of the flows that has a live key from another
+// topic than those with the IDs. It returns "" if there is none.
+type ScopeElsewhere func(ctx context.Context, c *config.Config, flows []string, topicIDs []uuid.UUID) (string, error)
 
 // keying gives the topics of --key their scopes and rules, in c and in a. keying_flows.go has the
 // rule of the topics whose records name their scopes.
@@ -33,9 +39,11 @@ type keying struct {
 	narrowed bool // OnlyTopics has chosen its input
 	// fixedInLedger reports whether the active rules give a topic a fixed scope. Only a new file needs it.
 	fixedInLedger func(topic string) bool
+	elsewhere     ScopeElsewhere
 
 	sampler   *sampler
 	samples   map[string]*sample
+	topicIDs  []uuid.UUID
 	inRecords []string // the topics whose records name their scopes
 	flowRule  *Rule    // of those; nil if the file has it
 	wrongKeys []string // the globs whose present keys hold equal payloads with different IDs
@@ -165,7 +173,7 @@ func (k *keying) wrongKeysNote() string {
 }
 
 // Suggest says how to filter a topic by a key, which is an argument of --key. c is the file at path.
-func Suggest(ctx context.Context, c *config.Config, path, topic, key string) (string, error) {
+func Suggest(ctx context.Context, c *config.Config, path, topic, key string, elsewhere ScopeElsewhere) (string, error) {
 	parsed, err := ParseKey([]string{key})
 	if err != nil {
 		return "", err
@@ -173,6 +181,7 @@ func Suggest(ctx context.Context, c *config.Config, path, topic, key string) (st
 	changed := *c
 	changed.Flows = slices.Clone(c.Flows)
 	k := &keying{c: &changed, a: &Addition{}, topics: []string{topic}, rule: Rule{Key: parsed}, option: " -c " + ShellWord(path)}
+	k.elsewhere = elsewhere
 
 	err = k.run(ctx, c)
 	if refusal, is := errors.AsType[RefusalError](err); is {

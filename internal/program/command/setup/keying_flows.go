@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"dedupledger/topics"
 )
 
@@ -32,18 +34,24 @@ func (k *keying) addFlowRule(ctx context.Context, before *topics.Router) error {
 		if err := k.refuseShared(ctx, &r, flows, others, before); err != nil {
 			return err
 		}
+		if err := k.refuseSharedInLedger(ctx, &r, flows, before); err != nil {
+			return err
+		}
 	}
 	k.flowRule = &r
 	return r.AddTo(k.c)
 }
 
-// otherTopics returns what the configuration filters besides the topics of --key.
+// otherTopics returns what the configuration filters besides the topics of --key, and notes their IDs.
 func (k *keying) otherTopics(ctx context.Context, router *topics.Router) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	existing, err := k.sampler.admin.ListTopics(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing the topics: %w", err)
+	}
+	for _, topic := range k.topics {
+		k.topicIDs = append(k.topicIDs, uuid.UUID(existing[topic].ID))
 	}
 	names := slices.Concat(existing.Names(), router.Listed())
 	return slices.DeleteFunc(names, func(name string) bool { return !router.IsRaw(name) || slices.Contains(k.topics, name) }), nil
@@ -134,6 +142,26 @@ func (k *keying) refuseShared(ctx context.Context, r *Rule, flows, others []stri
 	return nil
 }
 
+// refuseSharedInLedger finds a flow that is too rare for another topic's sample. The samples
+// decide alone if the ledger does not answer, because a scan of a large one can take too long.
+func (k *keying) refuseSharedInLedger(ctx context.Context, r *Rule, flows []string, router *topics.Router) error {
+	if len(k.sampler.offsets) == 0 { // no filter has run
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	scope, err := k.elsewhere(ctx, k.c, flows, k.topicIDs)
+	if err != nil {
+		k.notes = append(k.notes, "only the latest records show that no other topic has these flows; the ledger was asked in vain: "+err.Error())
+	}
+	if scope == "" {
+		return nil
+	}
+	_, flow, _ := strings.Cut(scope, ":")
+	r.Match = "TENANT:" + flow
+	return k.ruleToAdapt(r, router, "the ledger has keys of %s from another topic, so a rule for the flow %s would change that topic's keys too", scope, flow)
+}
+
 func (k *keying) scopesOf(ctx context.Context, topic string, router *topics.Router) ([]topics.Scope, error) {
 	if scope, fixed := router.FixedScope(topic); fixed {
 		return []topics.Scope{scope}, nil
@@ -154,8 +182,8 @@ func (k *keying) ruleToAdapt(r *Rule, before *topics.Router, why string, args ..
 	} else if !before.IsRaw(k.inRecords[0]) {
 		steps = "Make topics.raw match the topic (docs/engineer/use-your-own-id.md#by-hand). " + steps
 	}
-	return refuse("%s.\n%s:\n  - %s\nThen run:\n  dedup init %s%s\n  dedup config activate%[5]s",
-		fmt.Sprintf(why, args...), steps, r.text(), names, k.option)
+	return refuse("%s.\n%s:\n  - %s\nThen run:\n  dedup config activate%s\n  dedup init %s%s",
+		fmt.Sprintf(why, args...), steps, r.text(), k.option, names, k.option)
 }
 
 func globOf(flows []string) string {

@@ -49,6 +49,8 @@ func advice(code string) string {
 		return "This changed payload has already passed, so it is held back."
 	case ledger.ReasonDropped:
 		return "The changed payload is held back without a review (on_drift: drop)."
+	case ledger.ReasonEqualFile:
+		return "No ID was read, so an equal payload needs a review. If the records have an ID, name it with --key."
 	case ledger.ReasonAlias:
 		return "A further key of the record was known (aliases)."
 	}
