@@ -83,12 +83,14 @@ func (a *app) awaitPreset(ctx context.Context) error {
 
 // onBatch traces each batch. It also samples a record a second, until it has warned of one that only its envelope identifies.
 func (a *app) onBatch() func(processor.BatchReport) {
+	warnOfMerged := a.watchTenants()
 	var sampled atomic.Int64
 	var warned atomic.Bool
 	return func(b processor.BatchReport) {
 		if trace := a.trace.Batch; trace != nil {
 			trace(b)
 		}
+		warnOfMerged(b)
 		keyer, ok := a.evaluator.Keyer.(rules.Keyer)
 		if !ok || warned.Load() || sampled.Swap(b.Polled.Unix()) == b.Polled.Unix() {
 			return

@@ -2,12 +2,16 @@ package app
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/program/command/doctor"
+	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // TenantCheck tells the user of `dedup import` and `dedup send` when a tenant is new, because a
@@ -31,6 +35,10 @@ func (c *TenantCheck) Check(ctx context.Context, tenant string) {
 		c.checked = map[string]bool{}
 	}
 	c.checked[tenant] = true
+	if !hasTopic(c.Config, tenant) {
+		c.Say("warning: no record can belong to the tenant " + tenant + ", because each topic has one fixed scope, such as default:TOPIC; " +
+			"its keys hold back only API requests. If record keys name tenants, see docs/operator/separate-tenants.md")
+	}
 
 	if time.Now().After(c.stale) {
 		c.read(ctx)
@@ -41,6 +49,15 @@ func (c *TenantCheck) Check(ctx context.Context, tenant string) {
 	if text := c.known.IfNew(tenant); text != "" {
 		c.Say(text)
 	}
+}
+
+// hasTopic is false if every raw topic has a fixed scope of another tenant.
+func hasTopic(c *config.Config, tenant string) bool {
+	allFixed := slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic) && c.Topics.Names.TenantFromTopic == ""
+	if !allFixed || tenant == topics.DefaultTenant {
+		return true
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.Topics.Scopes)), func(scope string) bool { return ledger.Tenant(scope) == tenant })
 }
 
 func (c *TenantCheck) read(ctx context.Context) {
