@@ -1,0 +1,47 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/base/pgtimeout"
+	"dedupledger/internal/program/command/importer"
+	"dedupledger/internal/program/command/separate"
+)
+
+const keysOfScopeSQL = `
+select key, first_seen_at, expires_at
+from dedup_ledger
+where scope = $1 and closed_at is null and expires_at > now()`
+
+// Separate runs `dedup topics separate`. order has what the import needs besides its file.
+func Separate(ctx context.Context, o *separate.Options, order *importer.Order, log *slog.Logger) (*separate.Report, error) {
+	o.Import = func(ctx context.Context, keys io.Reader) (*importer.Report, error) {
+		order.In = keys
+		return Import(ctx, o.Config, order, log)
+	}
+	o.LiveKeys = func(ctx context.Context, scope string, visit func(separate.Key) error) error {
+		_, err := askLedger(ctx, o.Config, func(ctx context.Context, conn *pgx.Conn) (struct{}, error) {
+			return struct{}{}, eachLiveKey(ctx, conn, scope, visit)
+		})
+		return err
+	}
+	return separate.Run(ctx, o)
+}
+
+func eachLiveKey(ctx context.Context, conn *pgx.Conn, scope string, visit func(separate.Key) error) error {
+	return pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
+		// The rows are read only as fast as they are imported.
+		if _, err := tx.Exec(ctx, pgtimeout.LiftForTransaction+"; set local idle_in_transaction_session_timeout = 0"); err != nil {
+			return fmt.Errorf("reading the keys of %s: %w", scope, err)
+		}
+		var k separate.Key
+		rows, _ := tx.Query(ctx, keysOfScopeSQL, scope) // ForEachRow returns the error
+		_, err := pgx.ForEachRow(rows, []any{&k.Key, &k.FirstSeen, &k.Expires}, func() error { return visit(k) })
+		return err
+	})
+}

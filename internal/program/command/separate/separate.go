@@ -1,0 +1,173 @@
+// Package separate implements `dedup topics separate`, for a raw topic whose tenants have shared
+// one fixed scope and now get the scopes of their record keys.
+//
+// The filter never looks for a key in another tenant's scope, and the ledger stores no record key.
+// So the outputs tell whose each message was: keys.go imports the delivered keys into their own
+// scopes, and held.go has the filter judge again what another tenant's message has held back.
+package separate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/kafkarange"
+	"dedupledger/internal/feature/audit/records"
+	"dedupledger/internal/keys/rules"
+	"dedupledger/internal/program/command/importer"
+	"dedupledger/topics"
+	"dedupledger/topics/fetchbudget"
+)
+
+const recordTimeout = time.Minute
+
+// Options are the inputs of Run.
+type Options struct {
+	Config   *config.Config
+	Topic    string
+	OldScope topics.Scope
+	Scopes   []topics.Scope // of tenants that have no record left in the outputs
+	DryRun   bool
+
+	Progress func(step string, done, total int64)
+	// Import is `dedup import` of a CSV file.
+	Import func(context.Context, io.Reader) (*importer.Report, error)
+	// LiveKeys visits the keys of a ledger scope whose windows have not ended.
+	LiveKeys func(ctx context.Context, scope string, visit func(Key) error) error
+}
+
+// Key is a key with its window.
+type Key struct {
+	Key                string
+	FirstSeen, Expires time.Time
+}
+
+// Report is the result of Run.
+type Report struct {
+	DryRun   bool  `json:"dryRun"`
+	Scopes   int   `json:"scopes"`
+	Imported int64 `json:"imported"`
+	// Ownerless counts the keys whose delivery has left clean. Each scope gets them, until OwnerlessUntil.
+	Ownerless      int64     `json:"ownerless"`
+	OwnerlessUntil time.Time `json:"ownerlessUntil,omitzero"`
+	// Resent has the raw addresses of the wrongly held records, and Obsolete those of them with a review item.
+	Resent    []string    `json:"resent"`
+	Obsolete  []string    `json:"obsolete"`
+	Undecided []Undecided `json:"undecided"`
+}
+
+// Undecided is a held record that needs a person.
+type Undecided struct {
+	Place string `json:"place"`
+	Scope string `json:"scope"`
+	Why   string `json:"why"`
+}
+
+// separation is the state of one run.
+type separation struct {
+	*Options
+	router *topics.Router
+	route  *topics.Route
+	rules  *rules.Set
+	kafka  *kgo.Client
+	report Report
+
+	scopes map[topics.Scope]bool // that the records name
+	held   heldCopies
+}
+
+// Run can be repeated: the import skips known keys, and the filter holds a record that is sent twice.
+func Run(ctx context.Context, o *Options) (*Report, error) {
+	s := &separation{Options: o, scopes: map[topics.Scope]bool{}, held: newHeldCopies()}
+	s.report = Report{DryRun: o.DryRun, Resent: []string{}, Obsolete: []string{}, Undecided: []Undecided{}}
+	for _, scope := range o.Scopes {
+		s.scopes[scope] = true
+	}
+	if err := s.open(); err != nil {
+		return nil, err
+	}
+	defer s.kafka.Close()
+
+	if err := s.eachOutput(ctx, s.route.Duplicates(o.OldScope), s.noteHeld); err != nil {
+		return nil, err
+	}
+	if err := s.importKeys(ctx); err != nil {
+		return nil, err
+	}
+	s.report.Scopes = len(s.scopes)
+	err := s.resendHeld(ctx)
+	return &s.report, err
+}
+
+func (s *separation) open() (err error) {
+	c := s.Config
+	if s.router, err = c.Router(); err != nil {
+		return err
+	}
+	if s.route, err = s.router.Route(s.Topic); err != nil {
+		return err
+	}
+	if s.route.Fixed() || !slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromKey) {
+		return fmt.Errorf("this configuration does not take the scopes of %s from its record keys; edit it first (docs/operator/separate-tenants.md)", s.Topic)
+	}
+	if s.rules, err = c.Rules(); err != nil {
+		return err
+	}
+
+	const largestBatch = 1 << 30
+	s.kafka, err = kgo.NewClient(append(s.clientOptions(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
+		kgo.ProducerBatchMaxBytes(int32(min(c.Topics.MaxRecordBytes+topics.Overhead, largestBatch))), //nolint:gosec // bounded
+		kgo.BrokerMaxWriteBytes(largestBatch))...)
+	if err != nil {
+		return fmt.Errorf("creating the Kafka client: %w", err)
+	}
+	return nil
+}
+
+func (s *separation) clientOptions() []kgo.Opt {
+	return append(clients.KafkaOptions(s.Config.Kafka), kgo.ClientID("dedup-ledger-topics"))
+}
+
+// output is an output of the raw topic, with the scope that its record key names.
+type output struct {
+	topics.Output
+	record *kgo.Record
+	owner  topics.Scope
+}
+
+// eachOutput reads an output topic to its present end. It skips the outputs of other raw topics,
+// and those without a key or without a scope in their record key.
+func (s *separation) eachOutput(ctx context.Context, topic string, visit func(*output) error) error {
+	ranges, err := records.CommittedRanges(ctx, kadm.NewClient(s.kafka), clients.Principal(s.Config.Kafka), topic)
+	if err != nil {
+		return clients.ExplainKafka(s.Config.Kafka, err)
+	}
+	var done, total int64
+	for _, g := range ranges {
+		total += g.To - g.From
+	}
+	reading := kafkarange.Options{
+		Client: slices.Concat(fetchbudget.New(0).Options(), s.clientOptions(), []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted())}),
+	}
+
+	return kafkarange.Each(ctx, ranges, reading, func(rec *kgo.Record) error {
+		done++
+		s.Progress("reading "+topic, done, total)
+		parsed, notOurs := topics.ReadOutput(rec)
+		owner, noScope := topics.ParseScope(string(rec.Key))
+		isOfTopic := errors.Join(notOurs, noScope) == nil && parsed.Origin.Topic == s.Topic
+		if !isOfTopic || !isKey(parsed.Key) {
+			return nil
+		}
+		s.scopes[owner] = true
+		return visit(&output{Output: parsed, record: rec, owner: owner})
+	})
+}
