@@ -1,0 +1,235 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/dev/testtopic"
+	"dedupledger/topics"
+)
+
+// shop is the topic raw-ingest.shop of the pages, to which several tenants write.
+type shop struct {
+	*bundle
+	topic, output string
+	flags         []string // of the first dedup init
+	server        string
+}
+
+func newShop(t *testing.T) *shop {
+	t.Helper()
+	b, flags := newPlainBundle(t)
+	s := &shop{bundle: b, topic: rig.ID(b.id).Raw("shop"), flags: append(flags, "--set=topics.operator=operator."+b.id)}
+	s.output = "clean." + s.topic
+	b.raw, b.clean = []string{s.topic}, []string{s.output, "operator." + b.id}
+	_, err := testtopic.Create(t.Context(), b.admin, 1, 1, nil, s.topic)
+	require.NoError(t, err)
+
+	binary, err := shared.binary()
+	require.NoError(t, err)
+	require.NoError(t, os.Symlink(binary, filepath.Join(b.dir, "dedup")))
+	return s
+}
+
+// shell runs a line as a user would, in the folder of dedup.yaml.
+func (s *shop) shell(t *testing.T, code int, line string) string {
+	t.Helper()
+	sh := exec.CommandContext(t.Context(), "sh", "-c", line)
+	sh.Dir, sh.Env = s.dir, environment([]string{"PATH=" + s.dir + ":" + os.Getenv("PATH"), "DEDUP_SERVER=" + s.server})
+	out, err := sh.CombinedOutput()
+	t.Logf("$ %s\n%s", line, out)
+	require.Equal(t, code, sh.ProcessState.ExitCode(), err)
+	return string(out)
+}
+
+var (
+	shellBlock     = regexp.MustCompile("(?s)```sh\n(.*?)\n```")
+	printedCommand = regexp.MustCompile(`(?m)^  (dedup .*)$`)
+)
+
+// commandsOf returns a page's commands for this topic and these services.
+func (s *shop) commandsOf(t *testing.T, page string) (lines []string) {
+	t.Helper()
+	text, err := os.ReadFile("../docs/" + page)
+	require.NoError(t, err)
+	local := strings.NewReplacer("raw-ingest.shop", s.topic,
+		"--kafka localhost --postgres postgres://me@localhost/dedup", "'"+strings.Join(s.flags, "' '")+"'", "localhost", s.brokers[0])
+	for _, block := range shellBlock.FindAllStringSubmatch(string(text), -1) {
+		lines = append(lines, strings.Split(local.Replace(block[1]), "\n")...)
+	}
+	return lines
+}
+
+func printedCommands(output string) (lines []string) {
+	for _, m := range printedCommand.FindAllStringSubmatch(output, -1) {
+		lines = append(lines, m[1])
+	}
+	return lines
+}
+
+func inField(scope string, id, total int) *kgo.Record {
+	return &kgo.Record{Key: []byte(scope), Value: fmt.Appendf(nil, `{"messageId":"m-%d","total":%d}`, id, total)}
+}
+
+func inHeader(scope, header string, id, total int) *kgo.Record {
+	return &kgo.Record{
+		Key: []byte(scope), Value: fmt.Appendf(nil, `{"total":%d}`, total),
+		Headers: []kgo.RecordHeader{{Key: header, Value: fmt.Appendf(nil, "m-%d", id)}},
+	}
+}
+
+// judged sends records, and returns "STATUS scope" for each raw offset from an earlier one on.
+func (s *shop) judged(t *testing.T, from int64, records ...*kgo.Record) (verdicts []string) {
+	t.Helper()
+	s.sendPlain(t, s.topic, records...)
+	ends, err := s.admin.ListEndOffsets(t.Context(), s.topic)
+	require.NoError(t, err)
+	until(t, "the outputs of "+s.topic, func(context.Context) (bool, error) {
+		verdicts = make([]string, ends[s.topic][0].Offset-from)
+		for _, rec := range s.committedIn(t, s.output, s.duplicates, s.deadLetter) {
+			o, err := topics.ReadOutput(rec)
+			require.NoError(t, err)
+			if o.Origin.Topic == s.topic && o.Origin.Offset >= from {
+				verdicts[o.Origin.Offset-from] = o.Verdict.String() + " " + o.Scope.String()
+			}
+		}
+		return !slices.Contains(verdicts, ""), nil
+	})
+	return verdicts
+}
+
+func TestAKeyOnARawIngestTopicKeepsTenantsApart(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.sendPlain(t, s.topic, inField("tenant40:as4", 1, 5), inField("tenant41:as4", 2, 5))
+	page := s.commandsOf(t, "engineer/use-your-own-id.md")
+	require.Contains(t, s.shell(t, 0, page[0]), "--key /messageId")
+	require.Contains(t, s.shell(t, 0, page[1]), "its own tenant")
+	written := s.configText(t)
+	s.shell(t, 0, page[1])
+	require.Equal(t, written, s.configText(t))
+
+	ends, err := s.admin.ListEndOffsets(t.Context(), s.output, s.duplicates, s.deadLetter)
+	require.NoError(t, err)
+	for topic := range ends {
+		require.Zero(t, ends[topic][0].Offset, "init's test transaction has written to %s", topic)
+	}
+
+	f := s.start(t, 0)
+	require.Equal(t, []string{"NEW tenant42:as4", "NEW tenant42:sftp", "SEEN tenant40:as4", "DRIFT tenant41:as4"},
+		s.judged(t, 2, inField("tenant42:as4", 1, 5), inField("tenant42:sftp", 1, 5), inField("tenant40:as4", 1, 5), inField("tenant41:as4", 2, 6)))
+	f.term(t)
+}
+
+//suite:full
+func TestSuggestedKeysWorkOnAHubInUse(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	other := rig.ID(s.id).Raw("other")
+	s.output = rig.ID(s.id).Clean("shop")
+	s.raw, s.clean = append(s.raw, other), append(s.clean, s.output, rig.ID(s.id).Clean("other"))
+	s.sendPlain(t, s.topic, inHeader("acme:orders", "Message-ID", 1, 5), inHeader("acme:orders", "Message-ID", 2, 5),
+		inHeader("birch:orders", "dedup-key", 1, 5), &kgo.Record{Key: []byte("acme:sftp"), Value: []byte("a;b\n1;2\n")})
+	said := s.try(t, nil, slices.Concat([]string{"init", s.topic, other, `--set=topics.raw=^raw-ingest\.(` + s.id + `\..+)$`}, s.flags)...)
+	require.Zero(t, said.code, said.stderr)
+	require.NotContains(t, said.stdout, "ready")
+	require.Equal(t, []string{"dedup init " + s.topic + " --key header:message-id -c " + s.config}, printedCommands(said.stderr))
+
+	f := s.start(t, 0)
+	require.Equal(t, []string{"NEW acme:orders", "DRIFT acme:orders", "NEW birch:orders", "NEW acme:sftp"}, s.judged(t, 0))
+
+	suggested := printedCommands(s.shell(t, 0, s.commandsOf(t, "engineer/use-your-own-id.md")[2]))
+	require.Equal(t, []string{
+		"dedup init " + s.topic + " --key header:message-id -c dedup.yaml", "dedup config activate --wrong-keys '*:orders' -c dedup.yaml",
+	}, suggested)
+	require.Equal(t, suggested[1:], printedCommands(s.shell(t, 0, suggested[0])))
+	s.shell(t, 0, suggested[1])
+	require.Equal(t, []string{"NEW acme:orders", "SEEN acme:orders", "DRIFT acme:orders", "NEW cedar:orders", "SEEN birch:orders", "DRIFT acme:sftp"},
+		s.judged(t, 4, inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 6),
+			inHeader("cedar:orders", "message-id", 3, 5), inHeader("birch:orders", "dedup-key", 1, 5), &kgo.Record{Key: []byte("acme:sftp"), Value: []byte("a;b\n1;2\n")}))
+
+	// The rule that init prints for flows that it does not know.
+	refusal := s.shell(t, 2, "dedup init "+other+" --key /messageId")
+	rule := strings.Replace(regexp.MustCompile(`(?m)^  - \{.*\n`).FindString(refusal), "*:FLOW", "dune:sftp", 1)
+	require.NoError(t, os.WriteFile(s.config, []byte(strings.Replace(s.configText(t), "flows:\n", "flows:\n"+rule, 1)), 0o600))
+	steps := printedCommands(refusal)
+	require.Len(t, steps, 2)
+	for _, line := range steps {
+		s.shell(t, 0, line)
+	}
+	first := s.topic
+	s.topic, s.output = other, rig.ID(s.id).Clean("other")
+	require.Equal(t, []string{"NEW dune:sftp", "DRIFT dune:sftp"}, s.judged(t, 0, inField("dune:sftp", 1, 5), inField("dune:sftp", 1, 6)))
+	s.refusesAFlowOf(t, first)
+	f.term(t)
+}
+
+// refusesAFlowOf checks a flow that another topic has, also once its records there have expired.
+func (s *shop) refusesAFlowOf(t *testing.T, other string) {
+	t.Helper()
+	before := s.configText(t)
+	line := "dedup init " + s.topic + " --key /messageId"
+	s.sendPlain(t, s.topic, inField("acme:sftp", 1, 5))
+	require.Contains(t, s.shell(t, 2, line), other+" has the scope acme:sftp")
+	s.deleteRecords(t, other, 0, 10)
+	require.Contains(t, s.shell(t, 2, line), "acme:sftp from another topic")
+	require.Equal(t, before, s.configText(t))
+}
+
+//suite:full
+func TestMergedTenantsAreSeparated(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	merged := topics.TopicScope(s.topic).String()
+	s.command(t, nil, slices.Concat([]string{"init", s.topic, "--key=/messageId", "--scope-from=topic"}, s.flags)...)
+	f := s.start(t, 0)
+	s.judged(t, 0, inField("a:as4", 9, 5), inField("b:as4", 9, 5))
+	require.Equal(t, []string{"NEW " + merged, "SEEN " + merged, "SEEN " + merged, "DRIFT " + merged, "DRIFT " + merged, "SEEN " + merged, "DRIFT " + merged},
+		s.judged(t, 2, inField("a:as4", 1, 5), inField("b:as4", 1, 5), inField("b:as4", 1, 5), inField("c:as4", 1, 6), inField("d:as4", 1, 6),
+			inField("a:as4", 1, 5), inField("a:as4", 1, 7)))
+	f.awaitLog(t, "tenants share a scope")
+	f.term(t)
+	s.deleteRecords(t, s.output, 0, 1) // retention takes the message 9
+
+	written := s.configText(t)
+	require.Contains(t, s.shell(t, 0, "dedup doctor"), "several tenants")
+	require.NotContains(t, s.shell(t, 0, "dedup init "+s.topic+" --key /messageId"), "is ready")
+	require.Contains(t, s.shell(t, 2, "dedup init "+s.topic+" --key /messageId --scope-from key"), "separate-tenants.md")
+	require.Contains(t, s.shell(t, 0, "echo 'scope,key,sha256,first_seen\na:as4,m-7,"+strings.Repeat("a", 64)+",'$(date +%s) | dedup import - --dry-run"), "fixed scope")
+	require.NoError(t, os.Remove(s.config))
+	s.command(t, nil, slices.Concat([]string{"init", s.topic, "--key=/messageId"}, s.flags)...)
+	require.Equal(t, written, s.configText(t), "a new file for this ledger")
+
+	page := s.commandsOf(t, "operator/separate-tenants.md")
+	require.Contains(t, s.shell(t, 1, page[1]), "edit it first")
+	edited := strings.Replace(regexp.MustCompile(`(?m)^ *scope_from:.*\n`).ReplaceAllString(written, ""), merged, "*:*", 1)
+	require.NoError(t, os.WriteFile(s.config, []byte(edited), 0o600))
+	s.shell(t, 0, page[0])
+	s.shell(t, 1, page[1]+" --dry-run")
+	said := s.shell(t, 1, page[1])
+	require.Regexp(t, s.topic+`/0/1 +b:as4 +its original has left clean`, said)
+
+	f = s.start(t, 0)
+	s.server = f.url
+	require.Equal(t, []string{"NEW b:as4", "NEW c:as4", "NEW d:as4"}, s.judged(t, 9))
+	require.Len(t, printedCommands(said), 1)
+	s.shell(t, 0, printedCommands(said)[0])
+	require.Equal(t, []string{s.topic + "/0/8"}, regexp.MustCompile(s.topic+`/0/\d+`).FindAllString(s.shell(t, 0, "dedup review"), -1), "a's own change")
+
+	s.shell(t, 1, page[1])
+	require.Equal(t, []string{"SEEN a:as4", "SEEN b:as4", "SEEN c:as4", "NEW e:as4", "DRIFT a:as4", "DRIFT c:as4"},
+		s.judged(t, 12, inField("a:as4", 1, 5), inField("b:as4", 1, 5), inField("c:as4", 1, 6), inField("e:as4", 1, 5), inField("a:as4", 9, 5), inField("c:as4", 9, 5)))
+	require.NotContains(t, s.shell(t, 0, "dedup doctor"), "several tenants")
+	f.term(t)
+}
