@@ -54,12 +54,17 @@ func answerFeeds(term *terminal) {
 	term.says("NEW", send("stock.csv"))
 	term.says(feed, "dedup feeds")
 
+	term.run("dedup release " + list + " --always --this-content --reason 'nothing today'")
+	term.run("dedup feeds forget " + feed + " --only wide --reason 'too wide'")
 	term.run("dedup feeds forget " + feed + " --reason 'ask again'")
 	term.says("DRIFT", send("stock.csv"))
 	term.run("dedup dismiss --feed " + feed + " --reason 'not needed'")
 
 	term.run(send("order.csv"))
-	term.run("dedup dismiss " + placeOf("order.csv") + " --always --reason 'a loop'")
+	loop := placeOf("order.csv")
+	term.run("dedup dismiss " + loop + " --always --this-content --reason 'a loop'")
+	term.run("dedup dismiss " + loop + " --always --reason 'numbered orders'")
+	term.says("stock.csv", "dedup feeds held "+feed)
 	term.says("SEEN", send("order.csv"))
 	term.says("globex", "dedup report --by partner")
 
