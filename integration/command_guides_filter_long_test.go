@@ -17,6 +17,8 @@ func (term *terminal) writeReadAndReplay() {
 	term.delivered("clean.orders", 1)
 	term.open("engineer/read-from-clean")
 	term.follow("dedup topics tail")
+	term.run("kafka-configs.sh --bootstrap-server kafka-1:9092 --alter --entity-type groups --entity-name billing " +
+		"--add-config share.isolation.level=read_committed")
 
 	term.open("operator/replay")
 	term.followAll("dedup replay --topic raw", "dedup replay --topic raw", "dedup replay --topic clean", "dedup replay --id")
