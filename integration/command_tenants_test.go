@@ -155,6 +155,7 @@ func TestSuggestedKeysWorkOnAHubInUse(t *testing.T) {
 	}, suggested)
 	require.Equal(t, suggested[1:], printedCommands(s.shell(t, 0, suggested[0])))
 	s.shell(t, 0, suggested[1])
+	require.NotContains(t, s.shell(t, 0, "dedup doctor"), "numbered documents")
 	require.Equal(t, []string{"NEW acme:orders", "SEEN acme:orders", "DRIFT acme:orders", "NEW cedar:orders", "SEEN birch:orders", "DRIFT acme:sftp"},
 		s.judged(t, 4, inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 6),
 			inHeader("cedar:orders", "message-id", 3, 5), inHeader("birch:orders", "dedup-key", 1, 5), &kgo.Record{Key: []byte("acme:sftp"), Value: []byte("a;b\n1;2\n")}))

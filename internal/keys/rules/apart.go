@@ -37,7 +37,7 @@ func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[A
 		tenant, place := ledger.Tenant(scope), ledger.SharedScope(scope)
 		if scope != place {
 			f, known := s.Flow(scope)
-			if !known || intended(scope) {
+			if !known || intended(scope) || f.readsOnlyIDs() {
 				continue
 			}
 			if hasNothingToShare := f.ownKeys && !numbered; hasNothingToShare {
@@ -61,6 +61,14 @@ func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[A
 		}
 	}
 	return all
+}
+
+// readsOnlyIDs reports whether a flow has a rule as from `dedup init --key`. Its earlier records
+// were unknown files to the preset, but no documents.
+func (f *Flow) readsOnlyIDs() bool {
+	extractors := slices.DeleteFunc(slices.Clone(f.Extractors), func(name string) bool { return name == msgkey.Header })
+	ofIDs := []string{msgkey.JSON, msgkey.Headers, msgkey.CE, msgkey.Content}
+	return !f.ownKeys && len(extractors) == 1 && slices.Contains(ofIDs, extractors[0])
 }
 
 func (f *Flow) whyApart() Apart {
