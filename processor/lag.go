@@ -90,7 +90,9 @@ func (a *lagCollector) settle(parts map[topicPartition]*part, idle bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for w, p := range parts {
-		if lag := max(0, p.logEnd-p.Committed().Offset); p.phase == running && (idle || lag == 0) {
+		lag := max(0, p.logEnd-p.Committed().Offset)
+		nothingWaits := idle || lag == 0
+		if p.phase == running && nothingWaits {
 			a.parts[w] = age{lag: lag}
 		}
 	}

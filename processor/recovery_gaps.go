@@ -91,7 +91,11 @@ func (w *recovery) checkDeleted(r *outputReader) error {
 // truncated reports whether an unclean election has cut the log below a known position.
 func (w *recovery) truncated() bool {
 	return slices.ContainsFunc([]ledger.Position{w.l.from, w.l.to, w.decided}, func(at ledger.Position) bool {
-		return at.Offset > w.logEnd || at.Offset > w.logStart && w.epochEnds.at(at.Offset-1) > at.Epoch
+		if at.Offset > w.logEnd {
+			return true
+		}
+		// The log may have grown again, but then the record before the position is of a later epoch.
+		return at.Offset > w.logStart && w.epochEnds.at(at.Offset-1) > at.Epoch
 	})
 }
 

@@ -47,7 +47,8 @@ func (w *recovery) ownsLegacy(ctx context.Context, rec *kgo.Record, o *topics.Ou
 	}
 	raw, found := w.legacy.digests[at]
 	restamped := o.Reference || rec.Attrs.TimestampType() != 0
-	return found && raw.payload == o.PayloadSHA256 && (restamped || raw.millis == rec.Timestamp.UnixMilli())
+	timeMatches := restamped || raw.millis == rec.Timestamp.UnixMilli()
+	return found && raw.payload == o.PayloadSHA256 && timeMatches
 }
 
 // readDigests moves the window until it covers the offset.
@@ -82,5 +83,8 @@ func (w *recovery) skipsRecords(ctx context.Context, t *recoveredOutput) (bool, 
 
 // before orders outputs by origin. On a tie, one that proves its topic comes first.
 func (t *recoveredOutput) before(u *recoveredOutput) bool {
-	return t.origin.Less(u.origin) || t.origin == u.origin && u.legacy && !t.legacy
+	if t.origin == u.origin {
+		return u.legacy && !t.legacy
+	}
+	return t.origin.Less(u.origin)
 }

@@ -43,7 +43,9 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 	if err := r.gone(""); err != nil { // retention has just moved a log start
 		return nil, err
 	}
-	next, skipped := w.logStart, false
+
+	next := w.logStart // the first raw offset after those with an output
+	skipped := false   // a raw record before next has no output
 	var held int64 // the raw records before it are known to be duplicates or dead letters
 	// If clean may have lost earlier records, recovery must ask for them. The partition then
 	// blocks until an operator accepts that their resends are NEW.
@@ -56,14 +58,16 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 	}
 	for {
 		t, ok, err := r.next(ctx)
-		if ok && found.first == nil && (t.clean || cleanIsWhole) {
+		completeFromHere := t.clean || cleanIsWhole
+		if ok && found.first == nil && completeFromHere {
 			found.first = &t.origin
 		}
 		switch {
 		case err != nil:
 			return nil, err
 		case !ok:
-			if skipped || !found.filtered && !cleanIsWhole {
+			mayHaveExpired := !found.filtered && !cleanIsWhole
+			if skipped || mayHaveExpired {
 				w.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
 					"topic", w.p.topic, "partition", w.p.partition)
 			}

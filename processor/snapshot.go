@@ -63,13 +63,20 @@ func (p *Snapshot) State() PartitionState {
 // range, only a recovery can tell whether it needs deleted duplicates or dead letters.
 func (p *Snapshot) gone(outs ledger.Outputs, st start) string {
 	_, rawEnd, rawKnown := p.Log(p.Topic, p.Partition.Partition)
-	if rawKnown && rawEnd == 0 && st.kind == startVerify && p.Row.D.Offset == 0 {
+	verifies := st.kind == startVerify
+	neverHadRecords := verifies && rawKnown && rawEnd == 0 && p.Row.D.Offset == 0
+	if neverHadRecords {
 		return ""
 	}
-	onlyClean := p.Clean != "" && (st.kind != startVerify || rawKnown && rawEnd == st.from.Offset)
+
+	nothingToVerify := rawKnown && rawEnd == st.from.Offset
+	endIsExact := !verifies || nothingToVerify
+	onlyClean := p.Clean != "" && endIsExact
 	for _, w := range recoveryPartitions(topicPartition{p.Topic, p.Partition.Partition}, p.Counts, outs) {
 		start, end, known := p.Log(w.topic, w.partition)
-		if _, gone := kafkarange.OutputsAfter(w.span(start, end), outs[w.topic][w.partition]); known && gone != "" && (w.topic == p.Clean || !onlyClean) {
+		_, gone := kafkarange.OutputsAfter(w.span(start, end), outs[w.topic][w.partition])
+		needed := w.topic == p.Clean || !onlyClean
+		if known && needed && gone != "" {
 			return gone
 		}
 	}

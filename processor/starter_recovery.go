@@ -60,8 +60,11 @@ func recoveryPartitions(p topicPartition, counts partitionCounts, outs ledger.Ou
 		for i := range outs[topic] {
 			add(topic, i)
 		}
-		for i := int32(0); i < n && (n != counts[p.topic] || counts.grown(outs, topic) || counts.grown(outs, p.topic)); i++ {
-			add(topic, i)
+		mayHaveGoneByKey := n != counts[p.topic] || counts.grown(outs, topic) || counts.grown(outs, p.topic)
+		if mayHaveGoneByKey {
+			for i := range n {
+				add(topic, i)
+			}
 		}
 	}
 	return ps

@@ -122,7 +122,11 @@ func (st *sessionState) ledgerAnswered() {
 // proven means that the session no longer waits for any write.
 func (st *sessionState) endOutage(proven bool) (after time.Duration, ended bool) {
 	st.set(func() {
-		if ended = !st.answeredAt.IsZero() && (proven || st.writeFailed.IsZero() || time.Since(st.answeredAt) >= quietFor); ended {
+		if st.answeredAt.IsZero() {
+			return
+		}
+		ended = proven || st.writeFailed.IsZero() || time.Since(st.answeredAt) >= quietFor
+		if ended {
 			after = time.Since(st.downSince)
 			st.downSince, st.downLogged, st.answeredAt, st.writeFailed = time.Time{}, time.Time{}, time.Time{}, time.Time{}
 			st.downWhy, st.refusing = "", false
