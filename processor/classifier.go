@@ -100,7 +100,13 @@ func observes(v ledger.Verdict, reason string) bool {
 // copies are numbered separately, so identical duplicates cannot crowd out a
 // changed payload. A redelivered record keeps its number. A reviewer needs an item's payload.
 func omits(v ledger.Verdict, res *ledger.Result, noPayload bool, copies int64) bool {
-	return (v == ledger.Seen || v == ledger.Drift) && (noPayload || res.Copy > copies && !res.Item)
+	if v != ledger.Seen && v != ledger.Drift {
+		return false
+	}
+	if noPayload {
+		return true
+	}
+	return res.Copy > copies && !res.Item
 }
 
 // outputs builds the one output of each record, in the order of the batch.

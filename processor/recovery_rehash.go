@@ -40,9 +40,11 @@ type rehasher struct {
 
 // read restores what only an output's payload tells.
 func (h *rehasher) read(ctx context.Context, to *ledger.RecoveredOutput, out *kgo.Record, o *topics.Output) {
-	isEmpty := o.Reason == string(msgkey.EmptyPayload) || o.Reason == ledger.ReasonFeedRepeats && o.Key == ""
+	isHeldEmptyFile := o.Reason == ledger.ReasonFeedRepeats && o.Key == ""
+	isEmpty := o.Reason == string(msgkey.EmptyPayload) || isHeldEmptyFile
+	storesHash := o.Verdict == ledger.New || o.Verdict == ledger.Drift
 	switch {
-	case (o.Verdict == ledger.New || o.Verdict == ledger.Drift) && o.Key != "":
+	case storesHash && o.Key != "":
 		h.fill(ctx, to, out, o.Scope)
 	case docalias.IsFile(o.Key), isEmpty: // their events have no hash
 		file := *to
@@ -79,7 +81,8 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	}
 
 	// An imported row can be dated before the preset, and older rules see only the ID of a package.
-	mayBeNewer := ledger.IsShared(to.Key.Scope) || ledger.NamesEnvelope(keyed.Key.Key) && !slices.Contains(keyed.Aliases, to.Key.Key)
+	seesOnlyEnvelope := ledger.NamesEnvelope(keyed.Key.Key) && !slices.Contains(keyed.Aliases, to.Key.Key)
+	mayBeNewer := ledger.IsShared(to.Key.Scope) || seesOnlyEnvelope
 	if mayBeNewer && ledger.IsDocumentKey(to.Key.Key) && keyed.Document.Kind == "" {
 		keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
 	}
@@ -100,7 +103,10 @@ func (h *rehasher) likeRow(ctx context.Context, to *ledger.RecoveredOutput, gues
 		return guess, nil
 	}
 	for _, rules := range slices.Concat([]topics.EarlierRules{{Keyer: h.decoder.keyer}}, history.EarlierRules()) {
-		if !rules.Concern(guess.KeyGlobs) || rules.Differ != nil && !rules.Differ(to.Account) {
+		if !rules.Concern(guess.KeyGlobs) {
+			continue
+		}
+		if rules.Differ != nil && !rules.Differ(to.Account) {
 			continue
 		}
 		d := decoder{input: h.decoder.input, keyer: rules.Keyer}

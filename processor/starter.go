@@ -152,7 +152,8 @@ func (s *starter) startPartition(ctx context.Context, p *part, g groupOffset, b 
 		s.startRecovery(p, recoveryRange{from: row.W, to: st.at, seq: st.seq, outs: row.Outputs})
 	case startVerify:
 		l := recoveryRange{from: row.W, verify: true, outs: row.Outputs}
-		if g.found || row.Seq > 0 && row.D.Offset > 0 && row.D == row.W {
+		hasCommitted := row.Seq > 0 && row.D.Offset > 0 && row.D == row.W
+		if g.found || hasCommitted {
 			s.foreign(p, g, row)
 		} else {
 			// The offset may be missing because nothing was ever committed. Report it as
@@ -196,7 +197,8 @@ func (t storedEnds) all(outs ledger.Outputs) bool {
 	for topic, ends := range outs {
 		for n, at := range ends {
 			stored, ok := t[topic][n]
-			if !ok || n < 0 && stored != at {
+			layoutChanged := n < 0 && stored != at // negative numbers hold the count and the ID
+			if !ok || layoutChanged {
 				return false
 			}
 		}

@@ -121,8 +121,9 @@ const verifiedOnly = "verified"
 func (s *starter) verifyBlocked(ctx context.Context) {
 	var ps []*part
 	for _, p := range s.assigned.parts {
-		// reasonUnsaved is set once per retry.
-		if p.phase == blocked && p.reasonUnsaved && p.inSyncOn == "" && (p.reason == blockedTopics || p.reason == blockedACLs) {
+		justBlocked := p.phase == blocked && p.reasonUnsaved // that is set once per retry
+		lacksTopicOrACL := p.reason == blockedTopics || p.reason == blockedACLs
+		if justBlocked && lacksTopicOrACL && p.inSyncOn == "" {
 			ps = append(ps, p)
 		}
 	}
