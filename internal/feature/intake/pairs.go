@@ -3,6 +3,7 @@ package intake
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -31,12 +32,8 @@ func (p *Planner) keepPairs(ctx context.Context, f *File) error {
 
 	then := *f
 	then.batch = flow.CutWithPairsOfVersion7(f.in.Value, f.lookup(p.Input), func(int) bool { return true })
-	changed := func(part int) bool {
-		return !slices.EqualFunc(then.batch.Attached(part), f.batch.Attached(part), sameContent)
-	}
-
 	today := &topics.EarlierRules{Input: p.Input, Keyer: keyer}
-	asThen, err := p.deliveredParts(ctx, &then, changed, append(earlier, today))
+	asThen, err := p.knownAsThen(ctx, &then, f.batch, append(earlier, today))
 	if err != nil || len(asThen) == 0 {
 		return err
 	}
@@ -46,8 +43,54 @@ func (p *Planner) keepPairs(ctx context.Context, f *File) error {
 	if err != nil {
 		return err
 	}
-	f.batch = flow.CutWithPairsOfVersion7(f.in.Value, f.lookup(p.Input), func(part int) bool { return asThen[part] && !asToday[part] })
+	keepsOld := func(part int) bool { return asThen[part] && !asToday[part] }
+	f.batch = flow.CutWithPairsOfVersion7(f.in.Value, f.lookup(p.Input), keepsOld)
 	return nil
+}
+
+// knownAsThen returns the documents that have other files today, and that the ledger knows with their old ones.
+//
+// A declared change that was held, as for being late, shows only by its files, which were delivered
+// alone. With them it would pass. Any other held document is held again.
+func (p *Planner) knownAsThen(ctx context.Context, then *File, today *split.Batch, under []*topics.EarlierRules) (map[int]bool, error) {
+	var changed []int
+	for part := range today.Len() {
+		if !slices.EqualFunc(then.batch.Attached(part), today.Attached(part), sameContent) {
+			changed = append(changed, part)
+		}
+	}
+	if len(changed) == 0 {
+		return nil, nil
+	}
+
+	isAlone := func(part int) bool { return then.batch.Beside(part) != "" }
+	delivered, err := p.deliveredParts(ctx, then, func(part int) bool {
+		_, isChanged := slices.BinarySearch(changed, part)
+		return isChanged || isAlone(part)
+	}, under)
+	if err != nil {
+		return nil, err
+	}
+
+	deliveredAlone := map[[sha256.Size]byte]bool{}
+	for part := range delivered {
+		if isAlone(part) {
+			deliveredAlone[sha256.Sum256(then.batch.Part(part))] = true
+		}
+	}
+	cameAlone := func(file split.NamedFile) bool { return deliveredAlone[sha256.Sum256(file.Content)] }
+	isDeclaredChange := func(part int) bool {
+		return rules.NewKeyer(p.Rules).Key(then.scope, then.batch.Part(part), nil).OnDrift == ledger.DriftDeclared
+	}
+
+	known := map[int]bool{}
+	for _, part := range changed {
+		mayBeHeldChange := !delivered[part] && slices.ContainsFunc(today.Attached(part), cameAlone) && isDeclaredChange(part)
+		if delivered[part] || mayBeHeldChange {
+			known[part] = true
+		}
+	}
+	return known, nil
 }
 
 func sameContent(a, b split.NamedFile) bool { return bytes.Equal(a.Content, b.Content) }
