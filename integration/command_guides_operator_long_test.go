@@ -54,7 +54,7 @@ func answerFeeds(term *terminal) {
 	term.says("NEW", send("stock.csv"))
 	term.says(feed, "dedup feeds")
 
-	term.run("dedup release " + list + " --always --this-content --reason 'nothing today'")
+	term.run("dedup release " + placeOf("stock.csv") + " --always --this-content --reason 'nothing today'")
 	term.run("dedup feeds forget " + feed + " --only wide --reason 'too wide'")
 	term.run("dedup feeds forget " + feed + " --reason 'ask again'")
 	term.says("DRIFT", send("stock.csv"))
