@@ -159,3 +159,29 @@ func TestAHubTopicIsAddedToTheFileOfKeyedTopics(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []any{"clean.edi", false}, []any{route.Clean, route.Fixed()})
 }
+
+func TestATopicWithScopesInItsRecordsJoinsAPatternOfNames(t *testing.T) {
+	t.Parallel()
+	rule := Rule{Key: Key{"json", []string{"/id"}, false}, Match: "default:orders"}
+	s := Settings{}
+	s.OnlyTopics([]string{"orders"}, nil)
+	file := filepath.Join(t.TempDir(), "dedup.yaml")
+	require.NoError(t, s.Write(file, rule))
+
+	for _, topic := range []string{"raw-ingest.a", "raw-ingest.b"} {
+		var a Addition
+		require.True(t, a.addToPattern(load(t, file), []string{topic}, false))
+		_, err := a.Extend(file, services())
+		require.NoError(t, err)
+	}
+	cfg := load(t, file)
+	requireFiltered(t, cfg, "orders", rule)
+	router, err := cfg.Router()
+	require.NoError(t, err)
+	for _, topic := range []string{"raw-ingest.a", "raw-ingest.b"} {
+		route, err := router.Route(topic)
+		require.NoError(t, err)
+		require.Equal(t, []any{"clean." + topic, false}, []any{route.Clean, route.Fixed()})
+	}
+	require.False(t, new(Addition).addToPattern(load(t, ""), []string{"orders"}, true), "the default pattern names the clean topics otherwise")
+}
