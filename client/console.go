@@ -55,6 +55,17 @@ type Findings struct {
 	Items []Finding    `json:"items" nullable:"false"`
 	Lag   []TopicLag   `json:"lag,omitempty" nullable:"false" doc:"status only: every raw topic, as Kafka reports it"`
 	Group *FilterGroup `json:"group,omitempty" doc:"status only: the filter's consumer group, if Kafka describes it"`
+
+	Recovery *RecoveryProgress `json:"recovery,omitempty" doc:"status only: present while PostgreSQL lacks records that Kafka has committed"`
+}
+
+// RecoveryProgress is what a recovery has left to do, in all processes together.
+type RecoveryProgress struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Offsets     int64   `json:"offsets" doc:"raw offsets that are left; a transaction marker counts as one"`
+	Partitions  int     `json:"partitions" doc:"raw partitions that have some left"`
+	SecondsLeft float64 `json:"secondsLeft,omitempty" doc:"at the pace of the last minute at most; absent if nothing was recovered in that time"`
 }
 
 // TopicLag is the backlog of a raw topic.
@@ -66,6 +77,7 @@ type TopicLag struct {
 	OldestSeconds float64 `json:"oldestSeconds" doc:"age of the oldest waiting record, by its timestamp; 0 if none waits or it was not read"`
 	Oldest        string  `json:"oldest,omitempty" doc:"topic/partition/offset of that record"`
 	OldestAt      *Time   `json:"oldestAt,omitempty" doc:"its timestamp"`
+	OldestScope   string  `json:"oldestScope,omitempty" doc:"its tenant:flow, if it has a valid one"`
 }
 
 // FilterGroup is the filter's consumer group.

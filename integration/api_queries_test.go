@@ -173,7 +173,16 @@ func TestStatusDescribesTheInstallation(t *testing.T) {
 	f.term(t)
 	waiting := slices.Repeat([]message{order("acme:edifact", "4", 5)}, 50)
 	waiting[0].Time = time.Now().Add(-2 * time.Hour)
+	waiting[0].Key = "archive:edifact"
 	b.produce(t, waiting...)
+	require.Regexp(t, `offsets behind.* archive:edifact`, b.try(t, nil, "doctor", "-o", "json").stdout)
+
+	// PostgreSQL forgets the first record, as after a restore.
+	require.Nil(t, s.Recovery)
+	b.asOwner(t, `update dedup_position set d_offset = 0, w_offset = 0`)
+	s = server.awaitStatus(t, "Recovery", client.LevelWarn)
+	require.Equal(t, &client.RecoveryProgress{Offsets: 1, Partitions: 1}, s.Recovery)
+
 	cut()
 	server.awaitStatus(t, "PostgreSQL", client.LevelFail)
 	server.awaitStatus(t, "Lag", client.LevelWarn)
@@ -184,4 +193,6 @@ func TestStatusDescribesTheInstallation(t *testing.T) {
 	r := b.try(t, []string{"DEDUP_SERVER=" + server.url}, "status")
 	require.Equal(t, 1, r.code)
 	require.Contains(t, r.stdout, "No filter is running")
+	require.Equal(t, "archive:edifact", s.Lag[0].OldestScope)
+	require.Contains(t, r.stdout, "belongs to archive:edifact")
 }

@@ -52,6 +52,7 @@ func (a *app) connectStatus(in *health.Installation) error {
 	a.cleanup.onStop("status", func(context.Context) error { cl.Close(); return nil })
 	if reader, is := a.records(router).(*records.Reader); is {
 		in.Kafka, in.First, in.IsRaw = kadm.NewClient(cl), reader.First, router.IsRaw
+		in.ScopeOf = health.NewScopeReader(a.Config, router)
 	}
 	in.Stage, err = a.splitStatus()
 	return err

@@ -15,9 +15,9 @@ func newStatus(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "show whether filters run, and how far they lag",
-		Long: "Shows the filters, the lag and the oldest waiting record as Kafka reports them, and the state of the\n" +
-			"process that answers. Exits with 1 on a failure. Needs `dedup run` or `dedup serve`, and access to\n" +
-			"all tenants.",
+		Long: "Shows the filters, the lag and the oldest waiting record with its scope as Kafka reports them, and the\n" +
+			"state of the process that answers. During a recovery it shows what is left and about how long that takes.\n" +
+			"Exits with 1 on a failure. Needs `dedup run` or `dedup serve`, and access to all tenants.",
 		Example:     "  dedup status --server https://dedup.example.com",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
@@ -50,10 +50,10 @@ func printStatus(w io.Writer, s *client.Findings) error {
 	}
 	if len(s.Lag) > 0 {
 		t.Row()
-		t.Row("RAW TOPIC", "WAITING", "OLDEST", "AGE")
+		t.Row("RAW TOPIC", "WAITING", "OLDEST", "AGE", "SCOPE")
 	}
 	for _, l := range s.Lag {
-		safeRow(t, l.Topic, l.Offsets, l.Oldest, time.Duration(l.OldestSeconds)*time.Second)
+		safeRow(t, l.Topic, l.Offsets, l.Oldest, time.Duration(l.OldestSeconds)*time.Second, l.OldestScope)
 	}
 	if s.Group != nil && len(s.Group.Members) > 0 {
 		t.Row()

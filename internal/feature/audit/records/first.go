@@ -15,6 +15,7 @@ type Head struct {
 	Found     bool // false: only markers and aborted records follow
 	Offset    int64
 	Timestamp time.Time
+	Record    *kgo.Record // it keeps its whole batch in memory
 }
 
 // First skips transaction markers and aborted records, which no consumer commits past.
@@ -38,7 +39,8 @@ func (r *Reader) First(ctx context.Context, p topics.RecordAddress) (Head, error
 		}, got, unpack, nil)
 		switch {
 		case len(read.Records) > 0:
-			return Head{true, read.Records[0].Offset, read.Records[0].Timestamp}, nil
+			first := read.Records[0]
+			return Head{Found: true, Offset: first.Offset, Timestamp: first.Timestamp, Record: first}, nil
 		case read.Err != nil:
 			return Head{}, fmt.Errorf("reading %s: %w", p, read.Err)
 		case next >= got.LastStableOffset:

@@ -27,10 +27,20 @@ type backlog struct {
 	id             ledger.Partition
 	committed, end int64
 	head           *records.Head // nil if not read
+	scope          string        // of the head; "" if unknown
 	since          time.Time     // when it was first seen at this committed offset
 }
 
 func (b *backlog) String() string { return fmt.Sprintf("%s/%d", b.topic, b.id.Partition) }
+
+// setHead keeps the record's scope, and lets go of the record.
+func (b *backlog) setHead(head records.Head, scopeOf ScopeReader) {
+	if head.Record != nil && scopeOf != nil {
+		b.scope = scopeOf(head.Record)
+	}
+	head.Record = nil
+	b.head = &head
+}
 
 // waiting is the number of offsets from the first waiting record on.
 func (b *backlog) waiting() int64 {
@@ -92,7 +102,7 @@ func (in *Installation) readHeads(ctx context.Context, all []*backlog) (err erro
 	for _, b := range all {
 		// Records may have followed the markers that an earlier look found.
 		if was := in.behind[b.id]; was != nil && was.committed == b.committed && (was.waiting() > 0 || was.end == b.end) {
-			b.head, b.since = was.head, was.since
+			b.head, b.scope, b.since = was.head, was.scope, was.since
 		}
 	}
 	slices.SortFunc(all, func(a, b *backlog) int {
@@ -109,7 +119,7 @@ func (in *Installation) readHeads(ctx context.Context, all []*backlog) (err erro
 		reads++
 		head, readErr := in.First(ctx, topics.RecordAddress{Topic: b.topic, Partition: b.id.Partition, Offset: b.committed})
 		if readErr == nil && (head.Found || !in.isStage) { // the stage commits past markers
-			b.head = &head
+			b.setHead(head, in.ScopeOf)
 		}
 		err = cmp.Or(err, readErr)
 	}
@@ -133,6 +143,7 @@ func lagOf(raw []string, all []*backlog, now time.Time) []client.TopicLag {
 		if h := b.head; h != nil && h.Found && (l.OldestAt == nil || h.Timestamp.Before(time.Time(*l.OldestAt))) {
 			l.Oldest, l.OldestAt = fmt.Sprintf("%s/%d", b, h.Offset), new(client.Time(h.Timestamp))
 			l.OldestSeconds = max(0, now.Sub(h.Timestamp).Seconds())
+			l.OldestScope = b.scope
 		}
 	}
 	return lag

@@ -36,6 +36,8 @@ const (
 	areaKafka = "Kafka"
 	areaGroup = "Filters"
 	areaLag   = "Lag"
+
+	areaRecovery = "Recovery"
 )
 
 // Installation asks Kafka whether anything filters, whichever process it runs in. It works
@@ -43,6 +45,7 @@ const (
 type Installation struct {
 	Kafka     *kadm.Client // nil without kafka.brokers
 	First     func(context.Context, topics.RecordAddress) (records.Head, error)
+	ScopeOf   ScopeReader // optional
 	Positions func(context.Context) ([]ledger.PartitionState, error)
 	Invalid   func(context.Context) ([]client.Finding, error) // topics whose records are nearly all INVALID; optional
 	IsRaw     func(topic string) bool
@@ -57,6 +60,7 @@ type Installation struct {
 	mu     sync.Mutex
 	last   client.Findings
 	behind map[ledger.Partition]*backlog
+	pace   recoveryPace
 
 	invalid   []client.Finding
 	invalidAt time.Time
@@ -110,6 +114,8 @@ func (in *Installation) look(ctx context.Context) (found client.Findings) {
 	}
 	found.Group = in.describeGroup(ctx, fs)
 	fs.addBlocked(raw, rows)
+	found.Recovery = in.recovery(ctx, raw, rows)
+	fs.addRecovery(found.Recovery)
 	all, err := in.backlogs(ctx, raw, rows)
 	if err != nil {
 		fs.add(client.LevelWarn, areaLag, "Incomplete: "+err.Error())
@@ -200,17 +206,23 @@ func (fs *findings) addBlocked(raw kadm.TopicDetails, rows map[ledger.Partition]
 
 func (fs *findings) addLag(lag []client.TopicLag, all []*backlog, now time.Time) {
 	var offsets int64
-	var oldest float64
-	for i := range lag {
-		offsets, oldest = offsets+lag[i].Offsets, max(oldest, lag[i].OldestSeconds)
+	var oldest client.TopicLag
+	for _, l := range lag {
+		offsets += l.Offsets
+		if l.OldestSeconds > oldest.OldestSeconds {
+			oldest = l
+		}
 	}
 	if offsets == 0 {
 		fs.add(client.LevelOK, areaLag, "No record is waiting")
 		return
 	}
 	text := fmt.Sprintf("Records waiting: %d", offsets)
-	if oldest > 0 {
-		text += fmt.Sprintf("; the oldest is %s old", time.Duration(oldest)*time.Second)
+	if oldest.OldestSeconds > 0 {
+		text += fmt.Sprintf("; the oldest is %s old", time.Duration(oldest.OldestSeconds)*time.Second)
+	}
+	if oldest.OldestScope != "" {
+		text += " and belongs to " + oldest.OldestScope
 	}
 	var stalled []string
 	for _, b := range all {
@@ -225,5 +237,5 @@ func (fs *findings) addLag(lag []client.TopicLag, all []*backlog, now time.Time)
 		fs.fix(client.LevelFail, areaLag, text+". No progress for over a minute in "+strings.Join(stalled, ", "), "dedup doctor")
 		return
 	}
-	fs.add(warnIf(oldest > lagSeconds), areaLag, text)
+	fs.add(warnIf(oldest.OldestSeconds > lagSeconds), areaLag, text)
 }

@@ -43,6 +43,7 @@ func OpenSplitStage(c *config.Config, router *topics.Router, opts ...kgo.Opt) (i
 	}
 	reader := records.New(records.Config{Client: opts, Router: intakes, Principal: clients.Principal(c.Kafka)})
 	in = &Installation{Kafka: adm, First: reader.First, IsRaw: intakes.IsRaw, Group: c.Kafka.SplitGroup(), isStage: true}
+	in.ScopeOf = NewScopeReader(c, router)
 	return in, func() { reader.Close(); adm.Close() }, nil
 }
 

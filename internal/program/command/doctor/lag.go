@@ -21,6 +21,7 @@ type Backlog struct {
 	Records   int64         // offsets, transaction markers among them
 	Behind    int           // partitions with lag
 	Oldest    time.Duration // age of the oldest unprocessed record; 0 if none or unknown
+	Scope     string        // of that record; "" if unknown
 	Retention time.Duration // of the topic; 0: unknown
 	Caveat    string        // how the topic can lose records earlier; "" if it cannot
 }
@@ -131,7 +132,8 @@ func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
 		} else if b.Retention > 0 {
 			left = fmt.Sprintf("retention %s leaves %s until unread records are deleted", days(b.Retention), days(max(0, b.Retention-b.Oldest))) + b.Caveat
 		}
-		text := fmt.Sprintf("%s: %s behind in %s, the oldest at most %s old; %s", b.Topic, counted(int(b.Records), "offset"), counted(b.Behind, "partition"), days(b.Oldest), left)
+		oldest := fmt.Sprintf("the oldest at most %s old%s", days(b.Oldest), andFrom(b.Scope))
+		text := fmt.Sprintf("%s: %s behind in %s, %s; %s", b.Topic, counted(int(b.Records), "offset"), counted(b.Behind, "partition"), oldest, left)
 		switch {
 		case b.Retention > 0 && b.Oldest > b.Retention/2:
 			fs.add(Fail, areaLag, "raise retention.ms of the topic until the filter has caught up", "%s", text)
