@@ -16,20 +16,20 @@ import (
 	"dedupledger/topics"
 )
 
-// These tests pause a statement of release 0.8.0 after its first step, and migrate meanwhile. It
-// goes on with its old body, whose other steps take dedup_line_1 and are retired.
+// These tests pause a statement of a release after its first step, and migrate meanwhile. It goes on
+// with its old body. Each uses the last release in which that body has steps that are retired now.
 
 const patientStatements = "DEDUP_POSTGRES_STATEMENT_TIMEOUT=45s"
 
 func TestUpgradeDuringARegistration(t *testing.T) {
 	t.Parallel()
-	b := newReleasedBundle(t, released.V080, setup{Partitions: 2})
-	old := b.startReleased(t, released.V080, 0, patientStatements)
+	b := newReleasedBundle(t, released.V070, setup{Partitions: 2})
+	old := b.startReleased(t, released.V070, 0, patientStatements)
 
-	b.migrateOnlyTables(t)
+	b.migrateOnlyTables(t, released.V070)
 	resume := b.pauseAtScopeInserts(t)
 	b.produce(t, ordersAndResends(1)...)
-	b.migrateDuring(t, "dedup_register_7", resume)
+	b.migrateDuring(t, "dedup_register_7", "dedup_close_items_1(%dedup_line_1%", resume)
 
 	b.produce(t, append(ordersAndResends(2), b.markers("all-partitions")...)...)
 	b.check(t)
@@ -39,18 +39,18 @@ func TestUpgradeDuringARegistration(t *testing.T) {
 
 func TestUpgradeDuringARecovery(t *testing.T) {
 	t.Parallel()
-	b := newReleasedBundle(t, released.V080, setup{Partitions: 2})
-	old := b.startReleased(t, released.V080, 0)
+	b := newReleasedBundle(t, released.V090, setup{Partitions: 2})
+	old := b.startReleased(t, released.V090, 0)
 	lost := b.forgotten(t)
 	old.term(t)
 	b.asOwner(t, "truncate dedup_ledger, dedup_sighting, dedup_hour, dedup_position")
 
-	program, err := released.V080.Program(t.Context())
+	program, err := released.V090.Program(t.Context())
 	require.NoError(t, err)
-	b.migrateOnlyTables(t)
+	b.migrateOnlyTables(t, released.V090)
 	resume := b.pauseAtScopeInserts(t)
 	old = b.launchCommand(t, program, "run", patient, patientStatements, "DEDUP_PROCESSOR_SLOT=0")
-	b.migrateDuring(t, "dedup_learn_7", resume)
+	b.migrateDuring(t, "dedup_learn_7", "dedup_learn_rows_2(%", resume)
 
 	old.awaitReady(t)
 	b.resendForgotten(t)
@@ -86,11 +86,11 @@ func TestUpgradeDuringAPIRequests(t *testing.T) {
 	require.NoError(t, <-migrated)
 }
 
-// migrateOnlyTables stops a migration of release 0.8.0 before it installs the functions. The indexes
+// migrateOnlyTables stops a migration from a release before it installs the functions. The indexes
 // that it builds first would wait for a paused statement.
-func (b *bundle) migrateOnlyTables(t *testing.T) {
+func (b *bundle) migrateOnlyTables(t *testing.T, from released.Release) {
 	t.Helper()
-	b.asOwner(t, fmt.Sprintf("alter table dedup_meta add constraint stalled check (functions_version <= %d)", released.V080.Schema))
+	b.asOwner(t, fmt.Sprintf("alter table dedup_meta add constraint stalled check (functions_version <= %d)", from.Schema))
 	require.ErrorContains(t, migrations.Up(t.Context(), b.db.OwnerURL, migrations.Options{Retries: 10}), "stalled")
 	b.asOwner(t, "alter table dedup_meta drop constraint stalled")
 }
@@ -119,9 +119,10 @@ func (b *bundle) pauseAtScopeInserts(t *testing.T) (resume func()) {
 }
 
 // migrateDuring migrates while a call of function is paused, and again after it has resumed.
-func (b *bundle) migrateDuring(t *testing.T, function string, resume func()) {
+// oldStep is a LIKE pattern for the signature of one of its retired steps.
+func (b *bundle) migrateDuring(t *testing.T, function, oldStep string, resume func()) {
 	t.Helper()
-	const hasOldStep = "select count(*) = 2 from pg_proc where proname = 'dedup_close_items_1'"
+	const hasOldStep = "select exists (select from pg_proc where oid::regprocedure::text like $1)"
 	const isPaused = `select exists (
 		select from pg_stat_activity where datname = current_database() and wait_event = 'PgSleep' and query ~ $1)`
 	owner := []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}
@@ -135,11 +136,11 @@ func (b *bundle) migrateDuring(t *testing.T, function string, resume func()) {
 	})
 
 	b.command(t, owner, "migrate", "up")
-	require.True(t, ask[bool](t, b, hasOldStep), "the paused statement still needs it")
+	require.True(t, ask[bool](t, b, hasOldStep, oldStep), "the paused statement still needs it")
 
 	resume()
 	b.command(t, owner, "migrate", "up")
-	require.False(t, ask[bool](t, b, hasOldStep))
+	require.False(t, ask[bool](t, b, hasOldStep, oldStep))
 }
 
 func (b *bundle) requireNothingRejected(t *testing.T) {
