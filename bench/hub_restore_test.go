@@ -1,0 +1,153 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"os/exec"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/base/wait"
+)
+
+var (
+	lostRecords     = flag.Int("lost", 200_000, "the records that the backup of BenchmarkRestore lacks")
+	restoredProgram = flag.String("restored-program", "", "a dedup binary for BenchmarkRestore, instead of the working tree")
+)
+
+// BenchmarkRestore follows docs/operator/restore-and-fail-over.md on a ledger of 15 months. It compares the CPU of dedup
+// and PostgreSQL for the recovery with that for splitting and filtering the same records, a tenth of them resends.
+func BenchmarkRestore(b *testing.B) {
+	b.Chdir("..")
+	s, err := newStage(b.Context(), &options{program: *restoredProgram})
+	require.NoError(b, err)
+	b.Cleanup(func() { require.NoError(b, s.close()) })
+
+	figures := spreads{}
+	for b.Loop() {
+		h := newHub(b, s, build{name: "restored", path: s.binary})
+		h.addMonths(15)
+		h.invoice(h.intake(), 0)
+		h.runUntil(1, 1)
+		h.postgresTool("pg_dump", "-Fc", "-f", h.file(".dump"), h.db.AdminURL)
+
+		last := h.invoicesAndResends(1, *lostRecords)
+		filtering := h.runUntil(last, 1+*lostRecords)
+
+		// Meanwhile, partners resend invoices that the backup lacks, and send new ones.
+		h.restore(h.file(".dump"))
+		const meanwhile = 100
+		for n := range meanwhile {
+			h.invoice(h.intake(), last-n)
+			h.invoice(h.intake(), last+1+n)
+		}
+		recovery := h.runUntil(meanwhile, 1+*lostRecords+2*meanwhile)
+		h.requireDeliveredOnce(1 + last + meanwhile)
+
+		filtering.addTo(figures, "filtering:")
+		recovery.addTo(figures, "recovery:")
+		figures.add(float64(recovery.dedup+recovery.postgres)/float64(filtering.dedup+filtering.postgres), "recovery / filtering: CPU")
+	}
+	figures.print()
+}
+
+// runCost is what one run of the filter has used, with its start.
+type runCost struct {
+	took, dedup, postgres time.Duration
+	peakRSS               int64
+}
+
+func (c runCost) addTo(figures spreads, name string) {
+	figures.add(c.took.Seconds(), name, "seconds")
+	figures.add(c.dedup.Seconds(), name, "CPU seconds of dedup")
+	figures.add(c.postgres.Seconds(), name, "CPU seconds of PostgreSQL")
+	figures.add(float64(c.peakRSS)/mb, name, "peak RSS in MB")
+}
+
+func (h *hub) connect(url string) *pgx.Conn {
+	conn, err := pgx.Connect(h.b.Context(), url)
+	require.NoError(h.b, err)
+	return conn
+}
+
+func (h *hub) addMonths(months int64) {
+	conn := h.connect(h.db.AdminURL)
+	defer conn.Close(h.b.Context())
+	require.NoError(h.b, preload(h.b.Context(), conn, 5000*months, months))
+	_, err := h.program.With("DEDUP_POSTGRES_URL="+h.db.OwnerURL).Command(h.b.Context(), "months", "ensure")
+	require.NoError(h.b, err)
+}
+
+// invoicesAndResends sends records, of which every tenth is a resend, and returns the last invoice's number.
+func (h *hub) invoicesAndResends(first, records int) (last int) {
+	last = first - 1
+	for n := range records {
+		if n%10 == 9 {
+			h.invoice(h.intake(), max(first, last-1000))
+			continue
+		}
+		last++
+		h.invoice(h.intake(), last)
+	}
+	return last
+}
+
+// runUntil runs the filter until it has delivered further invoices, and the ledger has counted so many records in all.
+func (h *hub) runUntil(deliveries, records int) runCost {
+	ctx := h.b.Context()
+	require.NoError(h.b, h.stage.client.Flush(ctx))
+	conn := h.connect(h.db.AdminURL)
+	defer conn.Close(ctx)
+	postgres := backends{conn: conn, database: h.db.Name, used: map[int]time.Duration{}}
+
+	began := time.Now()
+	h.start()
+	for counted := 0; counted < records; {
+		require.NoError(h.b, wait.For(ctx, 200*time.Millisecond))
+		require.Less(h.b, time.Since(began), time.Hour, h.run.Log())
+		require.NoError(h.b, conn.QueryRow(ctx, `select coalesce(sum(count), 0) from dedup_hour`).Scan(&counted))
+		require.NoError(h.b, postgres.sample(ctx))
+	}
+	cost := runCost{took: time.Since(began)}
+	h.receive(deliveries)
+
+	usage, err := h.run.Usage()
+	require.NoError(h.b, err)
+	cost.dedup, cost.peakRSS = usage.CPU, usage.Peak
+	for _, used := range postgres.used {
+		cost.postgres += used
+	}
+	h.stop()
+	return cost
+}
+
+func (h *hub) postgresTool(name string, args ...string) {
+	out, err := exec.CommandContext(h.b.Context(), name, args...).CombinedOutput()
+	require.NoError(h.b, err, "%s", out)
+}
+
+// restore loads a dump into a new database, and drops the old one.
+func (h *hub) restore(dump string) {
+	ctx := context.WithoutCancel(h.b.Context())
+	restored, err := h.stage.create(ctx, h.db.Name+"_restored")
+	require.NoError(h.b, err)
+	h.stage.drop(ctx, h.db)
+	h.db = restored
+	h.postgresTool("pg_restore", "-d", h.db.AdminURL, dump)
+
+	h.program = h.program.With("DEDUP_POSTGRES_URL=" + h.db.AppURL)
+	_, err = h.program.Command(ctx, "migrate", "status")
+	require.NoError(h.b, err)
+}
+
+// requireDeliveredOnce compares the ledger with the invoices that the consumer has received.
+func (h *hub) requireDeliveredOnce(invoices int) {
+	conn := h.connect(h.db.AdminURL)
+	defer conn.Close(h.b.Context())
+	var accepted int
+	require.NoError(h.b, conn.QueryRow(h.b.Context(), `select sum(count) from dedup_hour where status = 'NEW'`).Scan(&accepted))
+	require.Equal(h.b, invoices, accepted)
+}
