@@ -163,6 +163,7 @@ func (p *checker) checkPositions(ctx context.Context) {
 		p.failed("lag", "", p.explain(err))
 		return
 	}
+	p.nameOldestScopes(ctx, backlog, all.Partitions)
 	var shortest time.Duration
 	if set, err := p.Config.Rules(); err == nil {
 		shortest = set.ShortestOnLedgerClock().Value

@@ -74,7 +74,7 @@ func (p *checker) checkSplitStage(ctx context.Context) {
 			p.found.add(Fail, areaSplit, "raise retention.ms of it and of its raw topic until the filter has caught up",
 				"%s: a file has waited for %s of its retention of %s", l.Topic, days(age), days(retention[l.Topic]))
 		default:
-			p.found.add(OK, areaSplit, "", "%s: %s behind, the oldest %s old", l.Topic, counted(int(l.Offsets), "offset"), days(age))
+			p.found.add(OK, areaSplit, "", "%s: %s behind, the oldest %s old%s", l.Topic, counted(int(l.Offsets), "offset"), days(age), andFrom(l.OldestScope))
 		}
 	}
 }

@@ -56,6 +56,7 @@ export function lagTable({ lag = [] }) {
     { name: "Raw topic", kind: "wide", value: (l) => l.topic },
     { name: "Waiting", kind: "number", value: (l) => l.offsets },
     { name: "Oldest", kind: "number", value: (l) => l.oldestAt, cell: (l) => (l.oldestAt ? [duration(l.oldestSeconds), h("small", {}, time(l.oldestAt))] : l.offsets ? "unknown" : "none") },
+    { name: "Scope of the oldest", value: (l) => l.oldestScope ?? "" },
     { name: "Record", kind: "csv", value: (l) => l.oldest },
   ];
   return listing("lag", loaded(lag, 100), columns, empty("warn", "The lag is unknown", "This server cannot read the offsets of any raw topic."));
