@@ -75,7 +75,7 @@ func answerFeeds(term *terminal) {
 
 func dailyActions(term *terminal) {
 	term.install()
-	term.says(`"status":"ready"`, "curl -s http://127.0.0.1:8080/readyz")
+	term.await(`"status":"ready"`, "curl -s http://127.0.0.1:8080/readyz") // the second session rebalances
 	term.run("dedup config flow acme:as2 -c dedup.yaml && dedup config check -c dedup.yaml && dedup config show")
 	term.send("order-1=a", "order-1=a", "order-1=b")
 	term.drained()
