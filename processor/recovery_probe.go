@@ -46,7 +46,7 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 
 	next := w.logStart // the first raw offset after those with an output
 	skipped := false   // a raw record before next has no output
-	var held int64 // the raw records before it are known to be duplicates or dead letters
+	var held int64     // the raw records before it are known to be duplicates or dead letters
 	// If clean may have lost earlier records, recovery must ask for them. The partition then
 	// blocks until an operator accepts that their resends are NEW.
 	needsAllOfClean := func(before int64) {

@@ -1,4 +1,5 @@
 -- +goose Up
+-- functions: 1ccda6bbe29be461
 
 -- One committed output, as dedup_learn_7 hands it to its steps. Its parameters describe the fields.
 create type dedup_output_2 as (

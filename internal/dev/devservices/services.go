@@ -86,7 +86,9 @@ func Start(ctx context.Context, o Options) (*Services, error) {
 	var g sync.WaitGroup
 	g.Go(func() { kafkaErr = s.find(ctx, &s.kafka, "kafka", EnvKafka, kafkaVersion, s.ownKafka) })
 	g.Go(func() { redisErr = s.find(ctx, &s.redis, "redis", EnvRedis, redisVersion, s.ownRedis) })
-	g.Go(func() { postgresErr = s.find(ctx, &s.postgres, "postgres", EnvPostgres, postgresVersion, s.ownPostgres) })
+	g.Go(func() {
+		postgresErr = s.find(ctx, &s.postgres, "postgres", EnvPostgres, postgresVersion, s.ownPostgres)
+	})
 	g.Wait()
 	if err := errors.Join(kafkaErr, redisErr, postgresErr); err != nil {
 		return nil, errors.Join(err, s.Close())
