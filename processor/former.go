@@ -9,23 +9,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/fetchbudget"
 )
 
-// FormerPartition is a raw partition that no longer exists, while its outputs or their mirrors do.
-type FormerPartition struct {
-	Key   ledger.PositionKey
-	Epoch int32          // the latest leader epoch of its outputs
-	Clean string         // the topic that has its deliveries now
-	From  ledger.Outputs // the output partitions to read, each with its first offset
-}
-
 // RecoverFormer restores the ledger's rows from the outputs after the partition's committed offset,
 // and returns their number. No session can do that, because none is assigned such a partition.
 // cfg needs only Kafka, the Router, what reads a record, and the ledger's Positions and Previous.
-func RecoverFormer(ctx context.Context, cfg *Config, adm *kadm.Client, former *FormerPartition) (int64, error) {
+func RecoverFormer(ctx context.Context, cfg *Config, adm *kadm.Client, former *resume.FormerPartition) (int64, error) {
 	token := ledger.NewFencingToken()
 	row, err := claimFormer(ctx, cfg.Ledger.Positions, former.Key, token)
 	if err != nil {
@@ -72,7 +65,7 @@ type formerRecovery struct {
 	logged time.Time
 }
 
-func newFormerRecovery(cfg *Config, former *FormerPartition, row *ledger.PositionRow, token ledger.FencingToken) *formerRecovery {
+func newFormerRecovery(cfg *Config, former *resume.FormerPartition, row *ledger.PositionRow, token ledger.FencingToken) *formerRecovery {
 	key := former.Key
 	proc := &Processor{cfg: *cfg, budget: fetchbudget.New(fetchbudget.Default)}
 	w := &recovery{

@@ -103,7 +103,7 @@ func (m *manual) wrongCall(t *testing.T, words []string) string {
 // nowhere looks for a flag that is named alone.
 func (m *manual) nowhere(t *testing.T, flag string) string {
 	t.Helper()
-	for _, command := range [][]string{nil, {"try"}, {"init"}, {"run"}, {"demo"}, {"send"}, {"token", "new"}, {"key"}, {"migrate", "up"}, {"topics", "ensure"}, {"topics", "hanging"}, {"topics", "move-group"}, {"doctor"}, {"config", "show"}, {"config", "flow"}, {"config", "activate"}, {"redrive"}, {"repair"}, {"release"}, {"tenant", "erase"}, {"replay"}, {"import"}, {"check"}, {"search"}} {
+	for _, command := range [][]string{nil, {"try"}, {"init"}, {"run"}, {"demo"}, {"send"}, {"token", "new"}, {"key"}, {"migrate", "up"}, {"topics", "ensure"}, {"topics", "hanging"}, {"topics", "move-group"}, {"topics", "retire"}, {"topics", "separate"}, {"doctor"}, {"config", "show"}, {"config", "flow"}, {"config", "activate"}, {"redrive"}, {"repair"}, {"release"}, {"tenant", "erase"}, {"replay"}, {"import"}, {"check"}, {"search"}} {
 		if hasFlag(m.page(t, command...), flag) {
 			return ""
 		}

@@ -12,13 +12,13 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/config/rollout"
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/internal/feature/archive"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/admin"
 	"dedupledger/internal/program/command/importer"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
-	"dedupledger/processor"
 )
 
 // Activate runs `dedup config activate`.
@@ -79,7 +79,7 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 		return nil, nil, fmt.Errorf("making the Kafka client: %w", err)
 	}
 	stores = &admin.Stores{Ledger: c, Client: cl, Kafka: kafka, Router: router, Group: cfg.Kafka.Group, Log: log}
-	stores.Recover = func(ctx context.Context, lost []processor.FormerPartition) (int64, error) {
+	stores.Recover = func(ctx context.Context, lost []resume.FormerPartition) (int64, error) {
 		return recoverFormer(ctx, cfg, c, home, lost, log)
 	}
 	return stores, func() { cl.Close(); c.Close() }, nil

@@ -12,6 +12,7 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/core/installation"
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger/cold"
@@ -21,7 +22,7 @@ import (
 
 // recoverFormer does for `dedup topics retire --recover` what a filter does after a restore.
 func recoverFormer(
-	ctx context.Context, cfg *config.Config, l *cold.Ledger, home *installation.Home, lost []processor.FormerPartition, log *slog.Logger,
+	ctx context.Context, cfg *config.Config, l *cold.Ledger, home *installation.Home, lost []resume.FormerPartition, log *slog.Logger,
 ) (total int64, err error) {
 	set, err := repeatReceipts(ctx, cfg, l, home, log)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -37,7 +37,7 @@ type Stores struct {
 	Group  string       // kafka.group
 	Log    *slog.Logger // receives progress lines; may be nil
 	// Recover restores the ledger's rows from the outputs of a topic that is gone. It returns their number.
-	Recover func(ctx context.Context, lost []processor.FormerPartition) (int64, error)
+	Recover func(ctx context.Context, lost []resume.FormerPartition) (int64, error)
 }
 
 // Order holds the options common to all commands.

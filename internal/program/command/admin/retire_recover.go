@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -16,7 +16,7 @@ import (
 type behindError struct {
 	topic   string
 	outputs int
-	lost    []processor.FormerPartition
+	lost    []resume.FormerPartition
 	expired []string // the partitions whose first unknown outputs retention may have deleted
 }
 
@@ -47,9 +47,9 @@ func (f *findings) requireCurrentLedger() error {
 }
 
 // former says where a recovery finds the partition's outputs.
-func (c *outcome) former(logs outputLogs) processor.FormerPartition {
+func (c *outcome) former(logs outputLogs) resume.FormerPartition {
 	state := &c.state
-	former := processor.FormerPartition{
+	former := resume.FormerPartition{
 		Key:   ledger.PositionKey{Partition: state.Partition, Topic: state.Topic, Group: state.Group},
 		Epoch: max(c.epoch, state.D.Epoch), Clean: c.cleanSeen, From: ledger.Outputs{},
 	}
@@ -76,7 +76,7 @@ func (c *outcome) mayUse(output kadm.ListedOffset, count int) bool {
 }
 
 // mayHaveExpired reports whether clean has lost records and has no delivery left from before the backup.
-func (c *outcome) mayHaveExpired(former *processor.FormerPartition, logs outputLogs) bool {
+func (c *outcome) mayHaveExpired(former *resume.FormerPartition, logs outputLogs) bool {
 	if len(c.earlier) > 0 {
 		return false
 	}
