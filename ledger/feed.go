@@ -11,8 +11,8 @@ import (
 
 // Reason codes of the equal or empty files that the answer for their feed has decided.
 const (
-	ReasonFeedCounts  = "feed.counts"  // NEW: an equal or empty file, of a feed for which a person has answered "Each one counts"
-	ReasonFeedRepeats = "feed.repeats" // SEEN: an equal or empty file, of a feed for which a person has answered "They are repeats"
+	ReasonFeedCounts  = "feed.counts"  // NEW: an equal or empty file that an answer delivers: "Each one counts", or "Deliver each copy of this file"
+	ReasonFeedRepeats = "feed.repeats" // SEEN: an equal or empty file that an answer holds: "They are repeats", or "Hold the copies of this file"
 )
 
 // IsHeldEmptyFile reports whether the record is an empty file that an answer holds. It has no key.

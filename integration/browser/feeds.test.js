@@ -107,7 +107,10 @@ test("an empty file and an archive are delivered", async () => {
 });
 
 test("a loop that a wide answer delivers is shown, and its copies can be held", async () => {
-  await answer("partner=purchasing.central-warehouse@northern-food-wholesale.example", "Each one counts");
+  const longNames = "partner=purchasing.central-warehouse@northern-food-wholesale.example";
+  await open(`/review?${longNames}`);
+  assert.deepEqual(await photograph(page, "feed-long-names"), []);
+  await answer(longNames, "Each one counts");
   assert.match(await dialog.innerText(), /binary.*a price list and an order alike/s);
   assert.deepEqual(await photograph(page, "feed-binary"), []);
 

@@ -1,7 +1,8 @@
 -- Returns, per line, whether an earlier line of the chunk is a copy from the same feed and at most six hours away.
 -- dedup_loops_in_ledger_1 asks the same of the stored copies, so the ends of a chunk change no verdict.
-create or replace function dedup_loops_in_chunk_1(p_at timestamptz, p_lines dedup_line_2[], p_verdicts dedup_verdict_1[])
-returns boolean[]
+create or replace function dedup_loops_in_chunk_1(
+    p_at timestamptz, p_lines dedup_line_2[], p_verdicts dedup_verdict_1[]
+) returns boolean[]
 language plpgsql volatile
 as $$
 declare
