@@ -21,10 +21,10 @@ func (h *feedHub) answerContent(place, answer string) *client.AnswerResponse {
 }
 
 // uploadAt is upload for a file of the shop north that is some hours old.
-func (h *feedHub) uploadAt(outcome, tenant, contents string, hoursAgo time.Duration) map[string]string {
+func (h *feedHub) uploadAt(outcome, tenant, contents string, hoursAgo int) map[string]string {
 	h.t.Helper()
 	rec := fileRecord(tenant, "north", fmt.Sprint(len(h.sent)), contents)
-	rec.Timestamp = time.Now().Add(-hoursAgo * time.Hour)
+	rec.Timestamp = time.Now().Add(-time.Duration(hoursAgo) * time.Hour)
 	return h.expect(outcome, rec)
 }
 

@@ -220,7 +220,11 @@ func (h *feedHub) clerkRound(shops []*shop) {
 		case choice < 3:
 			h.answerFor(s, asked, []string{client.AnswerCounts, client.AnswerRepeats}[s.random.IntN(2)])
 		case choice > 5 && !s.empty:
-			h.answerForContent(s, asked, []string{client.AnswerCounts, client.AnswerRepeats, client.AnswerRepeats}[choice-6])
+			answer := client.AnswerRepeats
+			if choice == 6 {
+				answer = client.AnswerCounts
+			}
+			h.answerForContent(s, asked, answer)
 		case choice == 3 && (s.answer != "" || len(s.own) > 0):
 			_, err := h.api.ForgetAnswer(h.t.Context(), &client.ForgetRequest{Feed: s.feed, Reason: "unsure"})
 			require.NoError(h.t, err)

@@ -37,8 +37,8 @@ type drawnHistory struct {
 func drawHistory(seed uint64, end time.Time, outputs int) *drawnHistory {
 	h := &drawnHistory{Rand: rand.New(rand.NewPCG(seed, 0))}
 	for n := range outputs {
-		left := time.Duration(outputs - n)
-		h.now = end.Add(-left * time.Minute)
+		left := outputs - n
+		h.now = end.Add(-time.Duration(left) * time.Minute)
 		if n < outputs/10 {
 			h.now = h.now.Add(-40 * 24 * time.Hour)
 		}

@@ -71,7 +71,9 @@ func (c *outcome) former(logs outputLogs) resume.FormerPartition {
 func (c *outcome) mayUse(output kadm.ListedOffset, count int) bool {
 	outs := c.state.Outputs
 	rawCount := outs[c.state.Topic][ledger.OutputCount]
-	byNumber := rawCount == outs[output.Topic][ledger.OutputCount] && rawCount == int64(count)
+	countsMatched := rawCount == outs[output.Topic][ledger.OutputCount]
+	countsMatch := rawCount == int64(count)
+	byNumber := countsMatched && countsMatch
 	return !byNumber || output.Partition == c.state.Partition.Partition
 }
 

@@ -156,11 +156,11 @@ func (k *keying) extendPattern(before *topics.Router) error {
 
 // activation returns the command that puts the new rule into force.
 func (k *keying) activation() string {
-	command := "dedup config activate"
+	words := []string{"dedup config activate"}
 	for _, glob := range k.wrongKeys {
-		command += " --wrong-keys " + ShellWord(glob)
+		words = append(words, "--wrong-keys", ShellWord(glob))
 	}
-	return command + k.option
+	return strings.Join(words, " ") + k.option
 }
 
 // wrongKeysNote says what --wrong-keys does and costs, if the activation has it.
