@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 1ccda6bbe29be461
+-- functions: e390e0aa94c3b61a
 
 -- One committed output, as dedup_learn_7 hands it to its steps. Its parameters describe the fields.
 create type dedup_output_2 as (
