@@ -10,7 +10,8 @@ type NamedDuplicate struct {
 }
 
 // AttemptCache is an optional part of a cache. It lists the attempts of each row's first
-// duplicates, so that every process can tell a retry from another duplicate.
+// duplicates, so that every process can tell a retry from another duplicate. An attempt's ordinal
+// is its number in that list, from 1.
 type AttemptCache interface {
 	// AddAttempts lists up to keep attempts per row and returns their ordinals: negated if
 	// listed before, and above keep if the list is full. It returns 0 for the row's own

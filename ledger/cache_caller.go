@@ -104,7 +104,7 @@ type cacheLookup struct {
 	rest    []int // indexes of misses
 	hot     []int // indexes of hits, in order
 	entries []CacheEntry
-	ordinal int64 // from recall
+	ordinal int64 // of a single named request, if the lookup has listed it; see AttemptCache
 	asked   int   // 0 if reservations made the lookup unnecessary
 	took    time.Duration
 }
@@ -196,6 +196,13 @@ func all(n int) []int {
 
 // take answers hits with SEEN. It returns those left for PostgreSQL because the buffer is
 // full, the window has ended, or a named attempt may have been answered before.
+//
+// An attempt is named if the client chose its ID. Its retry must get the first try's verdict, which
+// may have been NEW, so the cache answers only a first try. Two facts together prove one:
+//
+//   - A positive ordinal. The ordinal is the attempt's number among the duplicates of the cached row.
+//     It is positive only if the attempt did not make that row and was not yet listed for it.
+//   - Sole: the key has no earlier row, which the attempt could have made or met.
 func (h *HotCaller) take(requests []Request, r cacheLookup, ordinals []int64, out *Response) (left []int) {
 	local, clock := time.Now(), h.clock()
 	now := clock.Postgres.Add(clock.Elapsed(local))
@@ -205,6 +212,7 @@ func (h *HotCaller) take(requests []Request, r cacheLookup, ordinals []int64, ou
 	cold := map[scopedKey]bool{}
 	for j, i := range r.hot {
 		at := keyOf(&requests[i])
+		// Nobody can retry an unnamed attempt, because its ID was generated for this request.
 		firstTry := !requests[i].Named || ordinals[j] > 0 && r.entries[j].Sole
 		if firstTry && !cold[at] && isDuplicate(&r.entries[j], &requests[i], clock, local) {
 			if number, ok := h.cfg.Repeats.take(&r.entries[j], &requests[i], now, ordinals[j]); ok {

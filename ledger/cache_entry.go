@@ -21,7 +21,8 @@ type CacheEntry struct {
 	ID     uuid.UUID
 	Closed bool // a tombstone: the row was closed before it expired
 	Both   bool // registered under entry: both, so it may replace an API entry
-	// Sole means that the key has no earlier row, whose attempt would still be owed its NEW.
+	// Sole means that this is the only row that the key has had. The attempt that made an earlier
+	// row must get NEW again if it is retried, and only PostgreSQL knows that attempt.
 	Sole bool
 	// RecordClock keeps the entry for a while after it expires, because a lagging copy is still
 	// its duplicate. Succeeds is as in Result, and rules out a mismatch.

@@ -13,7 +13,19 @@ import (
 	"dedupledger/ledger"
 )
 
-// A row that a release made has that record's raw address, which leads to its dedup-id.
+// firstVersionSQL finds the row of each of rowNames, and returns what ledger.Entry.FirstID needs.
+//
+// The last column is null unless a release made the row. Such a row is stored like an import (origin_gate 3),
+// with the released record's raw address as its attempt. That address leads to the release, and so to the
+// dedup-id that the consumer knows: that of the version which it followed, or else its own. Among several
+// releases of one record, it prefers one that inserted rows, then one without --again, then the oldest.
+//
+// The three branches of the lateral query find:
+//
+//  1. With a time: the key's row that was first seen then.
+//  2. Without a time: the key's live row. The index of windows (h + 0) has only the rows on the records' clock.
+//     The slower hash index is read only if the scope may have others, which dedup_untimed_1 says.
+//  3. With a time, for a document's alias: the row that has that alias with or without the issuer.
 const firstVersionSQL = `
 select x.i - 1, d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, d.origin_gate, d.origin_topic,
        coalesce(d.origin_partition, 0), coalesce(d.origin_epoch, 0), coalesce(d.origin_offset, 0),
@@ -56,6 +68,7 @@ func (l *Ledger) firstIDs(ctx context.Context, n *rowNames) ([]uuid.UUID, error)
 	ids, o := make([]uuid.UUID, len(n.keys)), &e.Origin
 	rows, _ := l.pool.Query(ctx, firstVersionSQL, n.scopes, n.keys, n.firsts) // ForEachRow returns the error
 	_, err := pgx.ForEachRow(rows, []any{&i, &e.Scope, &e.Key, &e.FirstSeenAt, &o.Gate, &topic, &o.Partition, &o.Epoch, &o.Offset, &released}, func() error {
+		// FactID is the dedup-id of a row that a release made, which FirstID cannot derive from the origin.
 		o.Topic, e.FactID = ledger.TopicID(topic.UUID), released.UUID
 		ids[i] = e.FirstID()
 		return nil
@@ -66,7 +79,8 @@ func (l *Ledger) firstIDs(ctx context.Context, n *rowNames) ([]uuid.UUID, error)
 	return ids, nil
 }
 
-// nameCorrections sets Entry.RepeatedID, and Entry.FactID for the documents that a release delivered first.
+// nameCorrections finds the dedup-id that each correction is a version of, where its row's origin does not give it:
+// Entry.RepeatedID if it repeats a rejected delivery, and Entry.FactID if a release delivered the document first.
 func (l *Ledger) nameCorrections(ctx context.Context, regs []ledger.Registration, results []ledger.Result) error {
 	var names rowNames
 	var entries []*ledger.Entry
@@ -105,6 +119,7 @@ func (l *Ledger) versionOf(ctx context.Context, r *state.Resend) (uuid.UUID, err
 	for _, key := range r.HeldKeys { // which replaced rules may have made
 		if docalias.Is(key) && len(keys) > 0 {
 			names.add(r.Scope, key, &r.FirstSeenAt)
+			// An alias holds the year of its document. A copy redated from December to January has the old year's row.
 			names.add(r.Scope, docalias.YearBefore(key), &r.FirstSeenAt)
 		}
 	}

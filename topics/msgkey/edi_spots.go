@@ -6,8 +6,11 @@ import (
 	"dedupledger/internal/core/edi"
 )
 
-// edifactSpots reads UNB and, where the key has them, the UNH of an interchange that gave
-// a key.
+// This file finds where the fields of an EDIFACT or X12 key start, for Chain.Attempts; see spot.
+// Its byte slices are positions in the data: only their start counts, not their contents.
+
+// edifactSpots locates the key's fields in UNB and, where the key has them, in each UNG and UNH.
+// The interchange must have given a key.
 func edifactSpots(data []byte, with *settings) spots {
 	s, data, _ := readUNA(data)
 	data, _ = s.openUNB(data)
@@ -20,6 +23,8 @@ func edifactSpots(data []byte, with *settings) spots {
 			_, rest, _, _ = s.Next(rest, nil) // the separator after the tag
 			var message [3][]byte
 			s.begins(rest, message[:])
+			// The key's field joins the segment's elements, such as UNH's reference and type.
+			// It starts at element 2 if element 1 is blank.
 			if len(message[1]) == 0 {
 				message[1] = message[2]
 			}
@@ -29,8 +34,8 @@ func edifactSpots(data []byte, with *settings) spots {
 	return found
 }
 
-// begins locates each element's first non-empty component and returns the data after
-// the segment.
+// begins sets elements[n] to the position of the first non-empty component of element n, counted
+// from 1. It returns the data after the segment.
 func (s *service) begins(data []byte, elements [][]byte) []byte {
 	var scratch [64]byte
 	for element := 1; ; {
@@ -51,7 +56,7 @@ func (s *service) begins(data []byte, elements [][]byte) []byte {
 	}
 }
 
-// begin passes what is no part of a component's value.
+// begin returns the position of a component's value: after blanks, dropped bytes and one release character.
 func (s *service) begin(data []byte) []byte {
 	released := false
 	for i, c := range data {
@@ -66,8 +71,8 @@ func (s *service) begin(data []byte) []byte {
 	return nil
 }
 
-// x12Spots reads ISA and, where the key has them, groups and transaction sets of an
-// interchange that gave a key.
+// x12Spots locates the key's fields in ISA and, where the key has them, in each GS and ST.
+// The interchange must have given a key.
 func x12Spots(data []byte, with *settings) spots {
 	plain := unwrap(data)
 	h, body, _ := readISA(plain)
@@ -78,6 +83,7 @@ func x12Spots(data []byte, with *settings) spots {
 			h, body = loose, behind
 		}
 	}
+	// The test indicator is ISA15, the last character of usage.
 	usage := plain[:max(0, within(plain, h.terminator)-2)] // up to the separator before ISA16
 	usage = bytes.TrimRight(usage, " ")
 	found := inValue(orElse(h.senderQualifier, h.sender), orElse(h.receiverQualifier, h.receiver), h.control)
@@ -87,9 +93,11 @@ func x12Spots(data []byte, with *settings) spots {
 			found.fields = append(found.fields, spot{in: bytes.TrimLeft(segment[len("GS*"):], " ")})
 		}
 	}
-	if within(data, h.terminator) != Nowhere {
+	if within(data, h.terminator) != Nowhere { // the positions are in data itself
 		return found
 	}
+
+	// They are in plain, a copy without line breaks. Move each to the same character in data.
 	found.test.in, found.date.in = wrapped(data, within(plain, found.test.in)), wrapped(data, within(plain, found.date.in))
 	for i, s := range found.fields {
 		found.fields[i].in = wrapped(data, within(plain, s.in))
@@ -97,6 +105,7 @@ func x12Spots(data []byte, with *settings) spots {
 	return found
 }
 
+// orElse returns where a party starts: at its qualifier, or without one at its ID.
 func orElse(qualifier, id []byte) []byte {
 	if len(qualifier) > 0 {
 		return qualifier
@@ -104,7 +113,7 @@ func orElse(qualifier, id []byte) []byte {
 	return id
 }
 
-// wrapped skips n bytes, not counting line breaks.
+// wrapped returns the position in data of the byte that has offset n once line breaks are removed.
 func wrapped(data []byte, n int) []byte {
 	for i, c := range data {
 		if c == '\r' || c == '\n' {

@@ -14,7 +14,12 @@ const (
 )
 
 // edifactCheck makes the remarks on the envelope of EDIFACT or TRADACOMS. It sees each
-// service segment before the form shortens it.
+// service segment before its references and times are removed for the hash.
+//
+// A remark is a doubtful value of the envelope that is mixed into the body hash, which otherwise omits the
+// envelope; see remarks. Changing a remark, even its name or order, changes the hashes that ledgers have stored.
+//
+// add always records its value, and given only one that is not blank. unless records a fault without a value.
 type edifactCheck struct {
 	nesting
 

@@ -39,7 +39,8 @@ func hl7Body(form, data []byte) ([]byte, remarks, bool) {
 	return form, check.remarks, content
 }
 
-// hl7Check makes the remarks on MSH and the batch around it.
+// hl7Check makes the remarks on MSH and the batch around it. They are doubtful values that are mixed
+// into the body hash, so changing one changes stored hashes; see remarks.
 type hl7Check struct {
 	remarks
 

@@ -10,9 +10,15 @@ import (
 // remarks hold the values of an envelope that are wrong, or that nothing shows to be right.
 // They count for the body hash: a translator may reject the first copy for one of them, and
 // the partner's repair must not be SEEN. An ordinary envelope has none.
+//
+// For example, the body hash omits X12's SE01, a count of segments. A wrong count becomes the remark
+// "segments", so the copy with the right count has another hash, and is a DRIFT.
+//
+// Nobody reads remarks: bodyHasher.with mixes their bytes into the hash that the ledger stores. So the
+// name, number, value, order and condition of each remark must never change under a released hash mode.
 type remarks []byte
 
-// add records a value. at tells the messages of an interchange apart.
+// add records a value as it is, even an empty one. at tells the messages of an interchange apart.
 func (r *remarks) add(name string, at int, value []byte) {
 	b := append(slices.Grow(*r, len(name)+len(value)+16), name...)
 	b = binary.AppendVarint(append(b, 0), int64(at))
@@ -26,7 +32,7 @@ func (r *remarks) unless(right bool, name string, at int) {
 	}
 }
 
-// given records a value that is not blank.
+// given is add for an optional value: it records nothing if that is blank, and drops its padding.
 func (r *remarks) given(name string, at int, value []byte) {
 	if len(value) > 0 && len(bytes.Trim(value, " \x1F")) > 0 {
 		r.add(name, at, trimmed(value))

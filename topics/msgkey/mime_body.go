@@ -108,7 +108,8 @@ func isSignature(contentType []byte) bool {
 	return false
 }
 
-// charsetRemarks records the declared character set of text that depends on it.
+// charsetRemarks records the declared character set of text that depends on it. That is mixed into
+// the body hash, so changing it changes stored hashes; see remarks.
 func charsetRemarks(contentType, content []byte) (r remarks) {
 	set := bytes.ToLower(parameter(head(contentType, maxMIMEHeader), "charset"))
 	if len(set) > 0 && !onlyASCII(content) && (string(set) != "utf-8" || !utf8.Valid(content)) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Places of sbdhCheck.
+// The elements that sbdhCheck reads; see place.
 const (
 	checkOther = firstOwn + iota
 	checkWrapper
@@ -96,6 +96,11 @@ var sbdhRepeated = [...]string{
 
 // sbdhCheck makes the remarks on an SBDH: every value that neither describes the
 // transmission nor agrees with the document (Peppol's rules BR-SBDH-1 to 4).
+//
+// A remark is a doubtful value of the envelope that is mixed into the body hash, which otherwise omits the
+// envelope; see remarks. Changing a remark, even its name or order, changes the hashes that ledgers have stored.
+//
+// add always records its value, and given only one that is not blank. unless records a fault without a value.
 type sbdhCheck struct {
 	remarks
 

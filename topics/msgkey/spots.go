@@ -5,7 +5,12 @@ import (
 	"strings"
 )
 
-// spot locates a field: a header name, or the slice of the value where it starts.
+// spot says where one field of a key was read: in a header, or at a position in the message's value.
+// Chain.Attempts reports it as KeyField.Header or KeyField.Offset, which the explanation of a key shows.
+// No key or hash depends on it.
+//
+// A position is kept as a subslice of the value that starts at the field. Its length means nothing,
+// and within turns it into an offset.
 type spot struct {
 	header string
 	in     []byte // nil if unknown
@@ -15,7 +20,7 @@ type spot struct {
 // does not pay for them.
 type spots struct {
 	fields     []spot
-	test, date spot // of an interchange
+	test, date spot // an interchange's test indicator and date
 }
 
 // located fills in the fields of an attempt that gave a key.

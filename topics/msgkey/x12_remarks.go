@@ -17,8 +17,13 @@ var x12Groups = map[string]string{
 	"990": "GF", "997": "FA", "999": "FA",
 }
 
-// x12Check makes the remarks on the envelope of X12. It sees each segment before the form
-// shortens it.
+// x12Check makes the remarks on the envelope of X12. It sees each segment before x12Body
+// removes its control numbers and times.
+//
+// A remark is a doubtful value of the envelope that is mixed into the body hash, which otherwise omits the
+// envelope; see remarks. Changing a remark, even its name or order, changes the hashes that ledgers have stored.
+//
+// add always records its value, and given only one that is not blank. unless records a fault without a value.
 type x12Check struct {
 	nesting
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 )
 
+// This file finds where the fields of an XML key start, for Chain.Attempts; see spot.
+
 // source selects an element's attribute, its name ("*") or its text ("").
 type source struct {
 	at        place

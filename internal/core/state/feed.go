@@ -7,8 +7,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// Feed describes the file about which an answer was given. The Decision has the answer as its Place,
-// tenant:flow as its Scope, and review.Answer.Key as its Key.
+// Feed describes the file about which a clerk gave an answer: a lasting decision about the equal or empty
+// files that one sender sends under one name. The Decision has the answer as its Place, tenant:flow as
+// its Scope, and review.Answer.Key as its Key.
 type Feed struct {
 	Sender string `json:"sender,omitempty"`
 	Name   string `json:"name,omitempty"`
@@ -16,7 +17,16 @@ type Feed struct {
 }
 
 // DescribeFile completes the Document of a file without a number. reg is the file with its record's time.
-// An equal file gets a key of its own, beside the row that held it.
+//
+// An equal file has the contents of an earlier one, and its release is a message of its own. For example,
+// Tuesday's stock.csv equals Monday's, is held and is released:
+//
+//	r.Key          file:sha256:A  the held copy's dedup-key. It is Monday's too, because it hashes the contents
+//	d.Keys[0]      file:sha256:A  on entry: the key that the rules give the contents now
+//	reg.CopyKey()  file:sha256:B  hashes r.Key with Tuesday's transmission, and replaces d.Keys[0]
+//	r.RowKey       file:sha256:B  dedup_resend_1 later takes it from d.Keys[0], and inserts a row for it
+//
+// The release goes to clean under B, and a retry of Tuesday's upload is SEEN of that row.
 func (r *Resend) DescribeFile(reg ledger.Registration) {
 	d := r.Document
 	d.Sender = reg.Document.Sender
@@ -28,14 +38,17 @@ func (r *Resend) DescribeFile(reg ledger.Registration) {
 	d.Name = reg.Document.Name
 	d.RecordTime = reg.RecordTime
 
-	// The file may repeat a delivered copy. The row of its contents is then another message's.
+	// Keep the key under which the file was held. A retry of Tuesday's upload is held under B, while its
+	// contents give A, which is the row of Monday's message.
 	if docalias.IsFile(d.Keys[0]) && docalias.IsFile(r.Key) && d.Scope == r.Scope {
 		d.Keys = []string{r.Key}
 	}
 
 	reg.Keys = []ledger.Key{{Key: r.Key}}
-	reg.Document.State = false // a type that was declared since gives its retry the same key
-	reg.Attempt = r.ID.String()
+	// CopyKey gives no key to a file that reports a state. This one needs its key even if its type
+	// was declared a state after it was held.
+	reg.Document.State = false
+	reg.Attempt = r.ID.String() // names the transmission if the file has no transport ID
 	if key := reg.CopyKey(); r.EqualFile && key != "" {
 		d.Scope = r.Scope
 		d.Keys = []string{key}
@@ -43,6 +56,7 @@ func (r *Resend) DescribeFile(reg ledger.Registration) {
 	}
 }
 
+// hasOwnRow reports whether the release of an equal file has inserted a row under its copy key.
 func (r *Resend) hasOwnRow() bool { return r.EqualFile && !r.RegisteredAt.IsZero() }
 
 // TakeOwnWindow gives a released equal file the window of the row that it has got, and reports whether it has one.

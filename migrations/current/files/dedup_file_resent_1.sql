@@ -1,7 +1,10 @@
 -- Says whether a file that equals the first copy of its row is known to be a resend.
 --
---   An unknown file is one if its transport ID is that of the first copy, or of a copy that was no resend.
---   A file of the class once is one unless it has another sender than those.
+--   A file of an unknown type (kind 'file') is a resend if an earlier upload had its transport ID.
+--   A file of the class once (kind 'file.once') is a resend if an earlier upload had its sender.
+--
+-- An upload is the first copy, or a later copy that was not itself taken for a resend. A file's envelope is its
+-- transport ID.
 --
 --   p_row, p_head  the stored row, or else the chunk's line that makes it
 --   p_again        an earlier line of the chunk has met the row with the same ID, or for once the same sender
@@ -37,11 +40,14 @@ begin
                   = dedup_sender_id_1(v_flow, p_line.sent_by, p_line.envelope));
     end if;
 
+    -- The times only limit the search to the row's life. Each has an hour to spare, because an event can be older
+    -- than its row, or newer than p_at, as after the clock went back.
     return (v_first_id = p_line.envelope and v_first_flow = v_flow) is true or exists (
         select from dedup_transfers_1(
             array[p_line.envelope], p_row.first_seen_at - interval '1 hour', p_at + interval '1 hour') t
         where (t.scope, t.flow, t.key) = (p_line.scope, v_flow, p_line.key)
           and (t.row_key, t.row_first) = (p_line.key, p_row.first_seen_at)
+          -- The copy was an upload: it has a reason of dedup_is_upload_1, or was a changed copy (hash.…).
           and (t.reason in ('drift.equal_file', 'drift.rejected', 'correction', 'feed.repeats')
                or t.reason like 'hash.%')
           -- The item of an API request cannot be released, so it does not stand in for a Kafka record.

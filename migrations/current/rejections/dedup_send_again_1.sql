@@ -1,14 +1,37 @@
 -- dedup_resend_1 for a release that sends a rejected delivery again. It returns state.Held, whose field 'how' is set
 -- if the consumer has got the payload or a replacement in the meantime, or may get it from the partner.
 --
+--   p_doc        state.Resend, of which these fields matter most:
+--                  repeats                     the ID of the rejection, in dedup_decision
+--                  scope, rowKey, firstSeenAt  the row of the rejected delivery
+--                  sha256, raw, rawTopicId     its payload hash and raw record
+--                  document.elsewhere          the document's keys under other key rules
+--                  again                       the operator has passed --again, so 'how' is never set
+--   p_step       'look', 'ask' or 'send', as in dedup_resend_1. Only 'send' differs here: it waits for a dismissal
+--                of the rejection's review item, and returns 'follows'.
 --   p_queued_at  of this release; null if it is not queued yet
+--
+-- 'how' is null if the release may be sent. Otherwise it is:
+--
+--   behind                        PostgreSQL may lack deliveries that Kafka has committed
+--   repeated, replaced, followed  the row has delivered something in its place; see dedup_successor_1
+--   document                      a row under other key rules has
+--   ended                         the row is no longer live, so the partner's resend is NEW
+--
+-- The other results:
+--
+--   deliveredAt  when that other delivery was made, or when the row ended
+--   state, by    the state of the rejection's review item, if it is open or dismissed, and who set it
+--   caution      why it must not be released along with many others; see dedup_caution_1
+--   follows      the corrections that went to clean before it; see dedup_last_corrections_1
+--   rowKey       as in p_doc
 create or replace function dedup_send_again_1(p_doc jsonb, p_step text, p_queued_at timestamptz) returns jsonb
 language plpgsql volatile
 as $$
 declare
     v_id    constant uuid := p_doc->>'repeats';
     v_first constant timestamptz := p_doc->>'firstSeenAt';
-    item    dedup_decision;
+    item    dedup_decision; -- the rejection, which is also its review item
     v_only_delivery boolean;
     v_held  jsonb;
     v_how   text;
@@ -60,10 +83,11 @@ begin
           -- An import of these bytes only stood for the delivery that was rejected afterwards.
           and (v.gate = dedup_gate_import_1() and v.payload = decode(p_doc->>'sha256', 'hex')
                and v.at < (item.doc->>'at')::timestamptz) is not true
-          -- All rows and events of one chunk have the same time.
+          -- It came after the rejected row's first copy. One chunk has one time, so within it the offset decides.
           and (v.at > v_first or v.at = v_first and (
               v."offset" > (p_doc#>>'{raw,offset}')::bigint
               or (v.topic::text, v.partition::text) <> (p_doc->>'rawTopicId', p_doc#>>'{raw,partition}')))
+          -- An order change is partial and replaces nothing, so it counts only if it is the rejected version itself.
           and (v.kind is distinct from 'change' or v.version = decode(item.doc#>>'{rejected,version}', 'hex'))
         limit 1;
     end if;

@@ -1,5 +1,10 @@
 -- dedup_differs_1 for a new version of a document under its own key. It compares the version's kind with those of
--- the delivered ones.
+-- the delivered ones. It returns:
+--
+--   reason    the code that a clerk sees, should the record need a review
+--   expected  the delivered versions call for this one, as an order change calls for the order that it has overtaken;
+--             see dedup_follows_1. dedup_flow_wants_1 then treats it as a declared change, which goes to clean
+--             without a review, even under on_drift: review or drop.
 --
 --   p_place          the document's stored row
 --   p_head_kind      without such a row, the kind of the line that makes it
@@ -27,7 +32,8 @@ begin
         where d.ctid = p_place and d.first_seen_at = p_verdict.row_first;
     end if;
 
-    -- As docalias.OtherSyntax.
+    -- Only an invoice's kind has a slash: SYNTAX/DIGEST, with a digest of the amount due. Kinds that differ only
+    -- before the slash are one amount in UBL and in CII, whose hashes cannot be compared. As docalias.OtherSyntax.
     if v_kind <> v_first and substring(v_kind from '/.*') = substring(v_first from '/.*') then
         difference.reason := 'drift.other_syntax';
         return difference;
@@ -56,6 +62,7 @@ begin
     end if;
 
     if may_follow then
+        -- dedup_arrivals_1 gives the first copy the offset -1. It is left out, because v_first has its kind.
         v_stored := array(
             select a.kind from dedup_arrivals_1(p_line.scope, v_key, p_verdict.row_first) a
             where a.delivered_at is not null and a."offset" >= 0

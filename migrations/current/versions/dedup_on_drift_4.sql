@@ -10,13 +10,14 @@ as $$
 declare
     rejected_rows constant integer[] := dedup_rejected_rows_1(p_lines, p_stored);
     undecided     constant integer[] := dedup_undecided_1(p_lines, p_stored, p_verdicts, rejected_rows, p_reverts);
+    -- The lines of declared changes that differ from an earlier version only in attachments or mail text.
     rewrapped     integer[];
 
     -- The current row.
     pending       dedup_pending_1;
     known_copies  jsonb; -- null until it is needed
-    standing      bytea[]; -- likewise; from dedup_standing_hashes_1
-    standing_for  boolean[]; -- whether that was asked for a fresh record, and for an observed one
+    standing      bytea[]; -- the hash of the version that the consumer has now; see dedup_standing_hashes_1
+    standing_for  boolean[]; -- {fresh, observed} of the record for which standing was read; it depends on both
 
     -- The current record.
     facts         dedup_facts_1;
@@ -82,12 +83,15 @@ begin
                 replaced_at := null;
             end if;
         end if;
+
+        -- A SEEN stays SEEN, unless it is a change back (replaced_at), a redelivered record that was stored as a DRIFT
+        -- (facts.own), or the resend of a version that the consumer has rejected and still wants (gone.wanted).
         continue when verdict.status = 'SEEN' and replaced_at is null and not facts.own and gone.wanted is null;
 
         -- How does it differ?
         difference := dedup_differs_1(p_lines, p_stored, this, verdict, facts, pending, gone);
 
-        -- What does the flow want?
+        -- What does the flow want? A rewrapped change needs a review, or the consumer would apply it twice.
         if this.line = any(rewrapped) then
             this.on_drift := 'review';
         end if;
