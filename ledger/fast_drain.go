@@ -93,6 +93,7 @@ func (d *Drain) Close(ctx context.Context) {
 // Ahead wraps next so that buffered rows are written before their duplicates are counted.
 func (d *Drain) Ahead(next Repeater) Repeater { return drainedFirst{d, next} }
 
+// drainedFirst is a Repeater that first drains its keys: it writes their buffered rows to PostgreSQL.
 type drainedFirst struct {
 	drain *Drain
 	next  Repeater

@@ -23,6 +23,8 @@ type candidates struct {
 	earlier decoder               // of addEarlier
 }
 
+// candidate is one other registration of a record, such as the one that replaced key rules would have
+// made. If the ledger has a live row for it, the record may be a resend under that key.
 type candidate struct {
 	item *item
 

@@ -132,6 +132,7 @@ func (all positions) lack(o ledger.Origin) bool {
 // a partition that nobody recovers delays a session once, not once per batch.
 type stalls map[ledger.Partition]stall
 
+// stall is the decided offset of an awaited partition, and since when it is known not to have moved.
 type stall struct {
 	decided ledger.Position
 	since   time.Time

@@ -19,6 +19,7 @@ const (
 	maxScannedScopes = 10_000
 )
 
+// scopesFound are the scopes in which a stale partition may have lost records; see stalePartition.
 type scopesFound map[topics.Scope]bool
 
 // scopeScan runs on its own goroutine, which owns fed and err until it closes done.

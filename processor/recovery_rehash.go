@@ -20,6 +20,7 @@ type DatedKeyer interface {
 	KeyAt(firstSeen time.Time, s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
 }
 
+// keyerAt is a Keyer that keys and hashes every record as for a row that was first seen at firstSeen.
 type keyerAt struct {
 	DatedKeyer
 	firstSeen time.Time

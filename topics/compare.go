@@ -50,6 +50,7 @@ func (r *Report) compare(p *Plan, states []*topicState) {
 	r.Mismatches, r.Notes = c.found, append(r.Notes, c.notes...)
 }
 
+// comparison collects how the existing topics differ from a plan. found are faults, and notes are not.
 type comparison struct {
 	plan  *Plan
 	found []Mismatch

@@ -78,6 +78,7 @@ type Builder struct {
 	cleanWindow, duplicateWindow windowText
 }
 
+// target is an output topic with its number of partitions.
 type target struct {
 	topic string
 	count int32 // 0 if the topic is missing

@@ -23,6 +23,7 @@ const (
 	pieceFlow
 )
 
+// piece is literal text or one variable of a template: clean.{tenant} has two pieces.
 type piece struct {
 	kind pieceKind
 	text string

@@ -129,6 +129,8 @@ func (s ActionStore) Verdicts(ctx context.Context, regs []ledger.Registration, s
 	return v.found, err
 }
 
+// verdictLookup collects the stored verdicts of records. found and closed are parallel to regs.
+// A record is closed once its lookup has ended, and open until then.
 type verdictLookup struct {
 	regs   []ledger.Registration
 	since  time.Time

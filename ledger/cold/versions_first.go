@@ -119,7 +119,7 @@ func (l *Ledger) versionOf(ctx context.Context, r *state.Resend) (uuid.UUID, err
 	for _, key := range r.HeldKeys { // which replaced rules may have made
 		if docalias.Is(key) && len(keys) > 0 {
 			names.add(r.Scope, key, &r.FirstSeenAt)
-			// An alias holds the year of its document. A copy redated from December to January has the old year's row.
+			// An alias holds its document's year, so a copy redated from December to January belongs to last year's row.
 			names.add(r.Scope, docalias.YearBefore(key), &r.FirstSeenAt)
 		}
 	}

@@ -48,6 +48,7 @@ func WalkEnvelopes(value []byte, lenient bool, visit func(ServiceSegment) bool) 
 	}
 }
 
+// envelopeWalk passes the service segments of a value, such as UNB or ISA, to visit. rest is still unread.
 type envelopeWalk struct {
 	value, rest      []byte
 	lenient, stopped bool

@@ -30,6 +30,7 @@ type xmlSelection struct {
 	content                  bool   // something was written
 }
 
+// selected is an open element, whose role says whether it is written for the hash.
 type selected struct {
 	role  role
 	paths pathSet

@@ -19,7 +19,7 @@ const (
 
 // series is adjacent changes from one place in the source's log.
 type series struct {
-	place, run string
+	place, run string // the position in that log; the connector's headerRun
 	first      string // the key that it began with
 	whole      bool   // the Stream has had the change before it
 	counts     map[string]int
@@ -27,6 +27,7 @@ type series struct {
 	rows       map[string]uint64 // the first that was inserted, by key
 }
 
+// change is what a series remembers of a database row's last change.
 type change struct {
 	key, run string
 	payload  [32]byte

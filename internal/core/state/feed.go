@@ -45,8 +45,8 @@ func (r *Resend) DescribeFile(reg ledger.Registration) {
 	}
 
 	reg.Keys = []ledger.Key{{Key: r.Key}}
-	// CopyKey gives no key to a file that reports a state. This one needs its key even if its type
-	// was declared a state after it was held.
+	// CopyKey gives no key to a file of the class state. If its type was declared so after it was held,
+	// its retry is still looked up under the earlier rules, so the release needs the key that those give.
 	reg.Document.State = false
 	reg.Attempt = r.ID.String() // names the transmission if the file has no transport ID
 	if key := reg.CopyKey(); r.EqualFile && key != "" {

@@ -1,5 +1,5 @@
 -- Spares a person the equal files that a rejection or an answer decides. The answer for a file's content
--- outranks its feed's wide one.
+-- outranks its feed's wide one, which covers all contents; see dedup_feed_answer_1.
 --
 --   verdicts  returned with SEEN for the files that an answer holds
 --   rekeyed   as in dedup_match_copies_1: the files that need a key of their own, or that of a rejected copy

@@ -1,5 +1,5 @@
 -- Returns the last answer for one content of a feed: counts, repeats, or none if it was forgotten.
--- The planner inlines it.
+-- dedup_feed_answer_1 says what they mean. The planner inlines it.
 --
 --   p_account   tenant:flow
 --   p_contents  the file's canonical hash

@@ -1,4 +1,6 @@
 -- Returns a feed's last wide answer: counts, repeats, or none if it was forgotten. The planner inlines it.
+-- A wide answer is a clerk's decision about all equal files of the feed, whatever their contents. Under counts
+-- each is delivered as a message of its own, and under repeats it is held as a resend.
 --
 --   p_account  tenant:flow
 create or replace function dedup_feed_answer_1(p_account text, p_feed text) returns table (answer text)

@@ -2,6 +2,7 @@
 -- A record in a gap never gets an output, so it is left out. The planner inlines it.
 --
 --   p_from, p_to        when they were registered. Each OR keeps the planner from an index on that time.
+--   id                  the transport ID, which a file's row or event stores as its envelope
 --   row_key, row_first  the row that the file has made or met
 --   reason              of a duplicate; 'first' for a first copy
 create or replace function dedup_transfers_1(p_ids text[], p_from timestamptz, p_to timestamptz)

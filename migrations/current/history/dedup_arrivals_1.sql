@@ -2,6 +2,7 @@
 -- are ordered by (seen_at, "offset"). The planner inlines it.
 --
 --   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
+--   "offset"                 of the raw record; -1 for the first record, so that it sorts before its chunk's copies
 --   keys                     the copy's own, and the one that matched
 --   kind, envelope           as in dedup_line_2
 --   payload, version         the hash of its bytes, and one that equal payloads share

@@ -1,5 +1,8 @@
 -- Says whether a scope may have a row on the ledger's clock that expires after p_at. Only the hash index
 -- finds such a row, and it returns every row that the key ever had; see dedup_record_clock_1.
+--
+-- Such a row is untimed: its window counts from its registration, and not from the record's timestamp as under
+-- window_clock: record. It has no window_end, so the index of windows lacks it.
 create or replace function dedup_untimed_1(p_scope text, p_at timestamptz) returns boolean
 language plpgsql stable
 as $$

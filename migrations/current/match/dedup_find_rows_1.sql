@@ -1,5 +1,6 @@
 -- Returns the stored rows of a chunk's keys, on either clock. It closes the rows that must not hold a record back:
--- orphans, and withdrawn API requests with the record's payload.
+-- orphans, and withdrawn API requests with the record's payload. An orphan is a live row whose record lies in a gap,
+-- and so never reaches clean. The two clocks are the ledger's, and the records' under window_clock: record.
 --
 --   p_windows  see dedup_live_rows_1
 --   p_expired  from dedup_redelivery_1

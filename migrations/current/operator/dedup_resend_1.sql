@@ -7,7 +7,9 @@
 --   p_step  'look' changes nothing. 'ask' also closes an item whose payload was delivered.
 --           'send' also waits for registrations and dismissals, and registers another document's keys.
 --
--- Returns state.Held. Its field 'how' is set if the copy must not be sent.
+-- Returns state.Held. Its field 'how' is set if the copy must not be sent. It names an equal delivery as
+-- dedup_delivered_1 does, or a later version as dedup_superseded_1 does. It is 'unknown' if a delivery could not be
+-- compared. For a rejected delivery that is sent again, see dedup_send_again_1.
 create or replace function dedup_resend_1(p_doc jsonb, p_step text) returns jsonb
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp

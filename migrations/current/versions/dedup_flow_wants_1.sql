@@ -3,6 +3,9 @@
 -- Returns review, drop, pass or declared. That is the line's on_drift, unless the document's history expects this
 -- version, or there is a doubt that only a person can settle. The first case that applies counts.
 --
+-- declared means that the record says it changes its document, as an order change does. It passes like pass, but
+-- not as a change back. For p_difference.expected, see dedup_document_differs_1.
+--
 -- p_resend is from dedup_is_resend_1, or null. The planner inlines this function.
 create or replace function dedup_flow_wants_1(
     p_line dedup_line_2, p_verdict dedup_verdict_1, p_facts dedup_facts_1, p_gone dedup_gone_1,

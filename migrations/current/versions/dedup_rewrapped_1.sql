@@ -1,6 +1,6 @@
 -- Which declared changes differ from an earlier version only in their attachments or mail text?
 --
--- Returns their lines. They need a review, because the consumer would apply one change twice:
+-- Returns the lines of such rewrapped changes. They need a review, or the consumer would apply one change twice:
 --
 --     a change of order 1 passes, and then a second change
 --     somebody mails the first change again, with the text "please find attached"

@@ -1,7 +1,8 @@
 -- Which verdicts may still change?
 --
--- Returns their indexes into p_verdicts. Every DRIFT is among them. A SEEN is if the consumer has rejected a
--- delivery of its row, if it may be a change back to the first version, or if that version was only observed.
+-- Returns their indexes into p_verdicts. Every DRIFT is among them. A SEEN is among them if the consumer has
+-- rejected a delivery of its row, if it may be a change back to the first version, or if only channels in observe
+-- mode have sent that version.
 create or replace function dedup_undecided_1(
     p_lines dedup_line_2[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[],
     p_rejected_rows integer[], p_reverts boolean

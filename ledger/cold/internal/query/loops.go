@@ -35,6 +35,7 @@ select d.flow, d.retry_count - v.n, d.drift_count - v.n, d.last_seen_at, d.close
 from dedup_ledger d, lateral ` + VersionsSQL + ` v(n)
 where d.h = $1 and d.scope = $2 and d.key = $3 and d.first_seen_at = $4 and d.last_seen_at >= $5 and d.retry_count - v.n >= $6`
 
+// looping is a key whose events suggest a retry loop.
 type looping struct {
 	ledger.Loop
 	row bool // confirmed by the ledger row
