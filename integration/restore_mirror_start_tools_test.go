@@ -1,3 +1,5 @@
+//go:build tools
+
 package integration
 
 import (
@@ -32,8 +34,6 @@ func (b *bundle) loseTopics(t *testing.T) (old string, records []*kgo.Record) {
 }
 
 // Raw begins with a record that the old filter never read, and is kept longer than duplicates.
-//
-//suite:full
 func TestMirrorOfATopicWithALongHistory(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1})
@@ -62,8 +62,6 @@ func TestMirrorOfATopicWithALongHistory(t *testing.T) {
 }
 
 // Clean has more partitions than raw, so its records go by key, and the mirror lacks one partition.
-//
-//suite:full
 func TestMirrorOfAKeyedCleanTopic(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1})
@@ -94,8 +92,6 @@ func TestMirrorOfAKeyedCleanTopic(t *testing.T) {
 }
 
 // The backup lacks a partition's position. After the failover, it is restored a second time.
-//
-//suite:full
 func TestMirrorWithABackupThatIsRestoredTwice(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2})
