@@ -30,6 +30,26 @@ func (b *bundle) addEvents(n int, scope, key, status, reason string) {
 		from generate_series(0, $2::integer - 1) i`, reviewDay(), n, scope, key, status, reason)
 }
 
+func TestARowThatIsOlderThanItsLedgerHasTodaysHash(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s, ctx := cold.ReviewStore{Ledger: b.l}, t.Context()
+	b.addEvents(1, "acme:orders", "hdr:order-#", "DRIFT", "hash.body/1")
+	b.exec(`insert into dedup_scope (scope) values ('acme:orders')`)
+	shown := func() []string {
+		all := review.Filter{Tenants: tenants{"*"}}
+		counts, err := s.Counts(ctx, &all, true)
+		require.NoError(t, err)
+		page, err := s.Items(ctx, &review.ItemsQuery{Filter: all, Page: ledger.Page{Limit: 1}})
+		require.NoError(t, err)
+		return []string{counts.Reasons[0].Reason, page.Items[0].Reason}
+	}
+	require.Equal(t, []string{"hash.body/1", "hash.body/1"}, shown(), "as after a rebuild without a backup")
+
+	b.exec(`update dedup_migration set tstamp = '2000-01-01'`)
+	require.Equal(t, []string{ledger.ReasonNotComparable, ledger.ReasonNotComparable}, shown(), "release 0.3.0 may have made the row")
+}
+
 func TestReviewCountsListsAndDismisses(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

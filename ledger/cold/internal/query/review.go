@@ -35,10 +35,14 @@ const transportSenderSQL = `case when starts_with(d.key, 'file:') then substring
 const (
 	revisedReason = "hash.body/1"
 	revisedAtSQL  = `select m.hashes_revised_at from dedup_meta m where m.one` // by its index: the cost of a disabled scan would spoil the outer plan
+
+	// A row from before the ledger was created has been rebuilt from the outputs, with today's hash.
+	createdAtSQL = `select g.tstamp at time zone 'UTC' from dedup_migration g order by g.id limit 1`
 )
 
 // reasonSQL is the reason under which the queue shows the event d.
-const reasonSQL = `case when d.reason = '` + revisedReason + `' and d.row_first_seen_at <= (` + revisedAtSQL + `) then '` + ledger.ReasonNotComparable + `'
+const reasonSQL = `case when d.reason = '` + revisedReason + `' and d.row_first_seen_at <= (` + revisedAtSQL + `)
+    and d.row_first_seen_at >= (` + createdAtSQL + `) then '` + ledger.ReasonNotComparable + `'
     else coalesce(d.reason, case d.status when 'DRIFT' then '` + review.Changed + `' end) end`
 
 // ofTenants tests d.scope against a parameter with tenants, where null is all. The second test of a
@@ -166,10 +170,12 @@ func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger
 
 // markRevised gives events the reason that reasonSQL groups them by.
 func markRevised(ctx context.Context, s snapshot, events []ledger.Sighting) error {
-	var revised time.Time
-	err := s.tx.QueryRow(ctx, revisedAtSQL).Scan(&revised)
+	var created, revised time.Time
+	err := s.tx.QueryRow(ctx, `select (`+createdAtSQL+`), (`+revisedAtSQL+`)`).Scan(&created, &revised)
 	for i := range events {
-		if x := &events[i]; x.Reason == revisedReason && !x.RowFirstSeenAt.After(revised) {
+		x := &events[i]
+		mayHaveOldHash := !x.RowFirstSeenAt.Before(created) && !x.RowFirstSeenAt.After(revised)
+		if x.Reason == revisedReason && mayHaveOldHash {
 			x.Reason = ledger.ReasonNotComparable
 		}
 	}
