@@ -132,9 +132,15 @@ func (x *session) block(ctx context.Context, p *part, id ledger.Partition, why e
 	x.background.Go(func() { _, _ = x.Positions.Hold(ctx, id, token, "split", why.Error()) }) // the next try repeats it
 }
 
-// pause blocks the partition of rec, and aborts the transaction.
+// pause blocks the partition of rec, and aborts the transaction. A wait for the ledger's recovery
+// ends by itself, so it is not stored as a block, which an operator would try to repair.
 func (x *session) pause(ctx context.Context, rec *kgo.Record, why error) error {
-	if p := x.mine[partition{rec.Topic, rec.Partition}]; p.running {
+	switch p := x.mine[partition{rec.Topic, rec.Partition}]; {
+	case !p.running:
+	case errors.Is(why, ledger.ErrBehind):
+		x.suspend(p, pauseTime)
+		x.warn("files wait in an intake topic until the ledger has recovered", p.topic, "topic", p.topic, "partition", p.number)
+	default:
 		x.block(ctx, p, p.Partition, why)
 	}
 	return errAgain

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -72,10 +73,54 @@ func TestNeitherALoneFileNorABacklogWaitsForThePace(t *testing.T) {
 	}
 }
 
+// recoveringLedger is behind Kafka for its first look-up.
+type recoveringLedger struct {
+	emptyLedger
+	asked atomic.Bool
+}
+
+func (l *recoveringLedger) Live(ctx context.Context, keys []ledger.LiveKey) ([]ledger.LiveRow, error) {
+	if !l.asked.Swap(true) {
+		return nil, ledger.ErrBehind
+	}
+	return l.emptyLedger.Live(ctx, keys)
+}
+
+// countedHolds counts the partitions that are stored as blocked.
+type countedHolds struct {
+	zeroPositions
+	holds atomic.Int32
+}
+
+func (p *countedHolds) Hold(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
+	p.holds.Add(1)
+	return true, nil
+}
+
+// An operator repairs a blocked partition, and this wait ends by itself.
+//
+//suite:full
+func TestWaitingForARecoveryBlocksNoPartition(t *testing.T) {
+	t.Parallel()
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, stageRaw, "intake."+stageRaw))
+	require.NoError(t, err)
+	defer cluster.Close()
+
+	recovering, positions := &recoveringLedger{}, &countedHolds{}
+	awaitPartsWith(t, cluster, 0, newPlanner(t, rules.Rule{}, recovering), positions, fileOf("acme:edi"))
+	require.True(t, recovering.asked.Load())
+	require.Zero(t, positions.holds.Load())
+}
+
 const stageRaw = "raw-ingest.edi"
 
 // awaitParts runs a stage until it has split files of two parts. Its first transactions are small.
 func awaitParts(t *testing.T, cluster *kfake.Cluster, interval time.Duration, files ...*kgo.Record) {
+	t.Helper()
+	awaitPartsWith(t, cluster, interval, newPlanner(t, rules.Rule{}, emptyLedger{}), zeroPositions{}, files...)
+}
+
+func awaitPartsWith(t *testing.T, cluster *kfake.Cluster, interval time.Duration, planner *Planner, positions Positions, files ...*kgo.Record) {
 	t.Helper()
 	brokers := kgo.SeedBrokers(cluster.ListenAddrs()...)
 	cl, err := kgo.NewClient(brokers, kgo.ConsumeTopics(stageRaw), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))
@@ -86,11 +131,10 @@ func awaitParts(t *testing.T, cluster *kfake.Cluster, interval time.Duration, fi
 		require.NoError(t, cl.ProduceSync(t.Context(), file).FirstErr())
 	}
 
-	planner := newPlanner(t, rules.Rule{}, emptyLedger{})
 	planner.Router, err = planner.Router.WithIntake("intake.{raw}")
 	require.NoError(t, err)
 	stage := New(Config{
-		Planner: planner, Positions: zeroPositions{}, Client: []kgo.Opt{brokers}, Budget: fetchbudget.New(16 << 20), Static: true, Interval: interval,
+		Planner: planner, Positions: positions, Client: []kgo.Opt{brokers}, Budget: fetchbudget.New(16 << 20), Static: true, Interval: interval,
 		Kafka: config.Kafka{Group: "g", TransactionTimeout: 3 * time.Second, SessionTimeout: 4 * time.Minute, RebalanceTimeout: 4 * time.Minute, FetchMax: 1 << 20},
 		ID:    func(i int) string { return fmt.Sprint("g-split-0-", i) },
 		Log:   slog.New(slog.NewTextHandler(t.Output(), nil)), Metrics: NewMetrics(prometheus.NewRegistry()),
