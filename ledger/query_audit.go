@@ -74,6 +74,10 @@ type Sighting struct {
 	// With ReasonEqualFile, how the file compares with the first copy of its row:
 	OtherSender string // that copy's sender, if it is another
 	Changed     bool   // the file differs from it, and equals only a changed copy
+
+	// AfterPause marks an open equal file whose content has the answer "repeats". That answer leaves only the
+	// first copy after a pause open, which may be a new order.
+	AfterPause bool
 }
 
 // SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.

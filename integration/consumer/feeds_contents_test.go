@@ -47,23 +47,61 @@ func (h *feedHub) nothingTodayDecidesNoOrder(tenant string) {
 func (h *feedHub) aLoopDecidesNoOtherOrder(tenant string) {
 	h.uploadAt(firstCopy, tenant, order101, 50)
 	h.uploadAt(firstCopy, tenant, order102, 50)
-	h.uploadAt(asksEqual, tenant, order102, 40)
-	loop := h.uploadAt(asksEqual, tenant, order102, 39)
+	byHand := h.uploadAt(asksEqual, tenant, order102, 45)
+	h.command("dismiss", byHand["dedup-origin"], "--reason", "a resend", "--server", h.filter.URL)
+	h.uploadAt(asksEqual, tenant, order102, 40) // the dismissed copy has kept the loop going
 	other := h.uploadAt(asksEqual, tenant, order101, 39)
 	afterPause := h.uploadAt(asksEqual, tenant, order102, 20)
-	h.uploadAt(asksEqual, tenant, order102, 19)
+	newest := h.uploadAt(asksEqual, tenant, order102, 19)
 
-	done := h.answerContent(loop["dedup-origin"], client.AnswerRepeats)
-	require.Equal(h.t, []int64{3, 2, 1}, []int64{done.Dismissed, done.Waiting, done.WaitingCopies})
+	done := h.answerContent(newest["dedup-origin"], client.AnswerRepeats)
+	require.Equal(h.t, []int64{2, 2, 1}, []int64{done.Dismissed, done.Waiting, done.WaitingCopies})
 	open := h.queue("feed=" + done.Feed)
 	require.Len(h.t, open, 2)
 	require.Equal(h.t, []string{other["dedup-origin"], afterPause["dedup-origin"]}, []string{open[0].Place, open[1].Place})
+	require.NotContains(h.t, open[0].Summary, "new order")
+	h.releaseAsNewOrder(done.Feed, afterPause)
 
 	held := h.uploadAt(repeated, tenant, order102, 18)
 	h.uploadAt(asksEqual, tenant, order101, 18)
-	h.uploadAt(asksEqual, tenant, order102, 1)
+	newOrder := h.uploadAt(asksEqual, tenant, order102, 2)
 	require.Contains(h.t, h.command("explain", held["dedup-origin"], "--server", h.filter.URL), "Hold the copies")
-	require.Equal(h.t, done.Contents, h.answerContent(held["dedup-origin"], client.AnswerRepeats).Contents)
+
+	again := h.answerContent(h.uploadAt(repeated, tenant, order102, 1)["dedup-origin"], client.AnswerRepeats)
+	require.Equal(h.t, done.Contents, again.Contents)
+	require.Equal(h.t, []int64{0, 1}, []int64{again.Dismissed, again.WaitingCopies})
+	h.releaseAsNewOrder(done.Feed, newOrder)
+	h.uploadAt(repeated, tenant, order102, 0)
+}
+
+// releaseAsNewOrder follows the advice for a feed's newest item, which came after its loop had ended.
+func (h *feedHub) releaseAsNewOrder(feed string, item map[string]string) {
+	place := item["dedup-origin"]
+	_, err := h.api.AnswerFeed(h.t.Context(), &client.AnswerRequest{Place: place, Answer: client.AnswerRepeats, ThisContent: true, Reason: "a loop"})
+	require.ErrorContains(h.t, err, "dedup release "+place)
+	require.ErrorContains(h.t, err, "dedup dismiss "+place)
+
+	open := h.queue("feed=" + feed)
+	require.Equal(h.t, place, open[len(open)-1].Place)
+	require.Contains(h.t, open[len(open)-1].Summary, "new order")
+	explained, err := h.api.Explain(h.t.Context(), url.Values{"place": {place}})
+	require.NoError(h.t, err)
+	require.Contains(h.t, explained.Place.Summary, "new order")
+	require.Regexp(h.t, `^Release it.*new order`, explained.Place.Advice)
+
+	require.Equal(h.t, place, h.release(item)["dedup-origin"])
+}
+
+// Without a transport ID, the key of an empty file depends on the offset that its redrive gets.
+func (h *feedHub) anEmptyFileIsReportedAsDelivered(tenant string) {
+	rec := &kgo.Record{Key: []byte(tenant + ":sftp"), Value: []byte{}, Headers: []kgo.RecordHeader{{Key: "dedup-file-name", Value: []byte("done.ok")}}}
+	place := h.expect(asksEmpty, rec)["dedup-origin"]
+
+	said := h.command("release", place, "--always", "--this-content", "--reason", "a trigger", "--server", h.filter.URL)
+	clean := headersOf(h.next(1)[0])
+	require.Equal(h.t, counted, outcomeOf(clean))
+	require.Regexp(h.t, clean["dedup-origin"]+` +NEW .*`+clean["dedup-key"], said)
+	require.Contains(h.t, said, "the same answer as --always")
 }
 
 func (h *feedHub) aDeliveredLoopIsNoticedAndUndone(tenant string) {
@@ -102,7 +140,7 @@ func (h *feedHub) aDeliveredLoopIsNoticedAndUndone(tenant string) {
 }
 
 func mailRecord(tenant, fetchedAs, name, contents string) *kgo.Record {
-	const mail = "From: shop@north.example\r\nMIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n" +
+	const mail = "From: shop@north.example\r\nMessage-ID: <1@north.example>\r\nMIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n" +
 		"--b\r\nContent-Type: text/plain\r\n\r\nHello\r\n" +
 		"--b\r\nContent-Type: application/octet-stream\r\nContent-Disposition: attachment; filename=%q\r\n\r\n%s\r\n--b--\r\n"
 	return &kgo.Record{
@@ -120,6 +158,11 @@ func (h *feedHub) aMailShowsItsAttachments(tenant string) {
 	preview, err := h.api.PreviewFile(h.t.Context(), equal["dedup-origin"])
 	require.NoError(h.t, err)
 	require.Equal(h.t, []client.FirstLines{{Format: "text", Beginning: "item;price #", Lines: []string{"item;price 2027", "A1;9⟨U+202E⟩"}}}, preview.Files)
+
+	h.answer(equal, client.AnswerCounts)
+	for range 2 { // a mail has no transport ID, so nothing marks the second as a retry
+		h.expect(counted, mailRecord(tenant, "2.fetcher", "prices-2.csv", "item;price 2027\nA1;9\u202e\n"))
+	}
 
 	h.expect(firstCopy, mailRecord(tenant, "3.fetcher", "scan-1.bin", "\x00\x01scan"))
 	scan := h.expect(asksEqual, mailRecord(tenant, "4.fetcher", "scan-2.bin", "\x00\x01scan"))

@@ -112,6 +112,7 @@ func TestFeedsOnOneHub(t *testing.T) {
 	h.answersMoveAndAreErased("moving")
 	h.nothingTodayDecidesNoOrder("nothing")
 	h.aLoopDecidesNoOtherOrder("orders")
+	h.anEmptyFileIsReportedAsDelivered("triggers")
 	h.aDeliveredLoopIsNoticedAndUndone("noticed")
 	h.aMailShowsItsAttachments("mails")
 	h.stateOutranksRowsOfOlderRules("typed")

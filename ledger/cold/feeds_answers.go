@@ -76,18 +76,24 @@ from (` + waitingContentsSQL + `) c (key, items, doubtful)`
 // The arrivals of the content $2 in the feed $1, from a day before the oldest that waits.
 const copiesSQL = `
 with waiting as (
-    select d.seen_at, coalesce(d.record_time, d.seen_at) as arrived, ` + auditedOriginSQL + ` as origin
+    select d.seen_at, d.key, coalesce(d.record_time, d.seen_at) as arrived, ` + auditedOriginSQL + ` as origin
     from dedup_sighting d
     where d.feed = $1 and d.state = 'open' and d.reason = '` + ledger.ReasonEqualFile + `'
       and d.canonical_sha256 = decode($2, 'hex'))
-select json_agg(json_build_object('arrived', c.arrived, 'origin', c.origin) order by c.origin)
-from (select w.arrived, w.origin from waiting w
-      union all
-      select coalesce(d.record_time, d.first_seen_at), '' from dedup_ledger d
+select json_agg(json_build_object('arrived', c.arrived, 'origin', c.origin) order by c.tie, c.origin)
+from (select coalesce(d.record_time, d.first_seen_at) as arrived, '' as origin, 1 as tie from dedup_ledger d
       where d.feed = $1 and d.canonical_sha256 = decode($2, 'hex')
-        and d.first_seen_at >= (select min(w.seen_at) - interval '1 day' from waiting w)) c`
+        and d.first_seen_at >= (select min(w.seen_at) - interval '1 day' from waiting w)
+      union all
+      select w.arrived, w.origin, 2 from waiting w
+      union all
+      select coalesce(d.record_time, d.seen_at), '', 3 from dedup_sighting d
+      where d.feed = $1 and d.state is distinct from 'open' and d.row_key is null and dedup_is_upload_1(d.reason)
+        and coalesce(d.canonical_sha256 = decode($2, 'hex'), d.key in (select w.key from waiting w))
+        and d.seen_at >= (select min(w.seen_at) - interval '1 day' from waiting w)) c`
 
-// Copies returns the open items with one content of a feed, and its deliveries around them, which come first.
+// Copies returns the open items with one content of a feed, and its other uploads around them. Deliveries come
+// first and closed copies last, so that an equal timestamp never takes an open item from the start of its loop.
 func (s FeedStore) Copies(ctx context.Context, feed, contents string) (all []review.Copy, err error) {
 	err = ActionStore{s.Ledger}.read(ctx, "listing a file's copies", copiesSQL, []any{feed, contents}, &all)
 	return all, err

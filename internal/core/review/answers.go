@@ -1,7 +1,6 @@
 package review
 
 import (
-	"cmp"
 	"encoding/hex"
 	"slices"
 	"time"
@@ -82,14 +81,14 @@ type Subject struct {
 	Contents     string // as in Answer; "" for an empty file
 	Sender, Name string
 	Envelope     string
-	Arrived      time.Time
+	AfterPause   bool // as in ledger.Sighting
 }
 
 // HeldSubject describes a copy that is held or waits.
 func HeldSubject(x *ledger.Sighting) Subject {
 	return Subject{
 		Feed: x.Feed, Scope: ledger.Tenant(x.Scope) + ":" + x.Flow, LedgerScope: x.Scope, Key: x.Key, Contents: ContentsOf(x),
-		Sender: x.Sender, Name: x.SourceName, Envelope: x.Envelope, Arrived: cmp.Or(x.RecordTime, x.SeenAt),
+		Sender: x.Sender, Name: x.SourceName, Envelope: x.Envelope, AfterPause: x.AfterPause,
 	}
 }
 
@@ -98,7 +97,7 @@ func DeliveredSubject(row *ledger.Found) Subject {
 	return Subject{
 		Feed: row.Feed, Scope: ledger.Tenant(row.Scope) + ":" + row.Flow, LedgerScope: row.Scope,
 		Contents: hex.EncodeToString(row.CanonicalSHA256[:]),
-		Sender:   row.Sender, Name: row.SourceName, Envelope: row.Envelope, Arrived: cmp.Or(row.RecordTime, row.FirstSeenAt),
+		Sender:   row.Sender, Name: row.SourceName, Envelope: row.Envelope,
 	}
 }
 
@@ -118,28 +117,26 @@ type Copy struct {
 	Origin  string    `json:"origin"` // of an open item, as in Dismissal.Origins; otherwise ""
 }
 
-// LoopCopies returns the open items that "Hold the copies of this file" closes, if it is said about the copy that
-// arrived at chosen. A copy that follows a pause may be a new order, so it stays open unless it starts that loop.
-func LoopCopies(copies []Copy, chosen time.Time) (origins []string) {
-	copies = append(slices.Clone(copies), Copy{Arrived: chosen})
+// LoopCopies returns the open items that "Hold the copies of this file" closes: those that it would have held on
+// arrival. The first copy after a pause may be a new order, so it stays open.
+func LoopCopies(copies []Copy) (origins []string) {
+	copies = slices.Clone(copies)
 	slices.SortStableFunc(copies, func(a, b Copy) int { return a.Arrived.Compare(b.Arrived) })
 
-	for len(copies) > 0 {
-		end := 1
-		for end < len(copies) && copies[end].Arrived.Sub(copies[end-1].Arrived) <= LoopPause {
-			end++
-		}
-		loop := copies[:end]
-		copies = copies[end:]
-
-		if isOther := chosen.Before(loop[0].Arrived) || chosen.After(loop[end-1].Arrived); isOther {
-			loop = loop[1:]
-		}
-		for _, c := range loop {
-			if c.Origin != "" {
-				origins = append(origins, c.Origin)
-			}
+	for i := 1; i < len(copies); i++ {
+		loops := copies[i].Arrived.Sub(copies[i-1].Arrived) <= LoopPause
+		if loops && copies[i].Origin != "" {
+			origins = append(origins, copies[i].Origin)
 		}
 	}
 	return origins
+}
+
+// AdviseAfterPause is the advice for an item with ledger.Sighting.AfterPause.
+func AdviseAfterPause() Advice {
+	return Advice{
+		"May be a new order: the same file again, after its loop had ended",
+		"Release it, unless the partner confirms that it is the old order. Its loop had ended with a pause of more than " +
+			"six hours, so it may be a new order with the same lines. The answer keeps holding its copies.",
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"fmt"
 	"net/http"
 	"regexp"
 	"slices"
@@ -26,7 +27,8 @@ func (s *server) answerRoutes() {
 		OperationID: "answerFeed", Method: http.MethodPost, Path: "/v1/feeds/answer", Middlewares: s.readsRecords(s.work.requests),
 		Summary: "Decide about the later copies of a file, or about all equal or empty files of its feed",
 		Description: "The answer applies at once. repeats also dismisses the feed's waiting copies, except other contents that equal another sender's file. " +
-			"With thisContent it dismisses only copies of this file, and not the first of another loop. " +
+			"With thisContent it dismisses only copies of this file, and never the first after a pause of more than six hours. " +
+			"That one may be a new order, so the same answer about it is refused: release or dismiss it. " +
 			"counts sends none of them: release an equal file, and redrive an empty one. The request is safe to repeat.",
 	}, auth.RoleOperate, s.answerFeed, bodyFailures(http.StatusNotFound, http.StatusConflict, http.StatusGone, http.StatusGatewayTimeout)...)
 	documentBody[client.AnswerRequest](s, "/v1/feeds/answer")
@@ -40,6 +42,9 @@ func (s *server) answerRoutes() {
 
 // onlyWide is the value of ForgetRequest.Only that names the wide answer.
 const onlyWide = "wide"
+
+const alreadyHeld = "This content has that answer already. Its loop had ended, so this copy may be a new order. " +
+	"Release it (dedup release %[1]s), or dismiss it if the partner confirms that it is the old one (dedup dismiss %[1]s)."
 
 var (
 	feedID    = regexp.MustCompile(`^[0-9a-f]{16}$`)
@@ -71,6 +76,10 @@ func (s *server) answerFeed(ctx context.Context, in *actionBody) (*output[client
 	file, problem := s.answerable(ctx, place, thisContent)
 	if problem != nil {
 		return nil, problem
+	}
+
+	if file.AfterPause && thisContent && answer == client.AnswerRepeats {
+		return nil, newProblem(client.CodeActionConflict, fmt.Sprintf(alreadyHeld, place))
 	}
 
 	a := file.Question(thisContent)
@@ -164,8 +173,8 @@ func (s *server) settleCopies(ctx context.Context, chosen *review.Subject, who a
 	}
 
 	var held []string
-	if done.Answer == client.AnswerRepeats {
-		held = review.LoopCopies(copies, chosen.Arrived)
+	if isNew := done.Before != done.Answer; isNew && done.Answer == client.AnswerRepeats { // else all that wait follow a pause
+		held = review.LoopCopies(copies)
 	}
 	if who.DryRun {
 		done.Dismissed = int64(len(held))

@@ -46,10 +46,15 @@ func (f *actionFlags) storeAnswer(c *cobra.Command, server *apiClient, places []
 	}
 
 	verb := "Stored"
-	if f.dry {
+	if done.Before == req.Answer {
+		verb = "Already stored:"
+	} else if f.dry {
 		verb = "Would store"
 	}
 	c.PrintErrf("%s %s.\n%s\n", verb, describeAnswer(&done.FeedAnswer), effectOf(&done.FeedAnswer))
+	if req.ThisContent && done.Empty {
+		c.PrintErrln("Empty files all have the same content, so --this-content gives the same answer as --always alone.")
+	}
 	printCoverage(c, done)
 	if done.Before != "" && done.Before != req.Answer {
 		c.PrintErrf("It replaces the answer %q.\n", answerText(done.Before, done.Contents))
@@ -73,7 +78,7 @@ func effectOf(a *client.FeedAnswer) string {
 	case counts && a.Empty:
 		return "Its later empty files are delivered, also one whose upload has failed."
 	case counts:
-		return "Its later equal files are delivered, so an order that is resent is delivered again. " +
+		return "Its later equal files are delivered, so an order that is resent is delivered again, as is a mail that is fetched twice. " +
 			"That suits a list or a report. For a file that says \"nothing today\", use --this-content instead."
 	case a.Empty:
 		return "Its later empty files are held without an item, so nobody notices an upload that has failed."
@@ -126,8 +131,8 @@ func (d *dismissCommand) runAlways(c *cobra.Command, server *apiClient, places [
 	case done.Contents == "":
 		return fmt.Errorf("items left open: %d. They equal another feed's file, or are being sent; dedup review --feed %s lists them", done.Waiting, done.Feed)
 	case done.WaitingCopies > 0:
-		return fmt.Errorf("copies left open: %d. They came after a pause and may be new orders, or are being sent; "+
-			"dedup review --feed %s lists them", done.WaitingCopies, done.Feed)
+		return fmt.Errorf("copies left open: %d. They came after a pause and may be new orders, or are being sent. "+
+			"Release each, unless the partner confirms that it is the old one; dedup review --feed %s lists them", done.WaitingCopies, done.Feed)
 	}
 	noteWaiting(c, int(done.Waiting), done.Feed)
 	return nil

@@ -40,6 +40,9 @@ func equalFile(x *ledger.Sighting) string {
 	if x.OtherSender != "" {
 		return "A file with the same content from another sender, " + review.SourceName(x.OtherSender) + "," + on
 	}
+	if x.AfterPause {
+		on += " Its loop had ended before this copy came, so this may be a new order."
+	}
 	return "A file with the same content" + on
 }
 

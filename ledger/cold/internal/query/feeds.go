@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 )
@@ -131,13 +132,17 @@ func (r *Reader) HeldFiles(ctx context.Context, q *review.HeldQuery) (*ledger.Si
 	})
 }
 
-// The first copy of each equal file: its sender if that is another, and its hash.
+// The first copy of each equal file: its hash, and its sender if that is another. The last column says whether the
+// file's content has the answer repeats.
 const firstCopiesSQL = `
 select x.i - 1, coalesce(d.canonical_sha256, d.payload_sha256),
        case when dedup_other_sender_1(x.flow, nullif(x.sender, ''), x.id, d.flow, d.sent_by, d.envelope)
-            then dedup_sender_1(d.sent_by, d.envelope) else '' end
-from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $6::text[]) with ordinality
-     x (scope, key, first, flow, sender, id, i),
+            then dedup_sender_1(d.sent_by, d.envelope) else '' end,
+       exists (select
+               from dedup_content_answer_1(split_part(x.scope, ':', 1) || ':' || x.flow, x.feed, d.canonical_sha256) a
+               where a.answer = 'repeats')
+from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $6::text[], $7::text[]) with ordinality
+     x (scope, key, first, flow, sender, id, feed, i),
      lateral (select d.* from dedup_ledger d
               where d.ctid = any(dedup_places_1(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first limit 1) d`
 
@@ -145,7 +150,7 @@ from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $
 // answer holds has no hash, and gets that of its first copy.
 func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
 	var files []*ledger.Sighting
-	var scopes, keys, flows, senders, ids []string
+	var scopes, keys, flows, senders, ids, feeds []string
 	var firsts []time.Time
 	for _, x := range events {
 		if isHeld := x.Reason == ledger.ReasonFeedRepeats && x.Key != ""; !isHeld && x.Reason != ledger.ReasonEqualFile {
@@ -158,6 +163,7 @@ func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) 
 		flows = append(flows, x.Flow)
 		senders = append(senders, x.Sender)
 		ids = append(ids, x.Envelope)
+		feeds = append(feeds, x.Feed)
 	}
 	if len(files) == 0 {
 		return nil
@@ -167,8 +173,9 @@ func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) 
 		Of          int
 		Hash        []byte
 		OtherSender string
+		HoldsCopies bool
 	}
-	copies, err := collect(ctx, q, pgx.RowToStructByPos[firstCopy], firstCopiesSQL, scopes, keys, firsts, flows, senders, ids)
+	copies, err := collect(ctx, q, pgx.RowToStructByPos[firstCopy], firstCopiesSQL, scopes, keys, firsts, flows, senders, ids, feeds)
 	for _, first := range copies {
 		x := files[first.Of]
 		if x.Reason == ledger.ReasonFeedRepeats {
@@ -177,6 +184,8 @@ func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) 
 		}
 		x.OtherSender = first.OtherSender
 		x.Changed = x.CanonicalSHA256 != [32]byte{} && string(x.CanonicalSHA256[:]) != string(first.Hash)
+		takesAnswers := x.Kind != docalias.OnceFile && !x.Changed
+		x.AfterPause = first.HoldsCopies && takesAnswers && x.State == stateOpen
 	}
 	return err
 }
