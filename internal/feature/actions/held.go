@@ -162,8 +162,8 @@ func (s *Service) redriven(ctx context.Context, h *held, raw *kgo.Record, r *sta
 	}
 	setHeader(rec, topics.HeaderAction, state.KindRedrive+"/"+topics.RecordAddress(r.Raw).String())
 	reg, err := s.decodeFirst(ctx, rec, r)
-	if err == nil && len(reg.Keys) == 0 && reg.Document.Feed != "" && s.cfg.Choose != nil { // an answer may deliver an empty file
-		reg, err = s.cfg.Choose(ctx, s.cfg.Planner.Ledger, rec, ledger.Origin{})
+	if err == nil {
+		reg, err = s.withAnswer(ctx, rec, &reg, ledger.Origin{})
 	}
 	switch {
 	case err != nil:
@@ -186,6 +186,27 @@ func (s *Service) redriven(ctx context.Context, h *held, raw *kgo.Record, r *sta
 		return nil, refuse(client.CodeActionConflict, "the API has registered the key %s, and the dead letter names no attempt; to send it to clean, reopen the key first", r.Key)
 	}
 	return rec, err
+}
+
+// withAnswer returns the registration of an empty file under its feed's answer, and that of any other record unchanged.
+func (s *Service) withAnswer(ctx context.Context, rec *kgo.Record, reg *ledger.Registration, at ledger.Origin) (ledger.Registration, error) {
+	if isEmptyFile := len(reg.Keys) == 0 && reg.Document.Feed != ""; !isEmptyFile || s.cfg.Choose == nil {
+		return *reg, nil
+	}
+	return s.cfg.Choose(ctx, s.cfg.Planner.Ledger, rec, at)
+}
+
+// keyAsSent gives a redrive the key that its record has at its new offset. The key of a record without an ID
+// depends on that address, and the redrive's verdict is looked up by the key.
+func (s *Service) keyAsSent(ctx context.Context, rec *kgo.Record, r *state.Resend) {
+	at := ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID(r.ToTopicID), Partition: rec.Partition, Offset: rec.Offset}
+	reg, err := s.withAnswer(ctx, rec, new(s.cfg.Decoder(rec.Topic)(rec, at)), at)
+	if err != nil { // only the report suffers, so the record is still sent
+		s.cfg.Log.Warn("looking up the key of a redriven record failed", "error", err)
+	} else if len(reg.Keys) > 0 {
+		r.Scope = reg.Keys[0].Scope
+		r.Key = reg.Keys[0].Key
+	}
 }
 
 // errNoSchema refuses an action while the Schema Registry, which a key needs, is unavailable.

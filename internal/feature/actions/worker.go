@@ -168,6 +168,9 @@ func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uui
 	return p.commit(ctx, recs, func() []receipt {
 		for i, r := range receipts {
 			r.Resend.To.Partition, r.Resend.To.Offset, r.Resend.SentAt = recs[firsts[i]].Partition, recs[firsts[i]].Offset, time.Now().UTC()
+			if r.Resend.Kind == state.KindRedrive {
+				p.keyAsSent(ctx, recs[firsts[i]], r.Resend)
+			}
 		}
 		return receipts
 	})
