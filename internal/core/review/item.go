@@ -14,6 +14,10 @@ const comparePayloads = "Release it if the receiver needs this payload, as with 
 // AdviseOn is Advise for one item. A reason's group can mix documents and other messages, but
 // an item's key tells which it is.
 func AdviseOn(x *ledger.Sighting) Advice {
+	if x.AfterPause {
+		return AdviseAfterPause()
+	}
+
 	reason := cmp.Or(x.Reason, Changed)
 	advice := Advise(reason)
 	if advice.Action != compareFirst || reason == ledger.ReasonAlias {
