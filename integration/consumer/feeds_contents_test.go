@@ -74,12 +74,16 @@ func (h *feedHub) aLoopDecidesNoOtherOrder(tenant string) {
 	h.uploadAt(repeated, tenant, order102, 0)
 }
 
-// releaseAsNewOrder follows the advice for a feed's newest item, which came after its loop had ended.
-func (h *feedHub) releaseAsNewOrder(feed string, item map[string]string) {
-	place := item["dedup-origin"]
+func (h *feedHub) refusesToHoldAgain(place string) {
 	_, err := h.api.AnswerFeed(h.t.Context(), &client.AnswerRequest{Place: place, Answer: client.AnswerRepeats, ThisContent: true, Reason: "a loop"})
 	require.ErrorContains(h.t, err, "dedup release "+place)
 	require.ErrorContains(h.t, err, "dedup dismiss "+place)
+}
+
+// releaseAsNewOrder follows the advice for a feed's newest item, which came after its loop had ended.
+func (h *feedHub) releaseAsNewOrder(feed string, item map[string]string) {
+	place := item["dedup-origin"]
+	h.refusesToHoldAgain(place)
 
 	open := h.queue("feed=" + feed)
 	require.Equal(h.t, place, open[len(open)-1].Place)

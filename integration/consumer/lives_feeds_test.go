@@ -53,6 +53,7 @@ type upload struct {
 	outcome      string
 	output       map[string]string
 	open         bool
+	afterPause   bool // so it may be a new order
 }
 
 // draw returns the next record, which may be a retry, and its outcome.
@@ -78,6 +79,7 @@ func (s *shop) draw() (*upload, *kgo.Record) {
 	}
 
 	u.open = u.outcome == asksEqual || u.outcome == asksEmpty
+	u.afterPause = s.clock.Sub(s.arrived[u.contents]) > pause
 	s.files = append(s.files, u)
 	if u.outcome != retried {
 		s.arrived[u.contents] = s.clock
@@ -259,9 +261,15 @@ func (h *feedHub) answerFor(s *shop, asked *upload, answer string) {
 }
 
 func (h *feedHub) answerForContent(s *shop, asked *upload, answer string) {
-	done := h.answerContent(asked.output["dedup-origin"], answer)
+	place := asked.output["dedup-origin"]
+	if holdsAgain := answer == client.AnswerRepeats && s.own[asked.contents] == answer; holdsAgain && asked.open {
+		h.refusesToHoldAgain(place)
+		return
+	}
+
+	done := h.answerContent(place, answer)
 	require.Equal(h.t, s.own[asked.contents], done.Before)
 	s.withdrawn = s.withdrawn || done.Before != ""
 	s.feed, s.own[asked.contents] = done.Feed, answer
-	asked.open = asked.open && answer == client.AnswerCounts
+	asked.open = asked.open && (answer == client.AnswerCounts || asked.afterPause)
 }
