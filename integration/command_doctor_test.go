@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/inbox"
 	"dedupledger/internal/dev/devservices"
@@ -142,7 +143,8 @@ func TestDoctorTellsPositions(t *testing.T) {
 	b.awaitOutputs(t)
 	f.term(t)
 	b.vacate(t)
-	b.doctor(t, 0) // leaves two offsets behind the last output of clean/0
+	b.doctor(t, 0)
+	b.sendPlain(t, b.clean[0], &kgo.Record{}, &kgo.Record{}) // two offsets, as many as an output and its marker
 	ends, err := b.admin.ListEndOffsets(t.Context(), b.clean[0])
 	require.NoError(t, err)
 	end, _ := ends.Lookup(b.clean[0], 0)

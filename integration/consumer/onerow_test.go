@@ -246,15 +246,21 @@ func TestARejectionOutlastsACorrectedNumberAndAnImport(t *testing.T) {
 	first, second := h.deliver(file(1, 1), "m1"), h.deliver(file(2, 1), "m2")
 	h.declare(export + "number: /no}")
 
+	importInVain := func(file string) {
+		dir := filepath.Dir(savedFile(t, "export", file))
+		_, err := h.program.Command(t.Context(), "import", "--documents", dir, "--scope", "acme:sftp", "--reason", "history")
+		require.ErrorContains(t, err, "not protected")
+	}
+
 	t.Log("the archive has another copy than the delivered one")
-	h.importFiles(file(1, 2))
+	importInVain(file(1, 2))
 	h.act("reject", first)
 	h.act("dismiss", first)
 	h.deliver(file(1, 3), "n1")
 
 	t.Log("a restore loses the import")
 	backup := h.backUp("_before")
-	h.importFiles(file(2, 1))
+	importInVain(file(2, 1))
 	h.act("reject", second)
 	h.act("dismiss", second)
 	h.restoreAndStart(backup)
