@@ -44,13 +44,16 @@ test("a changed account comes first, and each feed is one row at the end", async
   await open("/review");
   await rows.first().getByText("Bank account changed").waitFor();
   const texts = await rows.allInnerTexts();
-  assert.deepEqual(texts.map((text) => /INV-\d|waiting/.exec(text)?.[0]), ["INV-7", "INV-6", ...Array(6).fill("waiting")]);
+  assert.deepEqual(texts.map((text) => /INV-\d|ENTRY-1|waiting/.exec(text)?.[0]), ["INV-7", "INV-6", "ENTRY-1", ...Array(7).fill("waiting")]);
   assert.match(await rows.filter({ hasText: "12 files waiting" }).innerText(), /order\.csv\s+webshop/);
   assert.match(await rows.filter({ hasText: "kiosk" }).innerText(), /webshop/, "it equals another sender's");
-  assert.match(await page.getByLabel("Queue").innerText(), /Documents\s+8\s+Dead letters\s+2/);
+  assert.match(await page.getByLabel("Queue").innerText(), /Documents\s+10\s+Dead letters\s+2/);
 
-  await page.getByRole("link", { name: "Review 10" }).click();
-  await page.locator(".field-change").nth(1).waitFor();
+  await page.getByRole("link", { name: "Review 12" }).click();
+  await page.locator(".field-change").nth(2).waitFor();
+  const longLine = rows.filter({ hasText: "ENTRY-1" }).locator(".field-change");
+  assert.match(await longLine.innerText(), /…\d+1 → …\d+2/);
+  assert.ok(await longLine.evaluate((line) => line.scrollHeight <= line.clientHeight), "the difference is not cut off");
   assert.deepEqual([...(await photograph(page, "feed-queue")), ...(await violations(page))], []);
   const share = await rows.first().evaluate((row) => (row.querySelector(".time")?.clientWidth ?? 0) / row.clientWidth);
   assert.ok(share > 0 && share < 0.2, `the times take ${share} of the width`);
@@ -63,7 +66,7 @@ test("the dialog shows the file, what each answer covers and risks, and sends th
   const text = await dialog.innerText();
   assert.match(text, /item;stock\nA-100;5.*stock-11.csv.*the same\s+waiting.*stock-8.csv.*other\s+delivered/s);
   assert.match(text, /Deliver each copy.*Hold the copies.*stock-#.csv with the first line item;stock.*Each one counts/s);
-  assert.match(text, /delivered again.*same lines is held.*earlier state/s);
+  assert.match(text, /delivered again.*mail that is fetched twice.*same lines is held.*earlier state/s);
   assert.doesNotMatch(text, /YAML|class|DRIFT|[0-9a-f]{16}/);
   assert.deepEqual([...(await photograph(page, "feed-dialog")), ...(await violations(page))], []);
   assert.match(await confirm(), /Saved.*Sent: 1 file.*Dismissed: 1 file/s);
@@ -92,6 +95,22 @@ test("releasing all of a loop sends one copy, and its answer closes the others",
   await photograph(page, "feed-bulk");
   await answer("partner=webshop", "Hold the copies");
   assert.match(await confirm(), /Dismissed: 11 files/);
+});
+
+test("a copy after a pause may be a new order, and cannot be held again", async () => {
+  await answer("partner=looper");
+  await dialog.getByText("This may be a new order").waitFor();
+  assert.equal(await dialog.getByLabel("Hold the copies").isDisabled(), true);
+  assert.deepEqual([...(await photograph(page, "feed-after-pause")), ...(await violations(page))], []);
+  await page.keyboard.press("Escape");
+
+  assert.match(await rows.innerText(), /PO-103.csv.*new order/s);
+  await page.getByRole("button", { name: /^Release\s*r?$/ }).click();
+  await dialog.waitFor();
+  await settled(page);
+  await dialog.locator("[name=reason]").fill("a new order");
+  await dialog.locator(".primary").click();
+  await rows.waitFor({ state: "detached" });
 });
 
 test("an empty file and an archive are delivered", async () => {
@@ -124,10 +143,17 @@ test("a loop that a wide answer delivers is shown, and its copies can be held", 
 
 test("the page of answers says who gave each, and forgets one", async () => {
   await open("/feeds");
-  assert.equal(await rows.count(), 7);
+  assert.equal(await rows.count(), 8);
   assert.match(await rows.filter({ hasText: "done.ok" }).innerText(), /<i>depot.*Each one counts.*\s1\s+\d{4}-.*maria/s);
   assert.deepEqual([...(await photograph(page, "feeds")), ...(await violations(page))], []);
   assert.ok(await page.locator(".scroll").evaluate((list) => list.scrollWidth <= list.clientWidth), "each Forget is in sight");
+  await page.getByRole("link", { name: /^Purchase_Orders/ }).first().click();
+  await page.getByText("Recent files").waitFor();
+  assert.deepEqual(await photograph(page, "feed-page-long-names"), []);
+  const lines = await page.locator("td code").evaluateAll((hashes) => hashes.map((hash) => hash.getClientRects().length));
+  assert.deepEqual([...new Set(lines)], [1], "no hash is wrapped");
+
+  await open("/feeds");
   await page.getByRole("link", { name: "milk.csv" }).click();
   await page.getByText("Recent files").waitFor();
   await page.getByRole("button", { name: "Forget" }).click();

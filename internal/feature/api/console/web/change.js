@@ -6,6 +6,9 @@ import { notice } from "./ui.js";
 
 const [IN_A_ROW, MAX_NAMED] = [3, 5];
 
+/** In characters: what a row has room for of two values together, and what it shows of each otherwise. */
+const [ROOM, EXCERPT, BEFORE_DIFFERENCE] = [80, 28, 10];
+
 /** What changed, by record and hash. Each read is audited, so the queue repeats none. @type {Map<string, Api["Diff"]>} */
 const known = new Map();
 
@@ -80,10 +83,22 @@ export function changeTable({ changes = [], changeCount = 0 }) {
   ];
 }
 
+/** Cuts long values, such as the lines of a text file, to the part around their first difference. @param {Api["FieldChange"]} c @returns {Api["FieldChange"]} */
+function aroundDifference(c) {
+  const [before, after] = [[...(c.old ?? "")], [...(c.new ?? "")]];
+  if (c.kind !== "changed" || before.length + after.length <= ROOM) return c;
+
+  const differsAt = before.findIndex((char, i) => char !== after[i]);
+  const start = Math.max(0, (differsAt < 0 ? before.length : differsAt) - BEFORE_DIFFERENCE);
+  const end = start + EXCERPT;
+  const excerpt = (/** @type {string[]} */ chars) => (start > 0 ? "…" : "") + chars.slice(start, end).join("") + (end < chars.length ? "…" : "");
+  return { ...c, old: excerpt(before), new: excerpt(after) };
+}
+
 /** @param {Api["Diff"]} d @param {string} reason */
 function firstChanges({ changes = [], changeCount = 0, summary, notes }, reason) {
   if (changes.length === 0) return summary ? h("span", "field-change", summary) : [reason, h("small", {}, notes?.join(" "))];
-  const lines = changes.slice(0, IN_A_ROW).map((c) => h("div", { className: "field-change", title: c.where ?? "" }, nameOf(c), " ", c.kind !== "moved" && [oldOf(c), " → "], newOf(c)));
+  const lines = changes.slice(0, IN_A_ROW).map(aroundDifference).map((c) => h("div", { className: "field-change", title: c.where ?? "" }, nameOf(c), " ", c.kind !== "moved" && [oldOf(c), " → "], newOf(c)));
   return [lines, changeCount > IN_A_ROW && h("small", {}, `and ${counted(changeCount - IN_A_ROW, "more change")}`)];
 }
 

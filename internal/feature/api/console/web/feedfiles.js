@@ -10,6 +10,9 @@ const beginnings = { text: "the first line", line: "the only line", xml: "the XM
 /** The formats that have no such beginning. @type {Record<string, string>} */
 const formats = { pdf: "a PDF", binary: "binary", json: "a JSON list" };
 
+/** Names a file's content by the start of its hash. @param {string | undefined} hash */
+export const shortHash = (hash) => (hash ? h("code", "hash", hash.slice(0, 8)) : "empty");
+
 /** @param {Api["FeedFile"][]} files newest first @param {(file: Api["FeedFile"]) => Child} contentOf */
 export function recentFiles(files, contentOf) {
   /** @type {Column<Api["FeedFile"]>[]} */

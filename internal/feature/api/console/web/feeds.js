@@ -12,6 +12,7 @@ import { choice, field, loading, notice } from "./ui.js";
 /** @typedef {import("./dialog.js").Attempt} Attempt */
 
 const TAKE_BACK = "You can take your answer back on the page Feeds.";
+const AFTER_PAUSE = "Its loop had ended with a pause of more than six hours. Close this dialog and choose Release, or Dismiss if the partner confirms that it is the old order. Its copies stay held.";
 
 /** Whether an answer can decide this item. @param {Item} item */
 export const isFeedItem = ({ feed, reason = "" }) => Boolean(feed) && ["drift.equal_file", "empty_payload"].includes(reason);
@@ -44,10 +45,13 @@ export function askAboutFeed(item) {
     const sending = h("fieldset", "choices sending");
     const waiting = { all: wide.waiting, copies: empty ? wide.waiting : (own.waitingCopies ?? 0) };
     const choices = empty ? answerChoices("empty", "Every empty file of this sender and name") : [answerChoices("content", "Only this content"), answerChoices("wide", "Every equal file of its feed", coverage(wide.covers, preview))];
-    fill(seen, whatWasSeen(item, feed, own.contents, preview));
+    const ownAnswer = feed.contentAnswers?.find((a) => a.contents === own.contents);
+    const afterPause = ownAnswer?.answer === "repeats" && item.state === "open"; // that answer leaves no other copy open
+    fill(seen, afterPause && notice("warn", h("strong", {}, "This may be a new order. "), AFTER_PAUSE), whatWasSeen(item, feed, own.contents, preview));
     fill(questions, choices, sending);
     for (const option of questions.querySelectorAll("input")) {
       const { answer, thisContent } = answerOf(option.value);
+      option.disabled = afterPause && thisContent && answer === "repeats";
       option.onchange = () => fill(sending, answer === "counts" && sendingFields(thisContent ? waiting.copies : waiting.all, waiting.copies, outdated));
     }
     return true; // an Enter that was typed meanwhile has chosen nothing
@@ -121,8 +125,10 @@ const saved = (done) => [notice("ok", `Saved: ${answerName(done)}.`), done.warni
 
 /** What an answer that holds files has done with those that waited. @param {Api["AnswerResponse"]} done */
 function dismissed({ contents, dismissed: count, waiting, waitingCopies = 0 }) {
+  const advice = "Release each, unless the partner confirms that it is the old one.";
+  const afterPause = waitingCopies > 0 && notice("warn", `Left open, because they came after a pause and may be new orders: ${counted(waitingCopies, "file")}. ${advice}`);
   const why = contents ? "they have other contents" : "they equal another feed's file or are being sent";
-  return [notice("ok", `Dismissed: ${counted(count, "file")}.`), leftOpen("they came after a pause and may be new orders", waitingCopies), leftOpen(why, waiting - waitingCopies)];
+  return [notice("ok", `Dismissed: ${counted(count, "file")}.`), afterPause, leftOpen(why, waiting - waitingCopies)];
 }
 
 /** @param {string} why @param {number} files */

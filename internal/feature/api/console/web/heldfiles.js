@@ -1,12 +1,13 @@
 import { get } from "./api.js";
 import { confirm } from "./dialog.js";
 import { fill, h } from "./dom.js";
+import { shortHash } from "./feedfiles.js";
 import { counted, decoded, messageName } from "./format.js";
 import { url } from "./navigation.js";
 import { sendAll, summary } from "./requests.js";
 import { tally } from "./safeguards.js";
 import { listing } from "./table.js";
-import { button, card, code, copyLink, empty, field, notice, outcome, timeColumns } from "./ui.js";
+import { button, card, copyLink, empty, field, notice, outcome, timeColumns } from "./ui.js";
 
 /** An empty file and an API request have nothing to send. @param {Api["ReviewItem"]} file */
 const isReleasable = (file) => Boolean(file.key) && file.origin.gate === "kafka" && ["duplicate", "dismissed"].includes(file.outcome ?? "");
@@ -42,7 +43,7 @@ export async function heldFiles(me, feed) {
   const columns = [
     { name: "", kind: mayAct ? "check" : "csv", head: all, cell: (file) => isReleasable(file) && checkbox(file) },
     { name: "File", kind: "wide", value: (file) => decoded(file.document), cell: (file) => copyLink(url("/review", { place: file.place }), file) },
-    { name: "Content", cell: (file) => code(file.key?.split(":").at(-1)?.slice(0, 8)) || "empty" },
+    { name: "Content", cell: (file) => shortHash(file.key?.split(":").at(-1)) },
     { name: "Outcome", value: outcome },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ file) => [file.recordTime, file.seenAt]),
     { name: "Record", kind: "csv", value: (file) => file.place },

@@ -2,12 +2,12 @@ import { answerName } from "../answers.js";
 import { get, post } from "../api.js";
 import { confirm } from "../dialog.js";
 import { h } from "../dom.js";
-import { recentFiles } from "../feedfiles.js";
+import { recentFiles, shortHash } from "../feedfiles.js";
 import { heldFiles } from "../heldfiles.js";
 import { live } from "../live.js";
 import { here, url } from "../navigation.js";
 import { listing, table } from "../table.js";
-import { button, card, code, empty, fileName, filters, heading, link, notice, tabs, time } from "../ui.js";
+import { button, card, empty, fileName, filters, heading, link, notice, tabs, time } from "../ui.js";
 
 const SECONDS = 15;
 
@@ -58,7 +58,7 @@ async function oneFeed(view, feed) {
   const answers = answer ? [...contentAnswers, answer] : contentAnswers;
   const name = answers.length > 0 ? nameOf(answers[0]) : fileName(files[0].name || "Unnamed files");
   const about = answers.length > 0 ? "An answer for one content outranks the wide one" : "It has no answer, so its equal or empty files go to review";
-  const contentOf = (/** @type {Api["FeedFile"]} */ file) => code(file.contents?.slice(0, 8)) || "empty";
+  const contentOf = (/** @type {Api["FeedFile"]} */ file) => shortHash(file.contents);
   return [
     heading(name, about),
     answers.length > 0 && card("Answers", table(answerColumns(view, false), answers)),
