@@ -174,6 +174,46 @@ func TestSuggestedKeysWorkOnAHubInUse(t *testing.T) {
 	require.Equal(t, []string{"NEW dune:sftp", "DRIFT dune:sftp"}, s.judged(t, 0, inField("dune:sftp", 1, 5), inField("dune:sftp", 1, 6)))
 	s.refusesAFlowOf(t, first)
 	f.term(t)
+	s.startsATopicOnlyWithItsRule(t)
+}
+
+// startsATopicOnlyWithItsRule follows the advice for a topic with a backlog and no outputs, beside a running filter.
+func (s *shop) startsATopicOnlyWithItsRule(t *testing.T) {
+	t.Helper()
+	id := rig.ID(s.id)
+	late, unnamed := id.Raw("late"), id.Raw("unnamed")
+	s.topic, s.output = late, id.Clean("late")
+	s.raw, s.clean = append(s.raw, late, unnamed), append(s.clean, s.output, id.Clean("unnamed"))
+	for topic, scope := range map[string]string{late: "acme:late", unnamed: "acme:unnamed"} {
+		_, err := testtopic.Create(t.Context(), s.admin, 1, 1, nil, topic)
+		require.NoError(t, err)
+		s.sendPlain(t, topic, inHeader(scope, "message-id", 1, 5), inHeader(scope, "message-id", 2, 5), inHeader(scope, "message-id", 1, 6))
+	}
+	exists := func(topic string) bool {
+		listed, err := s.admin.ListTopics(t.Context())
+		require.NoError(t, err)
+		return listed.Has(topic)
+	}
+	f := s.start(t, 0)
+	f.awaitLog(t, s.output) // blocked for the lack of it
+
+	steps := printedCommands(s.shell(t, 0, "dedup try "+late+" -c dedup.yaml"))
+	require.Len(t, steps, 3)
+	for _, early := range []string{steps[0], steps[0], steps[2]} {
+		said := s.shell(t, 0, early)
+		require.False(t, exists(s.output), "the running filter would start with the old rules")
+		require.NotContains(t, said, "is ready")
+		require.Equal(t, steps[1:], printedCommands(said))
+	}
+	require.Contains(t, s.shell(t, 1, "dedup doctor"), "are active: dedup topics ensure")
+	s.shell(t, 0, steps[1])
+	require.Contains(t, s.shell(t, 0, steps[2]), "is ready")
+	require.Equal(t, []string{"NEW acme:late", "NEW acme:late", "DRIFT acme:late"}, s.judged(t, 0))
+
+	require.False(t, exists(id.Clean("unnamed")) || exists("intake."+unnamed))
+	require.Regexp(t, `(?s)records of `+unnamed+` seem to have their ID.*about to start`, s.shell(t, 0, "dedup init "+late))
+	require.True(t, exists(id.Clean("unnamed")))
+	f.term(t)
 }
 
 // refusesAFlowOf checks a flow that another topic has, also once its records there have expired.

@@ -49,7 +49,7 @@ type Create struct {
 // Plan describes the topics that Ensure creates or checks.
 type Plan struct {
 	Router         *Router
-	Raw            []string // raw topics to create; existing matches are always included
+	Raw            []string // raw topics to create; existing matches are included too
 	Scopes         []Scope  // scopes whose per-scope outputs are created
 	MaxRecordBytes int64
 	Create         Create
@@ -59,6 +59,9 @@ type Plan struct {
 	DryRun         bool   // report what would be created, create nothing
 	Bootstrap      string // host:port,… for the repair commands
 	Principal      string // User:… for the repair commands; "" if unknown
+
+	// Skip, if set, chooses raw topics to leave out together with their intake and outputs.
+	Skip func(raw string) bool
 }
 
 // role is what a topic is for; it decides settings and checks.
@@ -192,6 +195,9 @@ func (p *Plan) raws(existing []string) ([]string, error) {
 			return nil, fmt.Errorf("%q is not a raw topic: it must be a topic name that matches topics.raw, %s", name, p.Router.Pattern())
 		}
 		all = append(all, name)
+	}
+	if p.Skip != nil {
+		all = slices.DeleteFunc(all, p.Skip)
 	}
 	slices.Sort(all)
 	return slices.Compact(all), nil

@@ -25,10 +25,14 @@ type initCommand struct {
 	work            setup.Init
 }
 
+func setupLedger() setup.Ledger {
+	return setup.Ledger{ActiveRules: app.ActiveRules, ScopeElsewhere: app.ScopeElsewhere}
+}
+
 func newInit(p *program) *cobra.Command {
 	i := &initCommand{program: p, work: setup.Init{
-		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, KeyWarnings: keyWarnings, UnreadID: unreadID, ScopeElsewhere: app.ScopeElsewhere,
-		ActiveRules: app.ActiveRules, CheckNewHub: app.CheckNewHub, CheckRedis: app.CheckRedis, ExplainPostgres: app.ExplainPostgres, Doctor: app.Doctor,
+		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, KeyWarnings: keyWarnings, UnreadID: unreadID, Ledger: setupLedger(),
+		CheckNewHub: app.CheckNewHub, CheckRedis: app.CheckRedis, ExplainPostgres: app.ExplainPostgres, Doctor: app.Doctor,
 	}}
 	c := &cobra.Command{
 		Use:   "init [TOPIC...]",
@@ -41,6 +45,9 @@ func newInit(p *program) *cobra.Command {
 			"tenants stay apart. Any other topic gets one scope for all its records; --scope-from chooses either\n" +
 			"way. If the file exists, init adds to it and keeps a copy of the old file. The key of a raw-ingest\n" +
 			"topic then applies to the flows of its latest records, which no other topic may have.\n\n" +
+			"With --key or --only it sets up only the named topics; otherwise also every other one that matches\n" +
+			"topics.raw. A running filter starts a topic once its outputs exist. So if the topic's rule is not active\n" +
+			"yet, init leaves them out, and prints the activation and the command that creates them.\n\n" +
 			"A new hub gets `preset: hub` and splitting: gateways write to intake topics, and each document of a\n" +
 			"batch is judged alone. --split=false leaves splitting out, and --split adds it to a hub in use.\n\n" +
 			"The file holds the flags and the DEDUP_ variables, passwords included, and only its owner can read\n" +
@@ -69,6 +76,7 @@ func newInit(p *program) *cobra.Command {
 	f.StringVar(&i.postgres, "postgres", "", "`URL` or libpq keywords of an existing database, with the filter's role")
 	f.StringVar(&i.work.Owner, "postgres-owner", "", "`URL` with the role that migrates, if it is not the filter's; never saved")
 	f.StringVar(&i.work.Scope, "scope", "", "`TENANT:CHANNEL` of all records of the named hub topics, for a gateway that sends no record key")
+	f.BoolVar(&i.work.Only, "only", false, "set up only the named topics, and no other that matches topics.raw; --key implies it")
 	f.BoolVar(&i.work.Split, "split", false, "split EDIFACT and X12 batches before the filter: creates intake.RAW for each raw topic; the default for a new hub")
 	return c
 }
@@ -112,6 +120,8 @@ func (i *initCommand) parseKey(names []string) (setup.Rule, error) {
 		return rule, err
 	case i.work.Scope != "" && (len(i.keys) > 0 || len(names) == 0):
 		return rule, errors.New("--scope needs a hub's topic and no --key, as in: dedup init raw-ingest.sftp --scope acme:sftp")
+	case i.work.Only && len(names) == 0:
+		return rule, errors.New("--only needs a topic, as in: dedup init raw-ingest.orders --only")
 	case len(i.keys) == 0 && i.window != "":
 		return rule, errors.New("--window needs --key; set the windows of other topics in flows")
 	case len(i.keys) == 0 && i.scopeFrom != "":

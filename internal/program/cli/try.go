@@ -244,7 +244,7 @@ func (t *tryCommand) advise(ctx context.Context, r *try.Report) {
 	}
 	r.Warnings = append(r.Warnings, setup.UnreadIDWarning(r.Topic, r.UnreadID))
 	var err error
-	if r.NextSteps, err = setup.Suggest(ctx, &t.asLoaded, t.file(), r.Topic, r.UnreadID, app.ScopeElsewhere); err != nil {
+	if r.NextSteps, err = setup.Suggest(ctx, &t.asLoaded, t.file(), r.Topic, r.UnreadID, setupLedger()); err != nil {
 		r.Warnings = append(r.Warnings, "could not work out the commands for that key: "+err.Error())
 	}
 }

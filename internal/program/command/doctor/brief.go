@@ -8,9 +8,9 @@ import (
 
 // PrintBrief writes the report for someone who is about to start the filter: failures in
 // full, and one line per warning. Warnings about PostgreSQL's settings, which every stock
-// server gets, share one line. details is the command that prints the rest. keyInDoubt
-// says that the caller has warned of a topic's key.
-func (fs Findings) PrintBrief(w io.Writer, details string, keyInDoubt bool) error {
+// server gets, share one line. details is the command that prints the rest. unfinished,
+// if set, says why the setup is not ready although no check has failed.
+func (fs Findings) PrintBrief(w io.Writer, details, unfinished string) error {
 	var b, warnings strings.Builder
 	server := false
 	for i := range fs {
@@ -24,8 +24,8 @@ func (fs Findings) PrintBrief(w io.Writer, details string, keyInDoubt bool) erro
 		}
 	}
 	switch {
-	case keyInDoubt:
-		b.WriteString("Check the key before you start the filter; see the warning above.\n")
+	case unfinished != "":
+		b.WriteString(unfinished + "\n")
 	case fs.Count(Fail) == 0:
 		b.WriteString("The setup is ready.\n")
 	}

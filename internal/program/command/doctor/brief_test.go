@@ -11,7 +11,7 @@ import (
 func brief(t *testing.T, parts ...Findings) string {
 	t.Helper()
 	var text strings.Builder
-	require.NoError(t, slices.Concat(parts...).PrintBrief(&text, "dedup doctor", false))
+	require.NoError(t, slices.Concat(parts...).PrintBrief(&text, "dedup doctor", ""))
 	return text.String()
 }
 
@@ -46,7 +46,7 @@ func TestCacheAreaKeepsItsNameInJSON(t *testing.T) {
 func TestADoubtfulKeyIsNotCalledReady(t *testing.T) {
 	t.Parallel()
 	var text strings.Builder
-	require.NoError(t, Findings{}.PrintBrief(&text, "dedup doctor", true))
+	require.NoError(t, Findings{}.PrintBrief(&text, "dedup doctor", "Check the key."))
 	require.NotContains(t, text.String(), "ready")
 	require.Contains(t, text.String(), "Check the key")
 }

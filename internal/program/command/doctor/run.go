@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,6 +32,9 @@ type Options struct {
 	Config  *config.Config
 	Drained bool // check only that all records are processed
 	Deep    bool // also scan every ledger row
+	// Skipped are the raw topics that `dedup init` has left without outputs, and Started those whose
+	// outputs it has just created. A filter reports both as blocked, which is no fault.
+	Skipped, Started []string
 	// Say receives progress messages.
 	Say func(format string, args ...any)
 }
@@ -65,6 +69,8 @@ type checker struct {
 	found   Findings
 	clocks  []Reading
 	running bool
+
+	rulesInactive bool // the ledger has other key rules than the file
 }
 
 // Run performs the checks. It fails only on an invalid configuration or when ctx ends.
@@ -94,7 +100,18 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 			return nil, fmt.Errorf("running the checks: %w", err)
 		}
 	}
+	p.activateBeforeEnsure()
 	return p.found, nil
+}
+
+// activateBeforeEnsure orders two repairs. A running filter starts a topic once its outputs exist,
+// and would judge the backlog without the file's rule for it.
+func (p *checker) activateBeforeEnsure() {
+	for n := range p.found {
+		if f := &p.found[n]; p.rulesInactive && strings.HasPrefix(f.Repair, "dedup topics ensure") {
+			f.Repair = "only once the key rules are active: " + f.Repair
+		}
+	}
 }
 
 // onLedger runs a check within checkTimeout, and only if the ledger is usable.
@@ -187,13 +204,16 @@ func (p *checker) checkTopics(ctx context.Context) {
 	report, err := topics.Ensure(ctx, p.adm, topics.Plan{
 		Router: p.router, MaxRecordBytes: c.Topics.MaxRecordBytes, Create: topics.Create(c.Topics.Create),
 		Bootstrap: p.who.Bootstrap, Principal: p.who.Name, CheckOnly: true, Partial: true, Operator: true,
+		Skip: func(raw string) bool { return slices.Contains(p.Skipped, raw) },
 	})
 	if err != nil {
 		p.failed("topics", "", p.explain(err))
 		return
 	}
 	p.report = report
-	p.add(JudgeTopics(&report, p.router.IsRaw, p.who))
+	if allSkipped := len(p.Skipped) > 0 && len(report.Present)+len(report.Created) == 0; !allSkipped {
+		p.add(JudgeTopics(&report, p.router.IsRaw, p.who))
+	}
 	set, err := c.Rules()
 	if err != nil {
 		p.failed("rules", "dedup config check", err)

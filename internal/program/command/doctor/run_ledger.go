@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,6 +62,7 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 		return err
 	}
 	r.Ours, r.Active, r.Refused = ours.Fingerprint, active.Fingerprint, ours.Mismatch(&active)
+	p.rulesInactive = !active.Empty && r.Refused != ""
 	if err := AskRules(ctx, p.conn, r); err != nil {
 		return err
 	}
@@ -154,6 +156,13 @@ func (p *checker) checkPositions(ctx context.Context) {
 	all := p.positions(ctx)
 	if all == nil {
 		return
+	}
+	for n := range all.Partitions {
+		part := &all.Partitions[n]
+		isExpected := slices.Contains(p.Skipped, part.Topic) || slices.Contains(p.Started, part.Topic)
+		if isExpected && part.Reported.Reason == "topics" {
+			part.Reported = Hold{}
+		}
 	}
 	p.add(all.Judge(time.Now(), p.Config.Kafka.TransactionTimeout, p.running))
 	ctx, cancel := withTimeout(ctx)

@@ -20,13 +20,14 @@ import (
 )
 
 // Init is one run of `dedup init`. init_steps.go has its work on the services,
-// init_key.go what --key adds, and init_hub.go what a hub gets.
+// init_key.go what --key adds, init_hub.go what a hub gets, and init_start.go which topics may start.
 type Init struct {
 	Path, Owner    string // of the configuration; the URL of --postgres-owner
 	Environ        []string
 	Keyed          []string // the topics of --key
 	Scope          string   // --scope
 	ScopeFrom      string   // --scope-from
+	Only           bool     // --only
 	Split, NoSplit bool     // --split, and --split=false
 
 	Note, Progress func(format string, args ...any)
@@ -36,8 +37,7 @@ type Init struct {
 	// These need the program's wiring.
 	KeyWarnings     func(ctx context.Context, cfg *config.Config, topic string) ([]string, error)
 	UnreadID        func(ctx context.Context, cfg *config.Config, topic string) (key string, err error)
-	ScopeElsewhere  ScopeElsewhere
-	ActiveRules     func(context.Context, *config.Config) (ledger.Rules, error)
+	Ledger          Ledger
 	CheckNewHub     func(context.Context, *config.Config, ledger.Rules) error
 	CheckRedis      func(context.Context, *config.Config) error
 	ExplainPostgres func(config.Postgres, error) error
@@ -52,7 +52,10 @@ type Init struct {
 	keying           keying // the work of --key
 	scopesOverridden bool   // a variable or flag sets topics.scopes
 
-	ledgerInUse bool     // it has active rules
+	formerPattern string // the topics.raw of running filters; "" if unknown
+	active        ledger.Rules
+	starts        starts
+
 	keepsWindow bool     // init has chosen the retention of clean
 	keyInDoubt  bool     // the records of a topic do not fit its key
 	backlogged  []string // the topics whose history the filter will read
@@ -76,6 +79,9 @@ func (i *Init) Configure(names []string, rule Rule, flags, environment Settings)
 	}
 	if err != nil {
 		return err
+	}
+	if !i.keying.narrowed {
+		i.formerPattern = i.cfg.Topics.Names.Raw
 	}
 	if i.added = i.Keyed; len(i.Keyed) == 0 && i.unsaved == nil {
 		i.added = names

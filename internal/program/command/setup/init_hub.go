@@ -70,11 +70,11 @@ func (i *Init) write(path, value string) {
 func (i *Init) chooseRules(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	active, err := i.ActiveRules(ctx, i.cfg)
+	active, err := i.Ledger.ActiveRules(ctx, i.cfg)
 	if err != nil {
 		return err
 	}
-	i.ledgerInUse = !active.Empty
+	i.active = active
 	c, asked := i.cfg, i.cfg.Preset
 	if i.NoSplit && !c.IsSet("topics.intake") && active.Empty {
 		i.write("topics.intake", "") // or the next init would turn it on

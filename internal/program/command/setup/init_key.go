@@ -27,7 +27,7 @@ func (i *Init) addKeyed(ctx context.Context) error {
 	active := sync.OnceValue(func() ledger.Rules {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
-		active, _ := i.ActiveRules(ctx, i.cfg) // a new database has none, and Run reports other errors
+		active, _ := i.Ledger.ActiveRules(ctx, i.cfg) // a new database has none, and Run reports other errors
 		return active
 	})
 	today := *i.cfg
@@ -38,7 +38,7 @@ func (i *Init) addKeyed(ctx context.Context) error {
 	k := &i.keying
 	k.c, k.a, k.topics = i.cfg, &i.addition, i.Keyed
 	k.from, k.option, k.isNew = i.ScopeFrom, i.option, i.unsaved != nil
-	k.elsewhere = i.ScopeElsewhere
+	k.elsewhere = i.Ledger.ScopeElsewhere
 	k.fixedInLedger = func(topic string) bool { return fixesScope(active(), topic) }
 	if err := k.run(ctx, &today); err != nil {
 		return fmt.Errorf("%s: %w", i.Path, err)
@@ -128,6 +128,10 @@ func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, report *t
 			i.Note("warning: %s did not exist and was created; check its spelling", topic)
 			continue
 		}
+		if !slices.Contains(i.starts.existing, topic) {
+			i.Note("warning: %s does not exist; check its spelling", topic)
+			continue
+		}
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		unread := i.describeStart(ctx, admin, topic)
 		warnings, err := i.KeyWarnings(ctx, i.cfg, topic)
@@ -162,7 +166,7 @@ func (i *Init) describeRule() {
 	}
 }
 
-// examinedTopics bounds the time that init without a topic takes on a large hub.
+// examinedTopics bounds the time that init takes on a large hub. It examines every topic that it starts.
 const examinedTopics = 20
 
 // describeRaw names the scopes of a hub's topics, and the ID that their records have in vain.
@@ -172,13 +176,14 @@ func (i *Init) describeRaw(ctx context.Context, named []string, router *topics.R
 	}
 	examined := 0
 	for _, t := range slices.Concat(report.Created, report.Present) {
-		isMeant := router.IsRaw(t.Name) && (len(named) == 0 || slices.Contains(named, t.Name))
+		isStarted := slices.Contains(i.starts.now, t.Name)
+		isMeant := router.IsRaw(t.Name) && (len(named) == 0 || slices.Contains(named, t.Name) || isStarted)
 		if !isMeant {
 			continue
 		}
 		i.Progress("%s", DescribeScopes(i.cfg, t.Name))
 		isNew := slices.ContainsFunc(report.Created, func(created topics.NewTopic) bool { return created.Name == t.Name })
-		if isNew || examined == examinedTopics {
+		if isNew || examined >= examinedTopics && !isStarted {
 			continue
 		}
 		examined++
@@ -195,11 +200,15 @@ func (i *Init) suggestKey(ctx context.Context, topic string) error {
 	if err != nil || key == "" {
 		return err
 	}
-	steps, err := Suggest(ctx, i.cfg, i.Path, topic, key, i.ScopeElsewhere)
+	steps, err := Suggest(ctx, i.cfg, i.Path, topic, key, i.Ledger)
 	if err != nil {
 		return err
 	}
-	i.Note("warning: %s\n%s", UnreadIDWarning(topic, key), steps)
+	warning := UnreadIDWarning(topic, key)
+	if slices.Contains(i.starts.now, topic) && !i.active.Empty {
+		warning += ".\nThe topic now has its outputs, so a running filter is about to start on it without that ID. To prevent that, stop the filter"
+	}
+	i.Note("warning: %s\n%s", warning, steps)
 	i.keyInDoubt = true
 	return nil
 }

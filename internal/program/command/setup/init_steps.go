@@ -69,6 +69,9 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 		return err
 	}
 	plan = PlanOf(i.cfg, router, plan.Raw) // with the intake topics and the retention that the rules need
+	if err := i.chooseStarts(ctx, kadm.NewClient(kafka), &plan); err != nil {
+		return clients.ExplainKafka(i.cfg.Kafka, err)
+	}
 	report, err := i.ensure(ctx, kadm.NewClient(kafka), plan)
 	if err != nil {
 		return err
@@ -165,6 +168,9 @@ func (i *Init) planTopics(ctx context.Context, kafka *kgo.Client, raw []string) 
 	plan := PlanOf(i.cfg, router, raw)
 	trial := plan
 	trial.DryRun = true
+	if i.setsUpOnlyNamed() {
+		trial.Skip = func(topic string) bool { return !slices.Contains(raw, topic) }
+	}
 	report, err := topics.Ensure(ctx, admin, trial)
 	const maxRecord = "topics.max_record_bytes"
 	if limit := report.RecordLimit; limit > 0 && i.unsaved != nil && i.unsaved[maxRecord] == "" {
@@ -276,13 +282,14 @@ func (i *Init) withFile(advice string) string {
 // finish runs the doctor and names the next step.
 func (i *Init) finish(ctx context.Context) error {
 	i.Progress("checking the setup")
-	found, err := i.Doctor(ctx, doctor.Options{Config: i.cfg, Say: i.detail})
+	found, err := i.Doctor(ctx, doctor.Options{Config: i.cfg, Say: i.detail, Skipped: i.starts.skipped, Started: i.starts.now})
 	if err != nil {
 		return err
 	}
 	// An added topic changes the key rules. Activating them can stop the running filters,
 	// so the operator chooses the moment.
 	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed)+len(i.addition.Scopes) > 0 || i.Split && (i.unsaved != nil || !i.addition.Empty())
+	extended = extended || len(i.starts.waiting) > 0
 	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
 	if inactive >= 0 {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"
@@ -294,26 +301,28 @@ func (i *Init) finish(ctx context.Context) error {
 		}
 		found[n].Repair = i.withFile(found[n].Repair)
 	}
-	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option, i.keyInDoubt) }
+	steps := i.activationSteps(inactive >= 0)
+	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option, i.unfinished(steps)) }
 	if err := i.PrintFindings(found, brief); err != nil {
 		return err
 	}
-	i.describeActivation(inactive >= 0)
+	if steps != "" {
+		i.Note("%s", steps)
+	}
 	i.describeSkip()
-	i.Progress("start the filter with: dedup run%s", i.option)
+	if len(i.starts.waiting) == 0 {
+		i.Progress("start the filter with: dedup run%s", i.option)
+	}
 	return nil
 }
 
-// describeActivation names the command that the changed file needs. A rule for a topic that is
-// being filtered needs it even if it alters no key, or running filters would go on without it.
-func (i *Init) describeActivation(inactive bool) {
-	k := &i.keying
-	k.option = i.option
-	keysFlows := i.unsaved == nil && k.flowRule != nil && i.ledgerInUse
+// unfinished says why the setup cannot be called ready, or returns "".
+func (i *Init) unfinished(steps string) string {
 	switch {
-	case keysFlows && i.addition.Settings[rawPattern] == "":
-		i.Note("activate the new rule; running filters follow it:\n  %s%s", k.activation(), k.wrongKeysNote())
-	case inactive:
-		i.Note("activate the new rules, which can stop running filters until you restart them:\n  %s", k.activation())
+	case i.keyInDoubt:
+		return "Check the key before you start the filter; see the warning above."
+	case steps != "":
+		return "The new rules are not active yet; see the commands below."
 	}
+	return ""
 }

@@ -8,9 +8,11 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/program/command/doctor"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
@@ -24,6 +26,23 @@ func refuse(format string, args ...any) error { return RefusalError(fmt.Sprintf(
 // ScopeElsewhere asks the ledger for a scope of one of the flows that has a live key from another
 // topic than those with the IDs. It returns "" if there is none.
 type ScopeElsewhere func(ctx context.Context, c *config.Config, flows []string, topicIDs []uuid.UUID) (string, error)
+
+// Ledger has the questions to PostgreSQL, which need the program's wiring.
+type Ledger struct {
+	ActiveRules    func(context.Context, *config.Config) (ledger.Rules, error)
+	ScopeElsewhere ScopeElsewhere
+}
+
+// hasRules is false if the ledger does not answer.
+func (l Ledger) hasRules(ctx context.Context, c *config.Config) bool {
+	if c.Postgres.URL.Empty() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	active, err := l.ActiveRules(ctx, c)
+	return err == nil && !active.Empty
+}
 
 // keying gives the topics of --key their scopes and rules, in c and in a. keying_flows.go has the
 // rule of the topics whose records name their scopes.
@@ -46,6 +65,7 @@ type keying struct {
 	topicIDs  []uuid.UUID
 	inRecords []string // the topics whose records name their scopes
 	flowRule  *Rule    // of those; nil if the file has it
+	existing  kadm.TopicDetails
 	wrongKeys []string // the globs whose present keys hold equal payloads with different IDs
 	notes     []string
 }
@@ -57,6 +77,10 @@ func (k *keying) run(ctx context.Context, today *config.Config) (err error) {
 	}
 	defer k.sampler.client.Close()
 	if err := k.readSamples(ctx); err != nil {
+		return err
+	}
+
+	if k.existing, err = k.sampler.listTopics(ctx); err != nil {
 		return err
 	}
 
@@ -172,8 +196,14 @@ func (k *keying) wrongKeysNote() string {
 		"\nWhat is held already stays held; `dedup review` lists it."
 }
 
+// waits reports whether init leaves the outputs of a topic until after the activation. c is the unchanged file.
+func (k *keying) waits(c *config.Config, topic string) bool {
+	router, err := k.c.Router()
+	return err == nil && matches(c.Topics.Names.Raw, topic) && slices.Contains(unstarted(router, namesOf(k.existing), k.topics), topic)
+}
+
 // Suggest says how to filter a topic by a key, which is an argument of --key. c is the file at path.
-func Suggest(ctx context.Context, c *config.Config, path, topic, key string, elsewhere ScopeElsewhere) (string, error) {
+func Suggest(ctx context.Context, c *config.Config, path, topic, key string, l Ledger) (string, error) {
 	parsed, err := ParseKey([]string{key})
 	if err != nil {
 		return "", err
@@ -181,7 +211,7 @@ func Suggest(ctx context.Context, c *config.Config, path, topic, key string, els
 	changed := *c
 	changed.Flows = slices.Clone(c.Flows)
 	k := &keying{c: &changed, a: &Addition{}, topics: []string{topic}, rule: Rule{Key: parsed}, option: " -c " + ShellWord(path)}
-	k.elsewhere = elsewhere
+	k.elsewhere = l.ScopeElsewhere
 
 	err = k.run(ctx, c)
 	if refusal, is := errors.AsType[RefusalError](err); is {
@@ -190,8 +220,11 @@ func Suggest(ctx context.Context, c *config.Config, path, topic, key string, els
 		return "", err
 	}
 	commands := []string{fmt.Sprintf("dedup init %s --key %s%s", topic, ShellWord(key), k.option)}
-	if len(k.samples) > 0 && len(k.sampler.offsets) > 0 {
+	if len(k.samples) > 0 && (len(k.sampler.offsets) > 0 || l.hasRules(ctx, c)) {
 		commands = append(commands, k.activation())
+		if k.waits(c, topic) {
+			commands = append(commands, startCommand(k.topics, k.option))
+		}
 	}
 	return fmt.Sprintf("To filter by %s, run:\n  %s%s", key, strings.Join(commands, "\n  "), k.wrongKeysNote()), nil
 }

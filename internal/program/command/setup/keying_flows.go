@@ -21,10 +21,7 @@ func (k *keying) addFlowRule(ctx context.Context, before *topics.Router) error {
 		r.forNewTopic(k.c, "")
 	}
 
-	others, err := k.otherTopics(ctx, before)
-	if err != nil {
-		return err
-	}
+	others := k.otherTopics(before)
 	if !k.isNew || len(others) > 0 {
 		flows, err := k.chooseFlows(&r, before)
 		if err != nil || len(flows) == 0 {
@@ -43,18 +40,12 @@ func (k *keying) addFlowRule(ctx context.Context, before *topics.Router) error {
 }
 
 // otherTopics returns what the configuration filters besides the topics of --key, and notes their IDs.
-func (k *keying) otherTopics(ctx context.Context, router *topics.Router) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	existing, err := k.sampler.admin.ListTopics(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("listing the topics: %w", err)
-	}
+func (k *keying) otherTopics(router *topics.Router) []string {
 	for _, topic := range k.topics {
-		k.topicIDs = append(k.topicIDs, uuid.UUID(existing[topic].ID))
+		k.topicIDs = append(k.topicIDs, uuid.UUID(k.existing[topic].ID))
 	}
-	names := slices.Concat(existing.Names(), router.Listed())
-	return slices.DeleteFunc(names, func(name string) bool { return !router.IsRaw(name) || slices.Contains(k.topics, name) }), nil
+	names := slices.Concat(k.existing.Names(), router.Listed())
+	return slices.DeleteFunc(names, func(name string) bool { return !router.IsRaw(name) || slices.Contains(k.topics, name) })
 }
 
 // chooseFlows returns the sampled flows that need the rule.
@@ -182,8 +173,8 @@ func (k *keying) ruleToAdapt(r *Rule, before *topics.Router, why string, args ..
 	} else if !before.IsRaw(k.inRecords[0]) {
 		steps = "Make topics.raw match the topic (docs/engineer/use-your-own-id.md#by-hand). " + steps
 	}
-	return refuse("%s.\n%s:\n  - %s\nThen run:\n  dedup config activate%s\n  dedup init %s%s",
-		fmt.Sprintf(why, args...), steps, r.text(), k.option, names, k.option)
+	return refuse("%s.\n%s:\n  - %s\nThen run:\n  dedup config activate%s\n  %s",
+		fmt.Sprintf(why, args...), steps, r.text(), k.option, startCommand(k.inRecords, k.option))
 }
 
 func globOf(flows []string) string {

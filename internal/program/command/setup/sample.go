@@ -116,6 +116,16 @@ func (s *sampler) readOffsets(ctx context.Context) {
 	s.offsets, _ = clients.GroupOffsets(ctx, s.admin, s.c.Kafka.Group)
 }
 
+func (s *sampler) listTopics(ctx context.Context) (kadm.TopicDetails, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	existing, err := s.admin.ListTopics(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("listing the topics: %w", err)
+	}
+	return existing, nil
+}
+
 // read returns an empty sample for a topic that does not exist.
 func (s *sampler) read(ctx context.Context, topic string) (*sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
