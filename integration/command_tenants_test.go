@@ -190,9 +190,9 @@ func (s *shop) startsATopicOnlyWithItsRule(t *testing.T) {
 		s.sendPlain(t, topic, inHeader(scope, "message-id", 1, 5), inHeader(scope, "message-id", 2, 5), inHeader(scope, "message-id", 1, 6))
 	}
 	exists := func(topic string) bool {
-		listed, err := s.admin.ListTopics(t.Context())
+		layout, err := topics.FetchLayout(t.Context(), s.admin, topic)
 		require.NoError(t, err)
-		return listed.Has(topic)
+		return layout.Count(topic) > 0
 	}
 	f := s.start(t, 0)
 	f.awaitLog(t, s.output) // blocked for the lack of it
@@ -236,9 +236,9 @@ func TestMergedTenantsAreSeparated(t *testing.T) {
 	s.command(t, nil, slices.Concat([]string{"init", s.topic, "--key=/messageId", "--scope-from=topic"}, s.flags)...)
 	f := s.start(t, 0)
 	s.judged(t, 0, inField("a:as4", 9, 5), inField("b:as4", 9, 5))
-	require.Equal(t, []string{"NEW " + merged, "SEEN " + merged, "SEEN " + merged, "DRIFT " + merged, "DRIFT " + merged, "SEEN " + merged, "DRIFT " + merged},
+	require.Equal(t, []string{"NEW " + merged, "SEEN " + merged, "SEEN " + merged, "DRIFT " + merged, "DRIFT " + merged, "SEEN " + merged, "DRIFT " + merged, "DRIFT " + merged},
 		s.judged(t, 2, inField("a:as4", 1, 5), inField("b:as4", 1, 5), inField("b:as4", 1, 5), inField("c:as4", 1, 6), inField("d:as4", 1, 6),
-			inField("a:as4", 1, 5), inField("a:as4", 1, 7)))
+			inField("a:as4", 1, 5), inField("a:as4", 1, 7), inField("b:as4", 1, 6)))
 	f.awaitLog(t, "tenants share a scope")
 	f.term(t)
 	s.deleteRecords(t, s.output, 0, 1) // retention takes the message 9
@@ -260,17 +260,18 @@ func TestMergedTenantsAreSeparated(t *testing.T) {
 	s.shell(t, 1, page[1]+" --dry-run")
 	said := s.shell(t, 1, page[1])
 	require.Regexp(t, s.topic+`/0/1 +b:as4 +its original has left clean`, said)
+	require.Equal(t, printedCommands(said), printedCommands(s.shell(t, 1, page[1])), "a repeat before the filter starts")
 
 	f = s.start(t, 0)
 	s.server = f.url
-	require.Equal(t, []string{"NEW b:as4", "NEW c:as4", "NEW d:as4"}, s.judged(t, 9))
+	require.Equal(t, []string{"NEW b:as4", "NEW c:as4", "NEW d:as4", "DRIFT b:as4"}, s.judged(t, 10))
 	require.Len(t, printedCommands(said), 1)
 	s.shell(t, 0, printedCommands(said)[0])
-	require.Equal(t, []string{s.topic + "/0/8"}, regexp.MustCompile(s.topic+`/0/\d+`).FindAllString(s.shell(t, 0, "dedup review"), -1), "a's own change")
+	require.ElementsMatch(t, []string{s.topic + "/0/8", s.topic + "/0/13"}, regexp.MustCompile(s.topic+`/0/\d+`).FindAllString(s.shell(t, 0, "dedup review"), -1), "the changes of a and b")
 
 	s.shell(t, 1, page[1])
 	require.Equal(t, []string{"SEEN a:as4", "SEEN b:as4", "SEEN c:as4", "NEW e:as4", "DRIFT a:as4", "DRIFT c:as4"},
-		s.judged(t, 12, inField("a:as4", 1, 5), inField("b:as4", 1, 5), inField("c:as4", 1, 6), inField("e:as4", 1, 5), inField("a:as4", 9, 5), inField("c:as4", 9, 5)))
+		s.judged(t, 14, inField("a:as4", 1, 5), inField("b:as4", 1, 5), inField("c:as4", 1, 6), inField("e:as4", 1, 5), inField("a:as4", 9, 5), inField("c:as4", 9, 5)))
 	require.NotContains(t, s.shell(t, 0, "dedup doctor"), "several tenants")
 	f.term(t)
 }

@@ -45,17 +45,26 @@ func (h *heldCopy) item() item { return item{h.original, h.payload} }
 type heldCopies struct {
 	all       []heldCopy
 	delivered map[message]bool
+	heldAgain map[message]bool        // in its own scope
+	appended  map[string]bool         // by raw address; see noteAppended
 	openers   map[item]heldCopy       // the copy by whose address an item is known
 	owners    map[string]topics.Scope // by heldCopy.original; zero if clean no longer has it
 }
 
 func newHeldCopies() heldCopies {
-	return heldCopies{openers: map[item]heldCopy{}, delivered: map[message]bool{}, owners: map[string]topics.Scope{}}
+	return heldCopies{
+		openers: map[item]heldCopy{}, owners: map[string]topics.Scope{},
+		delivered: map[message]bool{}, heldAgain: map[message]bool{}, appended: map[string]bool{},
+	}
 }
 
 func (s *separation) noteHeld(o *output) error {
 	m := message{o.owner, o.Key, o.PayloadSHA256}
-	if _, known := s.held.delivered[m]; known || o.Scope != s.OldScope {
+	if o.Scope != s.OldScope {
+		s.held.heldAgain[m] = true
+		return nil
+	}
+	if _, known := s.held.delivered[m]; known {
 		return nil
 	}
 	original, _ := topics.Last(o.record.Headers, topics.HeaderFirstOrigin)
@@ -103,7 +112,9 @@ func (s *separation) resendHeld(ctx context.Context) error {
 		held := &s.held.all[n]
 		inOthersItem := held.inReview && s.held.openers[held.item()].owner != held.owner
 		switch first := s.held.owners[held.original]; {
-		case s.held.delivered[held.message], first == held.owner && !inOthersItem:
+		case s.held.delivered[held.message], s.held.heldAgain[held.message], first == held.owner && !inOthersItem:
+		case s.held.appended[held.raw.String()]:
+			s.noteObsolete(held)
 		case first == topics.Scope{}:
 			s.leave(held, "its original has left clean, so it may be a resend")
 		default:
@@ -130,7 +141,9 @@ func (s *separation) resend(ctx context.Context, reader *records.Reader, held *h
 	}
 
 	if !s.DryRun {
+		// It gets a new timestamp. With the old one, retention could delete it before the filter reads it.
 		rec := &kgo.Record{Topic: s.Topic, Partition: held.raw.Partition, Key: found.Key, Value: found.Value, Headers: headersOf(found, held)}
+		rec.Headers = append(slices.Clip(rec.Headers), kgo.RecordHeader{Key: headerCopyOf, Value: []byte(held.raw.String())})
 		sending, cancel := context.WithTimeout(ctx, recordTimeout)
 		defer cancel()
 		if err := s.kafka.ProduceSync(sending, rec).FirstErr(); err != nil {
@@ -138,10 +151,14 @@ func (s *separation) resend(ctx context.Context, reader *records.Reader, held *h
 		}
 	}
 	s.report.Resent = append(s.report.Resent, held.raw.String())
+	s.noteObsolete(held)
+	return nil
+}
+
+func (s *separation) noteObsolete(held *heldCopy) {
 	if s.held.openers[held.item()].raw == held.raw {
 		s.report.Obsolete = append(s.report.Obsolete, held.raw.String())
 	}
-	return nil
 }
 
 // headersOf restores the producer's headers. An output has the producer's dedup-key only as its

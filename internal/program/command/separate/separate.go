@@ -84,7 +84,7 @@ type separation struct {
 	held   heldCopies
 }
 
-// Run can be repeated: the import skips known keys, and the filter holds a record that is sent twice.
+// Run can be repeated: the import skips known keys, and no record is appended twice.
 func Run(ctx context.Context, o *Options) (*Report, error) {
 	s := &separation{Options: o, scopes: map[topics.Scope]bool{}, held: newHeldCopies()}
 	s.report = Report{DryRun: o.DryRun, Resent: []string{}, Obsolete: []string{}, Undecided: []Undecided{}}
@@ -96,6 +96,9 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 	}
 	defer s.kafka.Close()
 
+	if err := s.noteAppended(ctx); err != nil {
+		return nil, err
+	}
 	if err := s.eachOutput(ctx, s.route.Duplicates(o.OldScope), s.noteHeld); err != nil {
 		return nil, err
 	}
@@ -143,13 +146,12 @@ type output struct {
 	owner  topics.Scope
 }
 
-// eachOutput reads an output topic to its present end. It skips the outputs of other raw topics,
-// and those without a key or without a scope in their record key.
-func (s *separation) eachOutput(ctx context.Context, topic string, visit func(*output) error) error {
+func (s *separation) rangesOf(ctx context.Context, topic string) ([]kafkarange.Range, error) {
 	ranges, err := records.CommittedRanges(ctx, kadm.NewClient(s.kafka), clients.Principal(s.Config.Kafka), topic)
-	if err != nil {
-		return clients.ExplainKafka(s.Config.Kafka, err)
-	}
+	return ranges, clients.ExplainKafka(s.Config.Kafka, err)
+}
+
+func (s *separation) eachRecord(ctx context.Context, ranges []kafkarange.Range, visit func(*kgo.Record) error) error {
 	var done, total int64
 	for _, g := range ranges {
 		total += g.To - g.From
@@ -160,7 +162,19 @@ func (s *separation) eachOutput(ctx context.Context, topic string, visit func(*o
 
 	return kafkarange.Each(ctx, ranges, reading, func(rec *kgo.Record) error {
 		done++
-		s.Progress("reading "+topic, done, total)
+		s.Progress("reading "+rec.Topic, done, total)
+		return visit(rec)
+	})
+}
+
+// eachOutput reads an output topic to its present end. It skips the outputs of other raw topics,
+// and those without a key or without a scope in their record key.
+func (s *separation) eachOutput(ctx context.Context, topic string, visit func(*output) error) error {
+	ranges, err := s.rangesOf(ctx, topic)
+	if err != nil {
+		return err
+	}
+	return s.eachRecord(ctx, ranges, func(rec *kgo.Record) error {
 		parsed, notOurs := topics.ReadOutput(rec)
 		owner, noScope := topics.ParseScope(string(rec.Key))
 		isOfTopic := errors.Join(notOurs, noScope) == nil && parsed.Origin.Topic == s.Topic
