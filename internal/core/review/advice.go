@@ -15,6 +15,7 @@ const (
 	askPartner   = "Ask the partner to correct and resend it, and dismiss these once the resend has arrived."
 	answerOnce   = "For a loop, or a file that says \"nothing today\", choose \"Answer once\" for this content (on the command line, --always --this-content)."
 	answerWide   = " For a list or a report, answer for the whole feed (--always)."
+	afterLoop    = " Release a copy that came after its loop had ended: it may be a new order."
 	orAsIs       = " If the receiver can read such a file, you can instead release these as-is: the documents inside are then neither checked nor remembered."
 	allFormats   = "Have an administrator set formats: all, then redrive these. A hub without the preset needs a dedup-key header or the content extractor instead, and splits no package."
 	changeRule   = "If the file is valid, have an administrator change the flow's rule, then redrive these."
@@ -28,7 +29,7 @@ var advices = []struct {
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number or transport ID", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
-	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + answerOnce + answerWide}},
+	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + answerOnce + answerWide + afterLoop}},
 	{codes(Changed), Advice{"Same key or number, but the bytes differ", compareFirst}},
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareFirst}},
