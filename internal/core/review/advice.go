@@ -12,6 +12,7 @@ type Advice struct{ Summary, Action string }
 const (
 	// Without an alias, the ledger cannot tell a correction from another document.
 	compareFirst = "Release a correction. Also release a file if its document number has changed. Dismiss a copy whose changes the receiver does not need."
+	compareGroup = compareFirst + paymentsInGroup
 	askPartner   = "Ask the partner to correct and resend it, and dismiss these once the resend has arrived."
 	answerOnce   = "For a loop, or a file that says \"nothing today\", choose \"Answer once\" for this content (on the command line, --always --this-content)."
 	answerWide   = " For a list or a report, answer for the whole feed (--always)."
@@ -30,10 +31,10 @@ var advices = []struct {
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
 	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + answerOnce + answerWide + afterLoop}},
-	{codes(Changed), Advice{"Same key or number, but the bytes differ", compareFirst}},
-	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
-	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareFirst}},
-	{codes(`hash\..*`), Advice{"Same key or number, different content", compareFirst}},
+	{codes(Changed), Advice{"Same key or number, but the bytes differ", compareGroup}},
+	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareGroup}},
+	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareGroup}},
+	{codes(`hash\..*`), Advice{"Same key or number, different content", compareGroup}},
 	{codes(ledger.ReasonLate), Advice{"Overtaken by a newer version", "The partner sent this change before the version that the receiver has now. Dismiss it if that version replaces or cancels it. A release makes it the last version."}},
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Ask the partner which version counts. Release it if a change or a cancellation was taken back, and dismiss it if it is a late resend."}},
 	{codes(ledger.ReasonRejected), Advice{"A version that the receiver has rejected", "Release it if the cause of the rejection is fixed. First check that the receiver has no later version, which it would replace."}},

@@ -20,6 +20,10 @@ func AdviseOn(x *ledger.Sighting) Advice {
 
 	reason := cmp.Or(x.Reason, Changed)
 	advice := Advise(reason)
+	advice.Action = strings.TrimSuffix(advice.Action, paymentsInGroup)
+	if IsChangedPaymentFile(x) {
+		return Advice{"Another version of a known payment file", ChangedPayments}
+	}
 	if advice.Action != compareFirst || reason == ledger.ReasonAlias {
 		return advice
 	}
@@ -37,7 +41,10 @@ func AdviseOn(x *ledger.Sighting) Advice {
 
 // WhenChanged returns the general advice for a copy whose payload differs.
 func WhenChanged(x *ledger.Sighting) string {
-	if HasProducersKey(x) {
+	switch {
+	case IsChangedPaymentFile(x):
+		return ChangedPayments
+	case HasProducersKey(x):
 		return comparePayloads
 	}
 	return compareFirst

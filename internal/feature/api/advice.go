@@ -124,11 +124,12 @@ func (s *server) driftStep(ctx context.Context, x *ledger.Sighting) explain.Next
 	return step
 }
 
-// withAccount adds the result of the account check to advice. A changed account overrules the reason code's general advice.
+// withAccount adds the result of the account check to advice. A changed account overrules the reason code's
+// general advice, but not that for a payment file: its confirmed account is no reason to pay the others twice.
 func withAccount(advice, general, bank string) string {
 	const call = "Call the partner first, because the bank account or payee differs. "
 	switch facts, isGeneral := strings.CutSuffix(advice, general); {
-	case bank == client.BankChanged && isGeneral:
+	case bank == client.BankChanged && isGeneral && general != review.ChangedPayments:
 		return call + facts + "Release this one if the partner confirms the account, and dismiss it if not."
 	case bank == client.BankChanged:
 		return call + "Dismiss this one unless the partner confirms the account. If the partner does: " + advice

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -172,7 +173,7 @@ func ByChanges(advice string, x *ledger.Sighting, d *diff.Result) string {
 		return facts + "The payload's fields are unchanged. Dismiss it, unless the receiver rejected the earlier copy."
 	case d.SameFields():
 		return facts + "The document's fields are unchanged. Dismiss it, unless the receiver rejected the earlier copy, or the partner meant to send the same thing twice."
-	case review.DocumentNumbers(review.DocumentKey(x)) != nil:
+	case review.DocumentNumbers(review.DocumentKey(x)) != nil && !review.IsChangedPaymentFile(x):
 		return facts + "Release a correction. If the receiver needs none of these changes, dismiss this copy."
 	}
 	return advice
@@ -183,6 +184,10 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 	on := plainTime(held.DeliveredAt)
 	if held.How == "later" && x.Reason == ledger.ReasonLate {
 		return ByReason(x)
+	}
+	mayDiffer := slices.Contains([]string{"unknown", "document", "later"}, held.How)
+	if mayDiffer && review.IsChangedPaymentFile(x) {
+		return NextStep{Advice: "A file with the same ID was delivered on " + on + ". " + review.ChangedPayments}
 	}
 	switch held.How {
 	case "":
