@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/dev/testwrap"
 	"dedupledger/topics/msgkey"
 )
 
@@ -41,6 +42,22 @@ func TestUnchangedMeansThatTheAccountsWereRead(t *testing.T) {
 		require.Equal(t, want, bank(original, edited(template, "#", "99998888")), template)
 		require.Equal(t, client.BankUnchanged, bank(original, " "+original), template)
 	}
+}
+
+func TestTheAccountOfANACHAEntry(t *testing.T) {
+	t.Parallel()
+	file := testwrap.NACHA(1, 5)
+	compare := func(resent string) Result { return Compare(opened([]byte(file)), opened([]byte(resent))) }
+
+	otherAccount := edited(file, "41001", "77002")
+	for _, resent := range []string{otherAccount, "$$ADD ID=A\n" + otherAccount, strings.ReplaceAll(otherAccount, "\n", "")} {
+		r := compare(resent)
+		require.Equal(t, client.BankChanged, r.Bank)
+		require.Len(t, r.Changes, 1)
+		require.Equal(t, "77002", r.Changes[0].New)
+	}
+	require.Equal(t, client.BankChanged, compare(edited(file, "622123456780", "622987654320")).Bank)
+	require.Equal(t, client.BankUnchecked, compare(edited(file, "STAFF 1", "STAFF 2")).Bank)
 }
 
 func TestEveryInterchangeWithAKeyHasFields(t *testing.T) {

@@ -119,7 +119,7 @@ func (r *Result) compareFields(original, resent string) {
 	}
 	a, b := parseWith(original, r.types), parseWith(resent, r.types)
 	if a == nil || b == nil {
-		if a, b = lineTree(format(original)), lineTree(format(resent)); a.full() || b.full() {
+		if a, b = textTree(original), textTree(resent); a.full() || b.full() {
 			r.finding, r.Bank, r.Incomplete = "The documents have too many fields to list the changes. "+Unchecked, client.BankUnchecked, true
 			return
 		}
@@ -128,7 +128,7 @@ func (r *Result) compareFields(original, resent string) {
 	if a.kind() == b.kind() {
 		r.listChanges(a, b)
 		if r.ChangeCount > 0 && !r.Changes[0].BankAccount && r.finding == "" && (!a.showsAccounts(original) || !b.showsAccounts(resent)) {
-			r.Bank, r.finding = client.BankUnchecked, Unchecked+" No field of this format is known to hold it."
+			r.Bank, r.finding = client.BankUnchecked, Unchecked+" "+b.whyUnchecked()
 		}
 		return
 	}

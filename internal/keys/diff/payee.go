@@ -57,6 +57,8 @@ func (t *tree) showsAccounts(text string) bool {
 	switch t.syntax {
 	case asLines:
 		return strings.HasPrefix(text, "EDI_DC40")
+	case asNACHA:
+		return false
 	case asXML, asJSON:
 		return t.syntax == asXML && standard.MatchString(text) || len(step{node: &t.root}.addAccounts(map[string]bool{})) > 0
 	default:

@@ -22,6 +22,7 @@ type syntax string
 
 const (
 	asLines   syntax = "text"
+	asNACHA   syntax = "NACHA"
 	asXML     syntax = "XML"
 	asJSON    syntax = "JSON"
 	asEDIFACT syntax = edi.EDIFACT

@@ -96,6 +96,25 @@ func withoutBankLines(text []byte) []byte {
 	return kept
 }
 
+// WithoutBankLines returns a NACHA file as it would be without a bank's lines. It returns nil for
+// one that has none, and for any other file.
+func WithoutBankLines(value []byte) []byte {
+	if !IsNACHA(value) {
+		return nil
+	}
+
+	text := textStart(value, len(value))
+	if !bytes.Contains(text, []byte(bankLineStart)) {
+		return nil
+	}
+	return withoutBankLines(afterBankLines(text))
+}
+
+// NACHARecords yields the records of a file for which IsNACHA holds. None is empty.
+func NACHARecords(value []byte) iter.Seq[[]byte] {
+	return nachaRecords(nachaFile.readNACHA(value).value)
+}
+
 func isNACHAHeader(record []byte) bool {
 	return bytes.HasPrefix(record, []byte("1")) && nachaHeader.Match(record)
 }
