@@ -38,6 +38,7 @@ type folder struct {
 	parent     *folder
 	depth      int
 	subfolders map[string]*folder
+	direct     choice // the documents that lie directly in it
 	documents  choice // including those of all that it holds
 }
 
@@ -102,9 +103,18 @@ func (p *folderPairing) homeOf(file *member) *folder {
 	return f
 }
 
+// neighborsOf returns the documents that lie directly beside a file, or else all of its home.
+func (p *folderPairing) neighborsOf(file *member) choice {
+	if beside := p.folderOf(file).direct; beside.found {
+		return beside
+	}
+	return p.homeOf(file).documents
+}
+
 func (p *folderPairing) add(d labeled) {
 	own := p.folderOf(d.member)
 	one := choice{part: d.part, found: true}
+	own.direct = own.direct.or(one)
 	for f := own; f != nil; f = f.parent {
 		f.documents = f.documents.or(one)
 	}
@@ -188,7 +198,7 @@ func compareBool(a, b bool) int {
 
 func (p *folderPairing) namedAfter(file *member) (part int, ok bool) {
 	home := p.homeOf(file)
-	hasOnlyNeighbor := !home.documents.tie
+	neighbors := p.neighborsOf(file)
 	stem := wordsOf(stemOf(file.name()))
 	words := wordsOf(file.name())
 	words = words[:min(len(words), maxNameWords)]
@@ -200,7 +210,7 @@ func (p *folderPairing) namedAfter(file *member) (part int, ok bool) {
 			next.words = len(label)
 			next.isEqualStem = labels == &p.stems && slices.Equal(label, stem)
 
-			leavesNeighbor := hasOnlyNeighbor && next.depth < home.depth
+			leavesNeighbor := !neighbors.tie && next.choice != neighbors
 			if leavesNeighbor && isCommon(label, next.isEqualStem) {
 				continue
 			}
@@ -221,5 +231,5 @@ func isCommon(label []string, isEqualStem bool) bool {
 }
 
 func (p *folderPairing) onlyNeighbor(file *member) (part int, ok bool) {
-	return p.homeOf(file).documents.only()
+	return p.neighborsOf(file).only()
 }

@@ -18,6 +18,8 @@ func TestAFileStaysWithItsDocument(t *testing.T) {
 	t.Parallel()
 	const (
 		forwarded = "Content-Type: message/rfc822\r\n\r\n"
+		xmlPart   = "Content-Type: application/xml\r\n\r\n"
+		csvPart   = "Content-Type: text/csv; name=t.csv\r\n\r\n"
 		archive   = "7z\xBC\xAF\x27\x1C"
 	)
 	one, two, three := testwrap.Invoice(1, "A"), testwrap.Invoice(2, "A"), testwrap.Invoice(3, "A")
@@ -36,6 +38,11 @@ func TestAFileStaysWithItsDocument(t *testing.T) {
 		"several in a folder": {inFolders("a/j.xml", three, "a/t.pdf", "a"), "R3 | R1 | R2 | +a/t.pdf"},
 		"a batch":             {zipped("a/run.edi", twoEDIInvoices, "a/t.pdf", "a", "i.xml", one), "E/1 | E/2 | R1 | +a/t.pdf"},
 		"an unsafe folder":    {inFolders(`C:\..\c/./t.pdf`, "a", "/../../t.csv", "b"), "R1 | R2 | +c/t.pdf | +t.csv"},
+
+		"beside a forwarded mail": {testwrap.MailOfParts(1, xmlPart+one, csvPart+"a", forwarded+testwrap.Mail(2, "Hello", two)), "R1 document t.csv | R2"},
+		"beside a subfolder":      {zipped("a/i.xml", one, "a/t.pdf", "a", "a/old/i.xml", two, "lists/t.csv", "b"), "R1 i.xml t.pdf | R2 | +lists/t.csv"},
+		"a common word below":     {zipped("i.xml", one, "invoice.pdf", "a", "b/invoice.xml", two), "R1 i.xml invoice.pdf | R2"},
+		"a number below":          {zipped("i.xml", one, "R2.pdf", "a", "b/i.xml", two), "R1 | R2 i.xml R2.pdf"},
 
 		"an equal name":     {zipped("R-100.xml", one, "R-100-1.xml", two, "R-100-1.pdf", "a", "R-100.pdf", "b"), "R1 R-100.xml R-100.pdf | R2 R-100-1.xml R-100-1.pdf"},
 		"before a number":   {zipped("R2.xml", one, "R1.xml", two, "R1.pdf", "a"), "R1 | R2 R1.xml R1.pdf"},
