@@ -5,6 +5,8 @@ package consumer
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +19,8 @@ import (
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/split"
 )
+
+const bankLine = "$$ADD ID=TARN0001 BID='NWFACH12345678'\n"
 
 // dossier is a document with its attachment. The ZIP of a part is not compressed, so both can be found in it.
 type dossier struct {
@@ -69,17 +73,27 @@ func (l *packageLife) drawDossier(t *testing.T) *dossier {
 }
 
 // deliver sends files, and returns the outputs of all their parts.
-func (l *packageLife) deliver(t *testing.T, files ...string) (outputs []*kgo.Record) {
+func (l *packageLife) deliver(t *testing.T, files ...string) []*kgo.Record {
 	t.Helper()
 	for _, file := range files {
 		l.sent++
-		rec := transmission{"sftp", l.sent, file}.record()
-		rec.Topic = l.intake
-		require.NoError(t, l.kafka.ProduceSync(t.Context(), rec).FirstErr())
+		l.transmit(t, l.sent, file)
 	}
+	return l.outputsOf(t, len(files))
+}
 
+func (l *packageLife) transmit(t *testing.T, transportID int, file string) {
+	t.Helper()
+	rec := transmission{"sftp", transportID, file}.record()
+	rec.Topic = l.intake
+	require.NoError(t, l.kafka.ProduceSync(t.Context(), rec).FirstErr())
+}
+
+// outputsOf waits for all parts of the next files.
+func (l *packageLife) outputsOf(t *testing.T, files int) (outputs []*kgo.Record) {
+	t.Helper()
 	seen := map[string]bool{}
-	for parts := 0; len(seen) < len(files) || len(outputs) < parts; {
+	for parts := 0; len(seen) < files || len(outputs) < parts; {
 		out := l.next(t, 1)[0]
 		outputs = append(outputs, out)
 		if origin := headerText(out, split.HeaderOrigin); !seen[origin] {
@@ -119,21 +133,50 @@ func (l *packageLife) deliveriesOf(file string) []string {
 	return slices.DeleteFunc(slices.Clone(l.clean), func(value string) bool { return !strings.Contains(value, file) })
 }
 
+// sendTimesheets sends a ZIP of two invoices, each in a folder with its timesheet. The result sends it
+// again: as a retry, under a new transport ID, and only its nth folder. That returns the verdicts.
+func (l *packageLife) sendTimesheets(t *testing.T) (resend func(n int) []string) {
+	t.Helper()
+	folders := [][]string{
+		{"a/invoice.xml", invoiceNumber(901), "a/hours.csv", "day;hours\n901;8\n"},
+		{"b/invoice.xml", invoiceNumber(902), "b/hours.csv", "day;hours\n902;8\n"},
+	}
+	file := testwrap.NamedZIP(1, slices.Concat(folders...)...)
+	l.deliver(t, file)
+	id := l.sent
+
+	return func(n int) []string {
+		l.transmit(t, id, file)
+		retry := statusesOf(l.outputsOf(t, 1))
+		require.Equal(t, []string{"SEEN", "SEEN", "SEEN", "SEEN"}, retry)
+
+		others := l.deliver(t, file, testwrap.NamedZIP(1, folders[n]...))
+		verdicts := statusesOf(others)
+		require.Equal(t, []string{"SEEN", "SEEN", "DRIFT", "DRIFT", "DRIFT"}, verdicts)
+		for _, out := range others {
+			verdicts = append(verdicts, headerText(out, "dedup-reason"))
+		}
+		return verdicts
+	}
+}
+
 func TestEachAttachmentArrivesOnceWhileAHubMovesFromKeyVersion7(t *testing.T) {
 	t.Parallel()
 	h, upgrade := splittingHubOf(t, released.V090, rig.Settings{"document_types": "[{name: picks, starts_with: 'PICKS;', class: once}]"})
 	l := &packageLife{batchHub: h, random: rand.New(rand.NewPCG(*firstSeed, 8))}
-	const line = "$$ADD ID=TARN0001 BID='NWFACH12345678'\n"
 	payrolls := []string{
-		testwrap.NACHA(1, 5), line + testwrap.NACHA(2, 6), testwrap.ZIP(1, invoiceNumber(1), line+testwrap.NACHA(3, 7)),
-		testwrap.ZIP(1, line+testwrap.NACHA(4, 8), line+testwrap.NACHA(5, 9)),
+		testwrap.NACHA(1, 5), bankLine + testwrap.NACHA(2, 6), testwrap.ZIP(1, invoiceNumber(1), bankLine+testwrap.NACHA(3, 7)),
+		testwrap.ZIP(1, bankLine+testwrap.NACHA(4, 8), bankLine+testwrap.NACHA(5, 9)),
 	}
 
 	l.round(t)
 	l.round(t)
 	require.Equal(t, []string{"NEW", "NEW", "NEW", "NEW"}, statusesOf(l.deliver(t, payrolls...)))
+	resendsOf := l.sendTimesheets(t)
+	asVersion7 := resendsOf(0)
 	upgrade()
 	l.moved = true
+	require.Equal(t, asVersion7, resendsOf(1), "the move changes nothing for a package from before")
 	l.round(t)
 	l.round(t)
 
@@ -143,16 +186,45 @@ func TestEachAttachmentArrivesOnceWhileAHubMovesFromKeyVersion7(t *testing.T) {
 		require.Equal(t, d.afterMove, strings.Contains(l.deliveriesOf(d.document)[0], d.attachment), d.attachment)
 	}
 
-	t.Log("the NACHA files of version 7 are still held, also if they are generated again")
+	l.resendPayrolls(t, payrolls)
+	l.changePayroll(t)
+}
+
+// resendPayrolls sends copies of the NACHA files that key version 7 has delivered. The first was bare,
+// and the second behind the bank's line.
+func (l *packageLife) resendPayrolls(t *testing.T, payrolls []string) {
+	t.Helper()
+	t.Log("they are still held, also if they are generated again")
 	for i, out := range l.deliver(t, append(payrolls, testwrap.NACHA(11, 5))...) {
-		require.Equal(t, h.id.Duplicates(), out.Topic, i)
+		require.Equal(t, l.id.Duplicates(), out.Topic, i)
 	}
 
-	t.Log("what only version 8 notices")
+	t.Log("also behind a bank's line, with which version 7 did not read them")
+	bare := payrolls[0]
+	outputs := l.deliver(t,
+		bankLine+bare, testwrap.ZIP(2, bankLine+bare), bare+"$$END\n",
+		bankLine+testwrap.NACHA(12, 5), testwrap.ZIP(3, bankLine+bare, "a;b\n"), bankLine+testwrap.NACHA(13, 26))
+	require.Equal(t, []string{"SEEN", "SEEN", "SEEN", "DRIFT", "DRIFT", "NEW"}, statusesOf(outputs))
+
+	t.Log("a file that was delivered behind the line is known without it after an import")
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "payroll.ach"), []byte(payrolls[1]), 0o600))
+	l.run(t, "import", "--documents", dir, "--scope=acme:sftp", "--reason=history")
+	require.Equal(t, []string{"SEEN"}, statusesOf(l.deliver(t, strings.TrimPrefix(payrolls[1], bankLine))))
+}
+
+// changePayroll shows what only key version 8 notices.
+func (l *packageLife) changePayroll(t *testing.T) {
+	t.Helper()
 	first := testwrap.NACHA(20, 12)
 	renumbered := strings.ReplaceAll(testwrap.NACHA(21, 12), "0000001\n", "0000413\n")
-	outputs := l.deliver(t, first, line+first, renumbered, strings.Replace(first, "41001", "77002", 1), testwrap.NACHA(22, 19))
+	outputs := l.deliver(t, first, bankLine+first, renumbered, strings.Replace(first, "41001", "77002", 1), testwrap.NACHA(22, 19))
 	require.Equal(t, []string{"NEW", "SEEN", "DRIFT", "DRIFT", "NEW"}, statusesOf(outputs))
+
+	raw := rawOf(outputs[3])
+	address := fmt.Sprintf("%s/%d/%d", l.id.Raw("edi"), raw.Partition, raw.Offset)
+	otherAccount := l.run(t, "explain", address, l.server())
+	require.Regexp(t, `(?s)Call\s+the\s+partner.*all\s+its\s+payments`, otherAccount)
 }
 
 // statusesOf returns the verdicts in the order of their raw offsets.

@@ -84,7 +84,8 @@ const version8 = `Under preset: hub, version 8 changes this:
   A NACHA file goes to review if it has a known header and other content, or only new batch, trace or reference numbers.
   A bank's $$ADD line before it is skipped.
 If a program writes no creation time and always the modifier A, set document_classes: [nacha=once].
-A NACHA file that came before this activation is compared as before, so a copy with such changes still passes.`
+A NACHA file that came before this activation is compared as before, so a copy with such changes still passes.
+One that came behind a $$ADD line passes again without it, so register those files with dedup import --documents.`
 
 // printVersionChanges says what each key version after 4 changes, as far as the ledger was older.
 func (a *Activation) printVersionChanges(w io.Writer) {

@@ -37,6 +37,7 @@ func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back i
 	set.linkDocuments(&keyed, s, value, header)
 	linkObserved(&keyed, s)
 	k.addOlder(&keyed, &read, s, value, header)
+	k.linkWithoutBankLines(&keyed, &read, set, s, value)
 	k.linkWrapped(&keyed, set, s, value, header)
 	if k.enforcing {
 		enforce(&keyed)
@@ -69,6 +70,9 @@ type reading struct {
 	money    bool   // its class
 	idoc     bool   // the key is that of an IDoc
 	number   string // the key that asEnvelope has replaced, or ""
+
+	files         [][]byte // as in container.Contents
+	hasCompanions bool     // more counts than one file
 }
 
 func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header split.Lookup) (keyed ledger.Keyed) {
@@ -101,6 +105,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	}
 
 	keyed = flow.keyContent(read, m, &found, code, &c)
+	read.noteFiles(&c)
 	flow.addFeed(&keyed, value, m, &c)
 	if c.opened.Several {
 		keyed = flow.keyPackage(keyed, &found, &c)
