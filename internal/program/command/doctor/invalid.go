@@ -93,7 +93,7 @@ func (t *invalidTopic) mostly(ctx context.Context, q Querier, router *topics.Rou
 func Fix(code string) string {
 	family, _, _ := strings.Cut(code, ".")
 	byCode := map[string]string{
-		topics.CodeScopeMalformed: "The records do not name tenant:flow. If the record key means something else, " +
+		topics.CodeScopeMalformed: "The records do not name tenant:flow. Correct their producer. Only if the record key means something else and all records are one tenant's, " +
 			"give the topic a fixed scope with dedup init TOPIC --scope TENANT:CHANNEL, topics.scopes or topics.scope_from: [topic]; dedup try TOPIC shows how.",
 		topics.CodeTenantMismatch: "The records name another tenant than their topic. Correct the producer or topics.tenant_from_topic.",
 		topics.CodeFlowUnknown:    "No rule matches the records' scope. Add one under flows.",

@@ -19,6 +19,15 @@ func (o *Outcome) adviseOnChosenKey() {
 	}
 }
 
+// adviseOnScopes replaces the advice to give the topic a fixed scope, if some records name their own.
+func (o *Outcome) adviseOnScopes(someNamed bool) {
+	for i := range o.Reasons {
+		if r := &o.Reasons[i]; r.Code == topics.CodeScopeMalformed && someNamed {
+			r.Advice = "These records do not name tenant:flow, although others do. They go to dead-letter. Correct their producer, and have it send them again."
+		}
+	}
+}
+
 // advice says what a reason code means, in the terms of the flags where they are the remedy.
 func advice(code string) string {
 	const letThrough = " To let such records pass, set on_missing_key: pass."

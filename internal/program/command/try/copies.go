@@ -29,13 +29,14 @@ type copies struct {
 type original struct {
 	number    int
 	recordKey [32]byte
+	payload   [32]byte
 	document  []byte // nil if it is large
 }
 
 const maxStamps = 5
 
 func (c *copies) add(rec *kgo.Record, document []byte, r *ledger.Registration, v *verdict) {
-	this := original{recordKey: msgkey.PayloadSHA256(rec.Key)}
+	this := original{recordKey: msgkey.PayloadSHA256(rec.Key), payload: r.PayloadSHA256}
 	if len(document) <= maxDocument {
 		this.document = bytes.Clone(document)
 	}
@@ -59,7 +60,8 @@ func (c *copies) add(rec *kgo.Record, document []byte, r *ledger.Registration, v
 	if first.recordKey == this.recordKey && c.latest[this.recordKey] > first.number && mayNameState(v.key, rec.Key) {
 		c.returned++
 	}
-	if v.Verdict != ledger.Drift || v.reason == ledger.ReasonRepeated || v.reason == ledger.ReasonDropped {
+	isEqual := first.payload == this.payload // a file without an ID is DRIFT even then
+	if v.Verdict != ledger.Drift || isEqual || v.reason == ledger.ReasonRepeated || v.reason == ledger.ReasonDropped {
 		return
 	}
 	c.reviewed++

@@ -7,6 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/keys/rules"
+	"dedupledger/internal/program/command/setup"
 )
 
 func TestCopiesUnderOtherRecordKeysAreReported(t *testing.T) {
@@ -46,5 +50,47 @@ func TestAHeldChangeBackIsReported(t *testing.T) {
 	for _, key := range []string{"record-key,content", "record-key,/state"} {
 		r := judged(t, &Options{Rules: rulesOf(t, key)}, door("open"), door("open"), door("shut"), door("open"))
 		require.Regexp(t, "^1 of 2 .*changes back", r.Warnings[0])
+	}
+}
+
+// hubOptions read the topic as a hub with the preset does.
+func hubOptions(t *testing.T) *Options {
+	t.Helper()
+	cfg := config.Default()
+	cfg.Preset = rules.PresetHub
+	require.NoError(t, setup.ForTry(cfg, topic, setup.Rule{}, true))
+	return &Options{Rules: compiled(t, cfg), ScopesInRecords: true, Suggest: true}
+}
+
+func TestEqualFilesAreNotCalledChanged(t *testing.T) {
+	t.Parallel()
+	for _, payloads := range []int{1, 6} {
+		var records []*kgo.Record
+		for n := range 12 {
+			rec := record(0, "acme:orders", fmt.Sprintf(`{"total":%d}`, n%payloads))
+			rec.Headers = []kgo.RecordHeader{{Key: "message-id", Value: fmt.Append(nil, "m-", n)}}
+			records = append(records, rec)
+		}
+		r := judged(t, hubOptions(t), records...)
+		require.EqualValues(t, 12-payloads, r.Verdicts.Drift)
+		require.Equal(t, "header:message-id", r.UnreadID)
+		require.Empty(t, r.Warnings)
+	}
+}
+
+func TestAFixedScopeIsSuggestedOnlyIfNoRecordNamesOne(t *testing.T) {
+	t.Parallel()
+	for mistyped, suggested := range map[int]bool{4: false, 14: false, 15: true} {
+		var records []*kgo.Record
+		for n := range 15 {
+			key := "acme:orders"
+			if n < mistyped {
+				key = fmt.Sprint("acme-", n)
+			}
+			records = append(records, record(0, key, fmt.Sprint("text ", n)))
+		}
+		said := text(t, judged(t, hubOptions(t), records...))
+		require.Equal(t, suggested, strings.Contains(said, "fixed scope"), said)
+		require.Equal(t, suggested, strings.Contains(said, "--key record-key"), said)
 	}
 }

@@ -34,6 +34,7 @@ type sample struct {
 	payloads       map[uint64]bool // each with its scope
 	scopes         map[string]bool
 	keyIsScope     bool              // so the record key is no ID
+	namesScopes    bool              // a record has a valid one, which record-key would replace by a fixed one
 	fields         map[string]*field // by the argument of --key
 	changes        changeStream
 	copies         copies
@@ -63,6 +64,9 @@ func (s *sample) full() bool { return s.records >= sampleRecords || s.bytes >= s
 func (s *sample) add(rec *kgo.Record, scope string, document []byte) {
 	s.records++
 	s.scopes[scope] = true
+	if _, err := topics.ParseScope(scope); err == nil && s.keyIsScope {
+		s.namesScopes = true
+	}
 	inScope := maphash.String(s.seed, scope) // two tenants can use one ID
 	payload := maphash.Bytes(s.seed, document) + inScope
 	s.payloads[payload] = true

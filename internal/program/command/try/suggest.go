@@ -52,6 +52,9 @@ func (s *sample) looksLikeID(key string, f *field) bool {
 	if 2*f.unlike >= f.present || otherName.MatchString(key) {
 		return false
 	}
+	if key == setup.KeyRecord && s.namesScopes {
+		return false
+	}
 	distinct := len(f.payloads)
 	if messageIDName.MatchString(key) { // even if only one of the topic's producers sets it
 		return 4*distinct >= distinct+f.changed

@@ -144,6 +144,7 @@ func (t *trial) report(stopped error) *Report {
 	if !t.o.Suggest {
 		r.adviseOnChosenKey()
 	}
+	r.adviseOnScopes(t.sample.namesScopes)
 	t.unsplit.warn(r)
 	if stopped != nil {
 		r.Stopped = stopped.Error()

@@ -49,6 +49,11 @@ func rulesOf(t testing.TB, key string, more ...string) Rules {
 	}
 	require.NoError(t, setup.ForTry(cfg, topic, rule, false))
 	cfg.Flows = append([]rules.Rule{flow}, cfg.Flows...)
+	return compiled(t, cfg)
+}
+
+func compiled(t testing.TB, cfg *config.Config) Rules {
+	t.Helper()
 	set, err1 := cfg.Rules()
 	router, err2 := cfg.Router()
 	require.NoError(t, errors.Join(err1, err2))

@@ -47,12 +47,12 @@ func holds(recordKey []byte, value string) bool {
 
 func (l *likeness) nearlyAll() bool { return l.keys > 0 && 10*l.alike >= 9*l.keys }
 
-// warnOfCoarseKey warns if four of five records are held as DRIFT.
+// warnOfCoarseKey warns if four of five records are held as changed copies.
 func (r *Report) warnOfCoarseKey() (warned bool) {
 	const tooFew = 5
 	held := r.Verdicts.Drift
 	for _, reason := range r.Reasons {
-		if reason.Code == ledger.ReasonCorrection {
+		if reason.Code == ledger.ReasonCorrection || reason.Code == ledger.ReasonEqualFile {
 			held -= reason.Records
 		}
 	}
