@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/feature/audit/records"
 	"dedupledger/internal/program/app"
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/internal/program/command/files"
@@ -126,9 +128,6 @@ func (t *tryCommand) configure(topic string) (rule setup.Rule, since time.Time, 
 		for _, w := range set.Unreachable() {
 			t.note("warning: %s", w.Error())
 		}
-		if t.file() == "" && len(t.keys) == 0 && !set.Preset().Hub {
-			t.progress("using the built-in rules, which know an EDI document only by its envelope; for a hub's keys, give its --config or --set preset=hub")
-		}
 	}
 	return rule, since, nil
 }
@@ -219,8 +218,13 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 	t.progress("connecting to Kafka")
 	report, err := try.Run(ctx, o)
 	bar.clear()
-	if report == nil {
+	if unknown, is := errors.AsType[*records.UnknownTopicError](err); is && report == nil {
+		return t.explainUnknown(unknown)
+	} else if report == nil {
 		return clients.ExplainKafka(t.cfg.Kafka, err)
+	}
+	if report.ByEnvelope && t.file() == "" && len(t.keys) == 0 {
+		t.progress("using the built-in rules, which know an EDI document only by its envelope; for a hub's keys, give its --config or --set preset=hub")
 	}
 	report.Warnings = append(report.Warnings, changelogWarnings(ctx, t.cfg, o, report)...)
 	t.advise(ctx, report)
@@ -236,10 +240,46 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 	return nil
 }
 
+// explainUnknown names the likelier cause first.
+func (t *tryCommand) explainUnknown(e *records.UnknownTopicError) error {
+	create := "dedup init " + e.Topic
+	if !doctor.IsRawIngest(&t.asLoaded, e.Topic) {
+		create += " --key KEY"
+	} else if t.file() != "" {
+		create += " --only -c " + setup.ShellWord(t.file())
+	}
+	return fmt.Errorf("topic %q does not exist: check its spelling, or create it with `%s`. If it does exist, ACLs hide it; grant: %s", e.Topic, create, e.Grant)
+}
+
+// firstInit says how to filter by a key, if no configuration was given.
+func (t *tryCommand) firstInit(topic, key string) string {
+	if t.skipsLocalFile() {
+		return fmt.Sprintf("For the commands that add this key to ./%s, run:\n  dedup try %s -c %[1]s", localFile, topic)
+	}
+	words := []string{"dedup init", topic, "--key", setup.ShellWord(key)}
+	if t.scopeFrom != "" {
+		words = append(words, "--scope-from", t.scopeFrom)
+	}
+	if t.kafka != "" {
+		words = append(words, "--kafka", setup.ShellWord(t.kafka))
+	}
+	with := "your database's URL"
+	if t.registry != "" || len(t.assignments) > 0 { // not repeated, because they can hold passwords
+		with += " and your other flags"
+	}
+	return fmt.Sprintf("To filter by %s, run this with %s:\n  %s --postgres postgres://me@localhost/dedup", key, with, strings.Join(words, " "))
+}
+
 // advise says whose keys were compared, and how to filter by an ID that the rules do not read.
 func (t *tryCommand) advise(ctx context.Context, r *try.Report) {
 	r.Scopes = setup.DescribeScopes(t.cfg, r.Topic)
-	if r.UnreadID == "" || t.file() == "" || t.scopeFrom != "" || !r.Complete {
+	switch {
+	case r.UnreadID == "" || !r.Complete:
+		return
+	case t.file() == "":
+		r.NextSteps = t.firstInit(r.Topic, r.UnreadID)
+		return
+	case t.scopeFrom != "":
 		return
 	}
 	r.Warnings = append(r.Warnings, setup.UnreadIDWarning(r.Topic, r.UnreadID))

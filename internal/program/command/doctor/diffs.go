@@ -6,7 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"dedupledger/internal/config"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 const areaDiff = "diff"
@@ -29,7 +32,7 @@ func (o originals) worseThan(other originals) bool {
 }
 
 // worstOriginals looks at each raw topic for which kept has both retentions.
-func worstOriginals(kept map[string]time.Duration, router *topics.Router, window time.Duration) (worst originals, found bool) {
+func worstOriginals(kept map[string]time.Duration, router *topics.Router, window time.Duration, hasDocuments bool) (worst originals, found bool) {
 	for _, raw := range slices.Sorted(maps.Keys(kept)) {
 		clean, err := router.Clean(raw)
 		if err != nil || !router.IsRaw(raw) {
@@ -42,7 +45,7 @@ func worstOriginals(kept map[string]time.Duration, router *topics.Router, window
 
 		o := originals{clean: clean, reach: max(kept[raw], keptInClean)}
 		_, fixed := router.FixedScope(raw)
-		o.tooShort = !fixed && o.reach < window
+		o.tooShort = hasDocuments && !fixed && o.reach < window
 		if !found || o.worseThan(worst) {
 			worst, found = o, true
 		}
@@ -50,10 +53,20 @@ func worstOriginals(kept map[string]time.Duration, router *topics.Router, window
 	return worst, found
 }
 
+// mayHaveDocuments is false if a rule gives all flows the producers' own ID, as `dedup init --key` does.
+func mayHaveDocuments(c *config.Config) bool {
+	return !slices.ContainsFunc(c.Flows, func(r rules.Rule) bool {
+		readsOwnID := slices.ContainsFunc(r.Extractors.Value, func(name string) bool {
+			return slices.Contains([]string{msgkey.JSON, msgkey.Headers, msgkey.CE, msgkey.Content}, name)
+		})
+		return r.Match.Value == "*:*" && readsOwnID && r.Aliases.Set && len(r.Aliases.Value) == 0
+	})
+}
+
 // judgeDiffs says for how much of the longest window an original can be read.
-func judgeDiffs(longest Window, r *topics.Report, router *topics.Router, bootstrap string) (fs Findings) {
+func judgeDiffs(longest Window, r *topics.Report, router *topics.Router, bootstrap string, hasDocuments bool) (fs Findings) {
 	kept := RawRetentions(r, func(string) bool { return true })
-	worst, found := worstOriginals(kept, router, longest.Length)
+	worst, found := worstOriginals(kept, router, longest.Length, hasDocuments)
 	if !found {
 		return nil // the topics' own findings say why
 	}

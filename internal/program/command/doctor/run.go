@@ -223,7 +223,7 @@ func (p *checker) checkTopics(ctx context.Context) {
 	if shortest, longest := set.Windows(); shortest.Set {
 		p.add(JudgeWindows(Window{Length: shortest.Value, At: shortest.At.String()},
 			RawRetentions(&report, p.router.IsRaw), c.Topics.Create.RawRetention))
-		p.add(judgeDiffs(Window{Length: longest.Value, At: longest.At.String()}, &report, p.router, p.who.Bootstrap))
+		p.add(judgeDiffs(Window{Length: longest.Value, At: longest.At.String()}, &report, p.router, p.who.Bootstrap, mayHaveDocuments(c)))
 	}
 }
 

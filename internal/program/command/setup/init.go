@@ -56,6 +56,7 @@ type Init struct {
 	active        ledger.Rules
 	starts        starts
 
+	chosePreset bool
 	keepsWindow bool     // init has chosen the retention of clean
 	keyInDoubt  bool     // the records of a topic do not fit its key
 	backlogged  []string // the topics whose history the filter will read

@@ -132,22 +132,30 @@ func (i *Init) writePreset() {
 	if len(i.addition.Settings) > before {
 		i.added = append(i.added, "preset: hub")
 	}
-	i.Progress("a numbered document will pass once, whatever its envelope, on the flows %s of its tenant (channels)", strings.Join(c.Channels, ", "))
+	i.chosePreset = true
 }
 
-// describeHub says what clean's retention costs, and where gateways must write.
+// describeHub says what clean's retention costs, and where files go.
 func (i *Init) describeHub(router *topics.Router, report *topics.Report) {
 	kept := i.cfg.Topics.Create.CleanRetention
 	if n := slices.IndexFunc(report.Created, func(t topics.NewTopic) bool {
 		return router.Kind(t.Name) == topics.KindClean && t.Settings["retention.ms"] == strconv.FormatInt(kept.Milliseconds(), 10)
 	}); n >= 0 && i.keepsWindow {
-		i.Progress("clean keeps messages for the longest window, %s, so that a late correction can be compared with its original;\n"+
-			"  each GB a day then takes up to %d GB of Kafka's disks (topics.create.clean_retention)",
+		i.Progress("clean keeps messages for %s, so each GB a day takes up to %d GB of Kafka's disks (topics.create.clean_retention)",
 			setting.FormatDuration(kept), int(kept/(24*time.Hour))*report.Created[n].Replication)
 	}
+
+	var intakes []string
+	isChanged := i.Split || i.unsaved != nil || len(i.addition.Settings) > 0
 	for _, t := range slices.Concat(report.Created, report.Present) {
-		if raw := router.RawOf(t.Name); raw != "" && (i.Split || i.unsaved != nil || len(i.addition.Settings) > 0 || slices.Contains(i.added, raw)) {
-			i.Progress("gateways write to %s; the filter splits their batches into %s", t.Name, raw)
+		if raw := router.RawOf(t.Name); raw != "" && len(i.Keyed) == 0 && (isChanged || slices.Contains(i.added, raw)) {
+			intakes = append(intakes, t.Name)
 		}
+	}
+	if len(intakes) > 0 {
+		i.Progress("EDI files go to %s, where they are split into single documents", strings.Join(intakes, ", "))
+	}
+	if i.chosePreset {
+		i.Progress("a tenant's EDI document passes once, on whichever of the flows %s it comes (channels)", strings.Join(i.cfg.Channels, ", "))
 	}
 }

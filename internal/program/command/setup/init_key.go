@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // addKeyed gives the topics of --key their scopes and rules.
@@ -120,10 +122,12 @@ func (i *Init) describeSkip() {
 }
 
 // describeTopics only informs, so a failure is a warning.
-func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, report *topics.Report) {
+func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, router *topics.Router, report *topics.Report) {
+	for _, topic := range i.Keyed {
+		i.describeUse(router, topic)
+	}
 	i.describeRule()
 	for _, topic := range i.Keyed {
-		i.Progress("%s", DescribeScopes(i.cfg, topic))
 		if slices.ContainsFunc(report.Created, func(t topics.NewTopic) bool { return t.Name == topic }) {
 			i.Note("warning: %s did not exist and was created; check its spelling", topic)
 			continue
@@ -144,6 +148,38 @@ func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, report *t
 		}
 		cancel()
 	}
+}
+
+// describeUse says what a topic's producers and consumers must do.
+func (i *Init) describeUse(router *topics.Router, topic string) {
+	var needs []string
+	if _, fixed := router.FixedScope(topic); !fixed {
+		needs = append(needs, "tenant:flow in the "+scopeField(i.cfg))
+	}
+	switch key := &i.keying.rule.Key; {
+	case key.Extractor == msgkey.Headers:
+		needs = append(needs, "the message ID in the header "+strings.Join(key.Fields, ", "))
+	case key.Extractor == msgkey.JSON:
+		needs = append(needs, "the message ID in the field "+strings.Join(key.Fields, ", "))
+	case len(i.Keyed) == 0 && !i.hasOwnKeys():
+		needs = append(needs, "the message ID in the header "+cmp.Or(i.cfg.Topics.HeaderNames[topics.HeaderKey], topics.HeaderKey))
+	}
+	producers := "producers write to " + topic
+	if len(needs) > 0 {
+		producers += ", with " + strings.Join(needs, " and ")
+	}
+	i.Progress("%s", producers)
+	if clean, err := router.Clean(topic); err == nil {
+		i.Progress("consumers read %s, with isolation.level=read_committed", clean)
+	}
+	i.Progress("%s", DescribeScopes(i.cfg, topic))
+}
+
+// hasOwnKeys reports whether a rule of the file reads IDs elsewhere than in dedup-key.
+func (i *Init) hasOwnKeys() bool {
+	return slices.ContainsFunc(i.cfg.Flows, func(r rules.Rule) bool {
+		return r.Extractors.Set && !slices.Contains(r.Extractors.Value, msgkey.Header)
+	})
 }
 
 // describeRule says what the rule of --key does besides finding the ID.
@@ -181,7 +217,7 @@ func (i *Init) describeRaw(ctx context.Context, named []string, router *topics.R
 		if !isMeant {
 			continue
 		}
-		i.Progress("%s", DescribeScopes(i.cfg, t.Name))
+		i.describeUse(router, t.Name)
 		isNew := slices.ContainsFunc(report.Created, func(created topics.NewTopic) bool { return created.Name == t.Name })
 		if isNew || examined >= examinedTopics && !isStarted {
 			continue

@@ -79,9 +79,9 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 	if err := i.save(); err != nil {
 		return err
 	}
-	i.describeHub(plan.Router, &report)
 	i.describeRaw(ctx, raw, plan.Router, &report)
-	i.describeTopics(ctx, kadm.NewClient(kafka), &report)
+	i.describeTopics(ctx, kadm.NewClient(kafka), plan.Router, &report)
+	i.describeHub(plan.Router, &report)
 	return i.finish(ctx)
 }
 

@@ -73,11 +73,15 @@ func DescribeScopes(c *config.Config, topic string) string {
 	if scope, fixed := router.FixedScope(topic); fixed {
 		return fmt.Sprintf("all records of %s are compared with each other, whoever sent them, in the one scope %s", topic, scope)
 	}
-	source := "record key"
+	return fmt.Sprintf("each record of %s is compared only with those of its own tenant, by the scope tenant:flow in its %s", topic, scopeField(c))
+}
+
+// scopeField names the part of a record that has its scope.
+func scopeField(c *config.Config) string {
 	if slices.Equal(c.Topics.ScopeFrom, []string{topics.ScopeFromHeader}) {
-		source = "scope header"
+		return "scope header"
 	}
-	return fmt.Sprintf("each record of %s is compared only with those of its own tenant, by the scope tenant:flow in its %s", topic, source)
+	return "record key"
 }
 
 // ForTry changes c so that it reads a topic as it would after `dedup init`, with the key and

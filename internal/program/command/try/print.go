@@ -24,6 +24,9 @@ func (r *Report) Print(w io.Writer) error {
 	case r.Records == 0:
 	case r.Against != nil:
 		r.printComparison(t)
+	case r.lacksOnlyKey():
+		line(t, "\nThe records seem to have their ID in %s, which no rule reads yet. To see their verdicts, add --key %s.", r.UnreadID, setup.ShellWord(r.UnreadID))
+		r.printSuggestions(t)
 	default:
 		r.printVerdicts(t)
 		r.printReasons(t)
@@ -32,6 +35,11 @@ func (r *Report) Print(w io.Writer) error {
 		r.printSuggestions(t)
 	}
 	return t.Flush()
+}
+
+// lacksOnlyKey reports whether all records are INVALID for want of a rule for their ID.
+func (r *Report) lacksOnlyKey() bool {
+	return r.UnreadID != "" && len(r.Reasons) > 0 && r.Reasons[0].Code == topics.CodeKeyNotFound && r.Reasons[0].Records == r.Records
 }
 
 func line(t table.Table, format string, args ...any) { t.Row(fmt.Sprintf(format, args...)) }

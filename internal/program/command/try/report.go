@@ -32,6 +32,9 @@ type Report struct {
 	// UnreadID is the best of the Suggestions, if they are for records in which the rules find no ID.
 	UnreadID string `json:"-"`
 
+	// ByEnvelope says that a sampled EDI document got the key of its envelope, and not of its number.
+	ByEnvelope bool `json:"-"`
+
 	// RepeatsRecordKey says that nearly all sampled keys were part of their record key.
 	RepeatsRecordKey bool `json:"-"`
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -30,6 +31,7 @@ type trial struct {
 	likeness       likeness
 	schemaKeys     schemaKeys
 	keyedByChange  bool // a key came from the extractor debezium
+	byEnvelope     bool
 }
 
 func newTrial(o *Options) *trial {
@@ -100,6 +102,7 @@ func (t *trial) examine(ctx context.Context, rec *kgo.Record, scope string) ([]b
 	if err == nil {
 		t.sample.add(rec, scope, document)
 		t.unsplit.add(t.o.Flows.Reader(scope), document)
+		t.byEnvelope = t.byEnvelope || t.o.Flows != nil && rules.NewKeyer(t.o.Flows).ByEnvelopeAlone(scope, document)
 	}
 	return document, err
 }
@@ -136,6 +139,7 @@ func (t *trial) report(stopped error) *Report {
 	r := &Report{
 		Topic: t.o.Topic, Records: t.records, Oldest: t.oldest.UTC(), Newest: t.newest.UTC(), Complete: stopped == nil,
 		Outcome: t.judges[0].tally.report(), Warnings: []string{}, Partitions: t.partitions, RepeatsRecordKey: t.likeness.nearlyAll(),
+		ByEnvelope: t.byEnvelope,
 	}
 	t.sample.copies.warn(r)
 	t.schemaKeys.warn(r)
