@@ -34,8 +34,9 @@ func TestAClerkAnswersOnce(t *testing.T) {
 	d.uploadCopies(3, "canteen/milk.csv", standing)
 
 	const (
-		longName = "purchasing.central-warehouse@northern-food-wholesale.example/Purchase_Orders_Central_Warehouse_Frozen_Goods_Northern_Region_2027-01-04.pdf"
-		scan     = "\x00\x01a scanned order"
+		longName = "purchasing.central-warehouse@northern-food-wholesale.example/" +
+			"Purchase_Orders_Central_Warehouse_Frozen_Goods_Northern_Region_Including_Consignment_Stock_Automatic_Export_Do_Not_Edit_2027-01-04.pdf"
+		scan = "\x00\x01a scanned order"
 	)
 	d.decide(0, "release", d.uploadCopies(3, longName, scan)[2], "--always")
 	d.uploadCopies(20, longName, scan)

@@ -32,7 +32,8 @@ func newDismiss(p *program) *cobra.Command {
 			"them by partner and reason. Other documents under a used control number stay open, unless\n" +
 			"--reason-code is drift.other_document. If no item matches, the exit code is 1.\n" +
 			"--always --this-content closes the waiting copies of an equal file, and holds each later one that comes\n" +
-			"within six hours of the one before. That suits a loop. --always alone answers \"they are repeats\" for\n" +
+			"within six hours of the one before. That suits a loop. The first copy after a longer pause may be\n" +
+			"a new order, so it stays open. --always alone answers \"they are repeats\" for\n" +
 			"all equal or empty files of its feed, which suits files that each carry their own number.\n" +
 			"`dedup feeds` lists the answers.\n" +
 			"Needs `dedup run` or `dedup serve`.",
