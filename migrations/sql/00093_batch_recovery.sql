@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: e390e0aa94c3b61a
+-- functions: a6283e03c7de7a24
 
 -- One committed output, as dedup_learn_7 hands it to its steps. Its parameters describe the fields.
 create type dedup_output_2 as (
