@@ -111,6 +111,7 @@ func (s *Stage) runSession(stop context.Context) error {
 	closeClient := sync.OnceFunc(gts.Close)
 	context.AfterFunc(work, closeClient) // no context fails a record whose outcome is unknown
 	x.watchdog = time.AfterFunc(s.patience(), abort)
+	x.background.Go(func() { resume.WatchAssignment(work, x.cl, s.Kafka.SplitGroup(), s.Log) })
 	// Abort a killed predecessor's transaction now, because the filter cannot read past it.
 	_, _, err = x.cl.ProducerID(stop)
 	for err == nil && stop.Err() == nil && x.id == s.currentID() {

@@ -112,6 +112,26 @@ func TestWaitingForARecoveryBlocksNoPartition(t *testing.T) {
 	require.Zero(t, positions.holds.Load())
 }
 
+// A static member that is killed between the two steps of a cooperative rebalance leaves such a partition.
+//
+//suite:full
+func TestAPartitionWithoutAMemberIsAssignedAgain(t *testing.T) {
+	t.Parallel()
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, stageRaw, "intake."+stageRaw))
+	require.NoError(t, err)
+	defer cluster.Close()
+
+	var emptied atomic.Bool
+	cluster.ControlKey(kmsg.SyncGroup.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		if !emptied.Swap(true) {
+			r.(*kmsg.SyncGroupRequest).GroupAssignment[0].MemberAssignment = new(kmsg.ConsumerMemberAssignment).AppendTo(nil)
+		}
+		return nil, nil, false
+	})
+	awaitParts(t, cluster, 0, fileOf("acme:edi"))
+	require.True(t, emptied.Load())
+}
+
 const stageRaw = "raw-ingest.edi"
 
 // awaitParts runs a stage until it has split files of two parts. Its first transactions are small.
