@@ -147,9 +147,9 @@ func (c *candidates) addOlderPackage(it *item, was *ledger.Registration) {
 	next := candidate{item: it, reg: *it.reg, observe: it.observe, noPayload: it.noPayload}
 	next.reg.CanonicalSHA256 = was.CanonicalSHA256
 
-	anyCopy := next.reg // also one that was rejected, or has a review item
-	anyCopy.PayloadSHA256 = [32]byte{}
-	c.addLookup(next, anyCopy, byPayload)
+	byOlderHash := next.reg // equal bytes do not say which version has hashed the row
+	byOlderHash.PayloadSHA256 = [32]byte{}
+	c.addLookup(next, byOlderHash, byPayload)
 }
 
 // findsAnyPayload reports whether a look-up, which may be nil, finds a document's row whatever its payload.

@@ -15,8 +15,7 @@ const samePayloadSQL = `select * from dedup_look_up_1($1, $2, $3, $4, $5, $6, $7
 
 // SamePayload returns the indexes of the registrations that have a live key with an equal
 // payload, or whose payload has reached clean as a correction or release of that key. It
-// writes and locks nothing. A registration without a raw hash asks for any copy with its canonical
-// hash, even a rejected or held one.
+// writes and locks nothing. A registration without a raw hash is compared by its canonical hash alone.
 //
 // A redelivered record must keep the keys it first registered, or a rejection would close
 // the wrong rows. So its own row counts even if closed, but only under the same primary key.

@@ -102,7 +102,9 @@ func (in *Installation) readHeads(ctx context.Context, all []*backlog) (err erro
 	for _, b := range all {
 		// Records may have followed the markers that an earlier look found.
 		if was := in.behind[b.id]; was != nil && was.committed == b.committed && (was.waiting() > 0 || was.end == b.end) {
-			b.head, b.scope, b.since = was.head, was.scope, was.since
+			b.head = was.head
+			b.scope = was.scope
+			b.since = was.since
 		}
 	}
 	slices.SortFunc(all, func(a, b *backlog) int {

@@ -44,7 +44,8 @@ type outcome struct {
 // add notes an output if it proves that it came from this topic ID, and reports whether it does.
 // The epoch of at is certain only in clean.
 func (c *outcome) add(o *topics.Output, partition int32) (at ledger.Position, ours bool) {
-	id, w, d := c.state.Partition.Topic, c.state.W, c.state.D
+	id := c.state.Partition.Topic
+	w, d := c.state.W, c.state.D
 	if o.Released || o.ReplayID != "" || !o.MayBeFrom(c.state.Topic, id) {
 		return at, false
 	}

@@ -38,8 +38,12 @@ func (i *Init) addKeyed(ctx context.Context) error {
 	}
 
 	k := &i.keying
-	k.c, k.a, k.topics = i.cfg, &i.addition, i.Keyed
-	k.from, k.option, k.isNew = i.ScopeFrom, i.option, i.unsaved != nil
+	k.c = i.cfg
+	k.a = &i.addition
+	k.topics = i.Keyed
+	k.from = i.ScopeFrom
+	k.option = i.option
+	k.isNew = i.unsaved != nil
 	k.elsewhere = i.Ledger.ScopeElsewhere
 	k.fixedInLedger = func(topic string) bool { return fixesScope(active(), topic) }
 	if err := k.run(ctx, &today); err != nil {
