@@ -130,9 +130,20 @@ type AnswerResponse struct {
 	Waiting   int64  `json:"waiting" doc:"the feed's items that are still open"`
 	Warning   string `json:"warning,omitempty" doc:"set if the decision has no receipt in Kafka yet, so that a restore of PostgreSQL would undo it"`
 
-	WaitingCopies int64        `json:"waitingCopies,omitempty" doc:"with thisContent: those of the open items that have this content"`
-	Covers        *Coverage    `json:"covers,omitempty" doc:"present when a wide answer is given"`
-	AlsoForgotten []FeedAnswer `json:"alsoForgotten,omitempty" nullable:"false" doc:"the feed's other answers that were forgotten"`
+	WaitingCopies int64     `json:"waitingCopies,omitempty" doc:"with thisContent: those of the open items that have this content"`
+	Covers        *Coverage `json:"covers,omitempty" doc:"present when a wide answer is given"`
+
+	// AlsoForgotten is a pointer, so that responses can be compared with ==. See Forgotten.
+	AlsoForgotten *[]FeedAnswer `json:"alsoForgotten,omitempty" nullable:"false" doc:"the feed's other answers that were forgotten"`
+}
+
+// Forgotten returns all the answers that ForgetAnswer has removed.
+func (r *AnswerResponse) Forgotten() []FeedAnswer {
+	all := []FeedAnswer{r.FeedAnswer}
+	if r.AlsoForgotten != nil {
+		all = append(all, *r.AlsoForgotten...)
+	}
+	return all
 }
 
 // WaitingFeeds returns one page of the feeds with open items, each as its newest item (GET /v1/review/feeds).

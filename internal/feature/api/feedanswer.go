@@ -273,10 +273,12 @@ func (s *server) forgetAnswer(ctx context.Context, in *actionBody) (*output[clie
 			return nil, s.queryProblem(ctx, err)
 		}
 	}
-	return &output[client.AnswerResponse]{client.AnswerResponse{
-		FeedAnswer: feedAnswerOf(&answers[0]), Before: answers[0].Answer,
-		AlsoForgotten: convertAll(answers[1:], feedAnswerOf), Warning: s.protect(ctx, who),
-	}}, nil
+
+	done := client.AnswerResponse{FeedAnswer: feedAnswerOf(&answers[0]), Before: answers[0].Answer, Warning: s.protect(ctx, who)}
+	if others := convertAll(answers[1:], feedAnswerOf); len(others) > 0 {
+		done.AlsoForgotten = &others
+	}
+	return &output[client.AnswerResponse]{done}, nil
 }
 
 // forget takes answers back in their order. The wide one is first, so it never decides in place of another.

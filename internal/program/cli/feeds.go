@@ -155,7 +155,7 @@ func newFeedsForget(p *program) *cobra.Command {
 				verb = "dry run: would forget"
 			}
 			warnOfAnswer(c, done)
-			forgotten := append([]client.FeedAnswer{done.FeedAnswer}, done.AlsoForgotten...)
+			forgotten := done.Forgotten()
 			return p.printAnswer(server.response(), func(w io.Writer) error {
 				for i := range forgotten {
 					if _, err := fmt.Fprintln(w, verb, describeAnswer(&forgotten[i])); err != nil {
