@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -48,9 +49,10 @@ func TestAStoppedSessionWaitsForTheOthers(t *testing.T) {
 		p := &Processor{cfg: Config{ShutdownGrace: time.Minute}}
 		stopped, cancel := context.WithCancel(t.Context())
 		cancel()
+		unused := &client{gts: &kgo.GroupTransactSession{}}
 		stop := func() time.Duration {
 			began := time.Now()
-			require.NoError(t, p.runLoop(stopped, t.Context(), newSession(&env{proc: p, cfg: &p.cfg})))
+			require.NoError(t, p.runLoop(stopped, t.Context(), newSession(&env{proc: p, cfg: &p.cfg, kafka: unused})))
 			return time.Since(began)
 		}
 		p.loops.Add(1)
