@@ -70,7 +70,7 @@ func answerFeeds(term *terminal) {
 
 	term.run("xz < order.csv > order.xz")
 	term.run("dedup release " + placeOf("order.xz") + " --as-is --reason 'the ERP unpacks it'")
-	term.delivered("clean.as2", 5)
+	term.delivered("clean.as2", 6) // four stock lists, the order and the packed file
 }
 
 func dailyActions(term *terminal) {
