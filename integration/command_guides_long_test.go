@@ -20,7 +20,7 @@ func TestGuides(t *testing.T) {
 		"audit": audit, "outbox": outboxAndInbox, "restore": restoreAndStaging, "repairs": rareRepairs, "archive": archiveAndErasure,
 		"files": ownFiles, "batches": splitBatches, "older hub": olderHub, "go live": goLive,
 		"three tenants": threeTenants, "observe": observeFirst, "unknown file": loopAndRejection,
-		"feeds": answerFeeds, "mail": receiveMail,
+		"feeds": answerFeeds, "mail": receiveMail, "further topics": addRawTopics,
 	}
 	var finished atomic.Int64
 	running := make(chan struct{}, 4) // each has a broker, and more of them starve each other on two cores

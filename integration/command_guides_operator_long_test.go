@@ -73,6 +73,14 @@ func answerFeeds(term *terminal) {
 	term.delivered("clean.as2", 6) // four stock lists, the order and the packed file
 }
 
+// addRawTopics gives a hub in use a spare raw topic, and a further one by its name.
+func addRawTopics(term *terminal) {
+	term.install()
+	term.says("intake.raw-ingest.spare", "dedup topics ensure raw-ingest.spare")
+	term.says("raw-ingest.late", "dedup init raw-ingest.late --only")
+	term.run("dedup topics check")
+}
+
 func dailyActions(term *terminal) {
 	term.install()
 	term.await(`"status":"ready"`, "curl -s http://127.0.0.1:8080/readyz") // the second session rebalances
