@@ -128,7 +128,9 @@ func (l *Ledger) addDelivered(ctx context.Context, all []ledger.Resent, now time
 	var r ledger.Resent
 	_, err := pgx.ForEachRow(rows, []any{&r.Scope, &r.Key, &r.Flow, &r.Sender, &r.Count, &r.First, &r.Last}, func() error {
 		r.First, r.Last = r.First.UTC(), r.Last.UTC()
-		r.Sightings, r.Oldest, r.Newest = r.Count, r.First, r.Last
+		r.Sightings = r.Count
+		r.Oldest = r.First
+		r.Newest = r.Last
 
 		i := slices.IndexFunc(all, func(known ledger.Resent) bool { return known.Scope == r.Scope && known.Key == r.Key })
 		if i < 0 {

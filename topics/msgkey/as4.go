@@ -71,7 +71,8 @@ func (e *entity) root() (root part, closed, ok bool) {
 		first := !ok
 		isStart := len(m.start) > 0 && bytes.Equal(p.contentID(), m.start)
 		if first || (isStart && !foundStart) {
-			root, ok, foundStart = p, true, isStart
+			root, ok = p, true
+			foundStart = isStart
 		}
 	}
 	return root, closed, ok

@@ -148,7 +148,9 @@ func (f *edifactWriter) write(data []byte) bool {
 				return false
 			}
 			f.close(formTerminator)
-			f.inUNB, f.element, f.position = false, 0, 0
+			f.inUNB = false
+			f.element = 0
+			f.position = 0
 			rest := f.SkipBlanks(data[i+1:])
 			i = len(data) - len(rest) - 1
 			if len(bytes.TrimLeft(rest, trailingBlanks)) == 0 {
