@@ -20,7 +20,7 @@ import (
 	"dedupledger/topics"
 )
 
-var baseBuild = flag.String("base", "0.9.0", "the build that the benchmarks of a hub compare the working tree with")
+var baseBuild = flag.String("base", "0.10.0", "the build that the benchmarks of a hub compare the working tree with")
 
 // hub is a build as `dedup init` sets it up, with a consumer of clean.
 type hub struct {

@@ -109,5 +109,5 @@ func TestAReleaseNamesItsImage(t *testing.T) {
 func TestAPinnedImageGetsNoPresetThatItWouldRefuse(t *testing.T) {
 	t.Parallel()
 	require.NotContains(t, output(t, template(t, threeAddresses, "--set=image.tag=0.5.0")), "preset:")
-	require.Contains(t, output(t, template(t, threeAddresses, "--set=image.tag=0.10.0")), "preset: auto")
+	require.Contains(t, output(t, template(t, threeAddresses, "--set=image.tag=0.11.0")), "preset: auto")
 }

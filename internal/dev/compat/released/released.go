@@ -28,19 +28,20 @@ type Release struct {
 
 // The releases. Add a new one to All.
 var (
-	V010 = Release{Version: "0.1.0", Commit: "63788fa8e189b93fa5c1dea4dbb53e17b49d9742", Schema: 19}
-	V020 = Release{Version: "0.2.0", Commit: "ce49a302d529bafde3d830bcf836df5001cf5cc9", Schema: 32}
-	V030 = Release{Version: "0.3.0", Commit: "f03c545bd7e84df33602122769f857f4312bec6f", Schema: 49}
-	V040 = Release{Version: "0.4.0", Commit: "f1051eb2afca021d26b7934013f2f0350aa2a23e", Schema: 57}
-	V050 = Release{Version: "0.5.0", Commit: "40fb966a5547cbf57a11a97f73f44ad93933c09f", Schema: 69}
-	V060 = Release{Version: "0.6.0", Commit: "738de982b4c9fb78e2f083d7fac54c87577e7a75", Schema: 73}
-	V070 = Release{Version: "0.7.0", Commit: "3e38cd0a95720f6b31e68496dcc7ab75ec385ef0", Schema: 76}
-	V080 = Release{Version: "0.8.0", Commit: "80a7d2fa12526d1a5b257ccbce26b13610e42189", Schema: 84}
-	V090 = Release{Version: "0.9.0", Commit: "0724fca0dcec07a5db818cc9fd89c841f3a1197d", Schema: 90}
+	V010  = Release{Version: "0.1.0", Commit: "63788fa8e189b93fa5c1dea4dbb53e17b49d9742", Schema: 19}
+	V020  = Release{Version: "0.2.0", Commit: "ce49a302d529bafde3d830bcf836df5001cf5cc9", Schema: 32}
+	V030  = Release{Version: "0.3.0", Commit: "f03c545bd7e84df33602122769f857f4312bec6f", Schema: 49}
+	V040  = Release{Version: "0.4.0", Commit: "f1051eb2afca021d26b7934013f2f0350aa2a23e", Schema: 57}
+	V050  = Release{Version: "0.5.0", Commit: "40fb966a5547cbf57a11a97f73f44ad93933c09f", Schema: 69}
+	V060  = Release{Version: "0.6.0", Commit: "738de982b4c9fb78e2f083d7fac54c87577e7a75", Schema: 73}
+	V070  = Release{Version: "0.7.0", Commit: "3e38cd0a95720f6b31e68496dcc7ab75ec385ef0", Schema: 76}
+	V080  = Release{Version: "0.8.0", Commit: "80a7d2fa12526d1a5b257ccbce26b13610e42189", Schema: 84}
+	V090  = Release{Version: "0.9.0", Commit: "0724fca0dcec07a5db818cc9fd89c841f3a1197d", Schema: 90}
+	V0100 = Release{Version: "0.10.0", Commit: "e4dd5233a6ce6b5777b86d72c78fd6ba9cc31fd0", Schema: 93}
 )
 
 // All returns the releases, oldest first.
-func All() []Release { return []Release{V010, V020, V030, V040, V050, V060, V070, V080, V090} }
+func All() []Release { return []Release{V010, V020, V030, V040, V050, V060, V070, V080, V090, V0100} }
 
 // Tested returns the releases that the compatibility check and the upgrade tests build: the oldest
 // and the two newest. With DEDUP_TEST_RELEASES=all, as in `make long-releases`, it returns All.
