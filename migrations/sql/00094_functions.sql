@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 85f44d8ad018a4df
