@@ -69,6 +69,30 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 dist: ## build release archives and checksums for PLATFORMS in bin/dist
 	@GO='$(GO)' deploy/dist.sh '$(VERSION)' $(PLATFORMS)
 
+# Each generated file has a test that compares it with its source, and rewrites it with a flag.
+# The order matters: later files are made from earlier ones.
+CHECK := $(GO) test $(LESS_GC) -vet=off -count=1
+.PHONY: generate
+generate: ## rewrite the references, the OpenAPI document, the functions' checksum and migrations/schema.sql; starts a PostgreSQL
+	@$(CHECK) ./integration/schema -rewrite
+	@$(CHECK) ./internal/feature/api ./internal/program/cli -run '^Test(OpenAPIFile|Reference)$$' -update
+	@$(CHECK) ./internal/dev/repocheck -run 'Page$$|HelmSchema|FormatVersions|Checksum' -rewrite
+
+# These tests of repocheck list or build the whole module several times. make test runs them.
+SLOW_CHECKS := TestCIRunsNoTestTwice|TestLongReleasesRunsWhatCILeavesOut|TestMakeTestHasATestOfEachInvariant|TestNodemoLeavesOutTheFakeServices
+.PHONY: check
+check: check-statements ## check generated files, links, layers, mutants and SQL callers; needs Git history, but no servers
+	@$(CHECK) ./internal/dev/repocheck ./integration/mutation -skip '^($(SLOW_CHECKS))$$'
+	@$(CHECK) ./internal/feature/api ./internal/program/cli -run '^Test(OpenAPIFile|Reference)$$'
+
+.PHONY: check-statements
+check-statements:
+	@$(GO) run ./internal/dev/cmd/statements
+
+.PHONY: hooks
+hooks: ## let Git run make check before each commit
+	git config core.hooksPath .githooks
+
 .PHONY: chart
 chart: ## generate the Helm chart's schema, and deploy/kubernetes from the chart; needs helm
 	$(GO) test -vet=off ./internal/dev/repocheck -run HelmSchema -rewrite
@@ -177,7 +201,7 @@ lint-python: $(PYTHON)/installed ## check Python with ruff and mypy
 
 .PHONY: lint lint-go
 lint: lint-go lint-js lint-python ## check format and lint rules
-lint-go: ## check Go with gofmt and golangci-lint
+lint-go: check-statements ## check Go with gofmt and golangci-lint
 	@unformatted=$$(git ls-files -co --exclude-standard '*.go' | xargs gofmt -l); if [ -n "$$unformatted" ]; then \
 		echo "not formatted, run gofmt -w:"; echo "$$unformatted"; exit 1; fi
 	@GO='$(GO)' .ci/golangci-lint run ./...

@@ -1,14 +1,10 @@
 package migrations_test
 
 import (
-	"cmp"
-	"crypto/sha256"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -87,25 +83,6 @@ func TestCurrentFilesAreWhatIsInstalled(t *testing.T) {
 		}
 	}
 	require.Empty(t, column(t, conn, "select proname::text from pg_proc where proname ~ '^dedup_' and has_function_privilege('public', oid, 'execute')"))
-}
-
-// A database gets the functions only with a new schema version.
-func TestChangedFunctionsHaveANewMigration(t *testing.T) {
-	t.Parallel()
-	files, sum := currentFiles(t), sha256.New()
-	description := regexp.MustCompile(`^(--.*\n)+`) // PostgreSQL does not store it
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		sum.Write([]byte(description.ReplaceAllString(files[name], "")))
-	}
-	sources, err := migrations.Sources()
-	require.NoError(t, err)
-	recorded, checksumLine := "", regexp.MustCompile(`(?m)^-- functions: .*`)
-	for _, source := range sources[migrations.FunctionsSince-1:] {
-		recorded = cmp.Or(checksumLine.FindString(source.SQL), recorded)
-		require.NotRegexp(t, `(?i)create\s+or\s+replace\s+function`, source.SQL, "%s: change the function in current/", source.Name)
-	}
-	want := fmt.Sprintf("-- functions: %.8x", sum.Sum(nil))
-	require.Equal(t, want, recorded, "current/ has changed. Add sql/%05d_NAME.sql, starting with:\n-- +goose Up\n%s", migrations.Version()+1, want)
 }
 
 // Each case leaves a function that is not this program's, and the versions that another run recorded.

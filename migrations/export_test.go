@@ -12,8 +12,6 @@ var (
 	FunctionStatements = functionStatements
 )
 
-const FunctionsSince = functionsSince
-
 // AfterStatement returns after.sql as a statement.
 func AfterStatement() (Statement, error) {
 	s, _, err := annotated(after)

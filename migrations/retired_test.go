@@ -45,7 +45,7 @@ func TestANewerProgramsFunctionsAreNotRetired(t *testing.T) {
 }
 
 // Some entry points of the first releases have their bodies in migrations, which nobody edits.
-func TestEveryFunctionHasACallerAndItsSteps(t *testing.T) {
+func TestFunctionsWithoutAFileCallOnlyEntryPoints(t *testing.T) {
 	t.Parallel()
 	conn := migratedDatabase(t)
 	files := currentFiles(t)

@@ -129,6 +129,8 @@ func TestLinks(t *testing.T) {
 // ownAnchor is a heading's shorter name, which alerts and messages use.
 var ownAnchor = regexp.MustCompile(` *<a id="([a-z0-9-]+)"></a>`)
 
+var notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+
 // headings are the anchors of a page as code hosts make them, and its own.
 func headings(text string) []string {
 	var all []string
@@ -141,7 +143,7 @@ func headings(text string) []string {
 			all = append(all, own[1])
 		}
 		title = ownAnchor.ReplaceAllString(title, "")
-		slug := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), "")
+		slug := notInAnchor.ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), "")
 		all = append(all, strings.ReplaceAll(slug, " ", "-"))
 	}
 	return all
@@ -221,8 +223,13 @@ func sourceNames(t *testing.T) map[string]bool {
 		if strings.HasSuffix(f.path, "_test.go") || strings.HasPrefix(f.path, "internal/dev/repocheck/") {
 			continue
 		}
-		for _, n := range name.FindAllString(f.text, -1) {
-			known[n] = true
+		for line := range strings.Lines(f.text) {
+			if !strings.Contains(line, "dedup") && !strings.Contains(line, "DEDUP") {
+				continue
+			}
+			for _, n := range name.FindAllString(line, -1) {
+				known[n] = true
+			}
 		}
 	}
 	for _, key := range configurationKeys(t) {

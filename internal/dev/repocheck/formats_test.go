@@ -38,7 +38,7 @@ func TestFormatVersions(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(root, page), []byte(strings.Replace(text, written, table, 1)), 0o600))
 		return
 	}
-	require.Equal(t, table, written, "run: go test ./internal/dev/repocheck -run TestFormatVersions -rewrite")
+	require.Equal(t, table, written, "run make generate")
 }
 
 // newestMigration returns the number of the last SQL file in a folder.

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	rewriteCommand = "go test ./internal/dev/repocheck -rewrite"
+	rewriteCommand = "make generate"
 	codesPage      = "docs/reference/reason-codes.md"
 )
 

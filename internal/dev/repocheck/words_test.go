@@ -2,6 +2,7 @@ package repocheck
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,14 +13,20 @@ import (
 type word struct {
 	why     string
 	pattern *regexp.Regexp
+	hints   []string // a line can match only if it has one of these, which is much quicker to test
+}
+
+func (w word) isIn(line string) bool {
+	hinted := slices.ContainsFunc(w.hints, func(hint string) bool { return strings.Contains(line, hint) })
+	return hinted && w.pattern.MatchString(line)
 }
 
 func words() []word {
 	return []word{
-		{"a path of one machine", regexp.MustCompile(`(^|[\s"'=:(])/(work|root|home/[a-z]+)/`)},
-		{"the host of a package registry; name the tool instead", regexp.MustCompile(`(?i)https?://(proxy|sum|repo1?|registry|deb|files|index)\.[a-z]+\.`)},
-		{"work left undone: do it, or say what is missing in words", regexp.MustCompile(`\b(TODO|FIXME|XXX|HACK)\b`)},
-		{"a text that is not in the tree: cite ARCHITECTURE or docs", regexp.MustCompile(`\bDESIGN\b|\b(product|users|style|services|ledger-findings|kafka-transactions)\.md\b|\bmessage-keys §`)},
+		{"a path of one machine", regexp.MustCompile(`(^|[\s"'=:(])/(work|root|home/[a-z]+)/`), []string{"/work/", "/root/", "/home/"}},
+		{"the host of a package registry; name the tool instead", regexp.MustCompile(`(?i)https?://(proxy|sum|repo1?|registry|deb|files|index)\.[a-z]+\.`), []string{"://"}},
+		{"work left undone: do it, or say what is missing in words", regexp.MustCompile(`\b(TODO|FIXME|XXX|HACK)\b`), []string{"TODO", "FIXME", "XXX", "HACK"}},
+		{"a text that is not in the tree: cite ARCHITECTURE or docs", regexp.MustCompile(`\bDESIGN\b|\b(product|users|style|services|ledger-findings|kafka-transactions)\.md\b|\bmessage-keys §`), []string{"DESIGN", ".md", "§"}},
 	}
 }
 
@@ -35,7 +42,9 @@ func TestWords(t *testing.T) {
 		for line := range strings.SplitSeq(f.text, "\n") {
 			no++
 			for _, w := range all {
-				require.Falsef(t, w.pattern.MatchString(line), "%s:%d: %s: %s", f.path, no, w.why, strings.TrimSpace(line))
+				if w.isIn(line) {
+					t.Errorf("%s:%d: %s: %s", f.path, no, w.why, strings.TrimSpace(line))
+				}
 			}
 		}
 	}
@@ -45,7 +54,7 @@ func TestWords(t *testing.T) {
 func TestWordsBite(t *testing.T) {
 	t.Parallel()
 	for i, bad := range []string{"see /root/x", "https://registry.example.org/x", "// TODO: later", "// as DESIGN §4 has it"} {
-		require.Regexp(t, words()[i].pattern, bad)
+		require.True(t, words()[i].isIn(bad), bad)
 	}
 	for _, w := range words() {
 		require.NotRegexp(t, w.pattern, "// ARCHITECTURE §4; docs/engineer/keys-of-other-messages.md; a tree's root/leaf; todo list")

@@ -16,8 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "write openapi.json anew")
 
-// TestOpenAPI checks that openapi.json is current and is served.
-func TestOpenAPI(t *testing.T) {
+func TestOpenAPIFile(t *testing.T) {
 	t.Parallel()
 	made, err := json.MarshalIndent(newServer(Config{}).api.OpenAPI(), "", "  ")
 	require.NoError(t, err)
@@ -27,8 +26,11 @@ func TestOpenAPI(t *testing.T) {
 	}
 	kept, err := os.ReadFile("openapi.json")
 	require.NoError(t, err)
-	require.Equal(t, string(kept), string(made), "run go test ./internal/feature/api -run TestOpenAPI -update")
+	require.Equal(t, string(kept), string(made), "run make generate")
+}
 
+func TestOpenAPIIsServed(t *testing.T) {
+	t.Parallel()
 	b := setup(t)
 	served := b.send(t, "GET", "/openapi.json", "", "")
 	require.Equal(t, string(openAPI), served.raw)

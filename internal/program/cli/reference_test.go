@@ -16,7 +16,7 @@ var updateReference = flag.Bool("update", false, "rewrite docs/reference/cli.md 
 
 const (
 	referenceFile    = "../../../docs/reference/cli.md"
-	referenceCommand = "go test ./internal/program/cli -run TestReference -update"
+	referenceCommand = "make generate"
 )
 
 func TestReference(t *testing.T) {
