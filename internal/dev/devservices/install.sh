@@ -148,12 +148,16 @@ POM
 
 services=${DEDUP_SERVICES:-$root/.services}
 from_conda() { # SUBFOLDER PROGRAM PACKAGE
-	! have "$2" && [ ! -x "$services/$1/bin/$2" ] || return 0
+	have "$2" || install_from_conda "$services/$1" "$2" "$3"
+}
+
+install_from_conda() { # FOLDER PROGRAM PACKAGE
+	[ ! -x "$1/bin/$2" ] || return 0
 	conda=$(command -v micromamba || command -v conda) || {
-		echo "The tests need $2: put it on PATH, or install micromamba or conda." >&2
+		echo "The tests need $3 in $1: install micromamba or conda." >&2
 		exit 1
 	}
-	"$conda" create -q -y -p "$services/$1" --override-channels -c conda-forge "$3"
+	"$conda" create -q -y -p "$1" --override-channels -c conda-forge "$3"
 }
 
 # The build step lets each test start it unchanged, and faster.
@@ -174,8 +178,11 @@ if [ -n "$long" ]; then
 	from_conda etcd etcd etcd
 fi
 
-# Debian does not package Helm, MinIO or DuckDB.
+# Debian does not package Helm, MinIO, DuckDB or the newest PostgreSQL.
 if [ -n "$tools" ]; then
+	# Under root the server runs as another user, who may not be allowed into the checkout.
+	if [ "$(id -u)" = 0 ]; then readable=/opt/dedup-ledger; else readable=$services; fi
+	install_from_conda "$readable/postgresql-18" postgres postgresql=18
 	from_conda helm helm kubernetes-helm=4.2
 	from_conda minio minio minio-server=2025.01.20.14.49.07
 	if [ ! -d "$services/duckdb/duckdb" ]; then
