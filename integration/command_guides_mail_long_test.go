@@ -102,9 +102,9 @@ func receiveMail(term *terminal) {
 	term.run("dedup send inbox/5-order.x12 --scope acme:as2") // or the watcher warns of a new tenant
 	m := startMailbox(term)
 
-	term.open("engineer/receive-mail")
-	term.follow("mkdir", "mkdir", m.asUser+"mkdir", "/srv/edi", m.home)
-	page, err := os.ReadFile("../docs/engineer/receive-mail.md")
+	term.open("engineer/connect-a-gateway")
+	term.follow("mkdir -p /srv/edi/mail", "mkdir", m.asUser+"mkdir", "/srv/edi", m.home)
+	page, err := os.ReadFile("../docs/engineer/connect-a-gateway.md")
 	require.NoError(t, err)
 	settings := regexp.MustCompile("(?s)```ini\n(.*?)```").FindStringSubmatch(string(page))[1]
 	m.save("mail/password", "secret\n")
@@ -113,7 +113,7 @@ func receiveMail(term *terminal) {
 	).Replace(settings))
 
 	fetch := term.find("getmail").line
-	watcher := term.background("", term.find("dedup send").line, "/srv/edi", m.home)
+	watcher := term.background("", term.find("dedup send /srv/edi/mail").line, "/srv/edi", m.home)
 	arrives := func(counts string) {
 		term.run(fetch, "getmail --", m.asUser+"getmail --", "/srv/edi", m.home)
 		term.await(counts, "dedup report --tenant acme --by month")

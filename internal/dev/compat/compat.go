@@ -1,5 +1,5 @@
 // Package compat finds changes that would break users of a release.
-// docs/operator/compatibility.md lists what it checks and what it cannot see.
+// docs/operator/upgrade.md#compatibility lists what it checks and what it cannot see.
 package compat
 
 import (
@@ -97,7 +97,7 @@ func report(ctx context.Context, areas []area, old, now version, w io.Writer) er
 		broken += len(r.breaks)
 	}
 	if broken > 0 {
-		return fmt.Errorf("breaking changes: %d; see docs/operator/compatibility.md", broken)
+		return fmt.Errorf("breaking changes: %d; see docs/operator/upgrade.md#compatibility", broken)
 	}
 	return nil
 }

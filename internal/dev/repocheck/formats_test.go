@@ -14,10 +14,10 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// TestFormatVersions generates the table of stored formats in docs/operator/compatibility.md.
+// TestFormatVersions generates the table of stored formats in docs/operator/upgrade.md.
 func TestFormatVersions(t *testing.T) {
 	t.Parallel()
-	const page = "docs/operator/compatibility.md"
+	const page = "docs/operator/upgrade.md"
 	table := "| Data | Newest version | Stored in |\n| --- | --- | --- |\n"
 	for _, row := range [][3]string{
 		{"PostgreSQL schema", newestMigration(t, "migrations/sql"), "`dedup_migration`"},

@@ -177,7 +177,7 @@ func onDrift(value string) ledger.OnDrift {
 }
 
 // LedgerScope is where a key of scope (tenant:flow) is unique: tenant:namespace,
-// or without a namespace the scope itself (ARCHITECTURE §3).
+// or without a namespace the scope itself (docs/glossary.md).
 func LedgerScope(scope, namespace string) string {
 	if namespace == "" {
 		return scope

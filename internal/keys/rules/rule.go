@@ -8,7 +8,7 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Bounds of a window (ARCHITECTURE §3), and what applies where no rule sets one.
+// Bounds of a window (docs/glossary.md), and what applies where no rule sets one.
 const (
 	MinWindow     = time.Second
 	MaxWindow     = 400 * setting.Day

@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	maxTenant    = 40 // characters of a tenant (ARCHITECTURE §3)
+	maxTenant    = 40 // characters of a tenant (docs/glossary.md)
 	tenantOctets = alphanumeric + "._-"
 )
 
