@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,6 +20,7 @@ type Backlog struct {
 	Records   int64         // offsets, transaction markers among them
 	Behind    int           // partitions with lag
 	Oldest    time.Duration // age of the oldest unprocessed record; 0 if none or unknown
+	Untimed   bool          // no unprocessed record has a timestamp
 	Scope     string        // of that record; "" if unknown
 	Retention time.Duration // of the topic; 0: unknown
 	Caveat    string        // how the topic can lose records earlier; "" if it cannot
@@ -87,6 +87,15 @@ func AskBacklog(ctx context.Context, adm *kadm.Client, ps []Partition, r *topics
 
 // age bisects on timestamps to bound the age of the oldest unprocessed record.
 func (b *Backlog) age(ctx context.Context, adm *kadm.Client, ps []Partition) error {
+	waiting, err := b.firstTimed(ctx, adm, ps)
+	if err != nil {
+		return err
+	}
+	if len(waiting) == 0 {
+		b.Untimed = true
+		return nil
+	}
+
 	reach := b.Retention
 	if reach <= 0 || reach > 400*24*time.Hour {
 		reach = 400 * 24 * time.Hour
@@ -99,11 +108,12 @@ func (b *Backlog) age(ctx context.Context, adm *kadm.Client, ps []Partition) err
 		if err != nil {
 			return fmt.Errorf("asking for the age of the backlog of %s: %w", b.Topic, err)
 		}
-		// An offset past the committed one means that older records are unprocessed.
-		older := slices.ContainsFunc(ps, func(p Partition) bool {
-			l, ok := listed.Lookup(b.Topic, p.Number)
-			return ok && p.Topic == b.Topic && l.Err == nil && p.Stable > p.committed() && l.Offset > p.committed()
-		})
+		// An offset past the first waiting one means that older records are unprocessed.
+		older := false
+		for partition, first := range waiting {
+			l, ok := listed.Lookup(b.Topic, partition)
+			older = older || ok && l.Err == nil && l.Offset > first
+		}
 		if older {
 			young = middle
 		} else {
@@ -112,6 +122,28 @@ func (b *Backlog) age(ctx context.Context, adm *kadm.Client, ps []Partition) err
 	}
 	b.Oldest = old
 	return nil
+}
+
+// firstTimed returns, for each partition with lag, the offset from which its age is measured. Records
+// without a timestamp at the start of the log would count as ancient.
+func (b *Backlog) firstTimed(ctx context.Context, adm *kadm.Client, ps []Partition) (map[int32]int64, error) {
+	timed, err := adm.ListOffsetsAfterMilli(ctx, 0, b.Topic)
+	if err != nil {
+		return nil, fmt.Errorf("asking for the age of the backlog of %s: %w", b.Topic, err)
+	}
+
+	waiting := map[int32]int64{}
+	for i := range ps {
+		p := &ps[i]
+		first := p.committed()
+		if l, ok := timed.Lookup(p.Topic, p.Number); ok && l.Err == nil {
+			first = max(first, l.Offset)
+		}
+		if p.Topic == b.Topic && first < p.Stable {
+			waiting[p.Number] = first
+		}
+	}
+	return waiting, nil
 }
 
 // JudgeBacklog compares lag with retention and with the shortest window.
@@ -133,6 +165,10 @@ func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
 			left = fmt.Sprintf("retention %s leaves %s until unread records are deleted", days(b.Retention), days(max(0, b.Retention-b.Oldest))) + b.Caveat
 		}
 		oldest := fmt.Sprintf("the oldest at most %s old%s", days(b.Oldest), andFrom(b.Scope))
+		if b.Untimed {
+			oldest = "in records without timestamps"
+			left = "their age is unknown"
+		}
 		text := fmt.Sprintf("%s: %s behind in %s, %s; %s", b.Topic, counted(int(b.Records), "offset"), counted(b.Behind, "partition"), oldest, left)
 		switch {
 		case b.Retention > 0 && b.Oldest > b.Retention/2:
