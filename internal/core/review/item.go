@@ -6,7 +6,6 @@ import (
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 const comparePayloads = "Release it if the receiver needs this payload, as with a correction or another message under a reused key. Otherwise dismiss it."
@@ -56,12 +55,7 @@ func HasProducersKey(x *ledger.Sighting) bool {
 	if DocumentNumbers(DocumentKey(x)) != nil || DocumentNumbers(x.Matched) != nil {
 		return false
 	}
-
-	switch scheme, _, _ := strings.Cut(x.Key, ":"); scheme {
-	case "hdr", msgkey.Headers, msgkey.JSON, msgkey.XML, msgkey.CE, msgkey.REST, msgkey.Content, msgkey.RecordKey, msgkey.Debezium:
-		return true
-	}
-	return false
+	return IsProducerID(x.Key)
 }
 
 // IsWholeBatch reports whether a held copy is a batch that was not split into its documents.

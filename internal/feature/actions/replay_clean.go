@@ -68,11 +68,12 @@ func (c *cleanSource) register(rec *kgo.Record) (reg ledger.Registration, counts
 	release := c.byID[out.ID]
 	repeatsRejected := release != nil && release.Replay == out.ReplayID
 	mereCopy := out.ReplayID != "" && !repeatsRejected
-	if mereCopy || !c.sel.scope(out.Scope.String()) {
+	today := c.scopeToday(rec, &out)
+	if mereCopy || !c.selectsScope(rec.Topic, out.Scope.String(), today) {
 		return reg, false
 	}
 
-	reg = ledger.Registration{Account: out.Scope.String(), PayloadSHA256: out.PayloadSHA256}
+	reg = ledger.Registration{Account: today, PayloadSHA256: out.PayloadSHA256}
 	if release != nil {
 		reg.Origin.Topic = ledger.TopicID(release.RawTopicID)
 	}

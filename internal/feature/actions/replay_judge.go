@@ -134,7 +134,7 @@ func (j *judge) flush() error {
 }
 
 // decode drops the records of other times and scopes. An unreadable scope may have been
-// readable under earlier settings, so the ledger decides about those.
+// readable under earlier settings, so the ledger decides about those. Clean's records are selected by register.
 func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Registration, err error) {
 	kept, regs = recs[:0], make([]ledger.Registration, 0, len(recs))
 	for _, rec := range recs {
@@ -145,7 +145,7 @@ func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Re
 		if !counts {
 			continue
 		}
-		if reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
+		if !j.sel.fromClean && reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
 			continue
 		}
 		if reg.Reason == topics.CodeRegistryUnavailable {
@@ -183,10 +183,12 @@ type candidate struct {
 	reg      *ledger.Registration // as today's rules decode it
 	verdict  *state.Verdict
 	released []*state.Resend // including those that the consumer has rejected
+
+	scopeToday string // stays when reg gets the stored scope
 }
 
 func (j *judge) newCandidate(rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) candidate {
-	return candidate{rec: rec, reg: reg, verdict: v, released: j.released.of(addressOf(rec), reg)}
+	return candidate{rec: rec, reg: reg, verdict: v, released: j.released.of(addressOf(rec), reg), scopeToday: reg.Account}
 }
 
 // forwarded reports whether the filter itself sent the record to clean.
@@ -199,10 +201,10 @@ func (c candidate) hasVerdict() bool { return c.verdict.Verdict != 0 }
 // useStoredScopeAndKey writes into reg and verdict what the record was delivered under, because
 // today's rules may give it another scope or key.
 func (c candidate) useStoredScopeAndKey() {
-	switch {
-	case c.forwarded():
+	if c.verdict.Account != "" {
 		c.reg.Account = c.verdict.Account
-	case len(c.released) > 0:
+	}
+	if !c.forwarded() && len(c.released) > 0 {
 		c.verdict.Key = c.released[0].Key
 		if c.reg.Account == ledger.UnreadableScope {
 			c.reg.Account = c.released[0].Scope
@@ -212,11 +214,15 @@ func (c candidate) useStoredScopeAndKey() {
 
 // selects reports whether the replay covers a record. It notes those of which it cannot tell.
 func (j *judge) selects(c candidate) bool {
-	if !j.sel.hasKey(c.reg, c.verdict.Key) || !j.sel.scope(c.reg.Account) {
+	if !j.sel.hasKey(c.reg, c.verdict.Key) || !j.selectsScope(c.rec.Topic, c.reg.Account, c.scopeToday) {
+		return false
+	}
+	// An erasure of the owner leaves the rows of the delivered scope.
+	if j.isOtherOwner(c.rec.Topic, c.reg.Account, c.scopeToday) && j.isErased(c.scopeToday, c.rec, c.verdict) {
 		return false
 	}
 	hasOwnRow := c.forwarded() && !c.reg.IsTombstone() // an erasure would have deleted it
-	if !hasOwnRow && j.isErased(c.rec, c.reg, c.verdict) {
+	if !hasOwnRow && j.isErased(c.reg.Account, c.rec, c.verdict) {
 		return false
 	}
 
@@ -256,15 +262,15 @@ func (j *judge) add(ctx context.Context, c candidate, undone *state.Version) err
 }
 
 // isErased also notes the erasure that covers a record.
-func (j *judge) isErased(rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) bool {
+func (j *judge) isErased(scope string, rec *kgo.Record, v *state.Verdict) bool {
 	var firstSeen time.Time
 	if j.sel.fromClean {
 		firstSeen = v.FirstSeenAt
 	}
-	if !j.erased.Cover(reg.Account, firstSeen, rec.Timestamp) {
+	if !j.erased.Cover(scope, firstSeen, rec.Timestamp) {
 		return false
 	}
-	if note := "records from before the erasure of " + ledger.Tenant(reg.Account) + " were left out"; !slices.Contains(j.replay.Notes, note) {
+	if note := "records from before the erasure of " + ledger.Tenant(scope) + " were left out"; !slices.Contains(j.replay.Notes, note) {
 		j.replay.Notes = append(j.replay.Notes, note)
 	}
 	return true

@@ -74,15 +74,15 @@ func (*rawSource) asRaw(rec *kgo.Record) *kgo.Record { return rec }
 func (r *rawSource) sendsAfter(ctx context.Context, v *state.Version, rec *kgo.Record) (bool, error) {
 	follows := v.Raw.Topic == rec.Topic && v.Raw.Partition == rec.Partition && v.Raw.Offset > rec.Offset
 	inRange := slices.ContainsFunc(r.replay.Ranges, func(x state.Range) bool { return x.Partition == v.Raw.Partition && v.Raw.Offset < x.To })
-	selected := r.sel.covers(v.RecordTime) && r.sel.scope(v.Account) && (r.sel.key == "" || slices.Contains(v.Keys, r.sel.key))
+	selected := r.sel.covers(v.RecordTime) && (r.sel.keys == nil || slices.ContainsFunc(v.Keys, r.sel.selectsKey))
 	if !follows || !inRange || !selected {
 		return false, nil
 	}
-	if r.sel.partner == "" && r.sel.kind == "" {
+	if r.sel.scope(v.Account) && r.sel.partner == "" && r.sel.kind == "" {
 		return true, nil
 	}
 
-	// An order's change has another type than the order.
+	// An order's change has another type than the order, and only the record names its owner.
 	defer records.EndTurn(ctx)
 	later, err := r.records.Read(ctx, topics.RecordAddress(v.Raw))
 	if err != nil {
@@ -90,5 +90,5 @@ func (r *rawSource) sendsAfter(ctx context.Context, v *state.Version, rec *kgo.R
 	}
 	reg, _ := r.register(later.Record)
 	has, _ := r.sel.hasFacts(&reg)
-	return has, nil
+	return has && r.selectsScope(rec.Topic, v.Account, reg.Account), nil
 }

@@ -16,7 +16,6 @@ import (
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 var (
@@ -36,7 +35,7 @@ type selection struct {
 	since, until time.Time
 	offsets      []state.Range
 	scope        func(string) bool
-	key          string
+	keys         []string // that the typed key or ID can stand for; nil selects all
 	partner      string
 	kind         string // the type
 	fromClean    bool
@@ -82,8 +81,8 @@ func parseSelection(in *client.ReplaySelection, router *topics.Router) (s *selec
 		}
 	}
 	if in.Key != "" {
-		var code msgkey.Code
-		if s.key, code = msgkey.Explicit([]byte(in.Key)); code != "" {
+		s.keys = review.IDKeys(in.Key)
+		if s.keys == nil {
 			return nil, invalid("the key is blank or too long")
 		}
 	}
@@ -132,8 +131,10 @@ func (s *selection) parseOffsets(in *client.ReplaySelection) error {
 
 // hasKey tests a record's keys, and the one under which it was delivered.
 func (s *selection) hasKey(reg *ledger.Registration, delivered string) bool {
-	return s.key == "" || s.key == delivered || slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return k.Key == s.key })
+	return s.selectsKey(delivered) || slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return s.selectsKey(k.Key) })
 }
+
+func (s *selection) selectsKey(key string) bool { return s.keys == nil || review.HasID(key, s.keys) }
 
 func (s *selection) covers(t time.Time) bool {
 	return !t.Before(s.since) && (s.until.IsZero() || t.Before(s.until))

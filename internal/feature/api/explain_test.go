@@ -26,7 +26,7 @@ func TestExplain(t *testing.T) {
 	b := setup(t)
 	a := b.get(t, "/v1/explain?scope=acme:as2&key=1@x")
 	require.Equal(t, http.StatusOK, a.status, a.raw)
-	q := b.ask.asked[0].(*ledger.HistoryQuery)
+	q := b.ask.asked[len(b.ask.asked)-1].(*ledger.HistoryQuery)
 	require.Equal(t, []any{"acme:shared", "hdr:1@x", ledger.MaxPage}, []any{q.Scope, q.Key, q.Limit})
 	require.Equal(t, []any{"acme:shared", "hdr:1@x", true}, []any{a.body["scope"], a.body["key"], a.body["complete"]})
 	require.Len(t, items(a), 3)

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 )
 
 // messageKey is ledgerKey for the history of a message. Under the preset, people name a document by
 // its flow and its key or envelope, while the ledger has it in the tenant's shared scope.
 func (s *server) messageKey(ctx context.Context, ask ledger.Querier, scope, key string) (ledger.Key, *Problem) {
-	named, problem := s.ledgerKey(clientOf(ctx), scope, key)
+	named, problem := s.keyOfID(ctx, ask, scope, key)
 	if problem != nil || !s.cfg.Flows.Set.Preset().Hub || ledger.IsShared(named.Scope) && ledger.IsDocumentKey(named.Key) {
 		return named, problem
 	}
@@ -27,6 +28,33 @@ func (s *server) messageKey(ctx context.Context, ask ledger.Querier, scope, key 
 	default:
 		return found[0], nil
 	}
+}
+
+// keyOfID is ledgerKey for a text that may be a bare ID. It returns the first key of that ID that has a history.
+func (s *server) keyOfID(ctx context.Context, ask ledger.Querier, scope, text string) (ledger.Key, *Problem) {
+	c := clientOf(ctx)
+	explicit, problem := s.ledgerKey(c, scope, text)
+	candidates := review.IDKeys(text)
+	if problem != nil || len(candidates) < 2 {
+		return explicit, problem
+	}
+
+	parsed, _ := s.scopeOf(c, scope, "query.scope") // ledgerKey has checked it
+	for i, candidate := range candidates {
+		key := explicit
+		if i > 0 {
+			key = ledger.Key{Scope: s.ledgerScope(parsed, candidate), Key: candidate}
+		}
+
+		history, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Page: ledger.Page{Limit: 1}})
+		if err != nil {
+			return explicit, s.queryProblem(ctx, err)
+		}
+		if len(history.Events) > 0 {
+			return key, nil
+		}
+	}
+	return explicit, nil
 }
 
 // messagesOf returns the messages of which a copy had the key or envelope.

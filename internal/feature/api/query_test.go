@@ -230,7 +230,7 @@ func TestQueryTenants(t *testing.T) {
 func TestListResponses(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	a := b.get(t, "/v1/history?scope=acme:as2&key=1@x")
+	a := b.get(t, "/v1/history?scope=acme:as2&key=hdr:1@x")
 	require.Equal(t, []any{"acme:shared", "hdr:1@x", nil}, []any{a.body["scope"], a.body["key"], a.body["next"]})
 	require.Len(t, items(a), 3)
 	require.Contains(t, items(a)[0], "registration")

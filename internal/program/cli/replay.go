@@ -59,7 +59,7 @@ func newReplay(p *program) *cobra.Command {
 	f.StringSliceVar(&s.Offsets, "offsets", nil, "`RANGE` as PARTITION:FIRST-LAST, inclusive; one per partition")
 	f.StringVar(&s.Tenant, "tenant", "", "only this `TENANT` or glob")
 	f.StringVar(&s.Flow, "flow", "", "only this `FLOW` or glob")
-	f.StringVar(&s.Key, "key", "", "only this message `KEY`")
+	f.StringVar(&s.Key, "key", "", "only the message with this ID or `KEY`")
 	f.StringVar(&s.Partner, "partner", "", "only this `PARTNER`, as in dedup review and the header dedup-partner")
 	f.StringVar(&s.Type, "type", "", "only this `TYPE`, as in the header dedup-type, such as INVOIC")
 	f.StringVar(&s.ToTopic, "to-topic", "", "send to this `TOPIC` instead of clean")

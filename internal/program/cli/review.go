@@ -35,7 +35,7 @@ func (f *reviewFlags) add(c *cobra.Command, p *program) {
 	c.Flags().StringVar(&f.documentType, "type", "", "only this `TYPE`, as in the header dedup-type, such as INVOIC")
 	c.Flags().StringVar(&f.kind, "kind", "", "only this `KIND`: drift or invalid")
 	c.Flags().StringVar(&f.code, "reason-code", "", "only this reason `CODE`")
-	c.Flags().StringVar(&f.key, "key", "", "only the copies with this `KEY`, as dedup explain prints it")
+	c.Flags().StringVar(&f.key, "key", "", "only the copies with this ID, or with this `KEY` as dedup explain prints it")
 	c.Flags().StringVar(&f.feed, "feed", "", "only the equal or empty files of the feed with this `ID`")
 	f.span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"

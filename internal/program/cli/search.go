@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/feature/audit/keysearch"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/topics/msgkey"
 )
 
 type searchFlags struct {
@@ -50,7 +50,7 @@ func newSearch(p *program) *cobra.Command {
 	c.Flags().StringVar(&f.file, "file", "", "`FILE` that holds the payload, - for stdin")
 	c.Flags().StringVar(&f.open, "open", "", "list the open items of a `KIND`: drift or invalid")
 	c.Flags().BoolVar(&f.copies, "copies", false, "list only the duplicates and dead letters; for identical duplicates give the key or hash, not a NUMBER")
-	c.Flags().BoolVar(&f.exact, "exact", false, "look up the argument only as a whole key, which never scans")
+	c.Flags().BoolVar(&f.exact, "exact", false, "look up the argument only as a whole key or ID, which never scans")
 	c.Flags().BoolVar(&f.thorough, "thorough", false, "scan for the server's whole http.search_timeout instead of two seconds")
 	f.span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: the longest window, at least 30 days)"
@@ -87,8 +87,8 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 		return listAllCopies(c, p, listCopies(f.limit, inFlow, len(queries) > 1), f.advice(key, len(queries)), queries)
 	}
 	list := listRegistrations(f.limit, inFlow, len(queries) > 1)
-	whole, _ := msgkey.Explicit([]byte(key))
-	list.suffices = func(r *client.Registration) bool { return r.Key == whole }
+	whole := review.IDKeys(key)
+	list.suffices = func(r *client.Registration) bool { return slices.Contains(whole, r.Key) }
 	list.advice = f.advice(key, len(queries))
 	return list.run(c, p, queries...)
 }
@@ -146,11 +146,21 @@ func (f *searchFlags) what(c *cobra.Command, p *program, key string) ([]url.Valu
 	case f.sha256 != "":
 		return []url.Values{{"payloadSha256": {strings.ToLower(f.sha256)}}}, nil
 	case key != "" && f.exact:
-		return []url.Values{{"key": {keyArgument(key)}}}, nil
+		return byWholeKey(key), nil
 	case key != "":
 		return f.byText(key), nil
 	}
 	return f.byFile(c, p)
+}
+
+// byWholeKey asks for each key that a bare ID can have.
+func byWholeKey(text string) (queries []url.Values) {
+	if keys := review.IDKeys(text); len(keys) > 1 {
+		for _, key := range keys[1:] {
+			queries = append(queries, url.Values{"key": {key}})
+		}
+	}
+	return append(queries, url.Values{"key": {keyArgument(text)}})
 }
 
 // byText sends text in another encoding as a whole key, and as fields the way keys spell them.

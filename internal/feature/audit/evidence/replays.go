@@ -15,7 +15,6 @@ import (
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // listReplays adds a decision for each copy that a replay has sent. A replay stores how far it
@@ -86,7 +85,8 @@ func keysOf(s *Source, e *ledger.Event) []string {
 }
 
 func selects(in *client.ReplaySelection, a *explain.Arrival, keys []string) bool {
-	if key, _ := msgkey.Explicit([]byte(in.Key)); in.Key != "" && !slices.Contains(keys, key) {
+	selected := review.IDKeys(in.Key)
+	if in.Key != "" && !slices.ContainsFunc(keys, func(key string) bool { return review.HasID(key, selected) }) {
 		return false
 	}
 	if matches, err := rules.ScopeGlob(cmp.Or(in.Tenant, "*") + ":" + cmp.Or(in.Flow, "*")); err == nil && !matches(a.Scope.String()) {

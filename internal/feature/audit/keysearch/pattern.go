@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -54,6 +55,9 @@ func Parse(text string) (*Pattern, error) {
 		p.Regexp, err = regexp.Compile("^" + scheme + expression(rest) + "$")
 	default:
 		err = p.matchFields(text)
+	}
+	if !anchored && wildcards == 0 { // an index finds these, however long the scan takes
+		p.Keys = review.IDKeys(text)
 	}
 	return p, err
 }

@@ -58,11 +58,17 @@ var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ` + ofTenants("$3") 
   and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + isPartnerSQL + `)`
 
 // ItemArg returns the fields of a filter that only review items have.
-func ItemArg(f *review.Filter) []string { return []string{f.Key, f.Feed, f.Section, f.Type} }
+func ItemArg(f *review.Filter) []string {
+	return []string{f.Key, f.Feed, f.Section, f.Type, strings.Join(review.IDKeys(f.Key), " ")}
+}
+
+// hasKeySQL tests the event d against the key as it was typed, and like review.HasID. No key has a space.
+const hasKeySQL = `d.key = $[1] or d.key = any(string_to_array($[5], ' '))
+  or starts_with(d.key, 'ce:') and 'hdr:' || split_part(d.key, '/', 2) = any(string_to_array($[5], ' '))`
 
 // IsItem tests the event d against a parameter from ItemArg.
 func IsItem(parameter string) string {
-	test := `($[1] = '' or d.key = $[1]) and ($[2] = '' or d.feed = $[2] and ` + feedItemSQL + `)
+	test := `($[1] = '' or ` + hasKeySQL + `) and ($[2] = '' or d.feed = $[2] and ` + feedItemSQL + `)
   and ($[3] = '' or ` + sectionSQL + ` = $[3])
   and ($[4] = '' or lower(` + typeSQL + `) = lower($[4]))`
 	return strings.ReplaceAll(test, "$", "("+parameter+"::text[])")
