@@ -89,6 +89,7 @@ func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.A
 	}
 	a.background(ctx, "transaction monitor", open.Run)
 	a.watchDeadlines(ctx, kadm.NewClient(cl))
+	a.background(ctx, "monitor of IDs on two topics", a.watchCrossings)
 }
 
 func (a *app) watcher() *rollout.Watcher {

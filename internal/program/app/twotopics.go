@@ -1,0 +1,38 @@
+package app
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/base/wait"
+	"dedupledger/internal/program/command/doctor"
+)
+
+const crossingsInterval = time.Minute
+
+// watchCrossings logs doctor's warning of one ID on two topics, once for each pair of topics. Under
+// Compose and Helm perhaps nobody runs doctor. It reads stored duplicates, so it costs no record anything.
+func (a *app) watchCrossings(ctx context.Context) {
+	warned := map[[2]string]bool{}
+	check := func(ctx context.Context, tx pgx.Tx) error {
+		all, err := doctor.AskCrossings(ctx, tx, a.evaluator.Router)
+		for _, c := range doctor.MissedCopies(all, a.evaluator.Router) {
+			if !warned[c.Topics()] {
+				warned[c.Topics()] = true
+				a.Log.Warn("one ID is on two topics", "cause", c.String(), "fix", doctor.AnotherFlow)
+			}
+		}
+		return err
+	}
+
+	for {
+		if err := a.cold.ReadOnly(ctx, check); err != nil && ctx.Err() == nil {
+			a.Log.Debug("cannot look for one ID on two topics", "error", err)
+		}
+		if wait.For(ctx, crossingsInterval) != nil {
+			return
+		}
+	}
+}
