@@ -100,13 +100,24 @@ func (c Chain) AsAlias() Chain {
 // a key it returns the code of the first extractor that recognized its format (a blank
 // dedup-key and an empty payload count), or KeyNotFound.
 func (c Chain) Extract(m *Message) (Found, Code) {
+	f, code := c.extract(m, false)
+	if (code == JSONNotJSON || code == CENotJSON) && mayBeNonFinite(m.Value) {
+		// Only now, because a record that a later extractor has keyed must keep that key.
+		return c.extract(m, true)
+	}
+	return f, code
+}
+
+func (c Chain) extract(m *Message, nonFinite bool) (Found, Code) {
 	var p payload
 	var cleaned bool
 	reason := KeyNotFound
 	for i := range c.steps {
 		x := &c.steps[i]
 		if !cleaned && x.name != Header && x.name != RecordKey && x.name != Headers {
-			p, cleaned = c.with.prepare(m.Value), true
+			p = c.with.prepare(m.Value)
+			p.nonFinite = nonFinite
+			cleaned = true
 		}
 		f, code, found := x.extract(m, p, c.with)
 		if code == "" || found && c.with.endsChain(code, &p) {
@@ -136,6 +147,7 @@ func (c Chain) Attempts(m *Message) []Attempt {
 		return []Attempt{}
 	}
 	p := c.with.prepare(m.Value)
+	p.nonFinite = mayBeNonFinite(m.Value)
 	attempts := make([]Attempt, 0, len(c.steps))
 	for i := range c.steps {
 		f, code, _ := c.steps[i].extract(m, p, c.with)

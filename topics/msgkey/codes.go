@@ -28,6 +28,7 @@ const (
 	HeaderMissingKey Code = "header.missing_key"  // the record is of another format
 	HeaderEmptyKey   Code = "header.empty_key"    // a field of the key is absent, blank or a placeholder
 	HeaderKeyTooLong Code = "header.key_too_long" // more than 4096 bytes
+	HeaderBinaryKey  Code = "header.binary_key"   // a binary number that starts or ends with the byte of a blank
 )
 
 // Codes of EDIFACT interchanges (ISO 9735).
@@ -269,7 +270,7 @@ const (
 func Codes() []Code {
 	return []Code{
 		KeyNotFound, EmptyPayload, TradacomsNotSupported, HL7NotSupported,
-		HeaderMissingKey, HeaderEmptyKey, HeaderKeyTooLong,
+		HeaderMissingKey, HeaderEmptyKey, HeaderKeyTooLong, HeaderBinaryKey,
 		EDIFACTNoUNB, EDIFACTBadUNA, EDIFACTUNBUnterminated, EDIFACTBadSyntaxID,
 		EDIFACTMissingSender, EDIFACTMissingRecipient, EDIFACTMissingControlRef,
 		EDIFACTControlRefTooLong, EDIFACTNoUNZ, EDIFACTUNZMismatch,

@@ -144,6 +144,8 @@ type payload struct {
 	root   []byte // local name of XML's root element, if it can be told at a glance
 	utf16  bool   // is UTF-16: its format is known, its key is not read
 	mllp   bool   // HL7 after the start of an MLLP frame
+
+	nonFinite bool // JSON may hold NaN and Infinity
 }
 
 // Sniff detects the format of a value. EDIFACT covers its interactive form (UIB).

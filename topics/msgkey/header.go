@@ -1,6 +1,10 @@
 package msgkey
 
-import "bytes"
+import (
+	"bytes"
+	"unicode"
+	"unicode/utf8"
+)
 
 // HeaderName is the record header of the explicit key.
 const HeaderName = "dedup-key"
@@ -43,11 +47,30 @@ func fromHeader(m *Message, _ payload, with *settings) (Found, Code, bool) {
 	if !ok {
 		return Found{}, HeaderMissingKey, false
 	}
+	if isTrimmedNumber(value) {
+		return Found{}, HeaderBinaryKey, true
+	}
 	full, code := with.Version.FullExplicit(value)
 	if code != "" {
 		return Found{}, code, true
 	}
 	return newFound(full), "", true
+}
+
+// isTrimmedNumber reports whether trimming would take a byte from a binary number. As 8 bytes,
+// the numbers 9, 10, 13 and 32 would get one key. Longer values, such as UUIDs, still differ.
+func isTrimmedNumber(value []byte) bool {
+	const longestNumber = 8
+	if len(value) > longestNumber {
+		return false
+	}
+
+	trimmed := trimBlanks(value)
+	if len(trimmed) == len(value) {
+		return false
+	}
+	isBinary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
+	return !utf8.Valid(trimmed) || bytes.ContainsFunc(trimmed, isBinary)
 }
 
 // Record headers that extractors read, beside HeaderName. Gateways call them as

@@ -1,6 +1,7 @@
 package msgkey_test
 
 import (
+	"encoding/binary"
 	"strings"
 	"testing"
 
@@ -42,4 +43,33 @@ func TestHeaderKeyHasNoDate(t *testing.T) {
 	require.Empty(t, code)
 	require.Equal(t, "edifact:a/b/1", found.KeyWithDate())
 	require.Equal(t, "edifact:a/b/1", found.FullKey())
+}
+
+func TestBinaryNumbersNeverShareAKey(t *testing.T) {
+	t.Parallel()
+	chain, err := msgkey.Options{Version: msgkey.CurrentVersion()}.NewChain(msgkey.Header, msgkey.Content)
+	require.NoError(t, err)
+	result := func(header []byte) string {
+		found, code := chain.Extract(message([]byte("x"), map[string]string{"dedup-key": string(header)}))
+		return found.Key + string(code)
+	}
+
+	for _, order := range []binary.AppendByteOrder{binary.BigEndian, binary.LittleEndian} {
+		keys := map[string]bool{}
+		for n := range uint64(10_000) {
+			number := order.AppendUint64(nil, n)
+			key := result(number)
+			if strings.Contains("\t\n\r ", string([]byte{byte(n)})) {
+				require.Equal(t, string(msgkey.HeaderBinaryKey), key, n)
+				continue
+			}
+			require.False(t, keys[key], n)
+			require.True(t, strings.HasPrefix(key, "hdr:"), n)
+			keys[key] = true
+		}
+	}
+
+	require.Equal(t, string(msgkey.HeaderBinaryKey), result([]byte("\xC3\x28\n")), "invalid UTF-8")
+	require.Equal(t, "hdr:K%C3%B6ln", result([]byte(" Köln\r\n")))
+	require.Equal(t, "hdr:"+strings.Repeat("%01", 15), result([]byte(strings.Repeat("\x01", 15)+" ")), "a UUID")
 }

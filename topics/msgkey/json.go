@@ -82,10 +82,16 @@ func parsePointer(text string) (p pointer, why string) {
 // readJSON gives an object or array that is well formed. Then the functions
 // below find their way by brackets, commas and quotes alone. memo may be nil.
 func readJSON(p payload, memo *jsonMemo) ([]byte, bool) {
-	if p.format != FormatJSON || p.utf16 || !memo.valid(p.data) {
+	switch {
+	case p.format != FormatJSON || p.utf16:
+		return nil, false
+	case memo.valid(p.data):
+		return bytes.TrimRight(p.data, outerBlanks), true
+	case p.nonFinite:
+		return readJSON(payload{data: withNulls(p.data), format: FormatJSON}, nil)
+	default:
 		return nil, false
 	}
-	return bytes.TrimRight(p.data, outerBlanks), true
 }
 
 // resolve gives the value that a pointer names, as it is written.

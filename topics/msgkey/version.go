@@ -63,6 +63,9 @@ func (s *settings) prepare(value []byte) payload {
 // that the payload is broken. A later extractor must not accept it then: the repaired
 // copy would get another key and pass as well.
 func (s *settings) endsChain(code Code, p *payload) bool {
+	if code == HeaderBinaryKey { // a later extractor would not know the copies that have passed under this header
+		return true
+	}
 	if !s.v2() {
 		return false
 	}

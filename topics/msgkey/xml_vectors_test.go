@@ -21,7 +21,7 @@ func TestMoreVectors(t *testing.T) {
 		told[v.Code] = true
 		v.run(t)
 	}
-	require.Equal(t, map[string]int{"ubl": 48, "cii": 15, "sbdh": 9, "cxml": 12, "edifact": 17, "x12": 21, "auto": 4}, ran)
+	require.Equal(t, map[string]int{"ubl": 48, "cii": 15, "sbdh": 9, "cxml": 12, "edifact": 17, "x12": 21, "auto": 4, "header": 1}, ran)
 	for _, v := range readVectors(t) {
 		told[v.Code] = true
 	}

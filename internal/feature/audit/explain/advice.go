@@ -39,6 +39,9 @@ func Advice(code string) string {
 		split.CodeTooLarge:     "The file exceeds topics.max_record_bytes, or its parts with their headers exceed 128 MiB. Ask the sender for smaller files.",
 		split.CodeRejected:     "The raw topic refused the size or timestamp of the file or of a part. Give it the limits of its intake topic.",
 
+		msgkey.HeaderBinaryKey: "The dedup-key is a binary number, and trimming its blanks would give several numbers one key. " +
+			"Have the producer write it as text, or read the header with dedup init TOPIC --id header:NAME, which trims nothing.",
+
 		msgkey.DebeziumNoEnvelope:  "The value is not Debezium's envelope with op and source. A flattened record has no identity: filter the topic first and flatten afterwards.",
 		msgkey.DebeziumNoRecordKey: "The table has no primary key, so equal rows cannot be told from copies. Set message.key.columns in the connector, or on_missing_key: pass.",
 
