@@ -54,8 +54,9 @@ type Installation struct {
 	Now       func() time.Time // optional
 	Stage     *Installation    // of OpenSplitStage; optional
 
-	isStage bool
-	routine bool // this look reads only partitions that also lagged at the last, because files are large
+	isStage      bool
+	mayLackFiles bool // all raw topics may have IDs, and so no intake topic
+	routine      bool // this look reads only partitions that also lagged at the last, because files are large
 
 	mu     sync.Mutex
 	last   client.Findings
