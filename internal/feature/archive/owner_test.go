@@ -1,17 +1,20 @@
 package archive
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/feature/archive/store"
+	"dedupledger/ledger"
 )
 
 func (f *fixture) runError(o RunOptions) error {
@@ -273,6 +276,32 @@ func TestErasedTenantIsNotArchivedAgain(t *testing.T) {
 		requireLookUp(t, restored.searcher(), "hdr:6", rows, "")
 		require.Empty(t, restored.problems())
 	}
+}
+
+// The archive notes only a tenant's last erasure, which here keeps what came after the first.
+func TestRepeatedErasureArchivesOnlyNewRows(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(march, 12)
+	restored := f.copy()
+
+	_, err := f.erase(false)
+	require.NoError(t, err)
+	f.fill(april, 12)
+	_, err = f.erase(true)
+	require.NoError(t, err)
+
+	restored.adopt()
+	restored.fill(monthOf(monthOf(time.Now()).end()), 12)
+	e, err := restored.EraseTenant(t.Context(), &EraseOptions{
+		TenantOptions: TenantOptions{Tenant: "acme"}, KeepArchive: true, Live: true,
+		Evict: func(context.Context, []ledger.Key) error { return nil },
+	})
+	require.NoError(t, err)
+
+	require.EqualValues(t, 4, e.ArchivedRows, "those from after the erasures")
+	require.Equal(t, "0", restored.value("select count(*) from dedup_ledger where scope like 'acme:%'"))
+	require.Equal(t, "0", restored.value("select count(*) from dedup_archive_file join dedup_archive using (sequence) where tenant = 'acme' and month = '2019-03'"))
+	require.Empty(t, restored.problems())
 }
 
 func TestLostDatabaseAdoptsItsArchive(t *testing.T) {

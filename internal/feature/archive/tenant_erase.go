@@ -117,6 +117,9 @@ func (a *Archive) archiveTenant(ctx context.Context, o *EraseOptions, p *erasure
 		if err := a.noteVersions(ctx, sources[:2]); err != nil {
 			return "", err
 		}
+
+		sources[0].where += " and " + notReturned("first_seen_at")
+		sources[1].where += " and " + notReturned("seen_at")
 		m, err := p.inventory.exportMonth(ctx, month, exportOptions{sources: sources, selection: selectOnline, lasting: true})
 		if err != nil {
 			return "", fmt.Errorf("archiving %s: %w", month, err)
@@ -126,6 +129,13 @@ func (a *Archive) archiveTenant(ctx context.Context, o *EraseOptions, p *erasure
 		}
 	}
 	return o.where() + " and exists (select from pg_temp.dedup_unchanged u where u.relation = d.tableoid and u.place = d.ctid and u.version = d.xmin)", nil
+}
+
+// notReturned leaves out the rows that a restore has brought back. The undone erasure has archived
+// those that it was to keep, so the others are from before an erasure that kept nothing.
+func notReturned(timeColumn string) string {
+	return `not exists (select from dedup_tenant undone where undone.erasing
+    and undone.tenant = split_part(scope, ':', 1) and undone.erased_at >= ` + timeColumn + ")"
 }
 
 func (a *Archive) noteVersions(ctx context.Context, sources []source) error {
