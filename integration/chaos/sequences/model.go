@@ -156,7 +156,7 @@ func (m *model) hasKey(r *record) bool { return r.message.flow != strict || m.ru
 
 // entriesFor returns the entries by which a record may be judged, and whether it may be INVALID.
 // docs/engineer/change-the-rules.md: a key of replaced rules counts while it is live with the same payload,
-// or has had that payload released.
+// or has had that payload released. Under the preset, a changed copy of its document goes to review.
 func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
 	var old *entry
 	switch msg := r.message; {
@@ -175,7 +175,7 @@ func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
 	switch {
 	case old.unsure, released != nil && released.excused:
 		return append(entries, old), invalid
-	case released != nil, old.live != nil && old.live.revision == r.revision:
+	case released != nil, old.live != nil && (m.preset || old.live.revision == r.revision):
 		return []*entry{old}, false
 	default:
 		return entries, invalid

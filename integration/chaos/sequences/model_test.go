@@ -82,3 +82,17 @@ func TestModelFindsLossesAndFalseReports(t *testing.T) {
 	_, err = filtered(m, 1, 1, statusSeen, first)
 	requireViolation(t, "withheld", err)
 }
+
+func TestOnlyThePresetKnowsAChangedCopyUnderReplacedRules(t *testing.T) {
+	t.Parallel()
+	for _, preset := range []bool{false, true} {
+		m := newModel()
+		m.preset = preset
+		first := &record{message: message{"acme", strict, 1}, out: &output{status: statusNew}}
+		m.entry(first.message, 0).live = first
+
+		entries, invalid := m.entriesFor(&record{message: first.message, revision: 1})
+		require.Equal(t, preset, len(entries) == 1)
+		require.Equal(t, !preset, invalid)
+	}
+}
