@@ -3,6 +3,7 @@
 //
 //	make sequences SEED=1 COUNT=200
 //	make sequences RELEASE=0.2.0 RUN='backup; send acme/keyed1 0; restore; start'
+//	make sequences RUN='start; lag 0 clean; send acme/keyed1 0; failover'
 //	make sequences ARGS=-no-redis
 //	make sequences ARGS=-steady
 //
@@ -19,6 +20,14 @@
 // Half of the seeds begin with the operation preset (preset.go). They have a new hub's rules, a
 // batch waits for the split stage at each stop, and the last resends come in new envelopes.
 //
+// A third of the seeds send one message to a topic whose entry in topics.ids is added, changed or
+// removed (steps_ids.go).
+//
+// Two seeds in five fail over to a scripted mirror (mirror.go), among skips, tombstones and rejections,
+// and often with a spare raw topic. Each step "lag" stops the mirror of one partition. The operator
+// follows the manual up to its backup, and adds only the flags that a refusal names (steps_failover.go).
+// The operator topic is always mirrored in full.
+//
 // # Oracle
 //
 // Every raw record has one output, with the verdict that model.go gives. Releases, redrives
@@ -27,6 +36,8 @@
 // Old rows are listed once, online or archived, until they are erased (model_custody.go).
 // No release sends a payload that has reached clean, without --again or a reopen since. Nothing
 // that is done on a copy of the database changes a verdict, and slow commits drop no batch.
+// After a failover, a mirrored delivery is judged again only if the operator has agreed, and a missing
+// one comes again unless it was assumed committed. No question is needless (model_mirror.go).
 // A gap, a blocked partition or a failed command excuses only the records that it concerns.
 // So does a documented limit, which the model cites. The summary counts all of these.
 //

@@ -18,7 +18,7 @@ func draw(seed uint64, steps int) sequence {
 	always := map[string]bool{"traffic": true, "activate": uses(strict) || uses(invoice), "redrive": uses(strict)}
 	var urn []operation
 	for _, o := range operations() {
-		if !o.custody && o.name != "clock" && o.name != preset && (o.partition || always[o.name] || d.rng.IntN(2) == 0) {
+		if !o.custody && !o.apart && (o.partition || always[o.name] || d.rng.IntN(2) == 0) {
 			urn = append(urn, slices.Repeat([]operation{o}, o.weight)...)
 		}
 	}

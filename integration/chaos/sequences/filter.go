@@ -5,8 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path"
-	"strconv"
+	"slices"
 	"time"
 )
 
@@ -48,7 +47,13 @@ type readiness struct {
 	Status   string
 	Starting map[string]string
 	Running  []string
-	Held     []struct{ Partition, Reason, Why string }
+	Held     []blockedPartition
+}
+
+type blockedPartition struct{ Partition, Reason, Why string }
+
+func (s *readiness) holds(name string) bool {
+	return slices.ContainsFunc(s.Held, func(b blockedPartition) bool { return b.Partition == name })
 }
 
 // probeTenant sends the records that show a partition at work.
@@ -62,20 +67,17 @@ func (r *run) settle(ctx context.Context) error {
 	if err := r.await(ctx); err != nil {
 		return err
 	}
-	t := r.kafka.topics[raw]
 	if r.doubtful {
 		r.doubtful = false
-		for n := range int(t.partitions) {
-			if err := r.produce(ctx, message{probeTenant, keyed, len(r.model.records)}, 0, n); err != nil {
-				return err
-			}
+		if err := r.probe(ctx); err != nil {
+			return err
 		}
 		if err := r.await(ctx); err != nil {
 			return err
 		}
 	}
 	r.inSync = true
-	r.model.started(t.id, t.partitions)
+	r.model.started(r.kafka.rawPartitions())
 	if len(r.sent) > 0 {
 		return violated("sent unasked", "%s was sent as %s %s", r.sent[0].of, r.sent[0].status, r.sent[0].replayID)
 	}
@@ -102,11 +104,7 @@ func (r *run) await(ctx context.Context) error {
 		if answer := r.get(ctx, "/readyz"); json.Unmarshal(answer, &state) == nil {
 			body = answer
 		}
-		split, err := r.takeParts(ctx)
-		if split && err == nil { // otherwise an output may belong to a part that the model lacks
-			err = r.observe(ctx)
-		}
-		if err != nil {
+		if err := r.observe(ctx); err != nil {
 			return false, err
 		}
 		if state.Starting["rules"] == "" {
@@ -120,10 +118,10 @@ func (r *run) await(ctx context.Context) error {
 		if len(state.Held) > 0 {
 			return false, r.unblock(ctx, state)
 		}
-		if !split || state.Status != "ready" || len(state.Running) < int(r.kafka.topics[raw].partitions) {
+		if len(r.kafka.files.waiting) > 0 || state.Status != "ready" || len(state.Running) < len(r.kafka.rawPartitions()) {
 			return false, nil
 		}
-		err = r.observeGaps(ctx)
+		err := r.observeGaps(ctx)
 		return len(r.model.awaited())+len(r.model.unexplained) == 0, err
 	})
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -143,13 +141,16 @@ func (r *run) unblock(ctx context.Context, state readiness) error {
 		r.model.counts["blocked: "+held.Reason]++
 		switch held.Reason {
 		case "predecessor":
+			if r.deletedRaw == nil {
+				return violated("blocked", "every replaced topic was retired: %s", held.Why)
+			}
 			return r.retire(ctx, step{})
 		case "outputs_gone":
-			n, err := strconv.ParseInt(path.Base(held.Partition), 10, 32)
-			if err != nil {
-				return err
+			for p, name := range r.kafka.rawPartitions() {
+				if name == held.Partition {
+					r.model.outputsGone(p)
+				}
 			}
-			r.model.outputsGone(partition{r.kafka.topics[raw].id, int32(n)})
 			r.doubtful = true
 			if _, err := r.mustSucceed(ctx, []string{"repair", held.Partition, "--accept-gap"}, "--assume=committed"); err != nil {
 				return err

@@ -46,10 +46,11 @@ type cluster struct {
 	admin   *kadm.Client
 	topics  map[string]*topic // by role
 	files   files
+	lags    map[partition]*lag // of the mirror
 }
 
 func openCluster(ctx context.Context, brokers []string, id string, partitions map[string]int32) (*cluster, error) {
-	c := &cluster{brokers: brokers, group: id, topics: map[string]*topic{}}
+	c := &cluster{brokers: brokers, group: id, topics: map[string]*topic{}, lags: map[partition]*lag{}}
 	if err := c.connect(); err != nil {
 		return nil, err
 	}
@@ -118,6 +119,9 @@ func (c *cluster) awaitTopics(ctx context.Context) error {
 func (c *cluster) recreate(ctx context.Context, role string) error {
 	old := c.topics[role]
 	c.files.rawLost = c.files.rawLost || role == raw
+	if role == raw { // no mirror lags until a topic is deleted and retired
+		clear(c.lags)
+	}
 	if _, err := c.admin.DeleteTopic(ctx, old.name); err != nil {
 		return fmt.Errorf("deleting %s: %w", role, err)
 	}
@@ -158,10 +162,10 @@ func (c *cluster) reset(ctx context.Context, to string) (err error) {
 	if c.topics[intake] != nil {
 		err = c.resetGroup(ctx, to, c.group+"-split", intake)
 	}
-	return errors.Join(err, c.resetGroup(ctx, to, c.group, raw))
+	return errors.Join(err, c.resetGroup(ctx, to, c.group, c.raws()...))
 }
 
-func (c *cluster) resetGroup(ctx context.Context, to, group, role string) error {
+func (c *cluster) resetGroup(ctx context.Context, to, group string, roles ...string) error {
 	if to == "delete" {
 		_, err := c.admin.DeleteGroup(ctx, group)
 		if errors.Is(err, kerr.GroupIDNotFound) {
@@ -173,7 +177,7 @@ func (c *cluster) resetGroup(ctx context.Context, to, group, role string) error 
 	if to == "latest" {
 		list = c.admin.ListEndOffsets
 	}
-	listed, err := list(ctx, c.topics[role].name)
+	listed, err := list(ctx, c.names(roles...)...)
 	if err := errors.Join(err, listed.Error()); err != nil {
 		return err
 	}

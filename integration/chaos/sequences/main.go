@@ -22,6 +22,7 @@ type options struct {
 	seed                   uint64
 	count, steps, parallel int
 	run, release, program  string
+	with                   string
 	steady                 bool
 	patience               time.Duration
 	campaign               campaign
@@ -47,6 +48,7 @@ func parse() *options {
 	flag.DurationVar(&o.patience, "patience", defaultPatience, "with -steady, how long the installation may take to work again")
 	flag.IntVar(&o.parallel, "parallel", 6, "sequences that run at once")
 	flag.StringVar(&o.run, "run", "", "run this `sequence` instead of drawing any")
+	flag.StringVar(&o.with, "with", "", "run only those of the drawn sequences that have this `operation`")
 	flag.StringVar(&o.release, "release", "", "test this released `version`, from 0.2.0 on, instead of the working tree")
 	flag.StringVar(&o.program, "program", "", "test this `file` instead of the working tree")
 	flag.BoolVar(&o.campaign.noRedis, "no-redis", false, "run the filters without Redis")
@@ -55,7 +57,8 @@ func parse() *options {
 	flag.DurationVar(&o.campaign.shorten, "shorten", 3*time.Minute, "time to spend on shortening each failed sequence")
 	flag.Usage = func() {
 		flag.PrintDefaults()
-		fmt.Fprintf(os.Stderr, "\nOperations, separated by semicolons. TENANT is one of %v and FLOW one of %v.\n", tenants, flows)
+		fmt.Fprintf(os.Stderr, "\nOperations, separated by semicolons. TENANT is one of %v and FLOW one of %v, or %s.\n", tenants, flows, orders)
+		fmt.Fprintf(os.Stderr, "A message for PARTITION %d or higher goes to a spare raw topic.\n", maxPartitions)
 		for _, op := range operations() {
 			fmt.Fprintln(os.Stderr, " ", op)
 		}
@@ -83,6 +86,14 @@ func (o *options) jobs() (jobs []*job, err error) {
 	for seed := o.seed; len(jobs) < o.count; seed++ {
 		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: o.draw(seed, steps)})
 	}
+	if o.with == "" {
+		return jobs, nil
+	}
+
+	jobs = slices.DeleteFunc(jobs, func(j *job) bool { return !j.sequence.has(o.with) })
+	if len(jobs) == 0 {
+		return nil, fmt.Errorf("-with %s: none of these seeds draws that operation", o.with)
+	}
 	return jobs, nil
 }
 
@@ -96,6 +107,12 @@ func (o *options) draw(seed uint64, steps int) sequence {
 	}
 	if o.release != released.V020.Version {
 		q = withHazards(seed, q)
+	}
+	if o.release == "" {
+		q = withIDs(seed, q)
+	}
+	if o.release == "" || o.release == released.V0100.Version {
+		q = withFailover(seed, q)
 	}
 	if o.release == "" {
 		q = withPreset(seed, q)

@@ -18,7 +18,20 @@ const (
 	dated   = "dated"   // has another key under the second rules, and a canonical hash
 	invoice = "invoice" // has another key under key version 2
 	batch   = "batch"   // comes through the split stage, and never changes
+
+	rejected = "rejected" // like keyed, and the consumer rejects its first delivery
+	// These two have raw topics of their own, and JSON values.
+	changes = "changes" // has a fixed scope, and tombstones
+	orders  = "orders"  // its key depends on its topic's entry in topics.ids
 )
+
+// tombstone is the revision of a record without a value.
+const tombstone = -1
+
+// refHeader has an ID of each order, except of the partners' second one.
+const refHeader = "ref"
+
+func (m message) hasRef() bool { return m.tenant == probeTenant || m.number != 2 }
 
 var (
 	tenants = []string{"acme", "beta"}
@@ -45,7 +58,7 @@ func parseMessage(text string) (message, bool) {
 	tenant, name, _ := strings.Cut(text, "/")
 	flow := strings.TrimRight(name, "0123456789")
 	number, err := strconv.Atoi(name[len(flow):])
-	return message{tenant, flow, number}, err == nil && slices.Contains(tenants, tenant) && slices.Contains(flows, flow)
+	return message{tenant, flow, number}, err == nil && slices.Contains(tenants, tenant) && (slices.Contains(flows, flow) || flow == orders)
 }
 
 // tagHeader numbers the records of a sequence. The filter forwards it like any producer header.
@@ -62,6 +75,9 @@ func (m message) payload(revision int) []byte {
 	if m.flow == invoice {
 		return fmt.Appendf(nil, invoiceText, "urn:oasis:names:specification:ubl:schema:xsd:", m.number, revision)
 	}
+	if m.flow == changes || m.flow == orders {
+		return fmt.Appendf(nil, `{"id": "id-%d", "revision": %d}`, m.number, revision)
+	}
 	// The number names the flow, because a tenant's channels share their documents.
 	return invariants.Order(m.scope(), m.flow+strconv.Itoa(m.number), revision+1).Value
 }
@@ -69,7 +85,10 @@ func (m message) payload(revision int) []byte {
 func (m message) record(revision, tag int) *kgo.Record {
 	r := &kgo.Record{Key: []byte(m.scope()), Value: m.payload(revision)}
 	r.Headers = append(r.Headers, kgo.RecordHeader{Key: tagHeader, Value: []byte(strconv.Itoa(tag))})
-	if m.flow == keyed {
+	if m.flow == orders && m.hasRef() {
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: refHeader, Value: fmt.Appendf(nil, "ref-%d", m.number)})
+	}
+	if slices.Contains([]string{keyed, rejected, changes, orders}, m.flow) && revision != tombstone {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: "dedup-key", Value: fmt.Appendf(nil, "order-%d", m.number)})
 	}
 	return r

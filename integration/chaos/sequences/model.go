@@ -68,6 +68,10 @@ type record struct {
 	lost             bool // a restore removed its verdict, and no filter has recovered it yet
 	excused          bool // a report or a documented limit says that the ledger may not know it
 	erased           bool
+	unwanted         bool // the operator has skipped it
+	rejected         bool // by the consumer
+
+	mirrorState
 }
 
 func (r *record) String() string {
@@ -89,9 +93,11 @@ type entry struct {
 }
 
 type model struct {
-	rules       int  // index in ruleSets
-	version1    bool // the ledger makes keys of version 1
-	preset      bool // a document is its own key
+	rules       int    // index in ruleSets
+	version1    bool   // the ledger makes keys of version 1
+	preset      bool   // a document is its own key
+	id          string // the entry of orders in topics.ids
+	byKey       bool   // raw and clean have had different numbers of partitions
 	records     []*record
 	entries     map[key]*entry
 	unexplained []*output       // see judge
@@ -101,6 +107,9 @@ type model struct {
 	custody                   custody
 	counts                    map[string]int // for the summary
 
+	failover failover
+	mirrored map[string]bool // IDs of the raw topics that a mirror has replaced
+
 	clock   int
 	renewed map[message]int // when it was last reopened or erased
 }
@@ -108,7 +117,7 @@ type model struct {
 func newModel() *model {
 	return &model{
 		entries: map[key]*entry{}, deleted: map[string]bool{}, positions: map[partition]bool{}, counts: map[string]int{},
-		renewed: map[message]int{},
+		renewed: map[message]int{}, mirrored: map[string]bool{}, id: noEntry,
 		custody: custody{held: map[string]bool{}, keptArchive: map[string]bool{}},
 	}
 }
@@ -140,7 +149,19 @@ func (m *model) last(match func(*record) bool) *record {
 
 // awaited returns the records that must still get an output.
 func (m *model) awaited() []*record {
-	return m.where(func(r *record) bool { return r.out == nil && !r.excused })
+	return m.where(func(r *record) bool { return r.out == nil && !r.excused && !r.optional && !r.passed })
+}
+
+// hasOutput reports whether an output of the record was read, even if it is not yet explained.
+func (m *model) hasOutput(r *record) bool {
+	return r.out != nil || slices.ContainsFunc(m.unexplained, func(o *output) bool { return o.of == r })
+}
+
+func (m *model) lastRevision(msg message) (revision int) {
+	for _, r := range m.where(func(r *record) bool { return r.message == msg }) {
+		revision = max(revision, r.revision)
+	}
+	return revision
 }
 
 func (m *model) entry(msg message, variant int) *entry {
@@ -152,34 +173,56 @@ func (m *model) entry(msg message, variant int) *entry {
 }
 
 // hasKey reports whether the active rules find a key for the record.
-func (m *model) hasKey(r *record) bool { return r.message.flow != strict || m.rules == 1 }
+func (m *model) hasKey(r *record) bool {
+	if r.message.flow == orders {
+		return m.id != "header:"+refHeader || r.message.hasRef()
+	}
+	return r.message.flow != strict || m.rules == 1
+}
+
+// variants returns the variant of the message's key under the active rules, and those under replaced rules.
+func (m *model) variants(msg message) (active int, replaced []int) {
+	switch {
+	case msg.flow == orders:
+		active = keyVariants[m.id]
+		return active, []int{(active + 1) % 3, (active + 2) % 3}
+	case msg.flow == dated && !m.preset:
+		return m.rules, []int{1 - m.rules}
+	case msg.flow == invoice && !m.version1:
+		return 1, []int{0}
+	case msg.flow == strict && m.rules == 0:
+		return 1, []int{0}
+	default:
+		return 0, nil
+	}
+}
 
 // entriesFor returns the entries by which a record may be judged, and whether it may be INVALID.
 // docs/engineer/change-the-rules.md: a key of replaced rules counts while it is live with the same payload,
 // or has had that payload released. Under the preset, a changed copy of its document goes to review.
 func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
-	var old *entry
-	switch msg := r.message; {
-	case !m.hasKey(r):
-		old, invalid = m.entry(msg, 0), true
-	case msg.flow == dated && !m.preset:
-		old, entries = m.entry(msg, 1-m.rules), []*entry{m.entry(msg, m.rules)}
-	case msg.flow == invoice && !m.version1:
-		old, entries = m.entry(msg, 0), []*entry{m.entry(msg, 1)}
-	default:
-		return []*entry{m.entry(msg, 0)}, false
+	active, replaced := m.variants(r.message)
+	invalid = !m.hasKey(r)
+	if !invalid {
+		entries = append(entries, m.entry(r.message, active))
 	}
-	released := m.last(func(x *record) bool {
-		return old.live != nil && len(x.releases) > 0 && x.revision == r.revision && x.out.firstID == old.live.out.id
-	})
-	switch {
-	case old.unsure, released != nil && released.excused:
-		return append(entries, old), invalid
-	case released != nil, old.live != nil && (m.preset || old.live.revision == r.revision):
-		return []*entry{old}, false
-	default:
-		return entries, invalid
+
+	var unsure []*entry
+	for _, variant := range replaced {
+		old := m.entry(r.message, variant)
+		released := m.last(func(x *record) bool {
+			return old.live != nil && len(x.releases) > 0 && x.revision == r.revision && x.out.firstID == old.live.out.id
+		})
+		isDocument := m.preset && r.message.flow != orders
+
+		switch {
+		case old.unsure, released != nil && released.excused:
+			unsure = append(unsure, old)
+		case released != nil, old.live != nil && (isDocument || old.live.revision == r.revision):
+			return append([]*entry{old}, unsure...), false
+		}
 	}
+	return append(entries, unsure...), invalid
 }
 
 // verdict is that of ARCHITECTURE.md §4, for a key that first holds.
@@ -203,7 +246,7 @@ func (e *entry) take(o *output) bool {
 			first = e.accepted[i]
 		}
 	}
-	if o.status != verdict(first, o.of) || first != nil && first.out.id != o.firstID {
+	if o.status != verdict(first, o.of) || first != nil && first.out.id != o.firstID && o.of.message.flow != rejected {
 		return false
 	}
 	if first == nil {
@@ -218,6 +261,12 @@ func (e *entry) take(o *output) bool {
 // its original on another partition, and then waits for it.
 func (m *model) judge(outputs []*output) error {
 	m.unexplained = append(m.unexplained, outputs...)
+	for _, o := range outputs {
+		if err := cmp.Or(m.mayJudge(o.of), m.passCopies(o)); err != nil {
+			return err
+		}
+	}
+
 	for {
 		var errs []error
 		taken := slices.IndexFunc(m.unexplained, func(o *output) bool {
@@ -240,9 +289,7 @@ func (m *model) judge(outputs []*output) error {
 }
 
 func (m *model) awaitsCopy(msg message) bool {
-	return slices.ContainsFunc(m.awaited(), func(r *record) bool {
-		return r.message == msg && !slices.ContainsFunc(m.unexplained, func(o *output) bool { return o.of == r })
-	})
+	return m.last(func(r *record) bool { return r.message == msg && !r.excused && !r.passed && !m.hasOutput(r) }) != nil
 }
 
 func (m *model) take(o *output) error {
@@ -254,7 +301,7 @@ func (m *model) take(o *output) error {
 		return violated("wrong topic", "%s is %s in %s", r, o.status, o.role)
 	}
 	entries, invalid := m.entriesFor(r)
-	explained := invalid && o.status == statusInvalid
+	explained := invalid && o.status == statusInvalid || r.revision == tombstone && o.status == statusNew
 	if explained || slices.ContainsFunc(entries, func(e *entry) bool { return e.take(o) }) {
 		if r.out != nil && r.out.status == statusNew && o.status != statusNew {
 			o.id = r.out.id // earlier duplicates name it

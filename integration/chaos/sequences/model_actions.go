@@ -1,6 +1,9 @@
 package main
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // The rules of docs/operator/release-and-replay.md.
 
@@ -11,6 +14,25 @@ func (m *model) reopen(o *output) {
 		if k.message == o.of.message && slices.ContainsFunc(e.accepted, func(r *record) bool { return r.out.key == o.key }) {
 			e.live, e.unsure = nil, false
 		}
+	}
+}
+
+// reject lets the next copy of a delivered message pass.
+func (m *model) reject(r *record) {
+	m.counts["rejected"]++
+	r.rejected = true
+	m.reopen(r.out)
+}
+
+// simplify is for a rejected message. The model checks only how often it is delivered, so the
+// version that replaces its first delivery counts as NEW.
+func (o *output) simplify() {
+	switch o.role {
+	case clean:
+		o.status = statusNew
+		o.firstID = ""
+	case duplicates:
+		o.status = statusSeen
 	}
 }
 
@@ -73,6 +95,9 @@ func (m *model) release(r *record, again, succeeded bool, sent []*output) error 
 
 // needsReview reports whether the record, or an identical copy, must be on the review list.
 func (m *model) needsReview(r *record) bool {
+	if r.rejected {
+		return !r.excused && m.delivery(r) == nil
+	}
 	if r.is(statusInvalid) {
 		return !r.redriven && !r.excused && !r.erased
 	}
@@ -83,11 +108,13 @@ func (m *model) needsReview(r *record) bool {
 // redrive checks the copies that a redrive of all the tenant's dead letters appended to raw.
 func (m *model) redrive(tenant string, succeeded bool, appended []*record) error {
 	for _, c := range appended {
-		r := m.last(func(r *record) bool { return r.tag == c.tag })
+		// After a failover, a record and its copy can both be dead letters.
+		open := m.last(func(r *record) bool { return r.tag == c.tag && r.is(statusInvalid) && !r.redriven })
+		r := cmp.Or(open, m.last(func(r *record) bool { return r.tag == c.tag }))
 		switch {
 		case r == nil || r.message.tenant != tenant || !m.hasKey(r):
 			return violated("wrong redrive", "a redrive for %s sent %v", tenant, r)
-		case !r.is(statusInvalid):
+		case open == nil:
 			return violated("redriven twice", "%s is no open dead letter", r)
 		}
 		r.redriven, c.message, c.revision, c.value = true, r.message, r.revision, r.value

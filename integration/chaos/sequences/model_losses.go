@@ -15,16 +15,21 @@ func (m *model) excuse(why string, match func(*record) bool) {
 		}
 		r.excused = true
 		for _, e := range m.entries {
-			e.unsure = e.unsure || e.live == r
+			e.unsure = e.unsure || e.restsOn(r)
 		}
 	}
+}
+
+// restsOn reports whether the record's row holds the key. The resend of a rejected delivery has none of its own.
+func (e *entry) restsOn(r *record) bool {
+	return e.live == r || e.live != nil && r.rejected && e.live.message == r.message
 }
 
 func (m *model) backUp() {
 	m.savedPositions = maps.Clone(m.positions)
 	m.custody.backUp()
 	for _, r := range m.records {
-		r.saved = r.out != nil && !r.lost
+		r.saved = r.out != nil && !r.lost || r.unwanted
 	}
 }
 
@@ -33,6 +38,7 @@ func (m *model) restore() {
 	m.custody.restore()
 	for _, r := range m.records {
 		r.lost = r.out != nil && !r.saved
+		r.unwanted = r.unwanted && r.saved // a skip has no receipt
 	}
 }
 
@@ -83,10 +89,10 @@ func (m *model) looksNew(p partition) bool {
 		(filtered == nil || slices.ContainsFunc(filtered, func(r *record) bool { return r.outGone }))
 }
 
-// started notes that the filter runs all partitions of the raw topic.
-func (m *model) started(topic string, partitions int32) {
-	for n := range partitions {
-		m.positions[partition{topic, n}] = true
+// started notes that the filter runs all raw partitions.
+func (m *model) started(partitions map[partition]string) {
+	for p := range partitions {
+		m.positions[p] = true
 	}
 	for _, r := range m.records {
 		r.lost = false
@@ -104,6 +110,9 @@ func (m *model) outputsGone(p partition) {
 // gap notes a range that the product reports as having no outputs.
 func (m *model) gap(kind string, from address, to int64) error {
 	inside := func(r *record) bool {
+		if m.mirrored[r.at.topic] && !r.is(statusNew) && r.out != nil && !r.outGone {
+			return false // it lies among missing deliveries, and has no key to free
+		}
 		return r.at.partition == from.partition && from.offset <= r.at.offset && r.at.offset < to
 	}
 	if r := m.last(func(r *record) bool { return inside(r) && r.out != nil && !r.outGone }); r != nil {

@@ -17,25 +17,38 @@ import (
 
 // observe gives the model the filter's new outputs, and keeps those of actions in r.sent.
 func (r *run) observe(ctx context.Context) error {
-	var filtered []*output
-	err := r.kafka.read(ctx, func(role string, rec *kgo.Record) error {
-		o, err := r.outputOf(role, rec)
-		if err != nil {
-			return err
-		}
-		r.note("%s: %s %s", o.of, o.status, o.replayID)
-		r.consume(o, invariants.Header(rec, "dedup-reason"))
-		if o.status == statusReleased || o.replayID != "" {
-			r.sent = append(r.sent, o)
-		} else {
-			filtered = append(filtered, o)
-		}
+	var read []*kgo.Record
+	err := r.kafka.read(ctx, func(_ string, rec *kgo.Record) error {
+		read = append(read, rec)
 		return nil
 	}, clean, duplicates, deadLetter)
 	if err != nil {
 		return err
 	}
+	if _, err := r.takeParts(ctx); err != nil { // an output may belong to one
+		return err
+	}
+
+	var filtered []*output
+	for _, rec := range read {
+		o, err := r.outputOf(strings.TrimPrefix(rec.Topic, r.id+"."), rec)
+		if err != nil {
+			return err
+		}
+		r.note("%s: %s %s %s", o.of, o.status, o.role, o.replayID)
+		r.consume(o, invariants.Header(rec, "dedup-reason"))
+		if isAction(rec) {
+			r.sent = append(r.sent, o)
+		} else {
+			filtered = append(filtered, o)
+		}
+	}
 	return r.model.judge(filtered)
+}
+
+// isAction reports whether a release or a replay has sent the record.
+func isAction(rec *kgo.Record) bool {
+	return invariants.Header(rec, "dedup-status") == statusReleased || invariants.Header(rec, "dedup-replay-id") != ""
 }
 
 func tagOf(rec *kgo.Record) int {
@@ -46,6 +59,9 @@ func tagOf(rec *kgo.Record) int {
 func (r *run) outputOf(role string, rec *kgo.Record) (*output, error) {
 	header := func(name string) string { return invariants.Header(rec, "dedup-"+name) }
 	of := r.model.last(func(x *record) bool {
+		if isAction(rec) && x.out == nil { // a mirror's copy can have its original's offset
+			return false
+		}
 		return x.tag == tagOf(rec) && strings.HasSuffix(header("origin"), fmt.Sprintf("/%d/%d", x.at.number, x.at.offset))
 	})
 	if of == nil {
@@ -54,10 +70,14 @@ func (r *run) outputOf(role string, rec *kgo.Record) (*output, error) {
 	if string(rec.Key) != of.message.scope() || header("payload") == "" && !bytes.Equal(rec.Value, of.value) {
 		return nil, violated("altered", "%s has another key or value in %s", of, role)
 	}
-	return &output{
+	o := &output{
 		of: of, role: role, at: r.kafka.addressOf(role, rec),
 		status: header("status"), key: header("key"), id: header("id"), firstID: header("first-id"), replayID: header("replay-id"),
-	}, nil
+	}
+	if of.message.flow == rejected {
+		o.simplify()
+	}
+	return o, nil
 }
 
 // gap is a row of dedup_gap.

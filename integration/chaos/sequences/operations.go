@@ -16,7 +16,9 @@ type operation struct {
 	message, partition bool
 	// variants are the values of its last argument; "" may be left out. A repeated one is drawn more often.
 	variants []string
-	custody  bool // needs an archive
+	options  []string // in place of variants: any of these words, in this order
+	custody  bool     // needs an archive
+	apart    bool     // draw leaves it to another function
 	do       func(*run, context.Context, step) error
 	event    func(*steady, context.Context, step) error // in place of do, in the steady mode
 }
@@ -25,9 +27,9 @@ func operations() []operation {
 	delivery := []string{"", "", "", "", "", "unread"} // unread: while the filter is stopped
 	topics := []string{raw, raw, clean, clean, duplicates, deadLetter}
 	return []operation{
-		{name: preset, do: func(r *run, ctx context.Context, _ step) error { return r.addIntake(ctx) }},
+		{name: preset, apart: true, do: func(r *run, ctx context.Context, _ step) error { return r.addIntake(ctx) }},
 		{name: "version1", do: (*run).useVersion1},
-		{name: "clock", variants: []string{"record", "ledger"}, do: (*run).clock},
+		{name: "clock", apart: true, variants: []string{"record", "ledger"}, do: (*run).clock},
 		{name: "send", weight: 7, message: true, partition: true, variants: delivery, do: (*run).send},
 		{name: "resend", weight: 3, message: true, partition: true, variants: delivery, do: (*run).send},
 		{name: "correct", weight: 4, message: true, partition: true, variants: delivery, do: (*run).send},
@@ -49,6 +51,12 @@ func operations() []operation {
 		{name: "start", weight: 1, do: func(r *run, ctx context.Context, _ step) error { return r.settle(ctx) }},
 		{name: "copy", variants: append([]string{"activate"}, tenants...), do: (*run).operateOnCopy},
 		{name: "slow", do: (*run).slowCommits},
+		{name: "id", apart: true, variants: idEntries, do: (*run).setID},
+		{name: "skip", apart: true, message: true, partition: true, do: (*run).skip},
+		{name: "tombstone", apart: true, partition: true, do: (*run).deleteRow},
+		{name: "reject", apart: true, partition: true, variants: []string{"", "resent"}, do: (*run).rejectDelivery},
+		{name: "lag", apart: true, partition: true, variants: laggingTopics(), do: (*run).lag},
+		{name: "failover", apart: true, options: []string{fromBackup, keepMissing, earlyStart, recentMirror}, do: (*run).failOver},
 		{name: "history", weight: 3, custody: true, variants: tenants, do: (*run).history},
 		{name: "archive", weight: 4, custody: true, variants: []string{"", "", "keep-online"}, do: (*run).archive},
 		{name: "hold", weight: 3, custody: true, variants: tenantsWith("release"), do: (*run).hold},
@@ -70,6 +78,12 @@ func tenantsWith(flag string) (variants []string) {
 
 func operationNamed(name string) (operation, bool) { return findOperation(operations(), name) }
 
+// stepOf returns a step of an operation that exists.
+func stepOf(name, variant string) step {
+	o, _ := operationNamed(name)
+	return step{operation: o, variant: variant}
+}
+
 func findOperation(all []operation, name string) (operation, bool) {
 	i := slices.IndexFunc(all, func(o operation) bool { return o.name == name })
 	if i < 0 {
@@ -87,6 +101,9 @@ func (o operation) String() string {
 	if o.partition {
 		text += " PARTITION"
 	}
+	for _, option := range o.options {
+		text += " [" + option + "]"
+	}
 	switch variants := slices.Compact(slices.Clone(o.variants)); {
 	case len(variants) == 0:
 	case variants[0] == "":
@@ -101,7 +118,7 @@ func (o operation) String() string {
 type step struct {
 	operation operation
 	message   message
-	partition int // taken modulo the partition count
+	partition int // taken modulo the partition count; see spare
 	variant   string
 }
 
@@ -115,6 +132,8 @@ func (s step) String() string {
 	}
 	return strings.TrimSpace(strings.Join(append(words, s.variant), " "))
 }
+
+func (s step) has(option string) bool { return slices.Contains(strings.Fields(s.variant), option) }
 
 func (s step) needsArchive() bool {
 	return s.operation.custody || strings.HasSuffix(s.variant, keepArchive)
@@ -167,6 +186,11 @@ func (o operation) parse(words []string) (s step, valid bool) {
 	if o.variants != nil {
 		s.variant = next()
 		valid = valid && slices.Contains(o.variants, s.variant)
+	}
+	for _, option := range o.options {
+		if len(words) > 0 && words[0] == option {
+			s.variant = strings.TrimSpace(s.variant + " " + next())
+		}
 	}
 	return s, valid && len(words) == 0
 }

@@ -43,7 +43,8 @@ func (r *run) addPreset(c *rig.Config) {
 // change back, which the model does not know.
 func (m *model) lastCopy(old *record) []byte {
 	released := m.last(func(x *record) bool { return x.message == old.message && len(x.releases) > 0 })
-	if !m.preset || old.message.flow == invoice || released != nil {
+	hasEnvelope := slices.Contains([]string{keyed, strict, dated, batch}, old.message.flow)
+	if !m.preset || !hasEnvelope || released != nil {
 		return old.value
 	}
 	m.counts["resends in a new envelope"]++

@@ -42,6 +42,8 @@ type run struct {
 	deletedRaw               []string // IDs of deleted raw topics
 	replayed                 string   // ID of the last complete replay
 	commands, copies         int
+	firstTopics              []string
+	redisServers             int // lost so far
 
 	recordClock bool // see withClock
 	archiving   bool // an archive is configured
@@ -72,6 +74,7 @@ func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end 
 	r := &run{worker: w, id: "seq-" + strings.ToLower(rand.Text()[:10]), trace: trace, model: newModel(), gaps: map[gap]bool{}, consumed: map[figure]int64{}}
 	r.archiving = slices.ContainsFunc(q, step.needsArchive)
 	r.model.preset = slices.ContainsFunc(q, step.isPreset)
+	r.firstTopics = q.firstTopics()
 	r.split = r.split || r.model.preset
 	end.counts = r.model.counts
 	var m mode = r
@@ -107,7 +110,10 @@ func (r *run) open(ctx context.Context) (err error) {
 	if r.dir, err = os.MkdirTemp("", r.id); err != nil {
 		return err
 	}
-	partitions := map[string]int32{raw: firstPartitions, clean: firstPartitions, duplicates: firstPartitions, deadLetter: firstPartitions}
+	partitions := map[string]int32{}
+	for _, role := range append([]string{clean, duplicates, deadLetter}, r.firstTopics...) {
+		partitions[role] = firstPartitions
+	}
 	if r.kafka, err = openCluster(ctx, r.services.KafkaBrokers, r.id, partitions); err != nil {
 		return err
 	}
@@ -149,17 +155,19 @@ func (r *run) config() rig.Config {
 		ID: rig.ID(r.id), Brokers: r.services.KafkaBrokers,
 		Postgres: r.database.AppURL, Partitions: 1, Flows: r.withClock(ruleSets[r.model.rules]),
 		Settings: rig.Settings{
-			"kafka.group": r.id, "topics.raw": "'^" + r.id + `\.raw$'`, "topics.clean": r.id + ".clean", "topics.operator": r.id + ".operator",
+			"kafka.group": r.id, "topics.clean": r.id + ".clean", "topics.operator": r.id + ".operator",
 			"topics.duplicates": r.id + ".duplicates", "topics.dead_letter": r.id + ".dead-letter", "topics.max_record_bytes": "64KiB",
 			"processor.sessions": "1", "processor.slot": "0", "processor.static_membership": "false", "processor.batch_wait": "1ms",
 			"postgres.pool": "{max: 4}",
 		},
 	}
+	r.addTopics(c.Settings)
 	if r.model.preset {
 		r.addPreset(&c)
 	}
 	if !r.noRedis {
 		c.Redis, c.Settings["redis.timeout"] = []string{r.services.RedisAddr}, "2s"
+		c.Settings["redis.prefix"] = fmt.Sprintf(`"dedup:%s-%d:"`, r.id, r.redisServers)
 		c.Settings["redis.ttl_cap"] = "15m" // entries expire by themselves soon after the run
 	}
 	return c
@@ -222,9 +230,10 @@ func (r *run) finish(ctx context.Context) error {
 	}
 	resent := map[payload]bool{}
 	for _, old := range r.model.records {
-		if p := (payload{old.message, old.revision}); !resent[p] {
+		if p := (payload{old.message, old.revision}); !resent[p] && old.revision != tombstone {
 			resent[p] = true
-			if err := r.produceAs(ctx, old.message, old.revision, int(old.at.number)+1, r.model.lastCopy(old)); err != nil {
+			resend := &record{message: old.message, revision: old.revision, value: r.model.lastCopy(old)}
+			if err := r.produceTo(ctx, roleFor(old.message, 0), int(old.at.number)+1, resend); err != nil {
 				return err
 			}
 		}

@@ -27,7 +27,7 @@ func TestPrintedSequencesParse(t *testing.T) {
 	}
 	require.Len(t, drawn, len(operations()))
 	require.Equal(t, 100, drawn[preset])
-	for _, text := range []string{"fly", "send", "send acme/keyed 0", "send acme/keyed1 -1", "reset", "backup twice"} {
+	for _, text := range []string{"fly", "send", "send acme/keyed 0", "send acme/keyed1 -1", "reset", "backup twice", "failover new backup"} {
 		_, err := parseSequence(operations(), text)
 		require.ErrorContains(t, err, text)
 	}

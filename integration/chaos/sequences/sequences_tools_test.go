@@ -16,6 +16,11 @@ func hired(t *testing.T, c campaign, workers int) *campaign {
 	t.Helper()
 	path, err := program.Path()
 	require.NoError(t, err)
+	return hiredFor(t, path, c, workers)
+}
+
+func hiredFor(t *testing.T, path string, c campaign, workers int) *campaign {
+	t.Helper()
 	services, err := devservices.Start(t.Context(), devservices.Options{Connect: docker.Connect})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, services.Close()) })

@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -17,7 +19,8 @@ type files struct {
 	sent    int
 	waiting map[message]bool
 	parts   map[message][]byte
-	rawLost bool // with it goes the last proof that a file was split
+	again   map[message]bool // parts that a failover may split once more
+	rawLost bool             // with it goes the last proof that a file was split
 }
 
 // sendFile leaves a file waiting during whatever is done to the stopped filter.
@@ -44,15 +47,54 @@ func (r *run) takeParts(ctx context.Context) (bool, error) {
 			return nil
 		}
 		m := message{probeTenant, batch, part - 1 - tagOf(rec)}
-		if !f.waiting[m] && !f.rawLost {
-			return violated("split again", "%s is in raw twice", m)
+		if err := f.take(m); err != nil {
+			return err
 		}
-		delete(f.waiting, m)
 		r.model.counts["parts"]++
 		r.model.records = append(r.model.records, &record{tag: tagOf(rec), message: m, value: f.parts[m], at: r.kafka.addressOf(raw, rec)})
 		return nil
 	}, raw)
 	return len(f.waiting) == 0, err
+}
+
+// take notes a part in raw. Files are split in order.
+func (f *files) take(m message) error {
+	if !f.waiting[m] && !f.again[m] && !f.rawLost {
+		return violated("split again", "%s is in raw twice", m)
+	}
+	delete(f.waiting, m)
+	delete(f.again, m)
+
+	for earlier := range f.waiting {
+		if earlier.number < m.number {
+			return violated("not split", "%s is in raw, but not %s", m, earlier)
+		}
+	}
+	return nil
+}
+
+// failOver expects the split stage to start at the first mirrored file that lacks a part.
+func (f *files) failOver(m *model, copied []*mirrored) {
+	waited := maps.Clone(f.waiting)
+	clear(f.waiting)
+	f.again = map[message]bool{}
+
+	doubtful := slices.Contains(slices.Collect(maps.Values(m.failover.unknown)), true)
+	for _, file := range copied {
+		if file.role != intake {
+			continue
+		}
+		first := -tagOf(file.Record)
+		parts := []message{{probeTenant, batch, first}, {probeTenant, batch, first + 1}}
+		doubtful = doubtful || !m.mirrorHas(parts[0]) || !m.mirrorHas(parts[1])
+
+		for _, part := range parts {
+			f.again[part] = doubtful
+			if waited[part] || !f.rawLost && !m.mirrorHas(part) && !m.reachedClean(part) {
+				f.waiting[part] = true
+			}
+		}
+	}
 }
 
 // addIntake creates the intake topic before the first start.

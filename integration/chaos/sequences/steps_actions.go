@@ -94,10 +94,10 @@ func (r *run) redrive(ctx context.Context, s step) error {
 		return err
 	}
 	var appended []*record
-	err = r.kafka.read(ctx, func(_ string, rec *kgo.Record) error {
-		appended = append(appended, &record{tag: tagOf(rec), at: r.kafka.addressOf(raw, rec)})
+	err = r.kafka.read(ctx, func(role string, rec *kgo.Record) error {
+		appended = append(appended, &record{tag: tagOf(rec), at: r.kafka.addressOf(role, rec)})
 		return nil
-	}, raw)
+	}, r.kafka.raws()...)
 	if err != nil {
 		return err
 	}

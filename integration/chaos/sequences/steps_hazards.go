@@ -84,7 +84,7 @@ func (r *run) slowCommits(ctx context.Context, _ step) (err error) {
 		return err
 	}
 	for n := range slowRecords * int(r.kafka.topics[raw].partitions) {
-		if err := r.produce(ctx, message{probeTenant, keyed, len(r.model.records)}, 0, n); err != nil {
+		if err := r.produceTo(ctx, raw, n, r.newProbe(keyed)); err != nil {
 			return err
 		}
 	}
@@ -112,6 +112,6 @@ func (r *run) awaitSharing(ctx context.Context, filters []*rig.Process) error {
 			}
 			running += len(state.Running)
 		}
-		return running == int(r.kafka.topics[raw].partitions), nil
+		return running == len(r.kafka.rawPartitions()), nil
 	})
 }

@@ -7,10 +7,11 @@ import (
 
 // send sends the original, resend the latest revision, and correct a new one.
 func (r *run) send(ctx context.Context, s step) error {
-	revision := 0
-	for _, earlier := range r.model.where(func(x *record) bool { return x.message == s.message }) {
-		revision = max(revision, earlier.revision)
+	if err := r.needTopic(ctx, roleFor(s.message, s.partition)); err != nil {
+		return err
 	}
+
+	revision := r.model.lastRevision(s.message)
 	revision = map[string]int{"send": 0, "resend": revision, "correct": revision + 1}[s.operation.name]
 	if s.variant == "unread" {
 		if err := r.stop(ctx); err != nil {
@@ -31,18 +32,23 @@ func (r *run) traffic(ctx context.Context, _ step) error {
 }
 
 func (r *run) produce(ctx context.Context, m message, revision, partition int) error {
-	return r.produceAs(ctx, m, revision, partition, m.payload(revision))
+	return r.produceTo(ctx, roleFor(m, partition), partition%maxPartitions, &record{message: m, revision: revision, value: m.payload(revision)})
 }
 
-func (r *run) produceAs(ctx context.Context, m message, revision, partition int, value []byte) error {
-	t, tag := r.kafka.topics[raw], len(r.model.records)+1
-	rec := m.record(revision, tag)
-	rec.Topic, rec.Partition, rec.Value = t.name, int32(partition)%t.partitions, value
+// produceTo sends a record, and gives it its tag and address.
+func (r *run) produceTo(ctx context.Context, role string, partition int, sent *record) error {
+	t := r.kafka.topics[role]
+	sent.tag = len(r.model.records) + 1
+	rec := sent.message.record(sent.revision, sent.tag)
+	rec.Topic = t.name
+	rec.Partition = int32(partition) % t.partitions
+	rec.Value = sent.value
 	if err := r.kafka.client.ProduceSync(ctx, rec).FirstErr(); err != nil {
 		return fmt.Errorf("producing: %w", err)
 	}
 	t.read[rec.Partition] = rec.Offset + 1
-	r.model.records = append(r.model.records, &record{tag: tag, message: m, revision: revision, value: value, at: r.kafka.addressOf(raw, rec)})
+	sent.at = r.kafka.addressOf(role, rec)
+	r.model.records = append(r.model.records, sent)
 	return nil
 }
 
@@ -79,7 +85,8 @@ func (r *run) extend(ctx context.Context, s step) error {
 	if err := r.stop(ctx); err != nil {
 		return err
 	}
-	roles := []string{clean, duplicates, deadLetter, raw}
+	r.model.byKey = r.model.byKey || s.variant != "all"
+	roles := append([]string{clean, duplicates, deadLetter}, r.kafka.raws()...)
 	return r.kafka.extend(ctx, maxPartitions, map[string][]string{"all": roles, raw: roles[1:], clean: roles[:1]}[s.variant]...)
 }
 

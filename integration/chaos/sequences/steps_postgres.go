@@ -37,7 +37,7 @@ func (r *run) backUp(ctx context.Context, s step) (err error) {
 	if r.filter != nil && s.variant == "" {
 		err := until(ctx, func() (stored bool, err error) {
 			if err = r.connect(ctx); err == nil {
-				err = r.db.QueryRow(ctx, `select bool_and(w_offset = d_offset) from dedup_position where topic_id = $1`, r.kafka.topics[raw].id).Scan(&stored)
+				err = r.db.QueryRow(ctx, `select bool_and(w_offset = d_offset) from dedup_position where topic_id::text = any($1)`, r.kafka.rawIDs()).Scan(&stored)
 			}
 			return stored, err
 		})

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 
@@ -21,6 +22,8 @@ type worker struct {
 	noRedis  bool
 	split    bool
 
+	retiresAll bool // the program has topics retire --all
+
 	steady        *steadyOptions
 	beforeUpgrade string // like migrated, with the schema of steady.previous
 }
@@ -36,6 +39,9 @@ func newWorker(ctx context.Context, services *devservices.Services, program stri
 		return nil, err
 	}
 	w := &worker{services: services, program: program, listen: listen, steady: steady}
+	help, _ := rig.Program{Path: program}.Cmd(ctx, "topics", "retire", "--help").Output() // migrate reports a broken program
+	w.retiresAll = bytes.Contains(help, []byte("--all"))
+
 	start := services.StartPostgres
 	if steady != nil {
 		start = services.StartReplicable

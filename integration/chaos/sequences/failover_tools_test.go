@@ -1,0 +1,41 @@
+//go:build tools
+
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/compat/released"
+)
+
+// failoverFaults are sequences that release 0.10.0 fails, each with the kind of its violation.
+var failoverFaults = []struct{ name, kind, steps string }{
+	{"a skipped record", "judged again", "skip acme/keyed1 0; reject 0; failover"},
+	{"a failback", "judged again", "tombstone 0; failover; failover new"},
+	{"a partition that the mirror lacks", "withheld", "start; lag 0 raw; lag 0 clean; send acme/keyed1 0; failover"},
+	{"a second raw topic", "doubled", "start; backup; send acme/keyed1 4; failover backup early"},
+}
+
+func failoverJobs(t *testing.T) (jobs []*job) {
+	t.Helper()
+	for _, fault := range failoverFaults {
+		jobs = append(jobs, written(t, fault.name, fault.steps))
+	}
+	return jobs
+}
+
+// Release 0.10.0 judges everything behind a record without an output again, holds the resends of
+// deliveries that the mirror lacks, and filters one raw topic while the keys of another are missing.
+func TestTheOracleFindsTheFailoverFaultsOfRelease0100(t *testing.T) {
+	t.Parallel()
+	path, err := released.V0100.Program(t.Context())
+	require.NoError(t, err)
+
+	jobs := failoverJobs(t)
+	require.Error(t, hiredFor(t, path, campaign{}, 2).conduct(t.Context(), jobs))
+	for i, j := range jobs {
+		requireViolation(t, failoverFaults[i].kind, j.err)
+	}
+}
