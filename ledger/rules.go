@@ -21,10 +21,11 @@ type Usage struct {
 	Incomplete bool
 }
 
-// LiveKeys counts live rows, without aliases, by ledger scope, flow and key scheme.
+// LiveKeys counts live rows, without aliases, by ledger scope, flow, key scheme and raw topic.
 type LiveKeys struct {
 	Scope  string // ledger scope
 	Flow   string // the registering flow
 	Scheme string // key prefix, such as edifact
+	Topic  string // "" for the keys of the API and of imports
 	Count  int64
 }

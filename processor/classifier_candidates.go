@@ -52,7 +52,8 @@ const (
 // addEarlier adds the registrations that replaced rules would have made of an item.
 func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.EarlierRules) error {
 	d := &c.earlier
-	*d = decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: c.current.maxRecord, scopes: d.scopes, json: d.json}
+	*d = decoder{input: rules.Input, maxRecord: c.current.maxRecord, scopes: d.scopes, json: d.json}
+	d.useKeyer(rules.Keyer)
 	if rules.Avro {
 		d.values = c.current.values
 	}
@@ -247,6 +248,7 @@ func (c *candidates) addLookup(next candidate, lookup ledger.Registration, by ra
 // headers and record key. A header that names the value's schema is part of the value.
 func (c *candidates) keyedByValue(ctx context.Context, it *item) bool {
 	route := c.routes[it.rec.Topic]
+	c.current.selectTopic(route.Raw, route.Fixed())
 	scope, err := c.current.scope(it.rec, route)
 	if err != nil {
 		return false

@@ -135,6 +135,10 @@ type decoder struct {
 	maxRecord int64
 	patience  time.Duration // limits the wait for a schema; 0 leaves that to the context
 
+	topic      string     // see selectTopic
+	anyTopic   Keyer      // the keyer before that
+	topicKeyer TopicKeyer // the selected one, which recovery wraps; may be nil
+
 	scopes map[string]scoped // parsed scopes by their text
 	fixed  scoped            // the last fixed scope
 	json   []byte            // the last decoded value
@@ -143,6 +147,8 @@ type decoder struct {
 
 // decodeItem gives an item its own keys, which it appends to room.
 func (d *decoder) decodeItem(ctx context.Context, it *item, route *topics.Route, room []ledger.Key) error {
+	d.selectTopic(route.Raw, route.Fixed())
+
 	var keyed ledger.Keyed
 	err := d.decode(ctx, it.reg, &keyed, it.rec, it.reg.Origin, route)
 	it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous

@@ -48,14 +48,14 @@ func earlierRulesOf(history RuleHistory) func(scope string) []*topics.EarlierRul
 }
 
 // ledgerScopeOf returns the ledger scope of an output's key. It guesses for those of older releases.
-func (e *env) ledgerScopeOf(o *topics.Output) string {
+func ledgerScopeOf(keyer Keyer, o *topics.Output) string {
 	if o.LedgerScope != "" {
 		return o.LedgerScope
 	}
-	if history, ok := e.cfg.Keyer.(RuleHistory); ok {
+	if history, ok := keyer.(RuleHistory); ok {
 		return history.LedgerScopeAt(o.Scope, o.Key, o.FirstSeenAt)
 	}
-	return e.cfg.Keyer.LedgerScope(o.Scope, o.Key)
+	return keyer.LedgerScope(o.Scope, o.Key)
 }
 
 // namespaceOf returns the value of topics.HeaderNamespace. A row in the flow's own scope needs
@@ -126,10 +126,29 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 		}
 	}
 
-	history, ok := k.current.keyer.(RuleHistory)
-	if !ok {
-		return c, nil
+	for rest := items; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].rec.Topic == rest[0].rec.Topic {
+			n++
+		}
+		if err := c.addReplaced(ctx, rest[:n]); err != nil {
+			return nil, err
+		}
+		rest = rest[n:]
 	}
+	return c, nil
+}
+
+// addReplaced adds the registrations that replaced rules would have made of one topic's items.
+func (c *candidates) addReplaced(ctx context.Context, items []item) error {
+	if route := c.routes[items[0].rec.Topic]; route != nil {
+		c.current.selectTopic(route.Raw, route.Fixed())
+	}
+	history, ok := c.current.keyer.(RuleHistory)
+	if !ok {
+		return nil
+	}
+
 	rulesOf := earlierRulesOf(history)
 	unchanged := map[string]bool{} // scopes in which only the rules of single partners have changed
 	var earlier []*topics.EarlierRules
@@ -151,14 +170,14 @@ func (k keyChooser) candidates(ctx context.Context, items []item) (*candidates, 
 				continue
 			}
 			if err := c.addEarlier(ctx, it, rules); err != nil {
-				return nil, err
+				return err
 			}
 		}
 		if !it.rulesChanged {
 			unchanged[it.reg.Account] = true
 		}
 	}
-	return c, nil
+	return nil
 }
 
 // takeBest gives each item its best live candidate. An item without one keeps its registration.

@@ -146,7 +146,8 @@ type readValue struct {
 }
 
 // value returns an Avro value as JSON, and any other as it is. fixed says that the topic has a fixed
-// scope, where every value that names a schema is Avro. Elsewhere the flow's rules must ask for that.
+// scope, where every value that names a schema is Avro. So it is on a listed topic. Elsewhere the
+// flow's rules must ask for that.
 func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (readValue, error) {
 	asIs := readValue{bytes: rec.Value}
 	hasRegistry := d.values != nil
@@ -159,7 +160,7 @@ func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope
 	switch {
 	case !named && !startsLikeAvro:
 		return asIs, nil
-	case !fixed && !d.values.Decodes(scope):
+	case !fixed && !d.listed() && !d.values.Decodes(scope):
 		return asIs, nil
 	case !named:
 		asIs.code = topics.CodeAvroTruncated

@@ -34,7 +34,10 @@ func (a *Evaluator) Topic(topic string) *TopicEvaluator {
 	if err != nil {
 		route = &topics.Route{Raw: topic}
 	}
-	return &TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: valuesOf(a.Values, topic, true), maxRecord: a.MaxRecord}, route}
+
+	d := decoder{input: a.Input, keyer: a.Keyer, values: valuesOf(a.Values, topic, true), maxRecord: a.MaxRecord}
+	d.selectTopic(topic, route.Fixed())
+	return &TopicEvaluator{d, route}
 }
 
 // Registration builds the registration for a raw record in an empty ledger. Its Account is
@@ -69,9 +72,14 @@ func (a *Evaluator) Choose(ctx context.Context, previous ledger.PayloadFinder, r
 	return regs[0], err
 }
 
-// Request is Choose for a document that came through the API.
+// Request is Choose for a document that came through the API. It is keyed as on the record's topic, if
+// that is set.
 func (a *Evaluator) Request(ctx context.Context, previous PayloadFinder, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
 	t := TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: a.Values, maxRecord: a.MaxRecord}, &topics.Route{Scope: scope}}
+	if keyer, ok := a.Keyer.(TopicKeyer); ok && rec.Topic != "" {
+		t.decoder.useKeyer(keyer.ForTopic(rec.Topic))
+	}
+
 	// A record without an ID gets a key from its address, so the attempt must stand for one.
 	address := ledger.Origin{Topic: ledger.TopicID(uuid.NewSHA1(uuid.Nil, []byte(o.Client+"/"+o.Attempt)))}
 	address.Client, address.Attempt = o.Client, o.Attempt // for the key of an empty file

@@ -6,14 +6,17 @@ import (
 	"dedupledger/ledger"
 )
 
+// Keyer has the methods of processor.Keyer.
+type Keyer = interface {
+	Key(s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
+	Observes(s Scope) bool
+	LedgerScope(s Scope, key string) string
+}
+
 // EarlierRules are key rules that an activation has replaced, and whose keys may be live.
 type EarlierRules struct {
 	Input Input
-	Keyer interface {
-		Key(s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
-		Observes(s Scope) bool
-		LedgerScope(s Scope, key string) string
-	}
+	Keyer Keyer
 	Avro bool // values that name a schema were decoded
 	// Differ reports whether they can give the records of a tenant:flow other keys than
 	// the current rules.

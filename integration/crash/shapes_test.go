@@ -95,7 +95,13 @@ func (k keyer) LedgerScope(s topics.Scope, key string) string { return k.preset.
 var (
 	_ processor.RuleHistory = keyer{}
 	_ processor.DatedKeyer  = keyer{}
+	_ processor.TopicKeyer  = keyer{}
 )
+
+// ForTopic keys every topic alike.
+func (k keyer) ForTopic(string) topics.Keyer { return k }
+
+func (keyer) Listed() bool { return false }
 
 func (k keyer) KeyAt(_ time.Time, s topics.Scope, value []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
 	return k.Key(s, value, header)

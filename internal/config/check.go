@@ -26,6 +26,7 @@ func (l *loader) check() {
 	l.checkRedis()
 	l.config.SchemaRegistry.check(l)
 	l.checkTopics()
+	l.checkIDs()
 	l.checkCopies()
 	l.checkArchive()
 	l.checkRules()

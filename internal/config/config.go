@@ -117,6 +117,7 @@ type Topics struct {
 	Intake         string            // template of the topics that the split stage reads; "" = no stage
 	ScopeFrom      []string          // key, header: the first non-empty one is used; or topic
 	Scopes         map[string]string // further raw topics -> their fixed tenant:flow
+	IDs            map[string]string // raw topics -> where their records have their ID
 	HeaderNames    map[string]string // standard input header name -> the sender's name
 	MaxRecordBytes int64             // of the value, uncompressed
 	Create         Create
@@ -237,7 +238,16 @@ func (c *Config) Rules() (*rules.Set, error) {
 		Formats:  c.Formats,
 		Types:    c.DocumentTypes,
 	}
-	return preset.New(c.Flows, c.BuiltinRules)
+	set, err := preset.New(c.Flows, c.BuiltinRules)
+	if err != nil {
+		return nil, err
+	}
+
+	ids, problems := c.parseIDs()
+	if len(problems) > 0 {
+		return nil, problems
+	}
+	return set.WithIDs(ids, c.placeOfIDs()), nil
 }
 
 // FastQueue is redis.fast_queue, or 0 where no rule says durability: fast.

@@ -51,6 +51,8 @@ func (f *file) section(n *yaml.Node, path string, known []key) {
 	for _, e := range f.Pairs(n, path) {
 		child := yamlfile.Join(path, e.Name)
 		switch i := slices.IndexFunc(known, func(k key) bool { return k.path == child }); {
+		case child == idsPath && e.Value.Kind == yaml.MappingNode:
+			f.values[child] = f.ids(e.Value)
 		case i >= 0:
 			f.values[child] = f.Written(e.Value)
 		case child == "flows":

@@ -18,6 +18,7 @@ type key struct {
 	// defaultValue is the default value, in environment variable syntax.
 	defaultValue string
 	secret       bool // the value must not be shown
+	commas       bool // the values of its map can have commas
 	set          func(setting.Written) error
 }
 
@@ -33,7 +34,12 @@ func (k *key) parse(text string, at setting.Place) setting.Written {
 		return w
 	}
 	w.Text = ""
-	for item := range strings.SplitSeq(text, ",") {
+	items := strings.Split(text, ",")
+	if k.commas {
+		items = joinValues(items)
+	}
+
+	for _, item := range items {
 		item = strings.TrimSpace(item)
 		switch {
 		case text == "":
@@ -45,6 +51,21 @@ func (k *key) parse(text string, at setting.Place) setting.Written {
 		}
 	}
 	return w
+}
+
+// joinValues undoes the cuts within the values of a map, as in shop=/shop,/no.
+func joinValues(items []string) (joined []string) {
+	for _, item := range items {
+		name, _, hasValue := strings.Cut(item, "=")
+		startsPair := hasValue && !strings.ContainsAny(name, "/:")
+
+		if startsPair || len(joined) == 0 {
+			joined = append(joined, item)
+		} else {
+			joined[len(joined)-1] += "," + item
+		}
+	}
+	return joined
 }
 
 func with(m map[string]string, name, value string) map[string]string {

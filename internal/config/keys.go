@@ -114,6 +114,7 @@ func (c *Config) topicKeys() []key {
 		text("topics.duplicates", &t.Names.Duplicates, "duplicates", anything),
 		text("topics.dead_letter", &t.Names.DeadLetter, "dead-letter", anything),
 		nonEmptyList("topics.scope_from", &t.ScopeFrom, "key"),
+		idsKey(&t.IDs),
 		pairs("topics.scopes", &t.Scopes),
 		pairs("topics.header_names", &t.HeaderNames),
 		text("topics.tenant_from_topic", &t.Names.TenantFromTopic, "", anything),

@@ -118,7 +118,26 @@ func yamlOf(values []Value, comment func(Value) string) string {
 		if v.Hidden && v.Written.Text == "" {
 			line = indent(len(sections)) + "# " + name + ": ***"
 		}
-		fmt.Fprintf(&b, "%-40s  # %s\n", line, comment(v))
+
+		var block string
+		if v.Path == idsPath && len(v.Written.Pairs) > 0 { // a hub can have hundreds
+			line = indent(len(sections)) + name + ":"
+			block = blockYAML(v.Written.Pairs, len(path))
+		}
+		fmt.Fprintf(&b, "%-40s  # %s\n%s", line, comment(v), block)
+	}
+	return b.String()
+}
+
+// blockYAML writes a map with a line for each pair.
+func blockYAML(pairs map[string]string, depth int) string {
+	var b strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(pairs)) {
+		value := pairs[name]
+		if !bareYAML.MatchString(strings.TrimPrefix(value, "/")) || strings.EqualFold(value, "null") {
+			value = scalarYAML(value)
+		}
+		fmt.Fprintf(&b, "%s%s: %s\n", indent(depth), scalarYAML(name), value)
 	}
 	return b.String()
 }

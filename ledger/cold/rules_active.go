@@ -178,10 +178,12 @@ select date_trunc('month', m, 'UTC') from generate_series(
     clock_timestamp(), interval '1 month') m`
 
 const liveKeysSQL = `
-select d.scope, d.flow, split_part(d.key, ':', 1), count(*) from dedup_ledger d
-where d.first_seen_at >= $1 and d.first_seen_at < $1::timestamptz + interval '1 month'
-  and d.closed_at is null and d.expires_at > clock_timestamp() and d.alias_of is null
-group by 1, 2, 3`
+select k.scope, k.flow, k.scheme, coalesce(t.name, ''), k.n
+from (select d.scope, d.flow, split_part(d.key, ':', 1) as scheme, d.origin_topic, count(*) as n from dedup_ledger d
+      where d.first_seen_at >= $1 and d.first_seen_at < $1::timestamptz + interval '1 month'
+        and d.closed_at is null and d.expires_at > clock_timestamp() and d.alias_of is null
+      group by 1, 2, 3, 4) k
+left join (select topic_id, min(topic::text) as name from dedup_position group by 1) t on t.topic_id = k.origin_topic`
 
 // LiveKeys counts live rows by scanning every month that can hold any, calling say before each.
 func (l *Ledger) LiveKeys(ctx context.Context, say func(month time.Time)) ([]ledger.LiveKeys, error) {
@@ -200,7 +202,7 @@ func (l *Ledger) LiveKeys(ctx context.Context, say func(month time.Time)) ([]led
 			rows, _ := tx.Query(ctx, liveKeysSQL, month) // ForEachRow returns the error
 			var k ledger.LiveKeys
 			var n int64
-			if _, err := pgx.ForEachRow(rows, []any{&k.Scope, &k.Flow, &k.Scheme, &n}, func() error {
+			if _, err := pgx.ForEachRow(rows, []any{&k.Scope, &k.Flow, &k.Scheme, &k.Topic, &n}, func() error {
 				counts[k] += n
 				return nil
 			}); err != nil {

@@ -26,8 +26,10 @@ type ActivateOptions struct {
 	DryRun bool
 	// Force accepts that duplicates can pass.
 	Force bool
-	// WrongKeys are globs of the scopes whose keys under all replaced rules are wrong.
+	// WrongKeys are the topics, and globs of the scopes, whose keys under all replaced rules are wrong.
 	WrongKeys []string
+	// ItemsToCompare counts the open review items that were hashed under other rules than these.
+	ItemsToCompare int64
 	// Say receives progress messages.
 	Say func(format string, args ...any)
 }
@@ -55,7 +57,7 @@ type Activation struct {
 	WasKeyVersion int `json:"wasKeyVersion,omitempty"`
 	// Added is set if the change alters no key.
 	Added rules.Additions `json:"added,omitzero"`
-	// WrongKeys are the scopes whose replaced keys this activation declares wrong.
+	// WrongKeys are the topics and scopes whose replaced keys this activation declares wrong.
 	WrongKeys []string `json:"wrongKeys,omitempty"`
 	// Omitted are the topics that have been filtered, and that this configuration leaves out.
 	Omitted []string `json:"omittedTopics,omitempty"`
@@ -74,6 +76,12 @@ type Activation struct {
 	// UnactivatedFlows counts the other sets of flows and types that processes have run with since
 	// the last activation. This one replaces them.
 	UnactivatedFlows int `json:"unactivatedFlows,omitempty"`
+	// ItemsToCompare is as in ActivateOptions.
+	ItemsToCompare int64 `json:"itemsToCompare,omitempty"`
+	// Moved are the filtered topics that get another clean topic.
+	Moved []MovedOutput `json:"movedOutputs,omitempty"`
+	// Refusing are the globs of the rules whose on_missing_key: invalid counts from now on.
+	Refusing []string `json:"refusingUnkeyed,omitempty"`
 
 	afterRestart                []string // what running processes go on without
 	otherFile                   bool     // the flows or types differ, if only in settings that make no key
@@ -81,11 +89,12 @@ type Activation struct {
 	formats                     string // what the activation says about that setting
 }
 
-// LostGroup counts the affected live keys of one scope, flow and scheme.
+// LostGroup counts the affected live keys of one scope, flow, scheme and raw topic.
 type LostGroup struct {
 	Scope  string `json:"ledgerScope"`
 	Flow   string `json:"flow"`
 	Scheme string `json:"scheme"`
+	Topic  string `json:"topic,omitempty"`
 	Count  int64  `json:"count"`
 	Fate   string `json:"fate"` // lost, unsure
 	Why    string `json:"why"`
@@ -102,6 +111,7 @@ type Activator interface {
 	Adder
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
 	LiveKeys(ctx context.Context, progress func(month time.Time)) ([]ledger.LiveKeys, error)
+	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
 	FiltersWith(ctx context.Context, fingerprints []string) (int, error)
 }
 
@@ -123,8 +133,15 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 
 	out := &Activation{Fingerprint: ours.Fingerprint, Was: active.Fingerprint, dryRun: o.DryRun}
 	out.UnactivatedFlows = ours.countUnactivated(theirs, usage.Flows)
+	out.ItemsToCompare = o.ItemsToCompare
+	out.Refusing = set.NewlyRefusing(theirs)
 	out.otherFile = active.Fingerprint != ours.Fingerprint || !theirs.HasFileOf(set)
-	alreadyActive := !out.otherFile && out.UnactivatedFlows == 0
+	out.Moved, err = ours.movedOutputs(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+
+	alreadyActive := !out.otherFile && !out.changesMore()
 	if alreadyActive && len(o.WrongKeys) == 0 {
 		return out, nil
 	}
@@ -168,6 +185,11 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	// The operator's next request must meet the new rules. They are active even if this is interrupted.
 	_ = wait.For(ctx, rulesLease)
 	return out, nil
+}
+
+// changesMore reports whether activating the active file again has an effect.
+func (a *Activation) changesMore() bool {
+	return a.UnactivatedFlows > 0 || a.ItemsToCompare > 0 || len(a.Refusing) > 0
 }
 
 // warnOfOtherFlows reveals a channel that was forgotten or misspelled.
@@ -223,7 +245,7 @@ func (a *Activation) count(set, was *rules.Set, keys []ledger.LiveKeys) {
 	for _, k := range keys {
 		a.Live += k.Count
 		fate, why := set.Fate(was, k)
-		g := LostGroup{Scope: k.Scope, Flow: k.Flow, Scheme: k.Scheme, Count: k.Count, Why: why}
+		g := LostGroup{Scope: k.Scope, Flow: k.Flow, Scheme: k.Scheme, Topic: k.Topic, Count: k.Count, Why: why}
 		switch fate {
 		case rules.Lost:
 			a.Lost += k.Count
@@ -237,7 +259,8 @@ func (a *Activation) count(set, was *rules.Set, keys []ledger.LiveKeys) {
 		a.Groups = append(a.Groups, g)
 	}
 	slices.SortFunc(a.Groups, func(x, y LostGroup) int {
-		return cmp.Or(cmp.Compare(x.Fate, y.Fate), cmp.Compare(y.Count, x.Count), cmp.Compare(x.Scope, y.Scope), cmp.Compare(x.Flow, y.Flow), cmp.Compare(x.Scheme, y.Scheme))
+		return cmp.Or(cmp.Compare(x.Fate, y.Fate), cmp.Compare(y.Count, x.Count),
+			cmp.Compare(x.Scope, y.Scope), cmp.Compare(x.Flow, y.Flow), cmp.Compare(x.Scheme, y.Scheme), cmp.Compare(x.Topic, y.Topic))
 	})
 }
 
@@ -279,6 +302,7 @@ func (a *Activation) Print(w io.Writer) error {
 	if len(a.Omitted) > 0 {
 		_, _ = fmt.Fprintf(t, "warning: this configuration will not filter %s; to keep a topic, list it in topics.scopes or match it with topics.raw\n", someOf(a.Omitted))
 	}
+	a.printMoved(t)
 	a.printRollout(t)
 	return t.Flush()
 }
@@ -294,7 +318,8 @@ func (a *Activation) printSameKeys(w io.Writer) error {
 	for _, d := range a.OtherDifferences {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
-	if a.otherFile || a.UnactivatedFlows > 0 {
+	a.printMoved(t)
+	if a.otherFile || a.changesMore() {
 		a.printRollout(t)
 	}
 	return t.Flush()

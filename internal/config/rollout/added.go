@@ -45,10 +45,12 @@ func (m *KeyRules) additions(theirs rules.KeyRules) rules.Additions {
 
 // Preview gives the rule set what a filter would use once it has started with m.
 func (m *KeyRules) Preview(active *ledger.Rules) error {
-	if m.mayAdd(active) {
-		return m.set.Follow(m.under(readable(active)), time.Now())
+	if !m.mayAdd(active) {
+		return m.Follow(active, time.Now())
 	}
-	return m.Follow(active, time.Now())
+
+	was := readable(active)
+	return m.set.Follow(m.under(was).WithFile(m.set).ObeyingAs(was), time.Now())
 }
 
 // mayAdd reports whether a filter with m activates it, provided that this alters no key. It does not
@@ -74,7 +76,13 @@ func (m *KeyRules) reads(topic string) bool {
 // inUse returns the topics and patterns of a whose keys it could alter.
 func inUse(a rules.Additions, was rules.KeyRules, u *ledger.Usage) []string {
 	used := slices.DeleteFunc(a.TopicNames(), func(topic string) bool { return !slices.Contains(u.Topics, topic) })
-	return append(used, was.WithKeys(a.Patterns(), u.Scopes)...)
+	listed := slices.DeleteFunc(a.ListedTopics(), func(topic string) bool { return !wasFiltered(topic, u) })
+	return slices.Concat(used, listed, was.WithKeys(a.Patterns(), u.Scopes))
+}
+
+// wasFiltered reports whether a filter has started a topic that an entry of this name covers.
+func wasFiltered(topic string, u *ledger.Usage) bool {
+	return slices.ContainsFunc(u.Topics, func(started string) bool { return topics.Succeeds(started, topic) })
 }
 
 // Adds reports whether a filter with m activates it by itself, because that alters no key.
@@ -85,7 +93,7 @@ func (m *KeyRules) Adds(active *ledger.Rules, u *ledger.Usage) bool {
 
 // add activates ours under the ledger's key version, if that alters no key. If a filter registers a
 // key between the check and the fence, the replaced rules are kept as in any activation.
-func add(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules) (added rules.Additions, err error) {
+func add(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules, actor string) (added rules.Additions, err error) {
 	was := readable(active)
 	added = ours.additions(was)
 
@@ -98,6 +106,9 @@ func add(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules) (ad
 		return added, err
 	}
 
+	c.onlyAdds = true
+	c.next = c.next.ObeyingAs(was) // nobody has seen a preview
+
 	if c.usage, err = l.Usage(ctx); err != nil {
 		return added, err
 	}
@@ -105,7 +116,7 @@ func add(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules) (ad
 		return added, fmt.Errorf("the ledger already has records of %s, whose keys could change", someOf(used))
 	}
 	out := &Activation{Fingerprint: next.Fingerprint, Was: active.Fingerprint, Added: added}
-	return added, out.store(ctx, l, c, active, "dedup run", "the configuration alters no key")
+	return added, out.store(ctx, l, c, active, actor, "the configuration alters no key")
 }
 
 // added returns what an activation adds, if it alters no key.

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -35,6 +36,7 @@ type change struct {
 	restart  []string         // the changed settings that running processes cannot follow
 
 	keepsFlows bool // only the history changes, so no flows are replaced
+	onlyAdds   bool // its new topics were never filtered
 
 	usage   *ledger.Usage
 	wrong   []string // globs of the scopes whose old keys are wrong
@@ -142,7 +144,7 @@ func (c *change) bound(history []rules.Replaced) ([]rules.Replaced, error) {
 		for _, p := range r.Scopes {
 			one := r
 			one.Scopes = []string{p}
-			subject := strings.Join(slices.Concat(one.Scopes, r.Keys), " ")
+			subject := cmp.Or(r.Topic, strings.Join(slices.Concat(one.Scopes, r.Keys), " "))
 			sets[subject] = append(sets[subject], one)
 
 			if len(sets[subject]) > maxReplaced && c.next.CountDistinct(sets[subject]) > maxReplaced {
@@ -152,7 +154,7 @@ func (c *change) bound(history []rules.Replaced) ([]rules.Replaced, error) {
 			}
 		}
 		if history[i].Scopes = kept; lost != nil {
-			if err := c.forget(&r, fmt.Sprintf("%d replaced sets of key rules for the same match and key", maxReplaced), lost); err != nil {
+			if err := c.forget(&r, fmt.Sprintf("%d replaced sets of key rules for the same topic, or match and key", maxReplaced), lost); err != nil {
 				return nil, err
 			}
 		}
@@ -173,6 +175,9 @@ func (c *change) lastExpiry() time.Time {
 func (c *change) history() []rules.Replaced {
 	var history []rules.Replaced
 	for _, r := range c.replaced {
+		if c.listsNewTopic(&r) {
+			continue
+		}
 		if !c.usage.Incomplete {
 			r.Scopes = c.was.WithKeys(r.Scopes, c.usage.Scopes)
 		}
@@ -189,6 +194,15 @@ func (c *change) history() []rules.Replaced {
 		history[i] = history[i].WithWrong(c.wrong)
 	}
 	return history
+}
+
+// listsNewTopic reports whether r is replaced by the first entry of a topic that was never filtered.
+func (c *change) listsNewTopic(r *rules.Replaced) bool {
+	if r.Topic == "" || r.ID != "" || wasFiltered(r.Topic, c.usage) {
+		return false
+	}
+	restored := c.usage.Incomplete && len(c.usage.Topics) > 0 // the topic's position may be lost
+	return c.onlyAdds || !restored
 }
 
 // limits lists what the look-up of replaced keys does not cover in this change.

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
 
@@ -23,6 +23,7 @@ type KeyRules struct {
 	flows       string // the digest of the configured flows and types
 
 	rawPattern string // topics.raw
+	router     *topics.Router
 
 	set          *rules.Set
 	older        []KeyRules // the same configuration from key version 1 on
@@ -34,7 +35,13 @@ type KeyRules struct {
 
 // NewKeyRules extracts the key rules from a configuration.
 func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
+	router, err := c.Router()
+	if err != nil {
+		return KeyRules{}, fmt.Errorf("compiling the topic names: %w", err)
+	}
+
 	common := KeyRules{
+		router:      router,
 		flows:       set.FlowsDigest(),
 		rawPattern:  c.Topics.Names.Raw,
 		set:         set,
@@ -78,9 +85,9 @@ func (m *KeyRules) withFormatsOf(theirs rules.KeyRules) *KeyRules {
 
 // with returns a copy that has another definition.
 func (m *KeyRules) with(definition rules.KeyRules) (KeyRules, error) {
-	text, err := json.Marshal(definition)
+	text, err := definition.Encode()
 	if err != nil {
-		return KeyRules{}, fmt.Errorf("encoding the key rules: %w", err)
+		return KeyRules{}, err
 	}
 
 	next := *m

@@ -46,6 +46,14 @@ func (m *KeyRules) countUnactivated(active rules.KeyRules, noted []string) (n in
 
 // printRollout says what running processes do.
 func (a *Activation) printRollout(w io.Writer) {
+	if len(a.Refusing) > 0 {
+		_, _ = fmt.Fprintf(w, "on_missing_key: invalid counts for %s from now on: unnumbered files without an ID become dead letters.\n",
+			someOf(a.Refusing))
+	}
+	if a.ItemsToCompare > 0 {
+		_, _ = fmt.Fprintf(w, "The filters will compare %d open review item(s) under these rules, and close those that equal "+
+			"their message's last delivery. dedup status shows what is left.\n", a.ItemsToCompare)
+	}
 	if a.UnactivatedFlows > 0 {
 		_, _ = fmt.Fprintf(w, "Processes have run with %d other set(s) of flows and types that nobody activated. "+
 			"This file replaces them, also after a restart.\n", a.UnactivatedFlows)

@@ -19,15 +19,16 @@ const day = 24 * time.Hour
 
 // memory is a ledger whose longest window is a day. Each activation takes a minute.
 type memory struct {
-	active   ledger.Rules
-	now      time.Time
-	filters  map[string]int // by fingerprint
-	used     []string       // ledger scopes
-	restored bool
-	fenced   func()
-	live     []ledger.LiveKeys
-	filtered []string
-	flows    []string // noted
+	positions []ledger.PartitionState
+	active    ledger.Rules
+	now       time.Time
+	filters   map[string]int // by fingerprint
+	used      []string       // ledger scopes
+	restored  bool
+	fenced    func()
+	live      []ledger.LiveKeys
+	filtered  []string
+	flows     []string // noted
 }
 
 func ledgerWith(active ledger.Rules) *memory {
@@ -46,6 +47,10 @@ func (l *memory) LiveKeys(context.Context, func(time.Time)) ([]ledger.LiveKeys, 
 
 func (l *memory) Usage(context.Context) (*ledger.Usage, error) {
 	return &ledger.Usage{At: l.now, Expiry: l.now.Add(day), Topics: l.filtered, Scopes: l.used, Incomplete: l.restored, Flows: l.flows}, nil
+}
+
+func (l *memory) PartitionStates(context.Context) ([]ledger.PartitionState, error) {
+	return l.positions, nil
 }
 
 func (l *memory) FirstRules(context.Context, ledger.Rules, bool) (ledger.Rules, error) {

@@ -190,7 +190,7 @@ func (w *Watcher) adder() func(context.Context, *ledger.Rules) bool {
 		var added rules.Additions
 		err := w.Restore(ctx) // otherwise this activation would overrule one that a restore has lost
 		if err == nil {
-			added, err = add(ctx, w.Adder, w.Rules, active)
+			added, err = add(ctx, w.Adder, w.Rules, active, "dedup run")
 		}
 		switch {
 		case errors.Is(err, ledger.ErrRulesChanged):
@@ -199,7 +199,8 @@ func (w *Watcher) adder() func(context.Context, *ledger.Rules) bool {
 			logged = err.Error()
 			w.Log.Warn("the configured key rules were not activated", "error", err)
 		case err == nil:
-			w.Log.Info("activated the configured key rules; no existing key changes", "topics", added.TopicNames(), "scopes", added.Patterns())
+			w.Log.Info("activated the configured key rules; no existing key changes",
+				"topics", append(added.TopicNames(), added.ListedTopics()...), "scopes", added.Patterns())
 			return true
 		}
 		return false

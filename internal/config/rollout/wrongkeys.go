@@ -7,6 +7,7 @@ import (
 
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
 
@@ -28,19 +29,11 @@ func (c *change) warnOfResends(live []ledger.LiveKeys, changed []LostGroup) erro
 		}
 	}
 	for _, glob := range c.wrong {
-		matches, err := rules.MatchScopes(glob)
+		matched, err := matchWrong(glob, live)
 		if err != nil {
 			return err
 		}
-		before := len(wrong)
-		for _, k := range live {
-			if scope := ledger.Tenant(k.Scope) + ":" + k.Flow; matches(scope) {
-				wrong = append(wrong, scope)
-			}
-		}
-		if len(wrong) == before {
-			return fmt.Errorf("nothing was activated: --wrong-keys %s matches no tenant:flow that has live keys", glob)
-		}
+		wrong = append(wrong, matched...)
 	}
 	const passes = "%s hold back no record that its new key tells apart, so a resend of a record from before the change can pass. " +
 		"It stays SEEN only if its bytes are identical and its new key comes from its value"
@@ -51,6 +44,28 @@ func (c *change) warnOfResends(live []ledger.LiveKeys, changed []LostGroup) erro
 		c.resends = append(c.resends, fmt.Sprintf(passes, "the wrong keys of "+someOf(wrong)))
 	}
 	return nil
+}
+
+// matchWrong returns the topics or scopes with live keys that a value of --wrong-keys names.
+func matchWrong(glob string, live []ledger.LiveKeys) (matched []string, err error) {
+	matches, err := rules.MatchScopes(glob)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, k := range live {
+		scope := ledger.Tenant(k.Scope) + ":" + k.Flow
+		switch {
+		case matches(scope):
+			matched = append(matched, scope)
+		case rules.NamesTopic(glob) && topics.Succeeds(k.Topic, glob):
+			matched = append(matched, k.Topic)
+		}
+	}
+	if len(matched) == 0 {
+		return nil, fmt.Errorf("nothing was activated: --wrong-keys %s matches no tenant:flow or topic that has live keys", glob)
+	}
+	return matched, nil
 }
 
 // warnOfChangeStreams notes the Debezium flows that leave key version 3, whose keys hash row images.

@@ -29,5 +29,6 @@
 //	passedWhole           the move from key version 5           the hub takes formats: all
 //
 // If only rules with key have changed, only the records that match them are looked up (older_partners.go).
+// If a topic's entry in topics.ids has changed, only its records are (history_ids.go).
 // README.md has the design notes.
 package rules

@@ -1,12 +1,15 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // Text is one setting of a rule as the configuration writes it.
@@ -67,6 +70,38 @@ func durationSetting(name string, s Setting[time.Duration]) optionalText {
 
 func boolSetting(name string, s Setting[bool]) optionalText {
 	return stringSetting(name, Setting[string]{strconv.FormatBool(s.Value), s.Set, s.At})
+}
+
+// DescribeID says where the flow finds a record's ID, in the words of topics.ids as far as it has them.
+func (f *Flow) DescribeID() string {
+	var places []string
+	if f.ownKeys {
+		places = append(places, "a document's number")
+	}
+	for _, extractor := range f.Extractors {
+		places = append(places, f.describeExtractor(extractor))
+	}
+	if f.takesUnknownFiles() && !f.refusesUnkeyed {
+		places = append(places, "the whole value")
+	}
+	return strings.Join(places, " or ")
+}
+
+func (f *Flow) describeExtractor(extractor string) string {
+	id := ID{Extractor: extractor, Fields: f.with.JSONPointers}
+	if extractor == msgkey.Headers {
+		id.Fields = f.with.KeyHeaders
+	}
+
+	switch {
+	case extractor == msgkey.Auto:
+		return "a known format's envelope"
+	case extractor == msgkey.RecordKey:
+		return "record-key"
+	case f.with.WithRecordKey && slices.Contains(readersOf("with_record_key"), extractor):
+		return "record-key," + id.String()
+	}
+	return cmp.Or(id.String(), extractor)
 }
 
 // Explained is one setting of a flow and the rules that decide it.

@@ -23,6 +23,8 @@ type Flow struct {
 	HashIgnore []string
 	// PassesUnkeyed sends records without the ID to clean (on_missing_key: pass).
 	PassesUnkeyed bool
+	// Listed says that an entry of topics.ids has chosen the extractors.
+	Listed bool
 
 	set           *Set
 	chain         msgkey.Chain     // of Extractors
@@ -44,6 +46,7 @@ type Flow struct {
 	documents         string   // the ledger scope of numbered documents under the preset
 	observed          string   // of a channel: as in ledger.Document
 	builtinExtractors bool     // no rule of the user names its extractors
+	refusesUnkeyed    bool     // a rule of the user has on_missing_key: invalid
 	skippedTypes      []string // in a copy, for lookUpUntypedPackage
 	options           options  // the rules that decide with
 

@@ -19,9 +19,14 @@ type Replaced struct {
 	Tenant  string   `json:"tenant,omitempty"` // set if the rules are those of one exported tenant
 	entries entries
 
+	// Topic is set if the entry of this topic has changed. ID is its former entry, or "" if it had none.
+	Topic string  `json:"topic,omitempty"`
+	ID    string  `json:"id,omitempty"`
+	ids   idTexts // all entries of that time; set by History
+
 	At    time.Time `json:"at"`    // when they were replaced; zero if unknown
 	Until time.Time `json:"until"` // when the last of their keys has expired
-	// Wrong has globs of the scopes whose keys an operator has declared wrong.
+	// Wrong has the topics, and globs of the scopes, whose keys an operator has declared wrong.
 	Wrong []string `json:"wrong,omitempty"`
 	// Scopes has patterns of the scopes that had keys and got other rules. Rules may lack the rules
 	// of all others.
@@ -70,8 +75,14 @@ func (m KeyRules) History(now time.Time) []Replaced {
 	}
 
 	bases := newDiffBases(m)
+	ids := m.idTexts()
 	for i := range all {
 		r := &all[i]
+		if r.Topic != "" {
+			ids = ids.with(r.Topic, r.ID)
+		}
+		r.ids = ids
+
 		if r.Diff != nil {
 			r.entries = r.Diff.apply(bases.of(r.Tenant))
 		} else {
@@ -108,6 +119,9 @@ func (b diffBases) of(tenant string) entries {
 func (m KeyRules) OfTenant(tenant string, now time.Time) KeyRules {
 	var history []Replaced
 	for _, r := range m.History(now) {
+		if r.Topic != "" { // topics belong to a hub, and their names can reveal other tenants
+			continue
+		}
 		if r.Scopes, r.Wrong = patternsOf(tenant, r.Scopes...), patternsOf(tenant, r.Wrong...); r.Scopes != nil {
 			r.Rules = r.entries.keyRules().narrowedTo(tenant)
 			r.Tenant = tenant
@@ -184,23 +198,42 @@ func (m KeyRules) CountDistinct(history []Replaced) int {
 // distinctSets finds the replaced sets that need a look-up. Going back to earlier rules adds none.
 type distinctSets struct {
 	active entries
+	ids    idTexts
 	preset Preset
 	seen   map[string]bool
 }
 
 func newDistinctSets(active KeyRules) distinctSets {
-	return distinctSets{active: active.entries(), preset: active.Preset(), seen: map[string]bool{}}
+	return distinctSets{active: active.entries(), ids: active.idTexts(), preset: active.Preset(), seen: map[string]bool{}}
 }
 
 // add reports whether r differs from the active rules, and from the sets that were added before.
 func (d distinctSets) add(r *Replaced) bool {
 	was := r.resolved().reaching(d.preset.withChannels(r.Scopes))
-	if slices.EqualFunc(was.reaching(r.Scopes), d.active.reaching(r.Scopes), func(a, b *entry) bool { return a.id == b.id }) {
+	sameRules := slices.EqualFunc(was.reaching(r.Scopes), d.active.reaching(r.Scopes), func(a, b *entry) bool { return a.id == b.id })
+	otherIDs := d.otherIDs(r)
+	if sameRules && len(otherIDs) == 0 {
 		return false
 	}
 
-	id := fmt.Sprintf("%x %s %s", was.sum(), r.Scopes, r.Keys)
+	id := fmt.Sprintf("%x %s %s %s %q", was.sum(), r.Scopes, r.Keys, r.Topic, otherIDs)
 	isNew := !d.seen[id]
 	d.seen[id] = true
 	return isNew
+}
+
+// otherIDs returns the entries of r that differ from the active ones, as topic=ID.
+func (d distinctSets) otherIDs(r *Replaced) (items []string) {
+	was := r.ids
+	switch {
+	case r.Topic != "":
+		was = d.ids.with(r.Topic, r.ID)
+	case was == nil: // it is not stored yet
+		return nil
+	}
+
+	for _, topic := range was.changed(d.ids) {
+		items = append(items, topic+"="+was[topic])
+	}
+	return items
 }

@@ -9,13 +9,14 @@ import (
 // have none. A filter activates them by itself.
 type Additions struct {
 	Topics []string `json:"topics,omitempty"` // entries of topics.scopes, as topic=tenant:flow
+	IDs    []string `json:"ids,omitempty"`    // entries of topics.ids, as topic=ID
 	Scopes []string `json:"scopes,omitempty"` // patterns that got their first rules
 	// Edited has the other patterns, as pattern=fingerprint of the rules that it had before.
 	Edited []string `json:"edited,omitempty"`
 }
 
 // Empty reports whether there are none.
-func (a Additions) Empty() bool { return len(a.Topics)+len(a.Scopes)+len(a.Edited) == 0 }
+func (a Additions) Empty() bool { return len(a.Topics)+len(a.IDs)+len(a.Scopes)+len(a.Edited) == 0 }
 
 func union(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
@@ -28,6 +29,9 @@ func (a Additions) TopicNames() (names []string) {
 	}
 	return names
 }
+
+// ListedTopics returns the topics of IDs.
+func (a Additions) ListedTopics() []string { return Additions{Topics: a.IDs}.TopicNames() }
 
 // Patterns returns the patterns whose rules were added or edited.
 func (a Additions) Patterns() []string {
@@ -46,7 +50,7 @@ func (m KeyRules) TopicsBeyond(o KeyRules) Additions {
 }
 
 // Beyond returns what m adds to the active rules. It reports false if m also removes a rule or
-// topic, or changes all scopes: a process that was started with the wrong file would do that.
+// topic, or changes an ID or all scopes: a process that was started with the wrong file would do that.
 func (m KeyRules) Beyond(active KeyRules) (Additions, bool) {
 	a, ours, theirs := m.TopicsBeyond(active), m.byPattern(), active.byPattern()
 	for _, p := range m.Changed(active) {
@@ -59,5 +63,8 @@ func (m KeyRules) Beyond(active KeyRules) (Additions, bool) {
 			a.Edited = append(a.Edited, p+"="+theirs[p].Fingerprint())
 		}
 	}
-	return a, active.TopicsBeyond(m).Empty()
+
+	ids, keepsIDs := m.idsBeyond(active)
+	a.IDs = ids
+	return a, keepsIDs && active.TopicsBeyond(m).Empty()
 }

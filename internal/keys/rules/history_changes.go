@@ -57,11 +57,11 @@ func anyOverlap(these, those []string) bool {
 }
 
 // For returns what decides the keys of the scopes that match the patterns. It leaves out
-// topics.scopes, which chooses scopes but no key within one.
+// topics.scopes, which chooses scopes but no key within one, and topics.ids, which goes by topic.
 func (m KeyRules) For(patterns ...string) KeyRules {
 	return slices.DeleteFunc(slices.Clone(m), func(r KeyRule) bool {
 		forOtherScopes := r.Match != "" && !reaches(r.Match, patterns)
-		return r.Set[Scopes] != nil || forOtherScopes
+		return r.Set[Scopes] != nil || isIDs(r) || forOtherScopes
 	})
 }
 
@@ -108,8 +108,13 @@ func (m KeyRules) Changed(o KeyRules) []string {
 }
 
 // ReplacedBy returns m for each group of records that must still be looked up under it once next
-// is active: those of whole scopes, and those that match the key of a changed rule.
-func (m KeyRules) ReplacedBy(next KeyRules) (all []Replaced) {
+// is active: those of a topic, those of whole scopes, and those that match the key of a changed rule.
+func (m KeyRules) ReplacedBy(next KeyRules) []Replaced {
+	// The topics come first, so that History gives the other sets the former entries.
+	return append(m.replacedIDs(next), m.withoutIDs().replacedFlows(next)...)
+}
+
+func (m KeyRules) replacedFlows(next KeyRules) (all []Replaced) {
 	was, is := m.singleKeys(), next.singleKeys()
 
 	from, _ := m.Version()

@@ -34,7 +34,7 @@ func newEntry(r KeyRule) *entry {
 		patterns, _ := expand(g) // checked when the rules were compiled
 		e.patterns = append(e.patterns, patterns...)
 	}
-	if globs == nil && r.Set[Scopes] == nil { // see KeyRules.For
+	if globs == nil && r.Set[Scopes] == nil && !isIDs(r) { // see KeyRules.For
 		e.patterns = []string{AllScopes}
 	}
 	return e

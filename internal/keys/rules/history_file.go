@@ -17,12 +17,14 @@ type File struct {
 	Entries      Diff `json:"entries"` // from the key rules, which have most of them
 	// Replaced has the digests of the flows and types that activations have replaced, newest first.
 	Replaced []string `json:"replaced,omitempty"`
+	// ObeysInvalid says that on_missing_key: invalid counts under the preset.
+	ObeysInvalid bool `json:"obeysInvalid,omitempty"`
 }
 
 // WithFile returns a copy that has the whole rules of s, a set from New. Its fingerprint is the same.
 func (m KeyRules) WithFile(s *Set) KeyRules {
 	m = slices.Clone(m)
-	m[0].File = &File{BuiltinRules: s.builtinRules, Entries: s.wholeRules().entries().diff(m.entries())}
+	m[0].File = &File{BuiltinRules: s.builtinRules, Entries: s.wholeRules().entries().diff(m.entries()), ObeysInvalid: true}
 	return m
 }
 
@@ -190,3 +192,16 @@ func (m KeyRules) WithFormats(formats string) KeyRules {
 
 // FollowsFormats reports whether the configuration leaves formats to the ledger.
 func (s *Set) FollowsFormats() bool { return s.preset.AllFormats() && s.preset.Formats != FormatsAll }
+
+// LongestWindow returns the longest window that the stored flows write, or 0.
+func (m KeyRules) LongestWindow() (longest time.Duration) {
+	if !m.HasFile() {
+		return 0
+	}
+
+	own, _ := m.wholeRules().read() // unreadable flows name none
+	for i := range own {
+		longest = max(longest, own[i].Window.Value)
+	}
+	return longest
+}

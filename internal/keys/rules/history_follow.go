@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/base/setting"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -15,8 +16,8 @@ import (
 type followed struct {
 	set      *Set          // at the ledger's key version
 	replaced []replacedSet // newest first
-	earlier  []topics.EarlierRules
-	byScope  cache[[]*topics.EarlierRules] // those of earlier that differ for a scope
+	earlier  []earlierSet  // those of them that need a look-up
+	byTopic  cache[*topicHistory]
 
 	hasVersion3 bool // among the replaced sets
 }
@@ -25,6 +26,7 @@ type replacedSet struct {
 	set    *Set
 	at     time.Time
 	covers func(scope string) bool
+	topic  string // as in Replaced
 }
 
 // Follow switches the set to the key version and formats of a ledger's active rules, and to the
@@ -46,6 +48,12 @@ func (s *Set) follow(today source, active KeyRules, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	inUse.ids = active.idTexts()
+	if err := inUse.ids.check(); err != nil {
+		return err
+	}
+	inUse.idsAt = setting.Place{Name: "the active rules"}
+	inUse.ignoresInvalid = !active.ObeysInvalid()
 	inUse.recentTypes.Store(new(active.RecentTypes(now)))
 
 	f := &followed{set: inUse}
@@ -68,6 +76,9 @@ func (f *followed) add(r *Replaced, compiler *historyCompiler, lookUp bool) erro
 	if err != nil {
 		return err
 	}
+	set.ids = r.ids
+	set.ignoresInvalid = true // only its keys are of interest
+
 	wrong, err := MatchScopes(r.Wrong...)
 	if err != nil {
 		return err
@@ -88,15 +99,17 @@ func (f *followed) add(r *Replaced, compiler *historyCompiler, lookUp bool) erro
 		}
 	}
 
-	f.replaced = append(f.replaced, replacedSet{set, r.At, globOf(r.Scopes).match})
-	if len(set.types) > 0 && r.Keys == nil {
-		f.set.formerTypes = append(f.set.formerTypes, replacedSet{set, r.At, globOf(reached).match})
+	f.replaced = append(f.replaced, replacedSet{set, r.At, globOf(r.Scopes).match, r.Topic})
+	if len(set.types) > 0 && r.Keys == nil && r.Topic == "" {
+		f.set.formerTypes = append(f.set.formerTypes, replacedSet{set, r.At, globOf(reached).match, ""})
 	}
 	if lookUp {
-		f.earlier = append(f.earlier, topics.EarlierRules{
-			Input: input, Keyer: NewKeyer(set), Avro: r.entries.outside().Outside(Avro) != nil,
+		rules := topics.EarlierRules{
+			Input: input, Avro: r.entries.outside().Outside(Avro) != nil,
 			Differ: globOf(reached).match, KeyGlobs: r.Keys, Wrong: wrong,
-		})
+		}
+		wrongTopics := slices.DeleteFunc(slices.Clone(r.Wrong), func(glob string) bool { return !NamesTopic(glob) })
+		f.earlier = append(f.earlier, earlierSet{rules, set, r.Topic, wrongTopics})
 	}
 	return nil
 }
@@ -151,48 +164,21 @@ func globOf(patterns []string) (g glob) {
 	return g
 }
 
-// EarlierRules returns the replaced key rules whose keys may be live, newest first.
-func (k Keyer) EarlierRules() []topics.EarlierRules {
-	if f := k.set.followed.Load(); f != nil {
-		return f.earlier
-	}
-	return nil
-}
-
-// EarlierRulesOf returns those of EarlierRules that differ for a tenant:flow. They are read-only.
-func (k Keyer) EarlierRulesOf(scope string) []*topics.EarlierRules {
-	f := k.set.followed.Load()
-	if f == nil || len(f.earlier) == 0 {
-		return nil
-	}
-
-	var text [longestScope]byte
-	return f.byScope.get(append(text[:0], scope...), f.differingFor)
-}
-
-func (f *followed) differingFor(scope string) (all []*topics.EarlierRules) {
-	for i := range f.earlier {
-		if f.earlier[i].Differ(scope) {
-			all = append(all, &f.earlier[i])
-		}
-	}
-	return all
-}
-
 // LedgerScopeAt guesses the ledger scope of an output that does not name it, from the rules that
 // were active when its key was first seen. A zero time means now.
 func (k Keyer) LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string {
-	scope := NewKeyer(k.setAt(s, firstSeen)).LedgerScope(s, key)
+	scope := NewKeyer(k.setAt(s, firstSeen)).OnTopic(k.topic).LedgerScope(s, key)
 	if scope == ledger.ObservedScope(scope) { // whose outputs all name it
 		return s.String()
 	}
 	return scope
 }
 
+// setAt returns the rules that a scope had on the Keyer's topic at a time. A zero time means now.
 func (k Keyer) setAt(s topics.Scope, firstSeen time.Time) *Set {
 	if f := k.set.followed.Load(); f != nil && !firstSeen.IsZero() {
 		for _, r := range slices.Backward(f.replaced) {
-			if firstSeen.Before(r.at) && r.covers(s.String()) {
+			if firstSeen.Before(r.at) && coversTopic(r.topic, k.topic) && r.covers(s.String()) {
 				return r.set
 			}
 		}

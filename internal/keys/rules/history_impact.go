@@ -33,13 +33,16 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	}
 	tenant, _, _ := strings.Cut(k.Scope, ":")
 	scope := tenant + ":" + k.Flow
-	flow, known := s.Flow(scope)
+	flow, known := s.FlowOn(k.Topic, scope)
 	if !known {
 		return Lost, "no rule matches " + scope + " any more"
 	}
 	now := flow.Decide(k.Scheme + ":")
-	if was != nil && was.preset.Hub != s.preset.Hub {
+	if was != nil && was.preset.Hub != s.preset.Hub && !flow.Listed {
 		return Found, "" // see keepHolding
+	}
+	if was != nil && was.ids.of(k.Topic) != s.ids.of(k.Topic) {
+		return fateOfID(was, flow, k)
 	}
 	if was != nil && flow.ownKeys && retyped(was.typesIn(scope), s.typesIn(scope), k.Scheme) {
 		return Unsure, doctype.Section + " has changed"
@@ -65,7 +68,7 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if was == nil {
 		return Unsure, "the rules that produced them are unknown"
 	}
-	before, known := was.Flow(scope)
+	before, known := was.FlowOn(k.Topic, scope)
 	if !known {
 		return Found, ""
 	}
@@ -86,6 +89,21 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 		if !slices.Contains(earlier, x) {
 			return Unsure, x + " is tried first now"
 		}
+	}
+	return Found, ""
+}
+
+// fateOfID is Fate for the keys of a topic whose entry is added, changed or removed. flow is the new one.
+func fateOfID(was *Set, flow *Flow, k ledger.LiveKeys) (Fate, string) {
+	why := "the ID of " + k.Topic + " has changed"
+	before, known := was.FlowOn(k.Topic, flow.scope)
+	at := position(flow.Extractors, k.Scheme)
+
+	switch {
+	case !known, at < 0, before.space != flow.space, changed(before.with, flow.with, k.Scheme) != "":
+		return Lost, why
+	case at > 0 && !slices.Equal(before.Extractors, flow.Extractors):
+		return Unsure, why
 	}
 	return Found, ""
 }

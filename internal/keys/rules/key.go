@@ -20,6 +20,7 @@ const FlowUnknown = topics.CodeFlowUnknown
 // Keyer extracts record keys according to the rules. It is safe for concurrent use.
 type Keyer struct {
 	set       *Set
+	topic     string    // see OnTopic
 	firstSeen time.Time // see At
 	enforcing bool
 }
@@ -31,14 +32,24 @@ func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
 // a reason code and the settings of the rules without key. header looks up a header as in
 // msgkey.Message.
 func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) (keyed ledger.Keyed) {
-	set, read := k.rules(s), reading{}
+	set := k.setAt(s, k.firstSeen)
+	read := reading{topic: k.topic}
 	keyed = set.keyRecord(&read, s, value, header)
-	set.numberRepeats(&keyed, header)
-	set.linkDocuments(&keyed, s, value, header)
-	linkObserved(&keyed, s)
-	k.addOlder(&keyed, &read, s, value, header)
-	k.linkWithoutBankLines(&keyed, &read, set, s, value)
-	k.linkWrapped(&keyed, set, s, value, header)
+
+	if read.listed {
+		k.set.observeAsToday(&keyed, s)
+	} else {
+		set.numberRepeats(&keyed, header)
+		set.linkDocuments(&keyed, s, value, header)
+		linkObserved(&keyed, s)
+		k.addOlder(&keyed, &read, s, value, header)
+		k.linkWithoutBankLines(&keyed, &read, set, s, value)
+		k.linkWrapped(&keyed, set, s, value, header)
+	}
+
+	if hasRow := !k.firstSeen.IsZero(); read.missing != "" && !hasRow {
+		refuseUnkeyed(&keyed, read.missing)
+	}
 	if k.enforcing {
 		enforce(&keyed)
 	}
@@ -60,8 +71,12 @@ func (s *Set) key(of topics.Scope, value []byte, header split.Lookup) ledger.Key
 
 // reading holds the options of one call of keyRecord, and what addOlder needs of that call.
 type reading struct {
+	topic   string // the raw topic, or ""
 	noHash  bool
 	opensAs msgkey.Version // if not 0, packages are opened as by this later version
+
+	listed  bool        // the topic has an entry
+	missing msgkey.Code // why a file that its flow refuses has no ID
 
 	document msgkey.Found // the alias of that name
 	aliases  []string
@@ -78,10 +93,11 @@ type reading struct {
 func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header split.Lookup) (keyed ledger.Keyed) {
 	var text [longestScope]byte
 	scope := append(append(append(text[:0], of.Tenant...), ':'), of.Flow...)
-	flow, known := s.flowOf(scope)
+	flow, known := s.flowOn(read.topic, scope)
 	if !known {
 		return ledger.Keyed{Code: FlowUnknown, HashMode: ledger.HashRaw} // without a rule there is no observe mode
 	}
+	read.listed = flow.Listed
 	if flow.Entry == EntryAPI {
 		return ledger.Keyed{Code: ledger.CodeFedByAPI, HashMode: ledger.HashRaw, Observe: flow.Observes()}
 	}
@@ -132,6 +148,9 @@ func (f *Flow) keyContent(read *reading, m *msgkey.Message, found *msgkey.Found,
 	takesFile := c.unnumbered.name != "" || f.takesUnknownFiles()
 	if takesFile && hasNoOwnKey(found, code, c) {
 		if keyed, isFile := f.keyFile(m, found, code, c); isFile {
+			if f.refusesUnkeyed && c.unnumbered.name == "" && keyed.Code == "" {
+				read.missing = code
+			}
 			return keyed
 		}
 	}
@@ -200,7 +219,7 @@ type Tried struct {
 // Try is Key with every extractor of the flow.
 func (k Keyer) Try(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) Tried {
 	t := Tried{Keyed: k.Key(s, value, header)}
-	flow, known := k.set.Flow(s.String())
+	flow, known := k.flow(s)
 	if !known {
 		return t
 	}
@@ -224,7 +243,7 @@ func (k Keyer) Observes(s topics.Scope) bool {
 // LedgerScope returns the ledger scope of a key recovered from an output. If no rule
 // matches the flow any more, that is the scope itself.
 func (k Keyer) LedgerScope(s topics.Scope, key string) string {
-	flow, known := k.set.Flow(s.String())
+	flow, known := k.flow(s)
 	if !known {
 		return s.String()
 	}

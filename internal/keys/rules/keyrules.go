@@ -64,6 +64,9 @@ func (s *Set) KeyRules(outside ...KeyRule) KeyRules {
 	if s.version > msgkey.Version1 {
 		m = slices.Insert(m, 0, versionRule(s.version))
 	}
+	if len(s.ids) > 0 {
+		m = append(m, s.idsRule())
+	}
 	if s.preset.Hub {
 		m = append(m, s.preset.keyRule())
 	}
@@ -126,11 +129,21 @@ func (m KeyRules) Fingerprint() string {
 	return hex.EncodeToString(sum[:8])
 }
 
+// Encode returns the JSON that the ledger stores.
+func (m KeyRules) Encode() ([]byte, error) {
+	text, err := json.Marshal(m.markedForOlderReleases())
+	if err != nil {
+		return nil, fmt.Errorf("encoding the key rules: %w", err)
+	}
+	return text, nil
+}
+
 // ParseKeyRules decodes the JSON stored in the ledger.
 func ParseKeyRules(text []byte) (m KeyRules, err error) {
 	if err := json.Unmarshal(text, &m); err != nil {
 		return nil, fmt.Errorf("parsing the key rules stored in the ledger: %w", err)
 	}
+	m.unmark()
 	return m, nil
 }
 
@@ -140,8 +153,11 @@ const shownDifferences = 5
 // Differences describes how m differs from the active rules, one sentence per difference.
 // It is empty if both produce the same keys.
 func (m KeyRules) Differences(active KeyRules) []string {
+	diffs := m.idDifferences(active)
+	m = m.withoutIDs()
+	active = active.withoutIDs()
+
 	ours, theirs := m.only(active), active.only(m)
-	var diffs []string
 	for _, r := range ours {
 		if i := slices.IndexFunc(theirs, r.sameSubject); i < 0 {
 			diffs = append(diffs, r.String()+" is not among the active rules")
@@ -252,7 +268,13 @@ func (m KeyRules) Rules() (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	return compileSet(all, false, version, m.Preset())
+	s, err := compileSet(all, false, version, m.Preset())
+	if err != nil {
+		return nil, err
+	}
+
+	s.ids = m.idTexts()
+	return s, s.ids.check()
 }
 
 func (m KeyRules) read() (all []Rule, err error) {

@@ -26,8 +26,8 @@ func (k Keyer) addOlder(keyed *ledger.Keyed, read *reading, of topics.Scope, val
 	}
 }
 
-// At returns a Keyer for the copies of a row that was first seen at a time. A document stays with the
-// rules that made its row when a hub moves to the preset or back, or to key version 5, because their hashes differ.
+// At returns a Keyer for the copies of a row that was first seen at a time. It uses the rules of that
+// time, because today's may give the row's record another key, class or hash.
 func (k Keyer) At(firstSeen time.Time) Keyer {
 	k.firstSeen = firstSeen
 	return k
@@ -36,20 +36,6 @@ func (k Keyer) At(firstSeen time.Time) Keyer {
 // KeyAt is Key of At.
 func (k Keyer) KeyAt(firstSeen time.Time, s topics.Scope, value []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
 	return k.At(firstSeen).Key(s, value, header)
-}
-
-// rules returns the set that keys a scope's records. That is the set which made the row of At, if
-// it hashes differently from today's. Otherwise it is the set in use.
-func (k Keyer) rules(s topics.Scope) *Set {
-	then := k.setAt(s, k.firstSeen)
-	presetChanged := then.preset.Hub != k.set.Preset().Hub
-	versionChanged := then.preset.Hub && then.version != k.set.Version()
-	formatsChanged := then.preset.AllFormats() != k.set.Preset().AllFormats()
-
-	if presetChanged || versionChanged || formatsChanged {
-		return then
-	}
-	return k.set.inUse()
 }
 
 // keepHolding lets the rows of the replaced rules s go on as they did, whatever a record's payload. was is
@@ -68,7 +54,7 @@ func (s *Set) keepHolding(was *ledger.Keyed, read *reading, of topics.Scope, val
 
 	var todaysKey string // empty unless both sets have the preset
 	var todaysAliases []string
-	readToday := reading{noHash: true}
+	readToday := reading{topic: read.topic, noHash: true}
 	if s.preset.Hub {
 		today := s.active.keyRecord(&readToday, of, value, header)
 		was.Observe = today.Observe // s has the mode of its own time

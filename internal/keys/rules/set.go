@@ -22,6 +22,12 @@ type Set struct {
 	flows   cache[*Flow]
 	readers *readers
 
+	ids         idTexts
+	idsAt       setting.Place
+	listedFlows cache[*Flow] // by scope and entry
+
+	ignoresInvalid bool // set by Follow; see key_missing.go
+
 	// The first flow builds these, because most replaced sets never get a record.
 	keysIndexed sync.Once
 	keys        prefixIndex
@@ -239,7 +245,10 @@ func (s *Set) flowOf(scope []byte) (*Flow, bool) {
 }
 
 // resolve reads all rules for a scope; nil means that it is unknown.
-func (s *Set) resolve(scope string) *Flow {
+func (s *Set) resolve(scope string) *Flow { return s.resolveWith(scope, nil) }
+
+// resolveWith is resolve for a topic whose entry is id, unless that is nil.
+func (s *Set) resolveWith(scope string, id *ID) *Flow {
 	s.keysIndexed.Do(s.indexKeys)
 
 	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), hashed: newBitset(len(s.rules)), chosen: noneChosen()}
@@ -276,6 +285,13 @@ func (s *Set) resolve(scope string) *Flow {
 	windows.apply(f, s.rules)
 	f.with = with.of(s.rules)
 	f.with.Version = s.version
+	if id != nil {
+		f.Listed = true
+		f.Extractors = id.Extractors()
+		f.Aliases = nil
+		f.with = id.options(s.version)
+	}
+
 	settings := fmt.Appendf(nil, "%#v %q %q", f.with, f.Extractors, f.Aliases)
 	shared := s.readers.chains.get(settings, func(string) *chains { return f.compileChains() })
 	f.chain, f.aliases, f.formats, f.sbdh = shared.key, shared.aliases, shared.formats, shared.sbdh
@@ -284,6 +300,7 @@ func (s *Set) resolve(scope string) *Flow {
 	f.hash = hash.of(s.rules).For(s.version)
 	f.HashIgnore = s.rules[hash.ignore].HashIgnore.Value
 	f.PassesUnkeyed = s.rules[missing].OnMissingKey.Value == OnMissingKeyPass
+	f.refusesUnkeyed = s.rules[missing].refusesUnkeyed() && !s.ignoresInvalid
 	f.space = LedgerScope(scope, s.rules[f.chosen.namespace].Namespace.Value)
 	f.ownKeys = s.preset.Hub && len(f.Aliases) > 0
 	f.allFormats = f.ownKeys && s.preset.AllFormats()

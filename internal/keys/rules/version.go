@@ -24,6 +24,9 @@ func (s *Set) inUse() *Set {
 
 // NeedsVersion3 names the configured settings that older key versions cannot apply.
 func (s *Set) NeedsVersion3() (needs []string) {
+	if len(s.ids) > 0 {
+		needs = append(needs, idsPath)
+	}
 	for i := range s.own {
 		r := &s.own[i]
 		for _, name := range slices.Concat(r.Extractors.Value, r.Aliases.Value) {

@@ -18,6 +18,7 @@ var (
 	_ processor.BodyDecoder    = avroValues{}
 	_ processor.RemovalMarker  = (*cold.Ledger)(nil)
 	_ processor.DatedKeyer     = rules.Keyer{}
+	_ processor.TopicKeyer     = rules.Keyer{}
 	_ processor.ScopedHistory  = rules.Keyer{}
 	_ processor.RuleHistory    = rules.Keyer{}
 	_ ledger.CacheLookup       = (*ledger.Tiers)(nil)

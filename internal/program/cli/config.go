@@ -35,6 +35,8 @@ type checked struct {
 	Variables []string `json:"variables"` // environment variables in use
 	Rules     int      `json:"rules"`     // without the built-in rules
 	Builtin   bool     `json:"builtinRules"`
+
+	Topics []config.TopicLine `json:"topics"`
 }
 
 func newConfigCheck(p *program) *cobra.Command {
@@ -42,8 +44,9 @@ func newConfigCheck(p *program) *cobra.Command {
 		Use:   "check",
 		Short: "validate the configuration file and the environment",
 		Long: "Runs the checks that `dedup run` makes before it connects, including those of files named by *_file\n" +
-			"settings. Prints ok, or exits with 2 and prints one line per problem to stderr: file, line, setting,\n" +
-			"value and what is allowed. Connects to no service.",
+			"settings. Prints ok, and for each topic where its ID is, whose IDs are compared and its clean topic.\n" +
+			"Or it exits with 2 and prints one line per problem to stderr: file, line, setting, value and what is\n" +
+			"allowed. Connects to no service.",
 		Example: "  dedup config check -c /etc/dedup.yaml",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
@@ -51,15 +54,19 @@ func newConfigCheck(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if set, err := c.Rules(); err == nil {
-				for _, w := range set.Unreachable() {
-					p.note("warning: %s", w.Error())
-				}
-				for _, w := range c.Contradictions(set) {
-					p.note("warning: %s", w)
-				}
+			set, err := c.Rules()
+			if err != nil {
+				return err
 			}
+			for _, w := range set.Unreachable() {
+				p.note("warning: %s", w.Error())
+			}
+			for _, w := range c.Contradictions(set) {
+				p.note("warning: %s", w)
+			}
+
 			found := checked{File: p.file(), Variables: []string{}, Rules: len(c.Flows), Builtin: c.BuiltinRules}
+			found.Topics = c.TopicLines(set)
 			for _, k := range config.Keys() {
 				if _, set := p.lookup(k.Env); set {
 					found.Variables = append(found.Variables, k.Env)
@@ -79,7 +86,12 @@ func (c checked) print(w io.Writer) error {
 	if len(c.Variables) > 0 {
 		variables = strings.Join(c.Variables, ", ")
 	}
-	_, err := fmt.Fprintf(w, "ok: %s; from the environment: %s; custom rules: %d\n", file, variables, c.Rules)
+
+	text := fmt.Sprintf("ok: %s; from the environment: %s; custom rules: %d\n", file, variables, c.Rules)
+	for _, line := range c.Topics {
+		text += "  " + line.String() + "\n"
+	}
+	_, err := io.WriteString(w, text)
 	return err
 }
 

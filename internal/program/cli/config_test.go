@@ -31,11 +31,18 @@ func TestConfigCheck(t *testing.T) {
 	file := configured(t)
 	c := call{environ: []string{"DEDUP_LOG_LEVEL=debug", "DEDUP_CONFIG=" + file, "DEDUP_KAFKA_BROKER=x"}}
 	o := c.run(t, "config", "check")
+	ok, topicLines, _ := strings.Cut(o.stdout, "\n")
+	require.Regexp(t, `^  any topic of \^raw-ingest.*: ID from dedup-key.* to clean\.\$1\n$`, topicLines)
+
+	o.stdout = ok
 	require.Equal(t, outcome{
-		0, "ok: " + file + "; from the environment: DEDUP_LOG_LEVEL; custom rules: 2\n",
+		0, "ok: " + file + "; from the environment: DEDUP_LOG_LEVEL; custom rules: 2",
 		"warning: DEDUP_KAFKA_BROKER: ignored: no setting has this name\nwarning: " + file + ":5: flows[0].window: 1d is below topics.create.raw_retention (7d)\n",
 	}, o)
-	require.JSONEq(t, `{"file":"`+file+`","variables":["DEDUP_LOG_LEVEL"],"rules":2,"builtinRules":true}`, c.run(t, "config", "check", "-o", "json").stdout)
+
+	others, topicsJSON, _ := strings.Cut(c.run(t, "config", "check", "-o", "json").stdout, `"topics"`)
+	require.JSONEq(t, `{"file":"`+file+`","variables":["DEDUP_LOG_LEVEL"],"rules":2,"builtinRules":true,"topics":0}`, others+`"topics":0}`)
+	require.Contains(t, topicsJSON, `"clean.$1"`)
 
 	o = call{environ: []string{"DEDUP_POSTGRES_POOL_MAX=2"}}.run(t, "config", "check", "-c", file)
 	require.Equal(t, outcome{2, "", "DEDUP_POSTGRES_POOL_MAX: postgres.pool.max: \"2\": must be at least processor.sessions + 2 (3)\n"}, o)
