@@ -108,13 +108,13 @@ const (
 
 func compare(p Pair) comparison {
 	c := comparison{Pair: p, changes: map[string]change{}}
-	first := valuesOf(p.First)
-	second := valuesOf(p.Copy)
+	first := ValuesOf(p.First)
+	second := ValuesOf(p.Copy)
 	if first == nil || second == nil {
 		return c
 	}
 
-	for _, side := range []values{first, second} {
+	for _, side := range []Values{first, second} {
 		for path := range side {
 			if _, done := c.changes[path]; !done && !isIgnored(path, p.Ignored) {
 				c.changes[path] = changeOf(path, first[path], second[path])
@@ -128,7 +128,7 @@ func changeOf(path string, was, is []string) change {
 	switch {
 	case slices.Equal(was, is):
 		return unchanged
-	case setByRetries(path, slices.Concat(was, is)):
+	case KindOf(path, slices.Concat(was, is)...) != Content:
 		return likeRetry
 	default:
 		return likeContent

@@ -39,7 +39,6 @@ func TestOnlyTheFieldsOfRetriesAreIgnored(t *testing.T) {
 		`{"account":170000000%d}`:             "",
 		`{"failedLoginAttempts":%d}`:          "",
 		`{"note":"call at 09:00:0%d please"}`: "",
-		`{"level":NaN,"tries":%d}`:            "", // compared by its bytes
 		`<Attempt>%d</Attempt>`:               "", // a root is never left out
 		`sent at 09:00:0%d`:                   "",
 	} {
@@ -50,6 +49,14 @@ func TestOnlyTheFieldsOfRetriesAreIgnored(t *testing.T) {
 		require.Equal(t, want == "", strings.Contains(a.String(), "entity"), format)
 		require.NotContains(t, a.String(), "MessageID")
 	}
+}
+
+func TestNoRuleIsOfferedForValuesThatAreComparedByBytes(t *testing.T) {
+	t.Parallel()
+	a := Advise([]Pair{retried(`{"level":NaN,"tries":%d}`)})
+	require.Empty(t, a.Rules)
+	require.Equal(t, 1, a.Left)
+	require.Contains(t, a.Finding, "/tries")
 }
 
 func TestRealChangesAmongRetriesAreCounted(t *testing.T) {

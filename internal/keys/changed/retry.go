@@ -41,25 +41,40 @@ func Words(path string) string {
 	return words
 }
 
-// setByRetries reports whether a field with these values is a time, a counter of attempts or
-// an attempt's ID.
-func setByRetries(path string, all []string) bool {
+// Kind says whether a producer may set a field anew in each retry.
+type Kind int
+
+// The kinds of fields. Only Content belongs to the message.
+const (
+	Content Kind = iota
+	Time
+	Counter // of attempts
+	AttemptID
+)
+
+// KindOf goes by a field's name, and by some of its values.
+func KindOf(path string, values ...string) Kind {
 	name := Words(path)
 	switch {
 	case !printable(path):
-		return false
+		return Content
 	case attemptIDName.MatchString(name):
-		return true
-	case counterName.MatchString(name) && allMatch(all, counterValue):
-		return true
+		return AttemptID
+	case counterName.MatchString(name) && allMatch(values, counterValue):
+		return Counter
 	case plannedName.MatchString(name):
-		return false
-	default: // an account's number can look like seconds since 1970
-		return allMatch(all, clockValue) || timeName.MatchString(name) && allMatch(all, epochValue)
+		return Content
+	case allMatch(values, clockValue):
+		return Time
+	case timeName.MatchString(name) && allMatch(values, epochValue): // an account's number can look the same
+		return Time
+	default:
+		return Content
 	}
 }
 
-// allMatch allows null, as a first attempt has for the time of the last one.
-func allMatch(all []string, form *regexp.Regexp) bool {
-	return !slices.ContainsFunc(all, func(value string) bool { return value != "null" && !form.MatchString(value) })
+// allMatch allows some nulls, as a first attempt has for the time of the last one.
+func allMatch(values []string, form *regexp.Regexp) bool {
+	return slices.ContainsFunc(values, form.MatchString) &&
+		!slices.ContainsFunc(values, func(value string) bool { return value != "null" && !form.MatchString(value) })
 }

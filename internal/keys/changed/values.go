@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 )
@@ -15,14 +16,14 @@ const (
 	maxDepth = 32  // bounds the length of paths
 )
 
-// values holds a document's values by path. The items of an array share one, and so do XML
+// Values holds a document's values by path. The items of an array share one, and so do XML
 // elements of one name.
-type values map[string][]string
+type Values map[string][]string
 
-// valuesOf returns nil for a document that is neither JSON nor XML.
-func valuesOf(document []byte) values {
+// ValuesOf returns nil for a document that is neither JSON nor XML.
+func ValuesOf(document []byte) Values {
 	if root := ParseJSON(document); root != nil {
-		v := values{}
+		v := Values{}
 		v.addJSON("", root, 0)
 		return v
 	}
@@ -30,11 +31,15 @@ func valuesOf(document []byte) values {
 }
 
 // ParseJSON returns an object or array, also behind a byte order mark or a Schema Registry
-// frame, or nil. Its numbers are json.Number.
+// frame, or nil. Its numbers are json.Number, and NaN and Infinity are null.
 func ParseJSON(document []byte) any {
 	const frame = 5
 	if len(document) > frame && document[0] == 0 {
 		document = document[frame:]
+	}
+
+	if bytes.Contains(document, []byte("NaN")) || bytes.Contains(document, []byte("Infinity")) {
+		document = textOrNonFinite.ReplaceAllFunc(document, textOrNull)
 	}
 
 	var root any
@@ -51,12 +56,21 @@ func ParseJSON(document []byte) any {
 	}
 }
 
+var textOrNonFinite = regexp.MustCompile(`"(\\.|[^"\\])*"|NaN|-?Infinity`)
+
+func textOrNull(token []byte) []byte {
+	if token[0] == '"' {
+		return token
+	}
+	return []byte("null")
+}
+
 // Child returns the JSON pointer of an object's member.
 func Child(pointer, name string) string {
 	return pointer + "/" + strings.ReplaceAll(strings.ReplaceAll(name, "~", "~0"), "/", "~1")
 }
 
-func (v values) addJSON(path string, value any, depth int) {
+func (v Values) addJSON(path string, value any, depth int) {
 	if depth > maxDepth {
 		return
 	}
@@ -81,11 +95,11 @@ func (v values) addJSON(path string, value any, depth int) {
 }
 
 // xmlValues goes by local names, from the document inside any envelope, as hash_ignore does.
-func xmlValues(document []byte) values {
+func xmlValues(document []byte) Values {
 	d := xml.NewDecoder(bytes.NewReader(asUTF8(document)))
 	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 
-	v := values{}
+	v := Values{}
 	open := []string{""} // the paths of the open elements; an envelope has ""
 	for len(open) <= maxDepth {
 		token, err := d.Token()
@@ -115,7 +129,7 @@ func xmlValues(document []byte) values {
 }
 
 // addElement adds an element's attributes, and returns its path.
-func (v values) addElement(parent string, e xml.StartElement) string {
+func (v Values) addElement(parent string, e xml.StartElement) string {
 	if parent == "" && isEnvelope(e.Name) {
 		return ""
 	}

@@ -150,7 +150,7 @@ func TestTrySaysWhyAKeyFindsNothing(t *testing.T) {
 	for _, i := range []int{0, 2, 3, 4} {
 		require.Contains(t, r.Documents[i].Cause, "Not JSON")
 	}
-	require.Contains(t, r.Documents[3].Cause, "--key")
+	require.Contains(t, r.Documents[3].Cause, "--id")
 	require.Empty(t, r.Warnings, "splitting the batch would not help")
 }
 
@@ -162,7 +162,7 @@ func TestTryFindsCopiesOfPlainPDFs(t *testing.T) {
 	require.Equal(t, try.Verdicts{New: 1, Drift: 1}, tryFiles(t, exitDone, dir).Verdicts)
 
 	known := folderOf(t, map[string]string{"dedup.yaml": "{preset: hub, formats: known}"}) + "/dedup.yaml"
-	require.Contains(t, tryFiles(t, exitDone, dir, "-c", known).Documents[0].Cause, "--key content")
+	require.Contains(t, tryFiles(t, exitDone, dir, "-c", known).Documents[0].Cause, "--id content")
 	require.Regexp(t, `b\.pdf repeats \S+a\.pdf\n`, call{}.run(t, "try", dir, "--key", "content").stdout)
 }
 

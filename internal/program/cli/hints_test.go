@@ -32,9 +32,9 @@ func TestTrySaysHowToReadOtherFormats(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile("known.yaml", []byte("preset: hub\nformats: known"), 0o600))
 	o := call{}.run(t, "try", "inbox", "-c", "known.yaml")
-	require.Regexp(t, `b.eml.*attachments.*\n.*c.csv.*--key content.*\n.*d.eml.*attachments`, o.stdout, o.stderr)
+	require.Regexp(t, `b.eml.*attachments.*\n.*c.csv.*--id content.*\n.*d.eml.*attachments`, o.stdout, o.stderr)
 	require.Regexp(t, `pain.001: .*a.xml`, o.stdout)
 	require.Contains(t, o.stderr, "Windows")
-	require.Regexp(t, `a.xml.*without --key`, call{}.run(t, "try", "inbox", "--key", "/id").stdout)
+	require.Regexp(t, `a.xml.*without --id`, call{}.run(t, "try", "inbox", "--id", "/id").stdout)
 	require.Contains(t, call{}.run(t, "try", "inbox", "--kafka", "127.0.0.1:1", "--limit", "-1").stderr, "taken as a topic")
 }

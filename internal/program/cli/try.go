@@ -45,17 +45,17 @@ func newTry(p *program) *cobra.Command {
 		Use:   "try PATH... | TOPIC",
 		Short: "find the duplicates in files or a topic, writing nothing",
 		Long: "With files or folders, it lists each resend, each changed document and each unreadable file. That needs\n" +
-			"no service. It uses the rules of `dedup init`, or those of --config. With --key, each line of a\n" +
+			"no service. It uses the rules of `dedup init`, or those of --config. With --id, each line of a\n" +
 			"JSON Lines file is a record. Windows are ignored. If Kafka is configured, write a folder as ./inbox.\n" +
 			"It exits with 1 if a file could not be opened, not if it finds duplicates.\n\n" +
 			"With a topic, it reads the committed records up to its present end, and counts the verdicts of a filter\n" +
-			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --key it\n" +
+			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --id it\n" +
 			"uses the configured or built-in rules, and suggests fields and headers that look like IDs. On a\n" +
-			"raw-ingest topic the record key names tenant:flow, also with --key; --scope-from chooses otherwise.\n\n" +
+			"raw-ingest topic the record key names tenant:flow, also with --id; --scope-from chooses otherwise.\n\n" +
 			fmt.Sprintf("After %d keys, or on Ctrl-C, it reports what it has read and exits with 1.", try.MaxKeys),
 		Example: "  dedup try ./inbox\n" +
-			"  dedup try ./orders.jsonl --key /id -o csv\n" +
-			"  dedup try orders --key /id --kafka localhost\n" +
+			"  dedup try ./orders.jsonl --id /id -o csv\n" +
+			"  dedup try orders --id /id --kafka localhost\n" +
 			"  dedup try orders --since 2h --kafka localhost       # suggest a key\n" +
 			"  dedup try orders -c current.yaml --against new.yaml # preview a change of rules",
 		Annotations: map[string]string{heading: underRun, opens: opensAll, formats: "table json csv"},
@@ -119,7 +119,7 @@ func (t *tryCommand) configure(topic string) (rule setup.Rule, since time.Time, 
 	case t.limit < 0:
 		return rule, since, fmt.Errorf("--limit %d: write a number of records", t.limit)
 	case t.against != "" && (len(t.keys) > 0 || t.window != "" || t.scopeFrom != ""):
-		return rule, since, errors.New("--against compares the rules of two files: omit --key, --window and --scope-from")
+		return rule, since, errors.New("--against compares the rules of two files: omit --id, --window and --scope-from")
 	}
 	if err := t.loadWithFlags("kafka.brokers"); err != nil {
 		return rule, since, err
@@ -149,7 +149,7 @@ func (t *tryCommand) prepare(c *cobra.Command, topic string) (*try.Options, erro
 
 	t.asLoaded = *t.cfg
 	t.asLoaded.Flows = slices.Clone(t.cfg.Flows)
-	if t.file() == "" && inRecords && len(t.keys) > 0 {
+	if t.file() == "" && inRecords && t.byKey {
 		rule.RecordClock = true // as in the new file that init would write
 	}
 	if err := setup.ForTry(t.cfg, topic, rule, inRecords); err != nil {
@@ -161,6 +161,7 @@ func (t *tryCommand) prepare(c *cobra.Command, topic string) (*try.Options, erro
 	}
 	o.Since, o.Limit, o.Suggest = since, t.limit, len(t.keys) == 0
 	o.Against = against
+	o.ID = strings.Join(t.keys, ",")
 	return o, nil
 }
 
@@ -227,7 +228,7 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 		t.progress("using the built-in rules, which know an EDI document only by its envelope; for a hub's keys, give its --config or --set preset=hub")
 	}
 	report.Warnings = append(report.Warnings, changelogWarnings(ctx, t.cfg, o, report)...)
-	t.advise(ctx, report)
+	t.advise(report)
 	if err := t.print(report, report.Print); err != nil {
 		return err
 	}
@@ -244,7 +245,7 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 func (t *tryCommand) explainUnknown(e *records.UnknownTopicError) error {
 	create := "dedup init " + e.Topic
 	if !doctor.IsRawIngest(&t.asLoaded, e.Topic) {
-		create += " --key KEY"
+		create += " --id KEY"
 	} else if t.file() != "" {
 		create += " --only -c " + setup.ShellWord(t.file())
 	}
@@ -256,7 +257,7 @@ func (t *tryCommand) firstInit(topic, key string) string {
 	if t.skipsLocalFile() {
 		return fmt.Sprintf("For the commands that add this key to ./%s, run:\n  dedup try %s -c %[1]s", localFile, topic)
 	}
-	words := []string{"dedup init", topic, "--key", setup.ShellWord(key)}
+	words := []string{"dedup init", topic, "--id", setup.ShellWord(key)}
 	if t.scopeFrom != "" {
 		words = append(words, "--scope-from", t.scopeFrom)
 	}
@@ -271,7 +272,7 @@ func (t *tryCommand) firstInit(topic, key string) string {
 }
 
 // advise says whose keys were compared, and how to filter by an ID that the rules do not read.
-func (t *tryCommand) advise(ctx context.Context, r *try.Report) {
+func (t *tryCommand) advise(r *try.Report) {
 	r.Scopes = setup.DescribeScopes(t.cfg, r.Topic)
 	switch {
 	case r.UnreadID == "" || !r.Complete:
@@ -283,10 +284,7 @@ func (t *tryCommand) advise(ctx context.Context, r *try.Report) {
 		return
 	}
 	r.Warnings = append(r.Warnings, setup.UnreadIDWarning(r.Topic, r.UnreadID))
-	var err error
-	if r.NextSteps, err = setup.Suggest(ctx, &t.asLoaded, t.file(), r.Topic, r.UnreadID, setupLedger()); err != nil {
-		r.Warnings = append(r.Warnings, "could not work out the commands for that key: "+err.Error())
-	}
+	r.NextSteps = fmt.Sprintf("To filter by %s, run:\n  dedup init %s --id %s -c %s", r.UnreadID, r.Topic, setup.ShellWord(r.UnreadID), setup.ShellWord(t.file()))
 }
 
 // changelogWarnings reads the topic's settings only if compaction would matter, because that

@@ -22,7 +22,7 @@ func TestTryRefusesBadArguments(t *testing.T) {
 		"orders --limit -1":                "--limit",
 		"orders --since yesterday":         "--since",
 		"orders --window 1000d":            "--window",
-		"orders --key /id --against new":   "omit --key",
+		"orders --key /id --against new":   "omit --id",
 		"orders --schema-registry ftp://a": "--schema-registry",
 		"orders --set log.level=loud":      "dedup try: log.level",
 		"orders --kafka 127.0.0.1:1 --against none": "none: no such file",

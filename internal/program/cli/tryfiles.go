@@ -100,14 +100,14 @@ func (t *tryCommand) runFiles(c *cobra.Command, names []string) error {
 	return nil
 }
 
-// configureFiles takes the rules from --key, from a named configuration, or else from `dedup init`.
+// configureFiles takes the rules from --id, from a named configuration, or else from `dedup init`.
 func (t *tryCommand) configureFiles() (*try.FileOptions, error) {
 	rule, err := t.rule()
 	if err != nil {
 		return nil, err
 	}
 	if e := rule.Key.Extractor; e == msgkey.RecordKey || e == msgkey.Headers {
-		return nil, errors.New("--key: a file has no record key or headers; write a JSON pointer such as /id, or content")
+		return nil, errors.New("--id: a file has no record key or headers; write a JSON pointer such as /id, or content")
 	}
 	scope := topics.TopicScope(setup.FilesTopic)
 	if err := parseGiven(scopeFlag(t.scope, &scope)); err != nil {

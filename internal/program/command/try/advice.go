@@ -9,7 +9,7 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// adviseOnChosenKey replaces the advice to give --key, for a user who has.
+// adviseOnChosenKey replaces the advice to give --id, for a user who has.
 func (o *Outcome) adviseOnChosenKey() {
 	for i := range o.Reasons {
 		if r := &o.Reasons[i]; r.Code == string(msgkey.KeyNotFound) {
@@ -33,17 +33,17 @@ func advice(code string) string {
 	const letThrough = " To let such records pass, set on_missing_key: pass."
 	switch code {
 	case string(msgkey.KeyNotFound):
-		return "No built-in rule knows this format. Say what identifies a record with --key."
+		return "No built-in rule knows this format. Say what identifies a record with --id."
 	case string(msgkey.JSONPointerNotFound):
 		return "The field is missing. Check its spelling and case; a nested one is written /order/id." + letThrough
 	case string(msgkey.JSONNotScalar):
-		return "The field is null, an object or an array. Point --key at a string or number." + letThrough
+		return "The field is null, an object or an array. Point --id at a string or number." + letThrough
 	case string(msgkey.JSONEmptyValue), string(msgkey.EmptyPayload):
 		return "The field or the whole value is empty."
 	case string(msgkey.HeadersMissing), string(msgkey.HeadersEmpty), string(msgkey.RecordKeyMissing), string(msgkey.RecordKeyEmpty):
-		return "The record lacks this header or record key. Choose a --key that every record has." + letThrough
+		return "The record lacks this header or record key. Choose a --id that every record has." + letThrough
 	case string(msgkey.JSONNotJSON):
-		return "The value is not JSON. Use --key record-key, header:NAME or content."
+		return "The value is not JSON. Use --id record-key, header:NAME or content."
 	case topics.CodeAvroNoRegistry:
 		return "The value names a schema. Give the registry with --schema-registry URL."
 	case ledger.ReasonTombstone:
@@ -59,12 +59,12 @@ func advice(code string) string {
 	case ledger.ReasonDropped:
 		return "The changed payload is held back without a review (on_drift: drop)."
 	case ledger.ReasonEqualFile:
-		return "No ID was read, so an equal payload needs a review. If the records have an ID, name it with --key."
+		return "No ID was read, so an equal payload needs a review. If the records have an ID, name it with --id."
 	case ledger.ReasonAlias:
 		return "A further key of the record was known (aliases)."
 	}
 	if strings.HasPrefix(code, "hash.") {
-		return "The key repeats with other content, which is held back. If these are updates, add their version to the key; if only a time differs, set hash_ignore."
+		return "The key repeats with other content, which is held back. If these are updates, add their version to the key."
 	}
 	return doctor.Fix(code)
 }

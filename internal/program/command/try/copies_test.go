@@ -39,8 +39,8 @@ func TestRepeatsWithTheirOwnTimestampAreReported(t *testing.T) {
 	}
 	require.Contains(t, warnings(`{"a":[1],"head":{"sent":"2026-01-05T09:%d:00Z"}}`), "hash_ignore: [/head/sent]")
 	require.Contains(t, warnings(`{"t":17000000000%d}`), "hash_ignore: [/t]")
-	require.Contains(t, warnings(`sent at %d`), "on_drift: drop")
-	require.NotContains(t, warnings(`{"ts":%d,"total":%[1]d}`), "/ts")
+	require.Contains(t, warnings(`sent at %d`), "10 changed copies")
+	require.NotRegexp(t, "hash_ignore|on_drift", warnings(`sent at %d`)+warnings(`{"ts":17000000000%d,"total":%[1]d}`))
 	require.Empty(t, warnings(`{"ts":%d}`, "on_drift=drop"))
 }
 
@@ -91,6 +91,6 @@ func TestAFixedScopeIsSuggestedOnlyIfNoRecordNamesOne(t *testing.T) {
 		}
 		said := text(t, judged(t, hubOptions(t), records...))
 		require.Equal(t, suggested, strings.Contains(said, "fixed scope"), said)
-		require.Equal(t, suggested, strings.Contains(said, "--key record-key"), said)
+		require.Equal(t, suggested, strings.Contains(said, "--id record-key"), said)
 	}
 }

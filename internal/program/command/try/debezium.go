@@ -53,26 +53,29 @@ func (c *changeStream) add(root any, isChange bool) {
 
 // adviseOnChanges replaces the suggestions for a topic that Debezium writes. No field
 // identifies a change: a row's ID repeats, and so does the log position within a COPY.
-func (r *Report) adviseOnChanges(s *sample, keyedByChange bool) {
+func (r *Report) adviseOnChanges(s *sample, keyedByChange bool) (isChangeStream bool) {
 	switch {
-	case 2*s.changes.envelopes > s.records:
+	case 2*s.changes.envelopes > len(s.records):
 		r.Suggestions = nil
 		if f := s.fields[setup.KeyDebezium]; f != nil && r.Sampled > 0 {
-			r.Suggestions = []Suggestion{{Key: setup.KeyDebezium, Present: f.present, Distinct: len(f.payloads), Changed: f.changed}}
+			r.Suggestions = []Suggestion{f.suggestion()}
 		}
 		if !keyedByChange {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s holds Debezium's change events, and any other key can hold back real changes; "+
-				"use --key debezium, which is extractors: [debezium] in a file", r.Topic))
+				"use --id debezium, which is extractors: [debezium] in a file", r.Topic))
 		}
-	case 2*s.changes.keyless > s.records:
+	case 2*s.changes.keyless > len(s.records):
 		r.Sampled, r.Suggestions = 0, nil
 		if !slices.ContainsFunc(r.Reasons, func(why Reason) bool { return why.Code == string(msgkey.DebeziumNoRecordKey) }) {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s holds Debezium's change events of a table without a primary key, so equal rows cannot be told "+
-				"from copies; set message.key.columns in the connector to a unique column, and use --key debezium", r.Topic))
+				"from copies; set message.key.columns in the connector to a unique column, and use --id debezium", r.Topic))
 		}
-	case 2*s.changes.flattened > s.records:
+	case 2*s.changes.flattened > len(s.records):
 		r.Sampled, r.Suggestions = 0, nil
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s seems to hold flattened Debezium records, which have no identity: a row that changes back "+
-			"looks like a copy; filter the envelopes with --key debezium, and flatten them afterwards", r.Topic))
+			"looks like a copy; filter the envelopes with --id debezium, and flatten them afterwards", r.Topic))
+	default:
+		return false
 	}
+	return true
 }

@@ -28,7 +28,7 @@ func TestAChangeStreamIsRecognised(t *testing.T) {
 	}
 	r := judged(t, &Options{Rules: rulesOf(t, ""), Suggest: true}, records...)
 	require.Equal(t, []Suggestion{{Key: "debezium", Present: 8, Distinct: 4, Changed: 4}}, r.Suggestions)
-	require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "/source/lsn")}, records...).Warnings[0], "--key debezium")
+	require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "/source/lsn")}, records...).Warnings[0], "--id debezium")
 
 	r = judged(t, &Options{Rules: rulesOf(t, "debezium")}, records...)
 	require.Equal(t, Verdicts{New: 5, Seen: 5}, r.Verdicts)
@@ -51,7 +51,7 @@ func TestChangesWithoutARecordKeyGetNoOtherKey(t *testing.T) {
 	r := judged(t, &Options{Rules: rulesOf(t, "debezium")}, records...)
 	require.Contains(t, r.Reasons[0].Advice, "message.key.columns")
 	require.Empty(t, r.Warnings)
-	require.Zero(t, r.Sampled, "the report would advise --key content")
+	require.Zero(t, r.Sampled, "the report would advise --id content")
 }
 
 func TestFlattenedChangesHaveNoIdentity(t *testing.T) {

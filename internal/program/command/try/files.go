@@ -248,7 +248,7 @@ func (o *FileOptions) causeOf(d *Document, value []byte) string {
 	case string(msgkey.PayloadZip):
 		return "A zip archive: unpack it first"
 	case string(msgkey.PDFNoInvoice):
-		return "The PDF has no embedded invoice; --key content finds identical files"
+		return "The PDF has no embedded invoice; --id content finds identical files"
 	case topics.CodeRecordTooLarge:
 		return "Larger than topics.max_record_bytes"
 	case string(msgkey.X12ISALayout):
@@ -277,9 +277,9 @@ func (o *FileOptions) causeOfNoKey(reason, head string) string {
 	case reason == string(msgkey.JSONPointerNotFound):
 		return "The key's field is missing"
 	case strings.HasPrefix(text, "{"):
-		return "JSON: name the field that identifies a record, as in --key /id"
+		return "JSON: name the field that identifies a record, as in --id /id"
 	case slices.Equal(o.Flow.Extractors, []string{msgkey.JSON}):
-		return "Not JSON; EDI documents need no --key"
+		return "Not JSON; EDI documents need no --id"
 	default:
 		return "No known format"
 	}

@@ -21,9 +21,9 @@ func hintFor(reason string, value []byte) string {
 		return "An e-mail: save its attachments, and try those"
 	case !unknown:
 	case format == msgkey.FormatXML:
-		return "Not JSON, and XML that these rules do not read; without --key and --config, try names its type or suggests one"
+		return "Not JSON, and XML that these rules do not read; without --id and --config, try names its type or suggests one"
 	case format == msgkey.Unknown && tableHead.Match(head):
-		return "Not JSON, but a table: --key content finds identical files; for single rows, convert it to JSON Lines and use --key /COLUMN"
+		return "Not JSON, but a table: --id content finds identical files; for single rows, convert it to JSON Lines and use --id /COLUMN"
 	}
 	return ""
 }

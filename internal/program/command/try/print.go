@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,8 +25,11 @@ func (r *Report) Print(w io.Writer) error {
 	case r.Records == 0:
 	case r.Against != nil:
 		r.printComparison(t)
-	case r.lacksOnlyKey():
-		line(t, "\nThe records seem to have their ID in %s, which no rule reads yet. To see their verdicts, add --key %s.", r.UnreadID, setup.ShellWord(r.UnreadID))
+	case r.lacksOnlyKey() && r.UnreadID != "":
+		line(t, "\nThe records seem to have their ID in %s, which no rule reads yet. To see their verdicts, add --id %s.", r.UnreadID, setup.ShellWord(r.UnreadID))
+		r.printSuggestions(t)
+	case r.lacksOnlyKey() && r.Undecided != "":
+		line(t, "\nNo rule reads an ID in these records yet.")
 		r.printSuggestions(t)
 	default:
 		r.printVerdicts(t)
@@ -39,7 +43,7 @@ func (r *Report) Print(w io.Writer) error {
 
 // lacksOnlyKey reports whether all records are INVALID for want of a rule for their ID.
 func (r *Report) lacksOnlyKey() bool {
-	return r.UnreadID != "" && len(r.Reasons) > 0 && r.Reasons[0].Code == topics.CodeKeyNotFound && r.Reasons[0].Records == r.Records
+	return len(r.Reasons) > 0 && r.Reasons[0].Code == topics.CodeKeyNotFound && r.Reasons[0].Records == r.Records
 }
 
 func line(t table.Table, format string, args ...any) { t.Row(fmt.Sprintf(format, args...)) }
@@ -135,13 +139,15 @@ func (r *Report) printSuggestions(t table.Table) {
 		line(t, "\nFields that look like IDs, in %d records", r.Sampled)
 		t.Row("  option", "present", "distinct", "repeated with other bytes")
 	case r.Sampled > 0 && 2*r.Verdicts.Invalid > r.Records && r.Reasons[0].Code != topics.CodeAvroNoRegistry:
-		line(t, "\nNo field, header or record key looks like an ID. --key content finds exact copies.")
+		line(t, "\nNo field, header or record key looks like an ID. --id content finds exact copies.")
 	}
 	for _, s := range r.Suggestions {
-		t.Row("  --key "+setup.ShellWord(s.Key), s.Present, s.Distinct, s.Changed)
+		t.Row("  --id "+setup.ShellWord(s.Key), s.Present, s.Distinct, s.Changed)
 	}
-	if r.NextSteps != "" {
-		line(t, "\n%s", r.NextSteps)
+	for _, text := range slices.Concat(r.Findings, []string{r.Undecided, r.NextSteps}) {
+		if text != "" {
+			line(t, "\n%s", text)
+		}
 	}
 }
 

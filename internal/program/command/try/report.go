@@ -24,12 +24,16 @@ type Report struct {
 
 	Sampled     int          `json:"sampled,omitempty"` // records behind Suggestions
 	Suggestions []Suggestion `json:"suggestions,omitempty"`
-	Warnings    []string     `json:"warnings"`
+	// Findings say in which fields the copies of a key, or the repeats of a suggestion, differ.
+	Findings []string `json:"findings,omitempty"`
+	// Undecided says in a few lines why none of the Suggestions is the UnreadID.
+	Undecided string   `json:"undecided,omitempty"`
+	Warnings  []string `json:"warnings"`
 
 	// The caller sets these: whose keys are compared with whose, and how to filter by UnreadID.
 	Scopes    string `json:"scopes"`
 	NextSteps string `json:"nextSteps,omitempty"`
-	// UnreadID is the best of the Suggestions, if they are for records in which the rules find no ID.
+	// UnreadID is the ID of the records in which the rules find none, if the sample decides it.
 	UnreadID string `json:"-"`
 
 	// ByEnvelope says that a sampled EDI document got the key of its envelope, and not of its number.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -27,92 +28,105 @@ const (
 	maxName       = 100
 )
 
-// sample collects the values of everything that could be a key.
+// sample collects the values of everything that could be an ID.
 type sample struct {
-	seed           maphash.Seed
-	records, bytes int
-	payloads       map[uint64]bool // each with its scope
-	scopes         map[string]bool
-	keyIsScope     bool              // so the record key is no ID
-	namesScopes    bool              // a record has a valid one, which record-key would replace by a fixed one
-	fields         map[string]*field // by the argument of --key
-	changes        changeStream
-	copies         copies
+	seed        maphash.Seed
+	records     []sampled
+	bytes       int
+	payloads    map[uint64]bool // each with its scope
+	scopes      map[string]bool
+	keyIsScope  bool              // so the record key is no ID
+	namesScopes bool              // a record has a valid one, which record-key would replace by a fixed one
+	fields      map[string]*field // by the argument of --id
+	changes     changeStream
+	kinds       map[string]changed.Kind // of the paths in the values; nil until digest has run
+}
+
+// sampled is one record.
+type sampled struct {
+	address  topics.RecordAddress
+	scope    string
+	document []byte // nil if it is large
+	payload  uint64
+
+	// The sums of the hashes of its fields, by changed.Kind. A value without fields is all content.
+	sums [changed.AttemptID + 1]uint64
 }
 
 // field holds one candidate's values.
 type field struct {
+	id               string // the argument of --id
 	present, changed int
-	last             int               // the number of the last record that had it
-	payloads         map[uint64]uint64 // the first payload of each value in each scope
-	first            uint64            // its first value
+	values           []uint64       // their hashes, by record; 0 or beyond the end where a record has none
+	firsts           map[scoped]int // the first record of each value
+	first            uint64         // its first value
 	varies           bool
-	unlike           int // values that are times, fractions or sentences
+	unlike, uuids    int // values that are times, fractions or sentences; values that are UUIDs
+}
+
+// scoped is a value in a scope, because two tenants can use one ID.
+type scoped struct {
+	scope string
+	value uint64
+}
+
+func (f *field) valueIn(record int) uint64 {
+	if record >= len(f.values) {
+		return 0
+	}
+	return f.values[record]
 }
 
 func newSample(o *Options) *sample {
 	return &sample{
 		scopes: map[string]bool{}, keyIsScope: o.ScopesInRecords,
 		seed: maphash.MakeSeed(), payloads: map[uint64]bool{}, fields: map[string]*field{},
-		copies: copies{originals: map[[2]string]original{}, latest: map[[32]byte]int{}},
 	}
 }
 
-func (s *sample) full() bool { return s.records >= sampleRecords || s.bytes >= sampleBytes }
+func (s *sample) full() bool { return len(s.records) >= sampleRecords || s.bytes >= sampleBytes }
 
 // add examines a record. document is its value, with Avro converted to JSON.
 func (s *sample) add(rec *kgo.Record, scope string, document []byte) {
-	s.records++
+	this := sampled{address: address(rec), scope: scope, payload: maphash.Bytes(s.seed, document)}
+	if len(document) <= maxDocument {
+		this.document = bytes.Clone(document)
+	}
+	s.records = append(s.records, this)
+	s.bytes += len(this.document)
+	s.payloads[this.payload+maphash.String(s.seed, scope)] = true
 	s.scopes[scope] = true
 	if _, err := topics.ParseScope(scope); err == nil && s.keyIsScope {
 		s.namesScopes = true
 	}
-	inScope := maphash.String(s.seed, scope) // two tenants can use one ID
-	payload := maphash.Bytes(s.seed, document) + inScope
-	s.payloads[payload] = true
-	note := func(key, value string) { s.note(key, value, inScope, payload) }
+
 	if _, err := topics.ParseScope(string(rec.Key)); err != nil || !s.keyIsScope {
-		note(setup.KeyRecord, string(rec.Key))
+		s.note(setup.KeyRecord, string(rec.Key))
 	}
 	header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(rec, name, back) }
-	extract := func(key, extractor string) bool {
+	extract := func(id, extractor string) bool {
 		chain, _ := msgkey.Options{Version: msgkey.CurrentVersion()}.NewChain(extractor) // it needs no options
 		found, code := chain.Extract(&msgkey.Message{Value: document, Header: header})
-		note(key, found.Key)
+		s.note(id, found.Key)
 		return code == ""
 	}
 	isChange := extract(setup.KeyDebezium, msgkey.Debezium)
 	extract(setup.KeyCloudEvents, msgkey.CE)
+	extract(topics.HeaderKey, msgkey.Header)
 	for _, h := range slices.Backward(rec.Headers) { // the filter reads the last of a name
 		if name := strings.ToLower(h.Key); typable(name) && !addedByUs(name) {
-			note(setup.KeyHeader+name, string(h.Value))
+			s.note(setup.KeyHeader+name, string(h.Value))
 		}
 	}
-	if len(document) <= maxDocument {
-		s.bytes += len(document)
-		root := parse(document)
-		s.changes.add(root, isChange)
-		walk("", root, 0, note)
-	}
+
+	root := changed.ParseJSON(this.document)
+	s.changes.add(root, isChange)
+	walk("", root, 0, s.note)
 }
 
 // addedByUs reports whether the filter or the split stage writes a header. The split stage's
 // addresses differ in every copy.
 func addedByUs(header string) bool { return topics.Ours(header) || strings.HasPrefix(header, "split-") }
-
-// parse returns a JSON document, also behind a byte order mark or a Schema Registry frame, or nil.
-func parse(document []byte) (root any) {
-	const frame = 5
-	if len(document) > frame && document[0] == 0 {
-		document = document[frame:]
-	}
-	d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(document, []byte("\ufeff"))))
-	d.UseNumber()
-	if d.Decode(&root) != nil {
-		return nil
-	}
-	return root
-}
 
 // walk visits the strings and numbers in nested objects. Array items rarely identify a message.
 func walk(pointer string, value any, depth int, note func(key, value string)) {
@@ -123,7 +137,7 @@ func walk(pointer string, value any, depth int, note func(key, value string)) {
 		}
 		for _, name := range slices.Sorted(maps.Keys(v)) {
 			if typable(name) {
-				walk(child(pointer, name), v[name], depth+1, note)
+				walk(changed.Child(pointer, name), v[name], depth+1, note)
 			}
 		}
 	case string:
@@ -133,34 +147,89 @@ func walk(pointer string, value any, depth int, note func(key, value string)) {
 	}
 }
 
-func child(pointer, name string) string {
-	return pointer + "/" + strings.ReplaceAll(strings.ReplaceAll(name, "~", "~0"), "/", "~1")
-}
-
-// typable reports whether a name can be shown in a terminal and given to --key.
+// typable reports whether a name can be shown in a terminal and given to --id.
 func typable(name string) bool {
 	return name != "" && len(name) <= maxName && utf8.ValidString(name) && name == strings.TrimSpace(name) &&
 		!strings.ContainsFunc(name, func(r rune) bool { return r == ',' || !strconv.IsPrint(r) })
 }
 
-func (s *sample) note(key, value string, inScope, payload uint64) {
-	f := s.fields[key]
-	if key == "" || value == "" || f == nil && len(s.fields) == maxFields || f != nil && f.last == s.records {
+// note adds a value of the last record.
+func (s *sample) note(id, value string) {
+	f := s.fields[id]
+	if id == "" || value == "" || f == nil && !s.hasRoomFor(id) || f != nil && len(f.values) == len(s.records) {
 		return
 	}
 	sum := maphash.String(s.seed, value)
 	if f == nil {
-		f = &field{payloads: map[uint64]uint64{}, first: sum}
-		s.fields[key] = f
+		f = &field{id: id, firsts: map[scoped]int{}, first: sum}
+		s.fields[id] = f
 	}
-	f.present, f.last = f.present+1, s.records
-	if key != setup.KeyRecord && unlikeID(value) {
+
+	last := len(s.records) - 1
+	f.values = append(f.values, make([]uint64, last-len(f.values))...)
+	f.values = append(f.values, sum)
+	f.present++
+	f.varies = f.varies || sum != f.first
+	if id != setup.KeyRecord && unlikeID(value) {
 		f.unlike++
 	}
-	f.varies = f.varies || sum != f.first
-	if first, known := f.payloads[sum+inScope]; !known {
-		f.payloads[sum+inScope] = payload
-	} else if first != payload {
+	if isUUID(value) {
+		f.uuids++
+	}
+
+	key := scoped{s.records[last].scope, sum}
+	if first, known := f.firsts[key]; !known {
+		f.firsts[key] = last
+	} else if s.records[first].payload != s.records[last].payload {
 		f.changed++
+	}
+}
+
+// hasRoomFor keeps some for the IDs that follow many other fields.
+func (s *sample) hasRoomFor(id string) bool {
+	return len(s.fields) < maxFields || len(s.fields) < 2*maxFields && idName.MatchString(id)
+}
+
+// digest fills in the sums of the records, which only a choice between IDs needs.
+func (s *sample) digest() {
+	if s.kinds != nil {
+		return
+	}
+
+	s.kinds = map[string]changed.Kind{}
+	for i := range s.records {
+		r := &s.records[i]
+		values := changed.ValuesOf(r.document)
+		if values == nil {
+			r.sums[changed.Content] = r.payload
+		}
+		for path, all := range values {
+			if _, known := s.kinds[path]; !known {
+				s.kinds[path] = changed.KindOf(path, all...)
+			}
+			r.sums[s.kinds[path]] += s.term(path, maphash.String(s.seed, strings.Join(all, "\x00")))
+		}
+	}
+}
+
+func (s *sample) term(path string, value uint64) uint64 {
+	return maphash.Comparable(s.seed, scoped{path, value})
+}
+
+// contentWithout returns the hash of a record's content apart from one candidate.
+func (s *sample) contentWithout(f *field, record int) uint64 {
+	sum := s.records[record].sums[changed.Content]
+	if kind, inValue := s.kinds[f.id]; inValue && kind == changed.Content {
+		sum -= s.term(f.id, f.valueIn(record))
+	}
+	return sum
+}
+
+// eachRepeat visits the records that repeat a candidate's value, with the first that had it.
+func (s *sample) eachRepeat(f *field, visit func(first, repeat *sampled)) {
+	for i, value := range f.values {
+		if first := f.firsts[scoped{s.records[i].scope, value}]; value != 0 && first != i {
+			visit(&s.records[first], &s.records[i])
+		}
 	}
 }

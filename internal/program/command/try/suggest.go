@@ -6,25 +6,52 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/uuid"
+
+	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/program/command/setup"
+	"dedupledger/topics"
 )
 
 const maxSuggestions = 5
 
 // Suggestion is a field that looks like an ID, with its counts in the sample.
 type Suggestion struct {
-	Key      string `json:"key"` // the argument of --key
+	Key      string `json:"key"` // the argument of --id
 	Present  int    `json:"present"`
 	Distinct int    `json:"distinct"`
 	Changed  int    `json:"changed"` // records that repeat a value with other bytes
 }
 
+func (f *field) suggestion() Suggestion {
+	return Suggestion{Key: f.id, Present: f.present, Distinct: len(f.firsts), Changed: f.changed}
+}
+
+// rank is what a candidate's name says about it.
+type rank int
+
+const (
+	unnamed      rank = iota // listed, but never advised
+	doubtful                 // may be an attempt's ID, such as /deliveryId or a UUID under any name
+	named                    // may be an entity's ID, such as /orderId
+	own                      // /id
+	unmistakable             // such as /eventId
+	cloudEvent               // its source and ID, of which ce_id is only a part
+)
+
 var (
-	idName = regexp.MustCompile(`(^|[^A-Za-z])(?i:id|key|no|nr|ref|lsn)$|[a-z0-9](Id|ID|Key|No|Nr|Ref)$|(?i:uuid|guid|number|reference|identifier)$`)
-	// messageIDName matches the names that leave no doubt.
-	messageIDName = regexp.MustCompile(`(?i)[/:](x-)?((message|msg|event)[-_]?id|idempotency[-_]?key)$`)
-	// otherName matches times, amounts and tracing IDs. They often differ in every record.
-	otherName = regexp.MustCompile(`(^|[^A-Za-z])(?i:ts|at|ms|us|ns)$|[a-z0-9](At|Ts|Ms)$|(?i:time|timestamp|date|amount|price|total|traceparent|trace.?id|span.?id)$`)
+	idName = regexp.MustCompile(`(^|[^A-Za-z])(?i:id|key|no|nr|ref|lsn|seq)$|[a-z0-9](Id|ID|Key|No|Nr|Ref)$|(?i:uuid|guid|number|reference|identifier|sequence)$`)
+	// messageIDName matches the names that leave no doubt. Deeper in a value, they often name another message.
+	messageIDName = regexp.MustCompile(`(?i)^(/((meta|metadata|headers?|envelope)/)?|header:(x-(\w+-)?)?)((message|msg|event)[-_]?id|idempotency[-_]?key)$`)
+	// otherMessageName matches the IDs that lead to another message.
+	otherMessageName = regexp.MustCompile(`(?i)correlation|causation|conversation|parent|original|reply|last`)
+	attemptName      = regexp.MustCompile(`(?i)(delivery|attempt|request|transmission)$`)
+
+	// otherName matches times, amounts and signatures. They often differ in every record.
+	otherName = regexp.MustCompile(`(^|[^A-Za-z])(?i:ts|at|ms|us|ns)$|[a-z0-9](At|Ts|Ms)$|(?i:time|timestamp|date|amount|price|total)$|(?i:signature|hmac)`)
+	// tracingName matches those of W3C, B3, Datadog, Jaeger, X-Ray and Sentry, also where a value holds them.
+	tracingName = regexp.MustCompile(`(?i)(traceparent|tracestate|trace.?id|span.?id)$` +
+		`|[:/](baggage|b3|x-b3-.*|x-datadog-.*|uberctx-.*|jaeger-.*|awstraceheader|sentry-trace)$`)
 	// otherValue matches times, fractions and sentences.
 	otherValue = regexp.MustCompile(`^\d{4}-\d\d-\d\d([T ]\d\d:\d\d[\d:.+Z-]*)?$|^-?\d+\.\d+$| .* .* `)
 )
@@ -33,55 +60,86 @@ func unlikeID(value string) bool {
 	return len(value) > 512 || strings.ContainsAny(value, "-. ") && otherValue.MatchString(value)
 }
 
-// suggestions returns the fields that most records have and that tell their payloads apart,
-// best first.
-func (s *sample) suggestions() []Suggestion {
-	var found []Suggestion
-	for key, f := range s.fields {
-		if s.looksLikeID(key, f) {
-			found = append(found, Suggestion{Key: key, Present: f.present, Distinct: len(f.payloads), Changed: f.changed})
+func isUUID(value string) bool {
+	return len(value) == len(uuid.UUID{})*2+4 && uuid.Validate(value) == nil
+}
+
+// isStandard reports whether a specification makes a place the ID of an event.
+func isStandard(id string) bool {
+	const debeziumOutbox, standardWebhooks, mongoChangeStream = "header:id", "header:webhook-id", "/_id/_data"
+	return slices.Contains([]string{topics.HeaderKey, debeziumOutbox, standardWebhooks, mongoChangeStream}, id)
+}
+
+func (f *field) rank() rank {
+	switch id := f.id; {
+	case id == setup.KeyCloudEvents:
+		return cloudEvent
+	case isStandard(id):
+		return unmistakable
+	case messageIDName.MatchString(id) && !otherMessageName.MatchString(id):
+		return unmistakable
+	case id == "/id":
+		return own
+	case changed.KindOf(id) == changed.AttemptID, attemptName.MatchString(id), otherMessageName.MatchString(id) && idName.MatchString(id):
+		return doubtful
+	case id != setup.KeyRecord && idName.MatchString(id):
+		return named
+	case f.uuids == f.present:
+		return doubtful
+	default:
+		return unnamed
+	}
+}
+
+// candidate is a field that may be the ID.
+type candidate struct {
+	*field
+	rank rank
+}
+
+// candidates returns the fields that most records have and that vary, the likeliest first.
+func (s *sample) candidates() []candidate {
+	s.digest()
+	var found []candidate
+	for _, f := range s.fields {
+		if c := (candidate{f, f.rank()}); s.mayBeID(c) {
+			found = append(found, c)
 		}
 	}
-	slices.SortFunc(found, func(a, b Suggestion) int {
-		return cmp.Or(rank(a.Key)-rank(b.Key), b.Distinct-a.Distinct, len(a.Key)-len(b.Key), strings.Compare(a.Key, b.Key))
+
+	slices.SortFunc(found, func(a, b candidate) int {
+		return cmp.Or(int(b.rank-a.rank), len(b.firsts)-len(a.firsts), len(a.id)-len(b.id), strings.Compare(a.id, b.id))
 	})
-	return found[:min(len(found), maxSuggestions)]
+	return found
 }
 
-func (s *sample) looksLikeID(key string, f *field) bool {
-	if 2*f.unlike >= f.present || otherName.MatchString(key) {
-		return false
-	}
-	if key == setup.KeyRecord && s.namesScopes {
-		return false
-	}
-	distinct := len(f.payloads)
-	if messageIDName.MatchString(key) { // even if only one of the topic's producers sets it
-		return 4*distinct >= distinct+f.changed
-	}
-
-	// An ID has fewer values than there are payloads if resends carry a new time.
-	share := 0.8
-	if named(key) {
-		share = 0.25
-	}
-	onePayloadEach := len(s.payloads) == len(s.scopes)
-	varies := f.varies || onePayloadEach && named(key)
-	return varies && 2*f.present > s.records && float64(distinct) >= share*float64(len(s.payloads))
-}
-
-func named(key string) bool {
-	return key == setup.KeyCloudEvents || key != setup.KeyRecord && idName.MatchString(key)
-}
-
-// rank puts a standard's ID before a field that is named like one, and that before the rest.
-func rank(key string) int {
+func (s *sample) mayBeID(c candidate) bool {
 	switch {
-	case key == setup.KeyCloudEvents:
-		return 0
-	case named(key):
-		return 1
+	case 2*c.unlike >= c.present, otherName.MatchString(c.id), tracingName.MatchString(c.id), s.kinds[c.id] == changed.Counter:
+		return false
+	case c.id == topics.HeaderKey: // the rules read it already
+		return false
+	case c.id == setup.KeyRecord && s.namesScopes:
+		return false
+	case c.rank >= unmistakable: // even if only one of the topic's producers sets it
+		return true
+	}
+
+	onePayloadEach := len(s.payloads) == len(s.scopes)
+	varies := c.varies || onePayloadEach && c.rank > unnamed
+	return varies && 2*c.present > len(s.records)
+}
+
+// isWorthListing reports whether a candidate tells enough payloads apart. An ID has fewer values
+// than there are payloads if resends carry a new time.
+func (s *sample) isWorthListing(c candidate) bool {
+	distinct := len(c.firsts)
+	switch c.rank {
+	case unmistakable, cloudEvent:
+		return 4*distinct >= distinct+c.changed
+	case unnamed:
+		return 5*distinct >= 4*len(s.payloads)
 	default:
-		return 2
+		return 4*distinct >= len(s.payloads)
 	}
 }

@@ -22,6 +22,7 @@ type trial struct {
 	judges  []*judge // for Rules, then for Against
 	sample  *sample
 	unread  *sample // of the records in which the rules find no ID
+	copies  copies
 	changes changes
 	unsplit unsplit
 
@@ -36,6 +37,7 @@ type trial struct {
 
 func newTrial(o *Options) *trial {
 	t := &trial{o: o, judges: []*judge{newJudge(o.Rules)}, sample: newSample(o), unread: newSample(o)}
+	t.copies = copies{flows: o.Flows, originals: map[[2]string]original{}, latest: map[[32]byte]int{}}
 	if o.Against != nil {
 		t.judges = append(t.judges, newJudge(*o.Against))
 	}
@@ -64,7 +66,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		}
 		current := t.judges[0].judge(i, rec)
 		if document != nil {
-			t.sample.copies.add(rec, document, &t.judges[0].batch[i], &current)
+			t.copies.add(rec, document, &t.judges[0].batch[i], &current)
 		}
 		if err := t.examineUnread(ctx, rec, &t.judges[0].batch[i]); err != nil {
 			return err
@@ -141,7 +143,7 @@ func (t *trial) report(stopped error) *Report {
 		Outcome: t.judges[0].tally.report(), Warnings: []string{}, Partitions: t.partitions, RepeatsRecordKey: t.likeness.nearlyAll(),
 		ByEnvelope: t.byEnvelope,
 	}
-	t.sample.copies.warn(r)
+	t.copies.warn(r)
 	t.schemaKeys.warn(r)
 	r.warnOfUnkeyed()
 	r.warnOfBacklog(t.judges[0].tally.heldLate)
@@ -156,16 +158,7 @@ func (t *trial) report(stopped error) *Report {
 	if t.o.Against != nil {
 		r.Against = t.changes.report(t.judges[1].tally.report())
 		r.Warnings = append(r.Warnings, t.changes.transition.warnings()...)
-	} else if t.o.Suggest || 2*t.judges[0].tally.verdicts[ledger.Invalid] > t.records {
-		r.Sampled, r.Suggestions = t.sample.records, t.sample.suggestions()
 	}
-	unread := t.unread.suggestions()
-	if t.o.Against == nil && len(unread) > 0 {
-		r.Sampled, r.Suggestions = t.unread.records, unread
-	}
-	r.adviseOnChanges(t.sample, t.keyedByChange)
-	if len(unread) > 0 && len(r.Suggestions) > 0 {
-		r.UnreadID = r.Suggestions[0].Key
-	}
+	t.adviseOnID(r)
 	return r
 }

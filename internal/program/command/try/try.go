@@ -46,6 +46,8 @@ type Options struct {
 	ScopesInRecords bool
 	// Suggest asks for fields that look like IDs even if most records have a key.
 	Suggest bool
+	// ID is the argument of --id, if Rules come from one. The report warns if the sample speaks against it.
+	ID string
 	// Progress is called after each batch, and may be nil.
 	Progress func(done, total int64)
 }

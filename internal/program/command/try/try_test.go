@@ -26,7 +26,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const topic = "orders"
 
-// rulesOf compiles --key and further settings of the flow, written name=value or name=[a,b].
+// rulesOf compiles --id and further settings of the flow, written name=value or name=[a,b].
 func rulesOf(t testing.TB, key string, more ...string) Rules {
 	t.Helper()
 	cfg := config.Default()
@@ -177,8 +177,8 @@ func TestSuggestions(t *testing.T) {
 		records = append(records, rec)
 	}
 	r := judged(t, &Options{Rules: rulesOf(t, ""), Suggest: true}, records...)
-	require.Equal(t, []Suggestion{{"/order/a~1b Id", 300, 100, 200}, {"header:message-id", 300, 100, 200}}, r.Suggestions)
-	require.Contains(t, text(t, r), "--key '/order/a~1b Id'")
+	require.Equal(t, []Suggestion{{"header:message-id", 300, 100, 200}, {"/order/a~1b Id", 300, 100, 200}}, r.Suggestions)
+	require.Contains(t, text(t, r), "--id '/order/a~1b Id'")
 	for _, s := range r.Suggestions {
 		require.EqualValues(t, s.Distinct, judged(t, &Options{Rules: rulesOf(t, s.Key)}, records...).Verdicts.New, s.Key)
 	}

@@ -58,7 +58,7 @@ func (r *Report) warnOfCoarseKey() (warned bool) {
 	}
 	if warned = held > tooFew && 5*held >= 4*r.Records; warned {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%d of %d records of %s would be held as DRIFT: different records share a key, so it is probably too coarse; "+
-			"choose an event ID, or add a field such as a version; if repeats only carry their own timestamp, set hash_ignore or on_drift: drop", held, r.Records, r.Topic))
+			"choose an event ID, or add a field such as a version", held, r.Records, r.Topic))
 	}
 	return warned
 }

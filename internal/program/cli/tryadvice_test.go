@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/program/command/try"
+)
+
+const triedTopic = "raw-ingest.hooks"
+
+// brokerWith returns the address of a broker whose triedTopic has the records.
+func brokerWith(t *testing.T, records []*kgo.Record) string {
+	t.Helper()
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, triedTopic))
+	require.NoError(t, err)
+	t.Cleanup(cluster.Close)
+	kafka, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.DefaultProduceTopic(triedTopic))
+	require.NoError(t, err)
+	defer kafka.Close()
+	require.NoError(t, kafka.ProduceSync(t.Context(), records...).FirstErr())
+	return cluster.ListenAddrs()[0]
+}
+
+func tried(t *testing.T, args ...string) (r try.Report) {
+	t.Helper()
+	o := call{}.run(t, append([]string{"try", triedTopic, "-o", "json"}, args...)...)
+	require.Equal(t, exitDone, o.code, o.stderr)
+	require.NoError(t, json.Unmarshal([]byte(o.stdout), &r))
+	return r
+}
+
+func configWith(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "dedup.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+func TestThePrintedRuleLeavesOnlyTheRealChanges(t *testing.T) {
+	t.Parallel()
+	const schema = `{"type":"record","name":"Booking","fields":[{"name":"id","type":"int"},{"name":"tries","type":["null","int"]},
+		{"name":"legs","type":{"type":"array","items":{"type":"record","name":"Leg","fields":[{"name":"checkedAt","type":"string"}]}}},
+		{"name":"total","type":"int"}]}`
+	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(map[string]string{"schema": schema})
+	}))
+	t.Cleanup(registry.Close)
+
+	const at = "2026-01-05T09:00:0%[2]dZ"
+	for name, c := range map[string]struct {
+		extractor string
+		value     func(id, tries, total byte) []byte
+	}{
+		"JSON": {"[json], json_pointers: [/id]", func(id, tries, total byte) []byte {
+			return fmt.Appendf(nil, `{"id":%d,"tries":%d,"legs":[{"checked, at":"`+at+`"},{"checked, at":"`+at+`"}],"total":%[3]d}`, id, tries, total)
+		}},
+		"XML": {"[xml], xml_paths: [/B/Id]", func(id, tries, total byte) []byte {
+			return fmt.Appendf(nil, `<b:B xmlns:b="urn:b"><b:Id>%d</b:Id><b:Tries>%d</b:Tries><Leg at="`+at+`"/><Leg at="`+at+`"/><Total>%[3]d</Total></b:B>`, id, tries, total)
+		}},
+		"Avro": {"[json], json_pointers: [/id]", func(id, tries, total byte) []byte {
+			// Avro doubles a small number, a union's branch, and the length of an array or text.
+			value := []byte{0, 0, 0, 0, 1, 2 * id, 2, 2 * tries, 2, 40}
+			value = fmt.Appendf(value, at, id, tries)
+			return append(value, 0, 2*total)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var records []*kgo.Record
+			for id := range byte(10) {
+				total := id / 8 // the last two retries also change it
+				records = append(records,
+					&kgo.Record{Key: []byte("acme:hooks"), Value: c.value(id, 1, 0)},
+					&kgo.Record{Key: []byte("acme:hooks"), Value: c.value(id, 2, total)})
+			}
+			broker := brokerWith(t, records)
+			under := func(firstRule string) try.Report {
+				file := configWith(t, "flows: ["+firstRule+`{match: "*:*", extractors: `+c.extractor+"}]")
+				return tried(t, "--kafka", broker, "--schema-registry", registry.URL, "-c", file)
+			}
+
+			before := under("")
+			require.Equal(t, try.Verdicts{New: 10, Drift: 10}, before.Verdicts)
+			advice := strings.Join(before.Warnings, "\n")
+			require.Contains(t, advice, "2 of the 10")
+
+			after := under(regexp.MustCompile(`\{match.*\}`).FindString(advice) + ", ")
+			require.Equal(t, try.Verdicts{New: 10, Seen: 8, Drift: 2}, after.Verdicts, advice)
+			require.Empty(t, after.Warnings)
+			require.Regexp(t, `(?i)in (/B)?/total \(2\);`, after.Findings[0])
+		})
+	}
+}
+
+func TestTryPrintsACommandOnlyIfTheSampleDecides(t *testing.T) {
+	t.Parallel()
+	for field, want := range map[string]string{"event_id": "dedup init " + triedTopic + " --id /event_id", "bookingId": ""} {
+		var records []*kgo.Record
+		for n := range 10 {
+			records = append(records, &kgo.Record{Key: []byte("acme:hooks"), Value: fmt.Appendf(nil, `{%q:%d,"delivery_id":%d}`, field, n/2, n)})
+		}
+		broker := brokerWith(t, records)
+
+		for _, more := range [][]string{nil, {"-c", configWith(t, "preset: hub")}} {
+			r := tried(t, append(more, "--kafka", broker)...)
+			require.Len(t, r.Suggestions, 2)
+			require.Contains(t, r.NextSteps, want)
+			require.Equal(t, want == "", r.NextSteps == "")
+		}
+		for _, flag := range []string{"--id", "--key"} {
+			require.Contains(t, tried(t, "--kafka", broker, flag, "/delivery_id").Warnings[0], "against")
+		}
+	}
+}

@@ -1,0 +1,169 @@
+package try
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dedupledger/internal/keys/changed"
+	"dedupledger/internal/program/command/setup"
+	"dedupledger/ledger"
+)
+
+// adviseOnID lists the fields that look like IDs, and says which of them the sample supports.
+func (t *trial) adviseOnID(r *Report) {
+	s := t.sample
+	if len(t.unread.records) > 0 && slices.ContainsFunc(t.unread.candidates(), t.unread.isWorthListing) {
+		s = t.unread
+	}
+	mostlyInvalid := 2*t.judges[0].tally.verdicts[ledger.Invalid] > t.records
+	suggests := t.o.Against == nil && (t.o.Suggest || mostlyInvalid)
+	if suggests {
+		r.Sampled = len(s.records)
+	}
+
+	if r.adviseOnChanges(t.sample, t.keyedByChange) {
+		if s == t.unread && len(r.Suggestions) > 0 {
+			r.UnreadID = setup.KeyDebezium
+		}
+		return
+	}
+	if suggests {
+		t.suggest(r, s)
+	}
+	t.sample.warnOfGiven(r, t.o.ID)
+}
+
+func (t *trial) suggest(r *Report, s *sample) {
+	all := s.candidates()
+	rivals := rivalsAmong(all)
+	best, decided := s.choose(rivals)
+
+	listed := slices.DeleteFunc(all, func(c candidate) bool { return c == best || !s.isWorthListing(c) })
+	if decided {
+		listed = slices.Insert(listed, 0, best)
+	}
+	listed = listed[:min(len(listed), maxSuggestions)]
+	for _, c := range listed {
+		r.Suggestions = append(r.Suggestions, c.suggestion())
+	}
+	if s != t.unread {
+		return
+	}
+
+	r.Findings = append(r.Findings, t.changesUnder(listed, decided)...)
+	if !decided {
+		r.Undecided = s.whyUndecided(rivals)
+		return
+	}
+
+	r.UnreadID = best.id
+	disagrees := func(c candidate) bool { return c.rank > unnamed && len(c.firsts) != len(best.firsts) }
+	if i := slices.IndexFunc(listed, disagrees); i >= 0 {
+		r.Findings = append(r.Findings, strings.Join(s.contrast(best.field, listed[i].field), "\n"))
+	}
+}
+
+// changesUnder names the fields that differ in the repeats of the advised candidate, which is the
+// first, and in those of candidates whose repeats mostly differ.
+func (t *trial) changesUnder(listed []candidate, decided bool) (findings []string) {
+	const enough = 2
+	for i, c := range listed {
+		repeats := c.present - len(c.firsts)
+		mayBeAdvised := i == 0 || !decided && c.rank > unnamed
+		if !mayBeAdvised && (c.rank == unnamed || 2*c.changed <= repeats) || len(findings) == enough {
+			continue
+		}
+
+		var pairs []changed.Pair
+		t.unread.eachRepeat(c.field, func(first, repeat *sampled) {
+			if first.document != nil && repeat.document != nil {
+				pairs = append(pairs, pairOf(t.o.Flows, repeat.scope, first.document, repeat.document))
+			}
+		})
+		advice := changed.Advise(pairs)
+		switch {
+		case advice.Copies == 0:
+		case mayBeAdvised:
+			findings = append(findings, fmt.Sprintf("With --id %s, %s.", setup.ShellWord(c.id), advice))
+		default: // a rule for it would compete with that for the advised ID
+			findings = append(findings, fmt.Sprintf("With --id %s, %s, so it may be an entity's ID.", setup.ShellWord(c.id), advice.Finding))
+		}
+	}
+	return findings
+}
+
+const askProducer = "Ask the producer which value is new in each message and stays the same in a retry, and give it with --id."
+
+// whyUndecided names the likeliest candidate, and what keeps it from being advised.
+func (s *sample) whyUndecided(rivals []candidate) string {
+	lines := []string{"The sample does not show which ID is right, so no command follows."}
+	if len(rivals) == 0 {
+		return lines[0] + "\n" + askProducer
+	}
+
+	best := rivals[max(0, slices.IndexFunc(rivals, s.isSound))]
+	unbeaten := slices.DeleteFunc(slices.Clone(rivals), func(c candidate) bool { return c == best || s.beats(best, c) })
+	switch {
+	case len(unbeaten) > 0:
+		disagreeing := slices.IndexFunc(unbeaten, func(c candidate) bool { return len(c.firsts) != len(best.firsts) })
+		lines = append(lines, s.contrast(best.field, unbeaten[max(0, disagreeing)].field)...)
+	case s.isSubject(best):
+		lines = append(lines, best.id+" seems to name what an event is about, so a later event may repeat it.")
+	case best.hasRepeats():
+		lines = append(lines, fmt.Sprintf("--id %s would deliver %d of %d records, and the others may be events of their own.",
+			setup.ShellWord(best.id), len(best.firsts), best.present))
+	default:
+		lines = append(lines, fmt.Sprintf("%s never repeats, so it may be new in each attempt.", best.id))
+	}
+	return strings.Join(lines, "\n  ") + "\n" + askProducer
+}
+
+// contrast says what two candidates would deliver, and names a pair of records on which they disagree.
+func (s *sample) contrast(a, b *field) []string {
+	delivered := fmt.Sprintf("--id %s would deliver %d of %d records, and --id %s would deliver %d.",
+		setup.ShellWord(a.id), len(a.firsts), len(s.records), setup.ShellWord(b.id), len(b.firsts))
+	if len(a.firsts) > len(b.firsts) {
+		a, b = b, a
+	}
+
+	d := s.disagree(a, b)
+	if d.count() == 0 {
+		return []string{delivered, "They agree so far, but one of them may be an entity's ID, or new in each attempt."}
+	}
+	content := "other content"
+	if d.exampleIsEqual {
+		content = "otherwise the same content"
+	}
+	return []string{delivered, fmt.Sprintf("%s and %s have the same %s, but another %s and %s.", d.example[0].address, d.example[1].address, a.id, b.id, content)}
+}
+
+// warnOfGiven warns if the sample speaks against the ID that the user has given.
+func (s *sample) warnOfGiven(r *Report, id string) {
+	if strings.HasPrefix(strings.ToLower(id), setup.KeyHeader) {
+		id = strings.ToLower(id)
+	}
+	f := s.fields[id]
+	if f == nil {
+		return
+	}
+	if tracingName.MatchString(id) {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s belongs to a trace, so it is no ID: a retry can have a new one, and several messages can share one", id))
+		return
+	}
+
+	given := candidate{f, f.rank()}
+	for _, rival := range rivalsAmong(s.candidates()) {
+		if s.speaksFor(rival, given) {
+			contrast := strings.Join(s.contrast(f, rival.field), " ")
+			r.Warnings = append(r.Warnings, fmt.Sprintf("the sample of %s speaks against the ID %s: %s %s", r.Topic, id, contrast, askProducer))
+			return
+		}
+	}
+}
+
+// speaksFor reports whether a sound rival would deliver other records than the given ID, which
+// does not beat it.
+func (s *sample) speaksFor(rival, given candidate) bool {
+	return len(rival.firsts) != len(given.firsts) && s.isSound(rival) && !s.beats(given, rival)
+}
