@@ -69,6 +69,9 @@ func (c *comparison) add(t *topicState, repair, format string, args ...any) {
 
 func (t *topicState) isFixedRaw() bool { return t.fixed && t.role == roleRaw }
 
+// isOwnersTopic reports whether a raw topic may be older than the filter, with the retention that its owner chose.
+func (t *topicState) isOwnersTopic() bool { return t.fixed || t.hasID }
+
 // note records something that is worth knowing, but is no fault.
 func (c *comparison) note(t *topicState, repair, format string, args ...any) {
 	c.notes = append(c.notes, Mismatch{Topic: t.name, Text: fmt.Sprintf(format, args...), Repair: repair})
@@ -210,7 +213,7 @@ func (c *comparison) partitions(raw, clean *topicState) {
 // backlog notes a clean topic that forgets what its raw topic keeps for ever.
 func (c *comparison) backlog(raw, clean *topicState) {
 	source, _ := raw.retention()
-	if v, ok := clean.retention(); ok && raw.fixed && source == forever && v < forever {
+	if v, ok := clean.retention(); ok && raw.isOwnersTopic() && source == forever && v < forever {
 		c.note(clean, c.set(clean, cfgRetention, "-1"),
 			"%s %d, but %s keeps its records for ever: outputs keep their timestamps, so older ones are deleted soon after they arrive", cfgRetention, v, raw.name)
 	}
@@ -260,7 +263,7 @@ func (c *comparison) limits(out *topicState, raws map[string]*topicState) {
 	for _, name := range out.raw {
 		raw := raws[name]
 		retention, ok := raw.retention()
-		leftToBacklog := raw.fixed && retention == forever
+		leftToBacklog := raw.isOwnersTopic() && retention == forever
 		if ok && retention > keep && !leftToBacklog {
 			keep, longest = retention, raw
 		}

@@ -62,7 +62,14 @@ type Plan struct {
 
 	// Skip, if set, chooses raw topics to leave out together with their intake and outputs.
 	Skip func(raw string) bool
+
+	// HasID, if set, chooses the raw topics of topics.ids. They carry no files, so they need no intake
+	// topic. Their clean topics get CleanRetentionWithID, unless that is zero.
+	HasID                func(raw string) bool
+	CleanRetentionWithID time.Duration
 }
+
+func (p *Plan) hasID(raw string) bool { return p.HasID != nil && p.HasID(raw) }
 
 // role is what a topic is for; it decides settings and checks.
 type role int
@@ -80,6 +87,7 @@ type topicState struct {
 	role        role
 	raw         []string // of an output: the raw topics that write to it
 	fixed       bool     // a raw topic with a fixed scope, or its clean topic
+	hasID       bool     // a raw topic of Plan.HasID
 	present     bool
 	partitions  int32
 	replication int
@@ -110,9 +118,13 @@ func (p *Plan) wanted(routes []*Route, have *Layout) []*topicState {
 		if _, listed := p.Router.fixed.listed[route.Raw]; listed && !in.present && p.Router.Intake(route.Raw) != "" {
 			in.partitions = max(1, have.topics[route.Clean].partitions) // files without a record key keep their order only in one
 		}
-		in.fixed, inputs = route.Fixed(), append(inputs, in)
+		in.fixed = route.Fixed()
+		in.hasID = p.hasID(route.Raw)
+		inputs = append(inputs, in)
 		if name := p.Router.Intake(route.Raw); name != "" {
-			inputs = append(inputs, p.state(name, roleRaw, in.partitions, have))
+			if intake := p.state(name, roleRaw, in.partitions, have); intake.present || !in.hasID {
+				inputs = append(inputs, intake)
+			}
 		}
 		shared := max(p.Create.Partitions, in.partitions)
 		for _, name := range p.outputs(route, have) {
@@ -127,7 +139,18 @@ func (p *Plan) wanted(routes []*Route, have *Layout) []*topicState {
 			}
 		}
 	}
+	p.shortenCleanWithID(outputs)
 	return append(outputs, inputs...)
+}
+
+// shortenCleanWithID gives CleanRetentionWithID to the new clean topics that get no documents.
+func (p *Plan) shortenCleanWithID(outputs []*topicState) {
+	for _, t := range outputs {
+		getsDocuments := slices.ContainsFunc(t.raw, func(raw string) bool { return !p.hasID(raw) })
+		if t.role == roleClean && !t.present && !getsDocuments && p.CleanRetentionWithID > 0 {
+			t.settings[cfgRetention] = strconv.FormatInt(p.CleanRetentionWithID.Milliseconds(), 10)
+		}
+	}
 }
 
 // outputs returns a route's required outputs, those of the plan's scopes and any
@@ -204,11 +227,11 @@ func (p *Plan) raws(existing []string) ([]string, error) {
 }
 
 // outlastSources raises the retention of the outputs to be created to that of the existing
-// topics with a fixed scope, whose settings their owners chose. Outputs keep their timestamps,
-// so a shorter retention would delete the backlog from clean on arrival. Only clean follows a
-// source that keeps its records for ever.
+// topics with a fixed scope or an ID, whose settings their owners chose. Outputs keep their
+// timestamps, so a shorter retention would delete the backlog from clean on arrival. Only clean
+// follows a source that keeps its records for ever.
 func outlastSources(ctx context.Context, adm *kadm.Client, states []*topicState) error {
-	sources := slices.DeleteFunc(slices.Clone(states), func(t *topicState) bool { return t.role != roleRaw || !t.fixed })
+	sources := slices.DeleteFunc(slices.Clone(states), func(t *topicState) bool { return t.role != roleRaw || !t.isOwnersTopic() })
 	if err := describe(ctx, adm, sources); err != nil {
 		return err
 	}
