@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -45,13 +44,7 @@ func TestMirrorOfATopicWithALongHistory(t *testing.T) {
 	old, records := b.loseTopics(t)
 	b.produce(t, distinctOrders("unread", 1)...)
 	b.copyIn(t, records, false)
-	b.act(t, 0, "starts at offset 0", nil, "topics", "retire", old, "--dry-run")
-
-	b.deleteRecords(t, b.raw[0], 0, 1)
 	b.deleteRecords(t, b.duplicates, 0, 1)
-	b.act(t, 0, "starts at offset 2", nil, "topics", "retire", old, "--dry-run")
-	altered, err := b.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("3600000")}}, b.duplicates)
-	require.NoError(t, errors.Join(err, altered[0].Err))
 	b.produce(t, distinctOrders("skipped", 1)...)
 	b.act(t, 0, "starts at offset 4", nil, "topics", "retire", old)
 
@@ -81,7 +74,8 @@ func TestMirrorOfAKeyedCleanTopic(t *testing.T) {
 	b.copyIn(t, slices.DeleteFunc(records, func(rec *kgo.Record) bool { return rec.Partition == 1 }), false)
 
 	b.act(t, 1, "missing from this cluster's clean topic", nil, "topics", "retire", old)
-	b.act(t, 0, "a gap is recorded", nil, "topics", "retire", old, "--assume", "aborted")
+	b.act(t, 1, "partitioned by key", nil, "topics", "retire", old, "--assume", "aborted")
+	b.act(t, 0, "a gap is recorded", nil, "topics", "retire", old, "--assume", "aborted", "--judge-again")
 	b.filterOnce(t)
 	var tenants []string
 	for _, rec := range b.committedIn(t, b.clean[0]) {

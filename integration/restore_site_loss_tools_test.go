@@ -55,11 +55,11 @@ func TestSiteLossWithAnOlderBackup(t *testing.T) {
 	s.mirrorByHand(func(records []*kgo.Record) []*kgo.Record { return append(records, repeated...) })
 	s.loseDatabase()
 
-	raw, intake := s.toRetire()
-	s.bundle.act(t, 1, "add --recover", nil, "topics", "retire", raw, "--assume", "committed")
-	s.bundle.act(t, 0, "would recover", nil, "topics", "retire", raw, "--recover", "--dry-run")
-	s.bundle.act(t, 0, "and 0 are judged", nil, "topics", "retire", raw, "--recover")
-	s.bundle.act(t, 0, "retired", nil, "topics", "retire", intake)
+	s.bundle.act(t, 1, "add --recover", nil, "topics", "retire", "--all", "--assume", "committed")
+	s.bundle.act(t, 0, "would recover", nil, "topics", "retire", "--all", "--recover", "--dry-run")
+	s.bundle.act(t, 0, "and 0 are judged", nil, "topics", "retire", "--all", "--recover")
+	s.bundle.act(t, 0, "already done", nil, "topics", "retire", "--all", "--recover")
+	require.Zero(t, s.sumOf(t, `select count(*) from dedup_gap`), "gaps")
 
 	s.run()
 	s.arrive(siteInvoice("BEFORE", 1), orderBatch("A2", "A3"), siteInvoice("RELEASED", 1), siteInvoice("RELEASED", 2))
@@ -82,7 +82,8 @@ func TestSiteLossWithoutTheHeldCopy(t *testing.T) {
 	})
 
 	raw, _ := s.toRetire()
-	s.bundle.act(t, 0, "2 are judged, 1 of them only because", nil, "topics", "retire", raw)
+	s.bundle.act(t, 1, "it is the open item", nil, "topics", "retire", raw)
+	s.bundle.act(t, 0, "2 are judged, 1 of them only because", nil, "topics", "retire", raw, "--judge-again")
 	s.run()
 	s.awaitFiltered()
 	require.Equal(t, want, s.consumed())

@@ -26,6 +26,10 @@ const OutputCount int32 = -1
 // outputs. A missing output then proves nothing.
 const OutputsTaken int32 = -2
 
+// OutputsRecoveredFrom is set under a raw topic that was recovered after its loss. It holds the
+// decided offset from before that: a later record without an output is unknown to the ledger.
+const OutputsRecoveredFrom int32 = -5
+
 // outputTopicID is the Outputs key of the first 63 bits of a topic's ID.
 const outputTopicID int32 = -3
 

@@ -24,6 +24,11 @@ func RecoverFormer(ctx context.Context, cfg *Config, adm *kadm.Client, former *r
 	if err != nil {
 		return 0, err
 	}
+	if err := recordExpired(ctx, cfg.Ledger.Positions, former, &row, token); err != nil {
+		return 0, err
+	}
+	noteBackup(&row, former.Key.Topic)
+
 	f := newFormerRecovery(cfg, former, &row, token)
 	r, err := f.proc.openReader(ctx, adm, former.From, f.partitions, func(rec *kgo.Record) (recoveredOutput, bool) {
 		return f.keepByOffset(ctx, rec)
@@ -56,6 +61,31 @@ func claimFormer(ctx context.Context, positions Positions, key ledger.PositionKe
 	}
 	row, _, err := positions.Claim(ctx, key, token)
 	return row, err
+}
+
+// recordExpired stores the gap first, because the first batch moves the position past it.
+func recordExpired(ctx context.Context, positions Positions, former *resume.FormerPartition, row *ledger.PositionRow, token ledger.FencingToken) error {
+	if former.Expired.Offsets() == 0 {
+		return nil
+	}
+	id := former.Key.Partition
+	fence := &ledger.Advance{Partition: id, Claim: token, Seq: row.Seq, D: row.D}
+	note := "clean had lost these outputs before they were recovered, so their resends are NEW"
+	_, err := positions.RecordGap(ctx, fence, &ledger.Gap{Partition: id, Range: former.Expired, Kind: ledger.GapRetired, Note: note})
+	return err
+}
+
+// noteBackup keeps the decided offset of the backup, which each batch then saves with the position.
+func noteBackup(row *ledger.PositionRow, topic string) {
+	if row.Outputs == nil {
+		row.Outputs = ledger.Outputs{}
+	}
+	if row.Outputs[topic] == nil {
+		row.Outputs[topic] = map[int32]int64{}
+	}
+	if _, noted := row.Outputs[topic][ledger.OutputsRecoveredFrom]; !noted {
+		row.Outputs[topic][ledger.OutputsRecoveredFrom] = row.D.Offset
+	}
 }
 
 // formerRecovery is a recovery without the raw log. It records no gap, and takes the leader

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype/zeronull"
 
 	"dedupledger/internal/base/pgtimeout"
 	"dedupledger/ledger"
@@ -177,20 +178,69 @@ func (l *Ledger) FirstDelivery(ctx context.Context, of ledger.Partition, among [
 		payloads = append(payloads, among[i].PayloadSHA256[:])
 		recordTimes = append(recordTimes, storable(among[i].RecordTime))
 	}
-	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, "set local statement_timeout = 0"); err != nil {
-			return err
-		}
-		row := tx.QueryRow(ctx, firstDeliverySQL, uuid.UUID(of.Topic), of.Partition, payloads, recordTimes)
-		return row.Scan(&at.Epoch, &at.Offset)
-	})
+	return l.firstOrigin(ctx, firstDeliverySQL, uuid.UUID(of.Topic), of.Partition, payloads, recordTimes)
+}
+
+const firstDeliverySinceSQL = `
+select d.origin_epoch, d.origin_offset from dedup_ledger d
+where d.origin_topic = $1 and d.origin_partition = $2 and d.first_seen_at >= $3
+union all
+select s.origin_epoch, s.origin_offset from dedup_sighting s
+where s.origin_topic = $1 and s.origin_partition = $2 and s.seen_at >= $3
+  and s.status like 'DRIFT' and s.reason = 'correction'
+order by 1, 2 limit 1`
+
+// FirstDeliverySince returns the earliest record of a partition that became NEW or a correction
+// at or after a time. It reads all of the ledger's months since then.
+func (l *Ledger) FirstDeliverySince(ctx context.Context, of ledger.Partition, since time.Time) (at ledger.Position, found bool, err error) {
+	return l.firstOrigin(ctx, firstDeliverySinceSQL, uuid.UUID(of.Topic), of.Partition, since)
+}
+
+func (l *Ledger) firstOrigin(ctx context.Context, sql string, args ...any) (at ledger.Position, found bool, err error) {
+	err = l.scan(ctx, func(tx pgx.Tx) error { return tx.QueryRow(ctx, sql, args...).Scan(&at.Epoch, &at.Offset) })
 	if errors.Is(err, pgx.ErrNoRows) {
 		return at, false, nil
 	}
 	if err != nil {
-		return at, false, classify("looking for the originals of mirrored records", err)
+		return at, false, classify("looking for a partition's first delivery", err)
 	}
 	return at, true, nil
+}
+
+// scan runs a query that may take long.
+func (l *Ledger) scan(ctx context.Context, read func(pgx.Tx) error) error {
+	return pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(ctx, pgtimeout.LiftForTransaction); err != nil {
+			return err
+		}
+		return read(tx)
+	})
+}
+
+const partitionItemsSQL = `
+select s.payload_sha256, s.record_time, s.origin_offset from dedup_sighting s
+where s.origin_topic = $1 and s.origin_partition = $2 and s.state = 'open' and s.payload_sha256 is not null`
+
+// EachOpenItem calls each for the open review items among a partition's records. The record
+// time is zero if the ledger does not know it.
+func (l *Ledger) EachOpenItem(ctx context.Context, of ledger.Partition, each func(item ledger.Arrival, offset int64)) error {
+	var payload []byte
+	var recordTime zeronull.Timestamptz
+	var offset int64
+	err := l.scan(ctx, func(tx pgx.Tx) error {
+		rows, _ := tx.Query(ctx, partitionItemsSQL, uuid.UUID(of.Topic), of.Partition) // ForEachRow returns the error
+		_, err := pgx.ForEachRow(rows, []any{&payload, &recordTime, &offset}, func() error {
+			item := ledger.Arrival{RecordTime: time.Time(recordTime)}
+			copy(item.PayloadSHA256[:], payload)
+			each(item, offset)
+			return nil
+		})
+		return err
+	})
+	if err != nil {
+		return classify("listing a partition's open items", err)
+	}
+	return nil
 }
 
 // A full scan: origins are not indexed, and this runs once per gap with decided records.
@@ -223,10 +273,7 @@ order by 3, 4`
 // Orphans lists the live rows, of primary keys, and the corrections whose records lie in a
 // range. It reads all of the ledger.
 func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Range) (all []ledger.Orphan, err error) {
-	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, pgtimeout.LiftForTransaction); err != nil {
-			return err
-		}
+	err = l.scan(ctx, func(tx pgx.Tx) error {
 		rows, _ := tx.Query(ctx, orphansSQL, uuid.UUID(of.Topic), of.Partition, in.From.Epoch, in.From.Offset, in.To.Epoch, in.To.Offset) // CollectRows returns the error
 		all, err = pgx.CollectRows(rows, func(r pgx.CollectableRow) (o ledger.Orphan, err error) {
 			o.Origin = ledger.Origin{Gate: ledger.IngressKafka, Topic: of.Topic, Partition: of.Partition}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -26,6 +27,8 @@ type Ledger interface {
 	Repair(ctx context.Context, a ledger.Action, changes []ledger.Change) error
 	Orphans(ctx context.Context, id ledger.Partition, in ledger.Range) ([]ledger.Orphan, error)
 	FirstDelivery(ctx context.Context, id ledger.Partition, among []ledger.Arrival) (at ledger.Position, found bool, err error)
+	FirstDeliverySince(ctx context.Context, id ledger.Partition, since time.Time) (at ledger.Position, found bool, err error)
+	EachOpenItem(ctx context.Context, id ledger.Partition, each func(item ledger.Arrival, offset int64)) error
 }
 
 // Stores holds the Kafka and PostgreSQL clients.

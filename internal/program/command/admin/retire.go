@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 	"dedupledger/topics/consumergroup"
 )
 
@@ -26,33 +27,73 @@ type Retirement struct {
 	Assume    Assumption
 	Recover   bool // first restore what the ledger lacks from the outputs
 	AcceptGap bool // recover although retention may have deleted some of those
+	// JudgeAgain lets a mirror start before records that were delivered.
+	JudgeAgain bool
+
+	// failover is true if the old cluster may not have been drained. A mirror that has copied
+	// nothing looks like the target of a move, so only the operator's command tells them apart.
+	failover bool
 }
 
 // Retire closes the positions of a topic that is deleted or no longer filtered. Messages
 // registered from it without an output become orphans, whose next copy is NEW. If the topic
 // was mirrored, the copies get positions at their first record in doubt.
 func (s *Stores) Retire(ctx context.Context, o Order, r Retirement) (*Report, error) {
-	report, err := s.apply(ctx, "retire", o, func(ctx context.Context) (*plan, error) { return s.planRetirement(ctx, r) })
-	if behind, isBehind := errors.AsType[*behindError](err); isBehind && r.Recover {
-		return s.recoverAndRetire(ctx, o, r, behind)
-	}
-	return report, err
+	return s.retireBy(ctx, o, r, func(ctx context.Context, in *inventory) (*plan, error) {
+		return s.planRetirement(ctx, in, r)
+	})
 }
 
-func (s *Stores) planRetirement(ctx context.Context, r Retirement) (*plan, error) {
-	names, err := s.topicNames(ctx)
-	if err != nil {
+// retireBy applies a plan, after a recovery if the plan needs one and the operator has allowed it.
+func (s *Stores) retireBy(ctx context.Context, o Order, r Retirement, buildPlan func(context.Context, *inventory) (*plan, error)) (*Report, error) {
+	var recovered *recovery
+	build := func(ctx context.Context) (*plan, error) {
+		in, err := s.takeInventory(ctx)
+		if err != nil {
+			return nil, err
+		}
+		p, err := buildPlan(ctx, in)
+		if err != nil {
+			return nil, err
+		}
+		r.noteChoices(p)
+		recovered.addTo(p)
+		return p, nil
+	}
+
+	report, err := s.apply(ctx, "retire", o, build)
+	behind := onlyBehind(err)
+	if len(behind) == 0 || !r.Recover {
+		return report, err
+	}
+	if err := requireNoneExpired(behind); err != nil && !r.AcceptGap {
 		return nil, err
 	}
-	name, exists := names[r.ID]
+	if o.DryRun {
+		return previewRecovery(behind), nil
+	}
+	if recovered, err = s.recoverAll(ctx, behind); err != nil {
+		return nil, err
+	}
+	return s.apply(ctx, "retire", o, build)
+}
+
+// noteChoices adds the operator's flags to the audit event.
+func (r Retirement) noteChoices(p *plan) {
+	if p.detail == nil {
+		p.detail = map[string]any{}
+	}
+	p.detail["assume"] = r.Assume
+	p.detail["acceptGap"] = r.AcceptGap
+	p.detail["judgeAgain"] = r.JudgeAgain
+}
+
+func (s *Stores) planRetirement(ctx context.Context, in *inventory, r Retirement) (*plan, error) {
+	name, exists := in.existing[r.ID]
 	if exists && (s.Router.IsRaw(name) || s.Router.RawOf(name) != "") {
 		return nil, fmt.Errorf("topic id %s belongs to %s, which still exists: first delete it, or take it out of the configuration", r.ID, name)
 	}
-	all, err := s.Ledger.PartitionStates(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("reading partition positions: %w", err)
-	}
-	own := slices.DeleteFunc(slices.Clone(all), func(state ledger.PartitionState) bool { return state.Partition.Topic != r.ID })
+	own := slices.DeleteFunc(slices.Clone(in.states), func(state ledger.PartitionState) bool { return state.Partition.Topic != r.ID })
 	switch {
 	case len(own) == 0:
 		return nil, fmt.Errorf("no position of topic id %s: the known IDs are in dedup_position.topic_id", r.ID)
@@ -73,11 +114,11 @@ func (s *Stores) planRetirement(ctx context.Context, r Retirement) (*plan, error
 	if own[0].Intake {
 		return p, s.retireIntake(ctx, p, own, exists, r.Assume)
 	}
-	found, err := s.search(ctx, own, all, names)
+	found, err := s.search(ctx, own, in)
 	if err != nil {
 		return nil, err
 	}
-	return p, s.retireAll(ctx, p, found, r.Assume)
+	return p, s.retireRaw(ctx, p, found, in, r)
 }
 
 // requireUnconsumed fails while a filter may still commit records of an existing topic. It raises
@@ -107,7 +148,6 @@ func (s *Stores) requireUnconsumed(ctx context.Context, states []ledger.Partitio
 
 // retireIntake records the waiting files as a gap. For a deleted topic, one offset stands for them.
 func (s *Stores) retireIntake(ctx context.Context, p *plan, states []ledger.PartitionState, exists bool, assume Assumption) error {
-	p.detail = map[string]any{"assume": assume}
 	for _, state := range states {
 		to := state.W
 		if exists {
@@ -131,30 +171,57 @@ func (s *Stores) retireIntake(ctx context.Context, p *plan, states []ledger.Part
 	return nil
 }
 
-func (s *Stores) retireAll(ctx context.Context, p *plan, found *findings, assume Assumption) error {
-	if err := found.requireCurrentLedger(); err != nil {
+// retireRaw returns all refusals at once, because each run reads the mirror anew.
+func (s *Stores) retireRaw(ctx context.Context, p *plan, found *findings, in *inventory, r Retirement) error {
+	mirrored, err := s.checkMirrorLag(ctx, found, in, r.failover)
+	if err != nil {
 		return err
 	}
-	var orphans []Orphan
+
+	var refusals []error
 	for _, c := range found.inOrder() {
-		if c.hasNoRow {
-			continue
+		if !c.hasNoRow {
+			refusals = append(refusals, s.retire(ctx, p, c, found.logs, r.Assume))
 		}
-		if err := s.checkMirrorLag(ctx, c, found.mirror); err != nil {
-			return err
-		}
-		if err := s.retire(ctx, p, c, found.logs, assume); err != nil {
-			return err
-		}
-		orphans = append(orphans, p.acts[len(p.acts)-1].Orphans...)
+	}
+	var orphans []Orphan
+	for _, act := range p.acts {
+		orphans = append(orphans, act.Orphans...)
 	}
 	p.detail = orphansDetail(orphans)
+
+	refusals = append(refusals, s.planStarts(ctx, p, found, r))
+	if err := errors.Join(refusals...); err != nil {
+		return err
+	}
+
 	for _, f := range found.feeders {
 		if err := s.reportFiles(ctx, p, f); err != nil {
 			return err
 		}
 	}
-	return s.planStarts(ctx, p, found)
+	if mirrored {
+		retireMirroredIntake(p, found.mirror, in)
+	} else if first := found.inOrder()[0]; first.moved {
+		text := "no output was mirrored to this cluster, so its deliveries count as read on the old one"
+		p.acts = append(p.acts, Act{Partition: first.state.Topic, Text: text})
+	}
+	return nil
+}
+
+// retireMirroredIntake retires the old intake partitions whose mirror is complete. They need no gap.
+func retireMirroredIntake(p *plan, m *mirror, in *inventory) {
+	if m == nil || m.files == nil {
+		return
+	}
+	for _, old := range in.states {
+		c := m.files.partitions[old.Partition.Partition]
+		replaced := old.Intake && in.isGone(&old) && topics.Succeeds(m.files.topic, old.Topic)
+		if replaced && c != nil && c.hasAllSplit(&old) {
+			p.changes = append(p.changes, ledger.Change{Partition: old.Partition, Claim: old.Claim, Retire: true})
+			p.report(old, "retired: the mirror has every file that was split")
+		}
+	}
 }
 
 func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLogs, assume Assumption) (err error) {
@@ -182,53 +249,4 @@ func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLog
 	p.report(state, "retired: %d offsets from %d on were decided and have no output; a gap is recorded", offsets, gaps[0].From.Offset)
 	p.acts[len(p.acts)-1].Orphans, err = s.describeOrphans(ctx, rows)
 	return err
-}
-
-// checkMirrorLag looks for committed messages that are not in clean. Their mirrored raw copies
-// would be dropped as duplicates.
-func (s *Stores) checkMirrorLag(ctx context.Context, c *outcome, m *mirror) error {
-	from, err := s.firstUnproven(ctx, c, m)
-	if err != nil || !from.Less(c.state.W) {
-		return err
-	}
-	rows, err := s.Ledger.Orphans(ctx, c.state.Partition, ledger.Range{From: from, To: c.state.W})
-	if err != nil {
-		return fmt.Errorf("%s: %w", partitionName(c.state), err)
-	}
-	if missing := c.withoutOutput(rows); len(missing) > 0 {
-		c.rows, c.lagging, c.lagsFrom = append(missing, c.rows...), true, from
-	}
-	return nil
-}
-
-// firstUnproven returns the position from which on clean may lack committed messages.
-func (s *Stores) firstUnproven(ctx context.Context, c *outcome, m *mirror) (ledger.Position, error) {
-	from := c.state.W
-	lower := func(to ledger.Position) {
-		if to.Less(from) {
-			from = to
-		}
-	}
-	if c.reachesBack() {
-		lower(c.cleanEnd)
-	}
-	copies := m.rawCopies(c.state.Partition.Partition)
-	if copies == nil {
-		return from, nil
-	}
-	if delivered := copies.match.afterDelivery; delivered != nil {
-		lower(*delivered)
-		return from, nil
-	}
-
-	// No delivery shows where the copies begin. Only the ledger can tell them from new records.
-	arrivals, err := s.firstInDoubt(ctx, copies)
-	if err != nil || len(arrivals) == 0 {
-		return from, err
-	}
-	at, found, err := s.Ledger.FirstDelivery(ctx, c.state.Partition, arrivals)
-	if found {
-		lower(at)
-	}
-	return from, err
 }

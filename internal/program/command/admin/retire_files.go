@@ -38,7 +38,7 @@ func (s *Stores) feedersOf(ctx context.Context, raw []ledger.PartitionState, exi
 		}
 		f := &feeder{state: state, start: start.Offset, end: end.Offset, next: map[int32]int64{}, reused: len(live) < len(states)}
 		for i := range raw { // where the stage sends its files
-			if n := raw[i].Partition.Partition; int(n) == int(state.Partition.Partition)%len(raw) || len(live) > len(raw) && len(live)%len(raw) != 0 {
+			if n := raw[i].Partition.Partition; int(n) == int(state.Partition.Partition)%len(raw) || splitsByKey(len(live), len(raw)) {
 				f.next[n] = 0
 			}
 		}
@@ -48,6 +48,11 @@ func (s *Stores) feedersOf(ctx context.Context, raw []ledger.PartitionState, exi
 		all = append(all, f)
 	}
 	return all, err
+}
+
+// splitsByKey reports whether the stage spreads an intake partition over several raw partitions.
+func splitsByKey(intakeCount, rawCount int) bool {
+	return intakeCount > rawCount && intakeCount%rawCount != 0
 }
 
 // add notes an output of the retired topic. Files are filtered in order, so it also proves the earlier ones.

@@ -1,120 +1,136 @@
 package admin
 
 import (
-	"bytes"
 	"cmp"
-	"math"
 	"slices"
 
 	"dedupledger/ledger"
 )
-
-// digest identifies a record by what a mirror keeps of it. Its offset is not among that.
-type digest [16]byte
 
 // copied is a record of a mirrored raw or intake partition.
 type copied struct {
 	id     digest
 	offset int64 // on this cluster
 	millis int64
-	isPart bool // its headers name its file and number, so an equal record is the same one
-	keyed  bool // it has a header, such as dedup-key, that counts for its verdict but not for id
+	isPart bool   // its headers name its file and number, so an equal record is the same one
+	isFile bool   // it is in an intake topic
+	keyed  bool   // it has a header, such as dedup-key, that counts for its verdict but not for id
+	item   string // the address of its open item, if the mirror lacks that output
 }
 
-// trace shows that a record of the old partition was processed. For a raw record it is the
-// output, and for a file it stands for all of its parts.
-type trace struct {
-	id digest
-	at ledger.Position // on the old cluster
-	// delivered is true in clean, or for a file in raw. That partition is mirrored in order, so
-	// it lacks nothing that came before.
-	delivered bool
-	invalid   bool
-	afterHole bool // the offset before it has no trace
-}
-
-// match says which records of a mirrored partition need not be judged again.
+// match divides a mirrored partition into the records that are skipped and those that are judged.
 type match struct {
-	skipped       int              // that many, from the first
-	afterDelivery *ledger.Position // on the old cluster, after the last delivery among them; nil if none
-	again         int              // later records that have a trace too
+	start         int64 // the offset after the last skipped record
+	skipped       int
+	afterDelivery *ledger.Position // on the old cluster, after the last skipped delivery; nil if none
+	rest
+}
+
+// rest describes the records from the start on.
+type rest struct {
+	judged     int
+	again      int   // those that have a trace
+	delivered  int   // those whose trace is a delivery
+	afterAgain int64 // the offset after the last of these
+	inexact    bool  // the trace of one may have been dropped
+	// barrier says why no delivery can settle the records before it, or is "".
+	barrier string
 }
 
 // matcher pairs records with traces in the order of both, so one trace stands for one record.
-// It stops at the first record that it cannot account for.
+//
+// A record without a trace is a hole. If a delivery follows, the old filter had passed it: the
+// record was skipped, or its output has expired or is a duplicate that the mirror lacks.
+//
+// The matcher goes forwards. From the end, it could pair a late repeat of a record with the
+// original's delivery, and would then pass the unfiltered records between them.
 type matcher struct {
 	match
-	traces  []trace // by id and offset
-	expired int64   // retention may have deleted the outputs of records with an earlier timestamp
+	traces traces
 
-	last     int64 // the old offset of the last paired trace
-	repeats  int64 // records since then that equal an earlier one
-	doubtful bool  // the records after skipped count only if a delivery follows
+	last     *trace // the last paired one
+	delivery *trace // the last paired delivery of the topic to retire
+	repeats  int64  // records since last that equal an earlier one
+	holes    int64  // other records since last
+	hasHole  bool   // a hole follows the start
+	doubtful bool   // a trace after the start may be that of another record
 }
 
-// matchCopies sorts traces.
-func matchCopies(records []copied, traces []trace, expired int64) match {
-	slices.SortFunc(traces, func(a, b trace) int { return cmp.Compare(a.at.Offset, b.at.Offset) })
-	traces = slices.CompactFunc(traces, func(a, b trace) bool { return a.at.Offset == b.at.Offset && a.id == b.id })
-	next := int64(0)
-	for i := range traces {
-		traces[i].afterHole, next = traces[i].at.Offset > next, traces[i].at.Offset+1
+// take is called with each record in order, after traces.index.
+func (m *matcher) take(rec *copied) {
+	t := m.next(rec)
+	if t != nil {
+		m.pair(rec, t)
+	} else {
+		m.takeUntraced(rec)
 	}
-	slices.SortFunc(traces, compareTraces)
+	m.count(rec, t)
 
-	m := &matcher{traces: traces, expired: expired, last: -1}
-	for i := range records {
-		if !m.take(&records[i]) {
-			break
-		}
-		if !m.doubtful && m.repeats == 0 {
-			m.skipped = i + 1
-		}
+	if m.barrier == "" && !m.hasHole && !m.doubtful && m.repeats == 0 {
+		m.skipThrough(rec)
 	}
-	for i := m.skipped; i < len(records); i++ {
-		if m.find(records[i].id, 0) != nil {
-			m.again++
-		}
-	}
-	return m.match
 }
 
-func compareTraces(a, b trace) int {
-	return cmp.Or(bytes.Compare(a.id[:], b.id[:]), cmp.Compare(a.at.Offset, b.at.Offset))
+// next returns the record's first trace after the last paired one, or nil.
+func (m *matcher) next(rec *copied) *trace {
+	from := beforeAll
+	if m.last != nil {
+		from = place{era: m.last.at.era, offset: m.last.at.offset + 1}
+	}
+	found := m.traces.find(rec.id, from)
+
+	// Parts do not name their intake topic's ID, so after a failover its offsets start anew.
+	if len(found) == 0 && rec.isFile {
+		found = m.traces.find(rec.id, beforeAll)
+	}
+	if i := slices.IndexFunc(found, func(t trace) bool { return !t.paired }); i >= 0 {
+		return &found[i]
+	}
+	return nil
 }
 
-// find returns the first trace of such a record from an old offset on, or nil.
-func (m *matcher) find(id digest, from int64) *trace {
-	i, _ := slices.BinarySearchFunc(m.traces, trace{id: id, at: ledger.Position{Offset: from}}, compareTraces)
-	if i == len(m.traces) || m.traces[i].id != id {
-		return nil
-	}
-	return &m.traces[i]
-}
+func (m *matcher) pair(rec *copied, t *trace) {
+	m.checkHolesBefore(t)
+	t.paired = true
+	m.last = t
+	m.repeats = 0
+	m.holes = 0
 
-// take reports whether the record can be accounted for.
-func (m *matcher) take(rec *copied) bool {
-	if rec.millis >= m.expired { // later records are as young, whatever their producers say
-		m.expired = math.MinInt64
-	}
-	t := m.find(rec.id, m.last+1)
-	if t == nil {
-		return m.takeUntraced(rec)
-	}
-	// Repeats are a mirror's only if the old partition had no room for them.
-	if room := t.at.Offset - m.last - 1; m.repeats > 0 && m.repeats <= room {
-		return false
-	}
-	m.last, m.repeats = t.at.Offset, 0
 	switch {
 	case t.delivered:
 		m.doubtful = false
-		m.afterDelivery = &ledger.Position{Epoch: t.at.Epoch, Offset: t.at.Offset + 1}
+		m.hasHole = m.hasHole && !t.inOrder
 	case mayBeTwins(rec, t):
 		m.doubtful = true
 	}
-	return true
+	if t.delivered && t.at.era == 0 {
+		m.delivery = t
+	}
 }
+
+// checkHolesBefore judges the records between the last paired trace and t.
+func (m *matcher) checkHolesBefore(t *trace) {
+	room := t.at.offset
+	if m.last != nil && m.last.at.era == t.at.era && m.last.at.offset < t.at.offset {
+		room -= m.last.at.offset + 1
+	}
+
+	// Repeats are a mirror's only if the old partition had no room for them.
+	if m.repeats > 0 && m.repeats <= room {
+		m.holes += m.repeats
+		m.hasHole = true
+	}
+
+	switch {
+	case m.holes == 0:
+	case t.afterBackup:
+		m.bar("it is newer than the backup, and may be a changed copy")
+	case t.at.era < 0 && m.holes > room: // t's record has been resent after the earlier failover
+		m.bar("it may never have been filtered")
+	}
+}
+
+func (m *matcher) bar(why string) { m.barrier = cmp.Or(m.barrier, why) }
 
 // mayBeTwins reports whether the trace may be that of a later, equal record:
 //
@@ -126,16 +142,48 @@ func mayBeTwins(rec *copied, t *trace) bool {
 	return t.afterHole && !rec.isPart && !twinIsInvalidToo
 }
 
-func (m *matcher) takeUntraced(rec *copied) bool {
-	repeated := !m.doubtful && m.find(rec.id, 0) != nil // as by a mirror that has restarted
+func (m *matcher) takeUntraced(rec *copied) {
+	hasEarlier := len(m.traces.find(rec.id, beforeAll)) > 0
+	repeated := hasEarlier && !m.doubtful // as by a mirror that has restarted
+
 	switch {
 	case repeated && rec.isPart:
 	case repeated:
 		m.repeats++
-	case rec.millis < m.expired:
-		m.doubtful = true
 	default:
-		return false
+		m.holes++
+		m.hasHole = true
 	}
-	return true
+	if rec.item != "" {
+		m.bar("it is the open item " + rec.item + ", which could no longer be released")
+	}
+}
+
+// count adds a record to the rest. paired is its trace, or nil.
+func (m *matcher) count(rec *copied, paired *trace) {
+	m.judged++
+	m.inexact = m.inexact || rec.millis < m.traces.floor
+
+	t := paired
+	if equal := m.traces.find(rec.id, beforeAll); t == nil && len(equal) > 0 {
+		t = &equal[0]
+	}
+	if t == nil {
+		return
+	}
+
+	m.again++
+	if t.delivered {
+		m.delivered++
+		m.afterAgain = rec.offset + 1
+	}
+}
+
+func (m *matcher) skipThrough(rec *copied) {
+	m.start = rec.offset + 1
+	m.skipped += m.judged
+	m.rest = rest{}
+	if t := m.delivery; t != nil {
+		m.afterDelivery = &ledger.Position{Epoch: t.epoch, Offset: t.at.offset + 1}
+	}
 }

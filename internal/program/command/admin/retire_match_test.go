@@ -1,74 +1,143 @@
 package admin
 
 import (
-	"math"
 	"strings"
 	"testing"
 	"unicode"
 
 	"github.com/stretchr/testify/require"
-
-	"dedupledger/ledger"
 )
 
-// Each letter is a record, and equal letters are equal records. The outputs stand at their old
-// offsets: upper case in clean, lower case in duplicates, and a dot for none.
+// story describes a mirrored partition. Each letter is a record, and equal letters are equal
+// records. The outputs stand at their old offsets: upper case in clean, lower case in duplicates,
+// and a dot for none. After a bar the offsets start again, and after a slash a later topic begins.
+type story struct {
+	mirrored, outputs   string
+	parts, files, byKey bool
+	item                byte // the record whose open item lacks its output
+	backup              int  // its decided offset, or 0 for the current database
+}
+
+func (s story) match() match {
+	m := matcher{traces: newTraces(keepAll)}
+	eras := strings.Split(s.outputs, "/")
+	for i, outputs := range eras {
+		for run := range strings.SplitSeq(outputs, "|") {
+			s.addTraces(&m.traces, i+1-len(eras), run)
+		}
+	}
+	m.traces.index()
+
+	for offset, letter := range []byte(s.mirrored) {
+		rec := copied{id: digest{letter}, offset: int64(offset), isPart: s.parts, isFile: s.files}
+		if letter == s.item {
+			rec.item = "raw/0/1"
+		}
+		m.take(&rec)
+	}
+	return m.match
+}
+
+func (s story) addTraces(to *traces, era int, outputs string) {
+	for offset, letter := range outputs {
+		if letter == '.' {
+			continue
+		}
+		delivered := unicode.IsUpper(letter)
+		to.add(trace{
+			id: digest{byte(unicode.ToLower(letter))}, at: place{era: era, offset: int64(offset)},
+			delivered: delivered, inOrder: delivered && !s.byKey, afterBackup: s.backup > 0 && offset > s.backup,
+		})
+	}
+}
+
 func TestFirstRecordInDoubt(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		mirrored, outputs string
-		parts, expired    bool
-		skipped, again    int
+		story
+		skipped, again, delivered int
 	}{
-		"complete":                       {mirrored: "abc", outputs: "AbC", skipped: 3},
-		"not yet filtered":               {mirrored: "abcd", outputs: "AB", skipped: 2},
-		"raw lags":                       {mirrored: "ab", outputs: "ABCD", skipped: 2},
-		"raw has lost its start":         {mirrored: "cd", outputs: "ABCD", skipped: 2},
-		"transaction markers":            {mirrored: "abc", outputs: "A.B.c", parts: true, skipped: 3},
-		"duplicates lag":                 {mirrored: "abcd", outputs: "A.CD", skipped: 1, again: 2},
-		"no outputs":                     {mirrored: "ab"},
-		"a resend has no output":         {mirrored: "aa", outputs: "A", skipped: 1, again: 1},
-		"only the resend has an output":  {mirrored: "abb", outputs: "A.b", skipped: 1, again: 2},
-		"likewise, and raw lags":         {mirrored: "ab", outputs: "A.b", skipped: 1, again: 1},
-		"likewise, as the first record":  {mirrored: "a", outputs: ".a", again: 1},
-		"a delivery follows a marker":    {mirrored: "abc", outputs: "A.bC", skipped: 3},
-		"an equal record has expired":    {mirrored: "aba", outputs: "AAB", skipped: 2, again: 1},
-		"the mirror has restarted":       {mirrored: "abcbcd", outputs: "ABCD", skipped: 6},
-		"a repeat may be a real record":  {mirrored: "abbc", outputs: "AB.C", skipped: 2, again: 2},
-		"a repeated part is the same":    {mirrored: "abbcc", outputs: "AB.C", parts: true, skipped: 5},
-		"outputs were mirrored twice":    {mirrored: "abb", outputs: "AB|.B", skipped: 2, again: 1},
-		"an old duplicate has expired":   {mirrored: "abc", outputs: "A.C", expired: true, skipped: 3},
-		"an old record is not delivered": {mirrored: "abc", outputs: "A.c", expired: true, skipped: 1, again: 1},
+		"complete":                      {story{mirrored: "abc", outputs: "AbC"}, 3, 0, 0},
+		"not yet filtered":              {story{mirrored: "abcd", outputs: "AB"}, 2, 0, 0},
+		"raw lags":                      {story{mirrored: "ab", outputs: "ABCD"}, 2, 0, 0},
+		"raw has lost its start":        {story{mirrored: "cd", outputs: "ABCD"}, 2, 0, 0},
+		"transaction markers":           {story{mirrored: "abc", outputs: "A.B.c", parts: true}, 3, 0, 0},
+		"no outputs":                    {story{mirrored: "ab"}, 0, 0, 0},
+		"a resend has no output":        {story{mirrored: "aa", outputs: "A"}, 1, 1, 1},
+		"only the resend has an output": {story{mirrored: "abb", outputs: "A.b"}, 1, 2, 0},
+		"likewise, and raw lags":        {story{mirrored: "ab", outputs: "A.b"}, 1, 1, 0},
+		"likewise, as the first record": {story{mirrored: "a", outputs: ".a"}, 0, 1, 0},
+		"a delivery follows a marker":   {story{mirrored: "abc", outputs: "A.bC"}, 3, 0, 0},
+		"an equal record has expired":   {story{mirrored: "aba", outputs: "AAB"}, 2, 1, 1},
+		"the mirror has restarted":      {story{mirrored: "abcbcd", outputs: "ABCD"}, 6, 0, 0},
+		"a repeated part is the same":   {story{mirrored: "abbcc", outputs: "AB.C", parts: true}, 5, 0, 0},
+		"outputs were mirrored twice":   {story{mirrored: "abb", outputs: "AB|.B"}, 2, 1, 1},
+		"a repeat follows new records":  {story{mirrored: "abca", outputs: "A"}, 1, 1, 1},
+
+		"a delivery follows a hole":     {story{mirrored: "abcd", outputs: "A.CD"}, 4, 0, 0},
+		"the first were never read":     {story{mirrored: "abc", outputs: "..C"}, 3, 0, 0},
+		"a repeat may be a hole":        {story{mirrored: "abbc", outputs: "AB.C"}, 4, 0, 0},
+		"only a duplicate follows":      {story{mirrored: "abc", outputs: "A.c", parts: true}, 1, 1, 0},
+		"the hole has an open item":     {story{mirrored: "abcd", outputs: "A.CD", item: 'b'}, 1, 2, 2},
+		"it is newer than the backup":   {story{mirrored: "abcd", outputs: "A.CD", backup: 1}, 1, 2, 2},
+		"it is older than the backup":   {story{mirrored: "abcd", outputs: "A.CD", backup: 2}, 4, 0, 0},
+		"clean is partitioned by key":   {story{mirrored: "abcd", outputs: "A.CD", byKey: true}, 1, 2, 2},
+		"likewise, for a real repeat":   {story{mirrored: "abbc", outputs: "AB.C", byKey: true}, 2, 2, 2},
+		"likewise, and nothing is lost": {story{mirrored: "abc", outputs: "AbC", byKey: true}, 3, 0, 0},
+
+		"a failback":                      {story{mirrored: "abcd", outputs: ".....AB/..CD", byKey: true}, 4, 0, 0},
+		"of an idle partition":            {story{mirrored: "abc", outputs: "A.C/"}, 3, 0, 0},
+		"after records were judged again": {story{mirrored: "abcd", outputs: "A.C/.bcD"}, 4, 0, 0},
+		"after a resend of a lost record": {story{mirrored: "anb", outputs: "AB/"}, 1, 1, 1},
+		"files have new offsets":          {story{mirrored: "abcd", outputs: ".....AB|..CD", files: true}, 4, 0, 0},
 	} {
-		var records []copied
-		for _, letter := range []byte(c.mirrored) {
-			records = append(records, copied{id: digest{letter}, isPart: c.parts})
-		}
-		expired := int64(math.MinInt64)
-		if c.expired {
-			expired = 1
-		}
-		got := matchCopies(records, tracesOf(c.outputs), expired)
-		require.Equal(t, c.skipped, got.skipped, name)
-		require.Equal(t, c.again, got.again, name)
+		got := c.match()
+		require.Equal(t, []int{c.skipped, c.again, c.delivered}, []int{got.skipped, got.again, got.delivered}, name)
+		require.EqualValues(t, c.skipped, got.start, name)
 	}
 }
 
-func TestAnOldTimestampAfterANewOneHasNotExpired(t *testing.T) {
+// longPartition matches 1,000 delivered records, of which raw has the first mirrored ones.
+func longPartition(keep, mirrored int) *matcher {
+	id := func(i int) digest { return digest{byte(i), byte(i >> 8)} }
+	m := &matcher{traces: newTraces(keep)}
+	for i := range 1000 {
+		m.traces.add(trace{id: id(i), at: place{offset: int64(i)}, millis: int64(i), delivered: true, inOrder: true})
+	}
+	m.traces.index()
+	for i := range mirrored {
+		m.take(&copied{id: id(i), offset: int64(i), millis: int64(i)})
+	}
+	return m
+}
+
+func TestOnlyTheNewestTracesAreKept(t *testing.T) {
 	t.Parallel()
-	records := []copied{{id: digest{'a'}, millis: 9}, {id: digest{'b'}, millis: 1}, {id: digest{'c'}, millis: 9}}
-	require.Equal(t, 1, matchCopies(records, tracesOf("A.C"), 5).skipped)
+	m := longPartition(10, 995)
+	require.Less(t, len(m.traces.all), 20)
+	require.Equal(t, 995, m.skipped)
+	require.False(t, m.inexact)
+
+	require.True(t, longPartition(10, 500).inexact, "raw lags by more than the kept traces")
+	require.Equal(t, 500, longPartition(800, 500).skipped)
 }
 
-// tracesOf starts at offset 0 again after a bar.
-func tracesOf(outputs string) (traces []trace) {
-	for run := range strings.SplitSeq(outputs, "|") {
-		for offset, letter := range run {
-			if letter != '.' {
-				id := digest{byte(unicode.ToLower(letter))}
-				traces = append(traces, trace{id: id, at: ledger.Position{Offset: int64(offset)}, delivered: unicode.IsUpper(letter)})
-			}
+func TestIncompleteFilesAreForgotten(t *testing.T) {
+	t.Parallel()
+	complete := newTraces(10)
+	partial := incompleteFiles{files: map[oldFile]*partsFound{}}
+	for i := range int64(1000) {
+		file := trace{at: place{offset: i}, millis: i}
+		partial.add(&complete, file, 1, 2)
+		partial.add(&complete, file, 1, 2)
+		if i%2 == 0 {
+			partial.add(&complete, file, 2, 2)
 		}
 	}
-	return traces
+
+	require.Less(t, len(partial.files), 25)
+	require.NotEmpty(t, complete.all)
+	for _, file := range complete.all {
+		require.Zero(t, file.at.offset%2, "a file that lacks a part")
+	}
 }

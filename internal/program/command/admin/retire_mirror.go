@@ -1,13 +1,12 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"math"
+	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/google/uuid"
@@ -24,10 +23,10 @@ import (
 // mirror is the successor of a retired raw topic, with its intake topic. If they are copies,
 // their records are matched with the outputs by content, because the offsets differ.
 type mirror struct {
-	route  *topics.Route
-	layout *topics.Layout
-	moved  bool  // the clean topic was replaced too
-	oldest int64 // the earliest timestamp of its records
+	route     *topics.Route
+	layout    *topics.Layout
+	moved     bool // the clean topic was replaced too
+	restamped bool // a broker has replaced timestamps, so those records cannot be matched
 
 	raw   map[int32]*copies
 	files *mirroredFiles // nil unless an intake partition lacks a position
@@ -35,17 +34,22 @@ type mirror struct {
 
 // copies is one partition of a mirror.
 type copies struct {
-	key        ledger.PositionKey
-	start, end kadm.ListedOffset
-	started    bool // a filter or the operator has already chosen where it starts
-	records    []copied
-	traces     []trace
-	match      match
+	key              ledger.PositionKey
+	logStart, logEnd kadm.ListedOffset
+	started          bool // a filter or the operator has already chosen where it starts
+	byKey            bool // its deliveries are spread over several partitions
+	matcher
+
+	// earlier has the same partition in the topics that the retired one had replaced, the oldest
+	// first. After a failback, the mirror has their records too.
+	earlier []*outcome
+	items   map[ledger.Arrival]string // the addresses of the open items whose outputs are missing
 }
 
-// readMirror returns nil if the topic has no successor, or all its partitions have positions.
-func (s *Stores) readMirror(ctx context.Context, own, all []ledger.PartitionState, existing map[ledger.TopicID]string) (m *mirror, err error) {
-	name := s.successorOf(&own[0], existing)
+// findMirror returns nil if the topic has no successor, or all its partitions have positions.
+// It will hold about keep traces.
+func (s *Stores) findMirror(ctx context.Context, own []ledger.PartitionState, in *inventory, keep int) (m *mirror, err error) {
+	name := s.successorOf(&own[0], in.existing)
 	if name == "" {
 		return m, nil
 	}
@@ -57,21 +61,51 @@ func (s *Stores) readMirror(ctx context.Context, own, all []ledger.PartitionStat
 	if err != nil {
 		return nil, fmt.Errorf("%s: describing its output topics: %w", name, err)
 	}
-	found := &mirror{route: route, layout: layout, oldest: math.MaxInt64}
+
+	found := &mirror{route: route, layout: layout}
 	found.moved = slices.ContainsFunc(own, func(old ledger.PartitionState) bool { return layout.Mirrors(&old, name, route.Clean) })
-	if found.raw, err = s.partitionsOf(ctx, name, all); err != nil {
+	found.raw, err = s.partitionsOf(ctx, name, in, keep)
+	if err != nil {
 		return nil, err
 	}
-	if found.files, err = s.newMirroredFiles(ctx, name, all, existing); err != nil {
+	found.files, err = s.newMirroredFiles(ctx, found, in, keep)
+	if err != nil {
 		return nil, err
 	}
 	if found.files == nil && allStarted(found.raw) {
 		return m, nil
 	}
-	if err := s.readCopies(ctx, found, found.raw, found.addRaw); err != nil || found.files == nil {
-		return found, err
+	return found, s.readHistory(ctx, found, own[0].Partition.Topic, in)
+}
+
+// readHistory notes what the ledger knows of the topics whose records the mirror may have.
+func (s *Stores) readHistory(ctx context.Context, m *mirror, retired ledger.TopicID, in *inventory) error {
+	states := slices.Clone(in.states)
+	slices.SortFunc(states, func(a, b ledger.PartitionState) int { return a.UpdatedAt.Compare(b.UpdatedAt) })
+
+	for _, state := range states {
+		c := m.raw[state.Partition.Partition]
+		if c == nil || in.existing[state.Partition.Topic] != "" || !topics.Succeeds(m.route.Raw, state.Topic) {
+			continue
+		}
+		if state.Partition.Topic != retired {
+			c.earlier = append(c.earlier, &outcome{state: state})
+		}
+
+		err := s.Ledger.EachOpenItem(ctx, state.Partition, func(item ledger.Arrival, offset int64) {
+			address := topics.RecordAddress{Topic: state.Partition.Topic.String(), Partition: state.Partition.Partition, Offset: offset}
+			c.items[arrivalOf(item.PayloadSHA256, item.RecordTime)] = address.String()
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", partitionName(state), err)
+		}
 	}
-	return found, s.readCopies(ctx, found, found.files.partitions, found.files.addFile)
+	return nil
+}
+
+// arrivalOf returns a value that can be a map's key.
+func arrivalOf(payload [32]byte, timestamp time.Time) ledger.Arrival {
+	return ledger.Arrival{PayloadSHA256: payload, RecordTime: timestamp.UTC()}
 }
 
 // successorOf returns the raw topic that has taken the place of a deleted one, or "".
@@ -91,8 +125,8 @@ func (s *Stores) successorOf(old *ledger.PartitionState, existing map[ledger.Top
 	return successor
 }
 
-// partitionsOf lists the partitions of a raw or intake topic.
-func (s *Stores) partitionsOf(ctx context.Context, topic string, all []ledger.PartitionState) (map[int32]*copies, error) {
+// partitionsOf lists the partitions of a raw or intake topic. They share keep traces.
+func (s *Stores) partitionsOf(ctx context.Context, topic string, in *inventory, keep int) (map[int32]*copies, error) {
 	id, err := s.topicID(ctx, topic)
 	if err != nil {
 		return nil, err
@@ -101,18 +135,28 @@ func (s *Stores) partitionsOf(ctx context.Context, topic string, all []ledger.Pa
 	if err != nil {
 		return nil, err
 	}
+
 	partitions := map[int32]*copies{}
 	for n := range bounds.End[topic] {
-		c := &copies{key: ledger.PositionKey{
+		c := &copies{items: map[ledger.Arrival]string{}, key: ledger.PositionKey{
 			Partition: ledger.Partition{Topic: id, Partition: n}, Topic: topic, Group: s.of(topic).Group, Intake: s.Router.RawOf(topic) != "",
 		}}
-		if c.start, c.end, err = bounds.Of(topic, n); err != nil {
+		c.logStart, c.logEnd, err = bounds.Of(topic, n)
+		if err != nil {
 			return nil, err
 		}
-		c.started = slices.ContainsFunc(all, func(state ledger.PartitionState) bool { return state.Partition == c.key.Partition })
+		c.start = c.logStart.Offset
+		c.started = in.hasPosition(c.key.Partition)
+		c.traces = newTraces(keep/len(bounds.End[topic]) + 1)
 		partitions[n] = c
 	}
 	return partitions, nil
+}
+
+// spreadByKey says that a delivery proves nothing of the records before it, so all need a trace.
+func (c *copies) spreadByKey() {
+	c.byKey = true
+	c.traces = newTraces(keepAll)
 }
 
 func allStarted(partitions map[int32]*copies) bool {
@@ -125,61 +169,89 @@ func allStarted(partitions map[int32]*copies) bool {
 }
 
 func (c *copies) from(offset int64) kafkarange.Range {
-	return kafkarange.Range{Topic: c.key.Topic, Partition: c.key.Partition.Partition, From: offset, To: c.end.Offset}
+	return kafkarange.Range{Topic: c.key.Topic, Partition: c.key.Partition.Partition, From: offset, To: c.logEnd.Offset}
 }
 
-// readCopies keeps what describe says of each record.
-func (s *Stores) readCopies(ctx context.Context, m *mirror, partitions map[int32]*copies, describe func(*kgo.Record) copied) error {
+// matchCopies gives what describe says of each record to its partition's matcher.
+func (s *Stores) matchCopies(ctx context.Context, m *mirror, partitions map[int32]*copies, describe func(*kgo.Record) copied) error {
 	var ranges []kafkarange.Range
 	for _, c := range partitions {
-		ranges = append(ranges, c.from(c.start.Offset))
+		c.traces.index()
+		ranges = append(ranges, c.from(c.logStart.Offset))
 	}
 	return s.readOutputs(ctx, ranges, s.withProgress("reading the mirrored topics", func(rec *kgo.Record) {
-		record, c := describe(rec), partitions[rec.Partition]
-		record.offset, record.millis = rec.Offset, topics.RecordTime(rec).UnixMilli()
-		c.records = append(c.records, record)
-		m.oldest = min(m.oldest, record.millis)
+		record := describe(rec)
+		record.offset = rec.Offset
+		record.millis = topics.RecordTime(rec).UnixMilli()
+		partitions[rec.Partition].take(&record)
+		m.restamped = m.restamped || rec.Attrs.TimestampType() > 0
 	}))
 }
 
-func (m *mirror) addRaw(rec *kgo.Record) copied {
+func (m *mirror) describeRaw(rec *kgo.Record) copied {
 	has := func(header string) bool {
 		_, found := topics.Last(rec.Headers, header)
 		return found
 	}
 	payload := sha256.Sum256(rec.Value)
-	m.files.addPart(rec, payload, topics.RecordTime(rec), true)
+	timestamp := topics.RecordTime(rec)
+	m.files.addPart(rec, payload, timestamp, inRaw)
+
+	items := m.raw[rec.Partition].items
 	return copied{
-		id:     digestOf(payload, topics.RecordTime(rec), rec.Key, topics.ProducerHeaders(rec)),
+		id:     digestOf(payload, timestamp, rec.Key, topics.ProducerHeaders(rec)),
 		isPart: has(split.HeaderOrigin) && !has(topics.HeaderAction),
 		keyed:  has(topics.HeaderKey) || has(topics.HeaderScope),
+		item:   cmp.Or(items[arrivalOf(payload, timestamp)], items[arrivalOf(payload, time.Time{})]), // an old event has no time
 	}
 }
 
-// addOutput notes an output of the retired topic.
-func (m *mirror) addOutput(rec *kgo.Record, o *topics.Output, at ledger.Position) {
-	if m == nil || m.raw[o.Origin.Partition] == nil {
-		return
-	}
-	c, inClean := m.raw[o.Origin.Partition], o.ID != uuid.Nil
-	id := digestOf(o.PayloadSHA256, o.RawTime(rec), rec.Key, topics.ProducerHeaders(rec))
-	c.traces = append(c.traces, trace{id: id, at: at, delivered: inClean, invalid: o.Verdict == ledger.Invalid})
-	m.files.addPart(rec, o.PayloadSHA256, o.RawTime(rec), inClean)
-}
-
-// addOther looks for an output of the successor itself. A restore has then lost its position,
-// and the filter finds it again from these outputs.
-func (m *mirror) addOther(o *topics.Output) {
+// addOutput notes an output of the old partition, which belongs to the retired topic in era 0.
+func (m *mirror) addOutput(rec *kgo.Record, o *topics.Output, old *outcome, era int, at ledger.Position) {
 	if m == nil || m.raw[o.Origin.Partition] == nil {
 		return
 	}
 	c := m.raw[o.Origin.Partition]
+	timestamp := o.RawTime(rec)
+	delivered := o.ID != uuid.Nil
+	m.restamped = m.restamped || timestamp.IsZero() && rec.Attrs.TimestampType() > 0
+
+	c.traces.add(trace{
+		id: digestOf(o.PayloadSHA256, timestamp, rec.Key, topics.ProducerHeaders(rec)),
+		at: place{era: era, offset: at.Offset}, epoch: at.Epoch, millis: timestamp.UnixMilli(),
+		delivered: delivered, inOrder: delivered && !c.byKey,
+		afterBackup: old.followsBackup(at), invalid: o.Verdict == ledger.Invalid,
+	})
+
+	if delivered {
+		m.files.addPart(rec, o.PayloadSHA256, timestamp, inClean)
+		return
+	}
+	m.files.addPart(rec, o.PayloadSHA256, timestamp, heldBack)
+	delete(c.items, arrivalOf(o.PayloadSHA256, timestamp))
+	delete(c.items, arrivalOf(o.PayloadSHA256, time.Time{}))
+}
+
+// addOther notes an output of another topic ID. If that is the successor's, a restore has lost
+// its position, and the filter finds it again from these outputs.
+func (m *mirror) addOther(rec *kgo.Record, o *topics.Output) {
+	if m == nil || m.raw[o.Origin.Partition] == nil {
+		return
+	}
+	c := m.raw[o.Origin.Partition]
+	for i, old := range c.earlier {
+		if at, _, ours := old.originOf(o); ours {
+			m.addOutput(rec, o, old, i-len(c.earlier), at)
+			return
+		}
+	}
+
 	id := c.key.Partition.Topic
 	if c.started || !o.MayBeFrom(c.key.Topic, id) {
 		return
 	}
-	_, inClean := o.Epoch(id, 0, max(c.end.LeaderEpoch, 0))
-	c.started = inClean || o.TopicID == id
+	_, delivered := o.Epoch(id, 0, max(c.logEnd.LeaderEpoch, 0))
+	c.started = delivered || o.TopicID == id
 }
 
 // digestOf covers what an output keeps of its raw record.
@@ -207,20 +279,25 @@ func (m *mirror) rawCopies(partition int32) *copies {
 	return m.raw[partition]
 }
 
-// reachOf returns how far from their ends the output partitions can have outputs of the mirrored
-// records. An output has its record's timestamp, so none lies before the first with the oldest.
-func (s *Stores) reachOf(ctx context.Context, m *mirror, logs outputLogs) (reach int64, err error) {
-	if m == nil || m.oldest == math.MaxInt64 || len(logs.ends) == 0 {
-		return 0, nil
+// all returns the raw partitions and then the intake partitions, each in order.
+func (m *mirror) all() (all []*copies) {
+	if m == nil {
+		return nil
 	}
-	listed, err := s.admin().ListOffsetsAfterMilli(ctx, max(m.oldest, 0), logs.topics()...)
-	if err = errors.Join(err, listed.Error()); err != nil {
-		return 0, fmt.Errorf("listing the offsets of the output topics: %w", err)
+	for _, n := range slices.Sorted(maps.Keys(m.raw)) {
+		all = append(all, m.raw[n])
 	}
-	listed.Each(func(first kadm.ListedOffset) {
-		reach = max(reach, logs.ends[first.Topic][first.Partition].Offset-first.Offset)
-	})
-	return reach, nil
+	if m.files != nil {
+		for _, n := range slices.Sorted(maps.Keys(m.files.partitions)) {
+			all = append(all, m.files.partitions[n])
+		}
+	}
+	return all
+}
+
+// needsMoreTraces reports whether a start may depend on a trace that was dropped.
+func (m *mirror) needsMoreTraces() bool {
+	return slices.ContainsFunc(m.all(), func(c *copies) bool { return c.inexact && !c.started })
 }
 
 // matchMirror finds the first record in doubt of each mirrored partition.
@@ -229,38 +306,13 @@ func (s *Stores) matchMirror(ctx context.Context, f *findings) error {
 	if m == nil {
 		return nil
 	}
-	expired, err := s.expiredBefore(ctx, f)
-	if err != nil {
+	if err := s.matchCopies(ctx, m, m.raw, m.describeRaw); err != nil {
 		return err
 	}
-	for _, c := range m.raw {
-		c.match = matchCopies(c.records, c.traces, expired)
-	}
-	m.files.match(expired)
-	return s.leaveChosenStarts(ctx, f)
-}
-
-// expiredBefore returns the timestamp before which retention has been deleting outputs. Where raw
-// is kept longer than duplicates, its oldest records lack outputs although the mirror is complete.
-// The matcher passes them only before a delivery, which proves nothing if clean is keyed.
-func (s *Stores) expiredBefore(ctx context.Context, f *findings) (millis int64, err error) {
-	millis = math.MinInt64
-	trimmed := slices.DeleteFunc(f.logs.topics(), func(topic string) bool { return !f.logs.isTrimmed(topic) })
-	isKeyed := slices.ContainsFunc(f.inOrder(), func(c *outcome) bool { return !c.hasNoRow && !c.onePartition() })
-	if len(trimmed) == 0 || isKeyed {
-		return millis, nil
-	}
-	described, err := s.admin().DescribeTopicConfigs(ctx, trimmed...)
-	if err != nil {
-		return millis, fmt.Errorf("reading the retention of the output topics: %w", err)
-	}
-	for _, topic := range described {
-		for _, c := range topic.Configs {
-			retention, err := strconv.ParseInt(c.MaybeValue(), 10, 64)
-			if c.Key == "retention.ms" && err == nil && retention > 0 {
-				millis = max(millis, time.Now().UnixMilli()-retention)
-			}
+	if m.files != nil {
+		if err := s.matchCopies(ctx, m, m.files.partitions, m.files.describeFile); err != nil {
+			return err
 		}
 	}
-	return millis, nil
+	return s.leaveChosenStarts(ctx, f)
 }

@@ -21,37 +21,57 @@ import (
 type mirroredFiles struct {
 	topic      string
 	partitions map[int32]*copies
-	parts      map[oldFile]*partsFound
+	partial    map[int32]*incompleteFiles // by partition
 	// refused has the files for which raw got only a notice, which has another timestamp.
 	refused map[[32]byte]bool
 }
 
+// incompleteFiles has the files of which some parts were found. A complete one becomes a trace.
+type incompleteFiles struct {
+	files map[oldFile]*partsFound
+	floor int64 // that of the traces when older files were last dropped
+}
+
 // oldFile is a file as its parts name it.
 type oldFile struct {
-	id        digest
-	partition int32
-	offset    int64
+	id     digest
+	offset int64
 }
 
 type partsFound struct {
-	numbers   big.Int // a set
-	missing   int
-	delivered bool
+	trace
+	numbers big.Int // a set
+	missing int
 }
 
-// newMirroredFiles returns nil unless raw has an intake partition without a position.
-func (s *Stores) newMirroredFiles(
-	ctx context.Context, raw string, all []ledger.PartitionState, existing map[ledger.TopicID]string,
-) (f *mirroredFiles, err error) {
-	topic := s.Router.Intake(raw)
-	if !slices.Contains(slices.Collect(maps.Values(existing)), topic) {
+// partPlace says where a part was found.
+type partPlace int
+
+const (
+	inRaw partPlace = iota
+	inClean
+	heldBack // in duplicates or dead-letter
+)
+
+// newMirroredFiles returns nil unless the raw topic has an intake partition without a position.
+func (s *Stores) newMirroredFiles(ctx context.Context, m *mirror, in *inventory, keep int) (f *mirroredFiles, err error) {
+	topic := s.Router.Intake(m.route.Raw)
+	if !slices.Contains(slices.Collect(maps.Values(in.existing)), topic) {
 		return f, nil
 	}
-	partitions, err := s.partitionsOf(ctx, topic, all)
+	partitions, err := s.partitionsOf(ctx, topic, in, keep)
 	if err != nil || allStarted(partitions) {
 		return f, err
 	}
-	return &mirroredFiles{topic: topic, partitions: partitions, parts: map[oldFile]*partsFound{}, refused: map[[32]byte]bool{}}, nil
+
+	f = &mirroredFiles{topic: topic, partitions: partitions, partial: map[int32]*incompleteFiles{}, refused: map[[32]byte]bool{}}
+	for n, c := range partitions {
+		f.partial[n] = &incompleteFiles{files: map[oldFile]*partsFound{}}
+		if splitsByKey(len(partitions), len(m.raw)) {
+			c.spreadByKey()
+		}
+	}
+	return f, nil
 }
 
 // digestOf leaves out the headers, because the stage changes some of them.
@@ -62,12 +82,12 @@ func (f *mirroredFiles) digestOf(content [32]byte, timestamp time.Time, key []by
 	return digestOf(content, timestamp, key, nil)
 }
 
-func (f *mirroredFiles) addFile(rec *kgo.Record) copied {
-	return copied{id: f.digestOf(sha256.Sum256(rec.Value), topics.RecordTime(rec), rec.Key)}
+func (f *mirroredFiles) describeFile(rec *kgo.Record) copied {
+	return copied{isFile: true, id: f.digestOf(sha256.Sum256(rec.Value), topics.RecordTime(rec), rec.Key)}
 }
 
 // addPart notes a raw record or an output, if it came from a file. payload and timestamp are the raw record's.
-func (f *mirroredFiles) addPart(rec *kgo.Record, payload [32]byte, timestamp time.Time, delivered bool) {
+func (f *mirroredFiles) addPart(rec *kgo.Record, payload [32]byte, timestamp time.Time, where partPlace) {
 	if f == nil {
 		return
 	}
@@ -77,23 +97,50 @@ func (f *mirroredFiles) addPart(rec *kgo.Record, payload [32]byte, timestamp tim
 	if err != nil || !topics.Succeeds(f.topic, origin.Topic) || split.Number(header, split.HeaderParent) > 0 {
 		return
 	}
+	c := f.partitions[origin.Partition]
+	if c == nil {
+		return
+	}
 	content := contentOf(header, payload)
 	if code, _ := header(split.HeaderRefused, 0); string(code) == split.CodeRejected {
 		f.refused[content] = true
 	}
 
-	part, parts := split.PositionOf(header) // both are 0 for a whole file
-	file := oldFile{id: f.digestOf(content, timestamp, rec.Key), partition: origin.Partition, offset: origin.Offset}
-	found := f.parts[file]
-	if found == nil {
-		found = &partsFound{missing: max(parts, 1)}
-		f.parts[file] = found
+	file := trace{
+		id: f.digestOf(content, timestamp, rec.Key), at: place{offset: origin.Offset}, millis: timestamp.UnixMilli(),
+		delivered: where != heldBack, inOrder: where == inRaw && !c.byKey,
 	}
+	part, parts := split.PositionOf(header) // both are 0 for a whole file
+	f.partial[origin.Partition].add(&c.traces, file, part, max(parts, 1))
+}
+
+// add notes one part of a file, and adds the file to complete once it has all.
+func (in *incompleteFiles) add(complete *traces, file trace, part, parts int) {
+	if complete.drops(file) {
+		return
+	}
+	if in.floor != complete.floor {
+		in.floor = complete.floor
+		maps.DeleteFunc(in.files, func(_ oldFile, found *partsFound) bool { return complete.drops(found.trace) })
+	}
+
+	key := oldFile{id: file.id, offset: file.at.offset}
+	found := in.files[key]
+	if found == nil {
+		found = &partsFound{trace: file, missing: parts}
+		in.files[key] = found
+	}
+	found.delivered = found.delivered || file.delivered
+	found.inOrder = found.inOrder || file.inOrder
 	if found.numbers.Bit(part) == 0 {
 		found.numbers.SetBit(&found.numbers, part, 1)
 		found.missing--
 	}
-	found.delivered = found.delivered || delivered
+
+	if found.missing == 0 {
+		complete.add(found.trace)
+		delete(in.files, key)
+	}
 }
 
 // contentOf returns the hash of a record's file. A file that was not cut is its own payload.
@@ -106,16 +153,11 @@ func contentOf(header split.Lookup, payload [32]byte) [32]byte {
 	return [32]byte(sum)
 }
 
-func (f *mirroredFiles) match(expired int64) {
-	if f == nil {
-		return
+// hasAllSplit reports whether an intake partition has every file that the old one is known to have split.
+func (c *copies) hasAllSplit(old *ledger.PartitionState) bool {
+	if c.last == nil {
+		return old.W.Offset == 0 && len(c.traces.all) == 0
 	}
-	for file, found := range f.parts {
-		if c := f.partitions[file.partition]; c != nil && found.missing == 0 {
-			c.traces = append(c.traces, trace{id: file.id, at: ledger.Position{Offset: file.offset}, delivered: found.delivered})
-		}
-	}
-	for _, c := range f.partitions {
-		c.match = matchCopies(c.records, c.traces, expired)
-	}
+	lacksLater := slices.ContainsFunc(c.traces.all, func(t trace) bool { return !t.paired && t.millis >= c.last.millis })
+	return !lacksLater && c.last.at.offset+1 >= old.W.Offset
 }

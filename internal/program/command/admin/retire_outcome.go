@@ -19,12 +19,12 @@ const laterEpochs = 1000
 // outcome collects what became of a partition's records.
 type outcome struct {
 	state    ledger.PartitionState
-	hasNoRow bool            // the partition may have been added after the backup
-	clean    string          // its clean topic, or "" if the configuration no longer routes it
-	moved    bool            // that topic was replaced too
-	rows     []ledger.Orphan // the live rows that may lack an output
-	found    []ledger.Position
-	epoch    int32 // the latest that an output in clean has shown
+	hasNoRow bool              // the partition may have been added after the backup
+	clean    string            // its clean topic, or "" if the configuration no longer routes it
+	moved    bool              // that topic is gone too
+	rows     []ledger.Orphan   // the live rows that may lack an output
+	found    []ledger.Position // of the outputs, as far as gaps needs them
+	epoch    int32             // the latest that an output in clean has shown
 	// earlier holds the clean partitions with an output from before the committed offset. Outputs
 	// are ordered, so retention has deleted no later one there.
 	earlier map[int32]bool
@@ -35,40 +35,76 @@ type outcome struct {
 	lagsFrom ledger.Position
 	// newer counts the outputs of records that the ledger has not decided.
 	newer int
+	// firstNewer is the first of them in clean, and afterNewer follows the last anywhere.
+	firstNewer *ledger.Position
+	afterNewer ledger.Position
 	// known has the output partitions in use, each with the offset after the last output that the
 	// ledger has saved, or 0.
 	known     ledger.Outputs
 	cleanSeen string // the topic in which its deliveries were found; a mirror may have renamed it
 }
 
-// add notes an output if it proves that it came from this topic ID, and reports whether it does.
+// originOf returns an output's raw record, if it proves that it came from this topic ID.
 // The epoch of at is certain only in clean.
-func (c *outcome) add(o *topics.Output, partition int32) (at ledger.Position, ours bool) {
+func (c *outcome) originOf(o *topics.Output) (at ledger.Position, delivered, ours bool) {
 	id := c.state.Partition.Topic
-	w, d := c.state.W, c.state.D
 	if o.Released || o.ReplayID != "" || !o.MayBeFrom(c.state.Topic, id) {
+		return at, false, false
+	}
+	epoch, delivered := c.epochOf(o)
+	return ledger.Position{Epoch: epoch, Offset: o.Origin.Offset}, delivered, delivered || o.TopicID == id
+}
+
+// add notes an output if it came from this topic ID, and reports whether it did.
+func (c *outcome) add(o *topics.Output, partition int32) (at ledger.Position, ours bool) {
+	at, delivered, ours := c.originOf(o)
+	if !ours {
 		return at, false
 	}
-	epoch, inClean := c.epochOf(o)
-	if !inClean && o.TopicID != id {
-		return at, false
-	}
-	at = ledger.Position{Epoch: epoch, Offset: o.Origin.Offset}
+
+	w, d := c.state.W, c.state.D
 	if !at.Less(d) {
-		c.newer++
+		c.addNewer(at, delivered)
 	}
-	if inClean {
-		c.epoch = max(c.epoch, epoch)
-		c.cleanEnd = c.cleanEnd.Max(ledger.Position{Epoch: epoch, Offset: at.Offset + 1})
+	if delivered {
+		c.epoch = max(c.epoch, at.Epoch)
+		c.cleanEnd = c.cleanEnd.Max(after(at))
 	}
-	if inClean && at.Less(w) {
+	if delivered && at.Less(w) {
 		c.earlier[partition] = true
 	}
-	epochIsCertain := inClean || w.Epoch == d.Epoch && !at.Less(w)
-	if epochIsCertain && at.Less(d) {
+
+	epochIsCertain := delivered || w.Epoch == d.Epoch && !at.Less(w)
+	cleanEndSuffices := at.Less(w) && c.onePartition()
+	if epochIsCertain && at.Less(d) && !cleanEndSuffices {
 		c.found = append(c.found, at)
 	}
 	return at, true
+}
+
+func after(at ledger.Position) ledger.Position {
+	return ledger.Position{Epoch: at.Epoch, Offset: at.Offset + 1}
+}
+
+func (c *outcome) addNewer(at ledger.Position, delivered bool) {
+	c.newer++
+	c.afterNewer = c.afterNewer.Max(after(at))
+	if delivered && (c.firstNewer == nil || at.Less(*c.firstNewer)) {
+		c.firstNewer = &at
+	}
+}
+
+// followsBackup reports whether the record before at may be one that the ledger has not decided
+// itself. A recovery finds only those with an output.
+func (c *outcome) followsBackup(at ledger.Position) bool {
+	if c.state.Retired { // its successor has judged or skipped such records
+		return false
+	}
+	decided, recovered := c.state.Outputs[c.state.Topic][ledger.OutputsRecoveredFrom]
+	if !recovered {
+		decided = c.state.D.Offset
+	}
+	return at.Offset > decided
 }
 
 // epochOf returns the leader epoch of a record in clean, and the decided one for any other output.
@@ -104,15 +140,15 @@ func (c *outcome) complete() bool {
 	if c.reachesBack() {
 		return true
 	}
-	cleanUnseen := c.moved && c.state.D.Offset > 0 && c.cleanEnd == ledger.Position{}
+	cleanUnseen := c.moved && c.state.D.Offset > 0 && !c.hasDelivery()
 	return !cleanUnseen && c.newer == 0 && len(c.gaps()) == 0
 }
 
+func (c *outcome) hasDelivery() bool { return c.cleanEnd != ledger.Position{} }
+
 // onePartition reports whether all clean outputs went to the raw partition's number.
 func (c *outcome) onePartition() bool {
-	outs := c.state.Outputs
-	count := outs[c.clean][ledger.OutputCount]
-	return count > 0 && count == outs[c.state.Topic][ledger.OutputCount]
+	return topics.KeepsPartition(c.state.Outputs, c.state.Topic, c.clean)
 }
 
 // reachesBack reports whether all clean outputs went to one partition, and the search
@@ -146,7 +182,7 @@ func (c *outcome) gaps() (gaps []ledger.Range) {
 		if between := (ledger.Range{From: from, To: at}); from.Less(at) && len(c.rowsIn(between)) > 0 {
 			gaps = append(gaps, between)
 		}
-		from = from.Max(ledger.Position{Epoch: at.Epoch, Offset: at.Offset + 1})
+		from = from.Max(after(at))
 	}
 	if from.Less(c.state.D) {
 		gaps = append(gaps, ledger.Range{From: from, To: c.state.D})

@@ -2,7 +2,9 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -17,7 +19,7 @@ type behindError struct {
 	topic   string
 	outputs int
 	lost    []resume.FormerPartition
-	expired []string // the partitions whose first unknown outputs retention may have deleted
+	expired []ledger.PartitionState // those whose first unknown outputs retention may have deleted
 }
 
 func (e *behindError) Error() string {
@@ -35,10 +37,11 @@ func (f *findings) requireCurrentLedger() error {
 		former := c.former(f.logs)
 		behind.topic = c.state.Topic
 		behind.outputs += c.newer
-		behind.lost = append(behind.lost, former)
 		if c.mayHaveExpired(&former, f.logs) {
-			behind.expired = append(behind.expired, partitionName(c.state))
+			behind.expired = append(behind.expired, c.state)
+			former.Expired = c.beforeFirstNewer()
 		}
+		behind.lost = append(behind.lost, former)
 	}
 	if behind.outputs == 0 {
 		return nil
@@ -92,29 +95,95 @@ func (c *outcome) mayHaveExpired(former *resume.FormerPartition, logs outputLogs
 	return false
 }
 
-// recoverAndRetire can be repeated after a failure, because each batch raises the position.
-func (s *Stores) recoverAndRetire(ctx context.Context, o Order, r Retirement, behind *behindError) (*Report, error) {
-	if len(behind.expired) > 0 && !r.AcceptGap {
-		return nil, fmt.Errorf("%s: clean may have lost deliveries that are newer than the database, and their resends would be NEW: "+
-			"restore a newer backup, or add --accept-gap to go on without those keys", strings.Join(behind.expired, ", "))
+// beforeFirstNewer returns the undecided records before the first delivery that clean still has.
+func (c *outcome) beforeFirstNewer() ledger.Range {
+	if c.firstNewer == nil {
+		return ledger.Range{From: c.state.D, To: c.afterNewer}
 	}
-	if o.DryRun {
+	return ledger.Range{From: c.state.D, To: *c.firstNewer}
+}
+
+// onlyBehind returns the topics that need a recovery, or nil if err has any other cause.
+func onlyBehind(err error) (all []*behindError) {
+	causes := []error{err}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // each cause is tested below
+		causes = joined.Unwrap()
+	}
+	for _, cause := range causes {
+		behind, ok := errors.AsType[*behindError](cause)
+		if !ok {
+			return nil
+		}
+		all = append(all, behind)
+	}
+	return all
+}
+
+func requireNoneExpired(all []*behindError) error {
+	var names []string
+	for _, behind := range all {
+		for _, state := range behind.expired {
+			names = append(names, partitionName(state))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s: clean may have lost deliveries that are newer than the database, and their resends would be NEW: "+
+		"restore a newer backup, or add --accept-gap to go on without those keys", strings.Join(names, ", "))
+}
+
+func previewRecovery(all []*behindError) *Report {
+	report := &Report{DryRun: true, Done: true}
+	for _, behind := range all {
 		text := fmt.Sprintf("would recover %d records from the outputs, and then be retired", behind.outputs)
-		return &Report{DryRun: true, Done: true, Acts: []Act{{Partition: r.Topic, Text: text}}}, nil
+		report.Acts = append(report.Acts, Act{Partition: behind.topic, Text: text})
 	}
-	recovered, err := s.Recover(ctx, behind.lost)
-	if err != nil {
-		return nil, fmt.Errorf("%s: recovering from the outputs, after %d records: %w", r.Topic, recovered, err)
-	}
-	return s.apply(ctx, "retire", o, func(ctx context.Context) (*plan, error) {
-		p, err := s.planRetirement(ctx, r)
+	return report
+}
+
+// recovery is what --recover has done.
+type recovery struct {
+	acts    []Act
+	records int64
+	gaps    []string
+}
+
+// recoverAll can be repeated after a failure, because each batch raises the position.
+func (s *Stores) recoverAll(ctx context.Context, all []*behindError) (*recovery, error) {
+	done := &recovery{}
+	for _, behind := range all {
+		records, err := s.Recover(ctx, behind.lost)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%s: recovering from the outputs, after %d records: %w", behind.topic, records, err)
 		}
-		p.acts = append([]Act{{Partition: r.Topic, Text: fmt.Sprintf("recovered %d records from the outputs", recovered)}}, p.acts...)
-		if p.detail != nil {
-			p.detail["recovered"] = recovered
+		done.records += records
+		done.acts = append(done.acts, Act{Partition: behind.topic, Text: fmt.Sprintf("recovered %d records from the outputs", records)})
+
+		for _, former := range behind.lost {
+			done.addGap(former.Key, former.Expired)
 		}
-		return p, nil
-	})
+	}
+	return done, nil
+}
+
+func (r *recovery) addGap(key ledger.PositionKey, expired ledger.Range) {
+	if expired.Offsets() == 0 {
+		return
+	}
+	name := fmt.Sprintf("%s/%d", key.Topic, key.Partition.Partition)
+	records := recordRange(expired.From.Offset, expired.To.Offset)
+	r.gaps = append(r.gaps, name+": "+records)
+	r.acts = append(r.acts, Act{Partition: name, Text: "clean no longer has " + records + ", so their resends are NEW; a gap is recorded"})
+}
+
+func (r *recovery) addTo(p *plan) {
+	if r == nil {
+		return
+	}
+	p.acts = slices.Concat(r.acts, p.acts)
+	p.detail["recovered"] = r.records
+	if len(r.gaps) > 0 {
+		p.detail["acceptedGaps"] = r.gaps
+	}
 }

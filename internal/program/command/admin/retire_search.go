@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -20,6 +21,11 @@ const (
 	// searchWindow is the number of offsets per partition in a search's first round.
 	searchWindow   = 10_000
 	searchProgress = 5 * time.Second
+
+	// firstTraces is how many of a topic's newest outputs a first search keeps. If the mirror of
+	// raw lags by more, the search is repeated with moreTraces times as many.
+	firstTraces = 100_000
+	moreTraces  = 8
 )
 
 // outputLogs holds the bounds of the topics that may contain a raw topic's outputs.
@@ -41,6 +47,7 @@ func (l outputLogs) isTrimmed(topic string) bool {
 type findings struct {
 	outcomes map[int32]*outcome
 	logs     outputLogs
+	searched int64 // offsets from the end of each log
 	feeders  []*feeder
 	mirror   *mirror // nil unless the topic has a successor that lacks positions
 }
@@ -53,31 +60,49 @@ func (f *findings) inOrder() (all []*outcome) {
 }
 
 // search reads the outputs and the mirror of the raw topic that has the positions own.
-func (s *Stores) search(ctx context.Context, own, all []ledger.PartitionState, existing map[ledger.TopicID]string) (f *findings, err error) {
+func (s *Stores) search(ctx context.Context, own []ledger.PartitionState, in *inventory) (*findings, error) {
+	for keep := firstTraces; ; keep *= moreTraces {
+		f, err := s.searchOnce(ctx, own, in, keep)
+		if err != nil || !f.mirror.needsMoreTraces() {
+			return f, err
+		}
+	}
+}
+
+// searchOnce returns a *behindError if the outputs are newer than the ledger.
+func (s *Stores) searchOnce(ctx context.Context, own []ledger.PartitionState, in *inventory, keep int) (f *findings, err error) {
 	f = &findings{}
-	if f.mirror, err = s.readMirror(ctx, own, all, existing); err != nil {
+	f.mirror, err = s.findMirror(ctx, own, in, keep)
+	if err != nil {
 		return nil, err
 	}
-	if f.outcomes, err = s.newOutcomes(ctx, own, f.mirror); err != nil {
+	f.outcomes, err = s.newOutcomes(ctx, own, in, f.mirror)
+	if err != nil {
 		return nil, err
 	}
-	if f.logs, err = s.outputLogsOf(ctx, f, existing); err != nil {
+	f.logs, err = s.outputLogsOf(ctx, f, in.existing)
+	if err != nil {
 		return nil, err
 	}
-	if f.feeders, err = s.feedersOf(ctx, own, existing); err != nil {
+	f.feeders, err = s.feedersOf(ctx, own, in.existing)
+	if err != nil {
 		return nil, err
 	}
 	if err := s.searchOutputs(ctx, f); err != nil {
 		return nil, err
 	}
+	if err := f.requireCurrentLedger(); err != nil {
+		return nil, err
+	}
 	return f, s.matchMirror(ctx, f)
 }
 
-func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, m *mirror) (outcomes map[int32]*outcome, err error) {
+func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, in *inventory, m *mirror) (outcomes map[int32]*outcome, err error) {
 	clean, _ := s.Router.Clean(own[0].Topic) // "" if it is no longer routed
+	moved := slices.ContainsFunc(own, func(old ledger.PartitionState) bool { return in.hasLost(&old, clean) })
 	outcomes = map[int32]*outcome{}
 	add := func(state ledger.PartitionState) *outcome {
-		c := &outcome{state: state, clean: clean, moved: m != nil && m.moved, earlier: map[int32]bool{}, known: ledger.Outputs{}}
+		c := &outcome{state: state, clean: clean, moved: moved, earlier: map[int32]bool{}, known: ledger.Outputs{}}
 		outcomes[state.Partition.Partition] = c
 		return c
 	}
@@ -96,6 +121,9 @@ func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, m
 			state.Group = own[0].Group
 			add(state).hasNoRow = true
 		}
+		if !outcomes[n].onePartition() {
+			m.raw[n].spreadByKey()
+		}
 	}
 	return outcomes, nil
 }
@@ -109,7 +137,7 @@ func (s *Stores) searchOutputs(ctx context.Context, f *findings) error {
 		return err
 	}
 	each := s.withProgress("searching the output topics", f.add)
-	for done, depth := int64(0), max(searchWindow, reach); ; done, depth = depth, 4*depth {
+	for done, depth := int64(0), searchWindow+reach; ; done, depth = depth, 4*depth {
 		ranges := f.logs.window(done, depth)
 		// The first round also shows whether a mirror lags.
 		if done > 0 && f.complete() || len(ranges) == 0 {
@@ -118,7 +146,48 @@ func (s *Stores) searchOutputs(ctx context.Context, f *findings) error {
 		if err := s.readOutputs(ctx, ranges, each); err != nil {
 			return err
 		}
+		f.searched = depth
 	}
+}
+
+// reachOf returns how far from their ends the output partitions can have outputs of the mirrored
+// records. An output has its record's timestamp, so none lies before the first that is as late.
+func (s *Stores) reachOf(ctx context.Context, m *mirror, logs outputLogs) (reach int64, err error) {
+	oldest, err := s.firstTimestamp(ctx, m.all())
+	if err != nil || oldest == math.MaxInt64 || len(logs.ends) == 0 {
+		return 0, err
+	}
+	listed, err := s.admin().ListOffsetsAfterMilli(ctx, oldest, logs.topics()...)
+	if err = errors.Join(err, listed.Error()); err != nil {
+		return 0, fmt.Errorf("listing the offsets of the output topics: %w", err)
+	}
+	listed.Each(func(first kadm.ListedOffset) {
+		reach = max(reach, logs.ends[first.Topic][first.Partition].Offset-first.Offset)
+	})
+	return reach, nil
+}
+
+// firstTimestamp returns the earliest among the partitions' first records, or math.MaxInt64.
+func (s *Stores) firstTimestamp(ctx context.Context, partitions []*copies) (millis int64, err error) {
+	millis = math.MaxInt64
+	var names []string
+	for _, c := range partitions {
+		names = append(names, c.key.Topic)
+	}
+	if len(names) == 0 {
+		return millis, nil
+	}
+
+	listed, err := s.admin().ListOffsetsAfterMilli(ctx, 0, slices.Compact(names)...)
+	if err = errors.Join(err, listed.Error()); err != nil {
+		return 0, fmt.Errorf("listing the offsets of the mirrored topics: %w", err)
+	}
+	for _, c := range partitions {
+		if c.logStart.Offset < c.logEnd.Offset {
+			millis = min(millis, max(listed[c.key.Topic][c.key.Partition.Partition].Timestamp, 0))
+		}
+	}
+	return millis, nil
 }
 
 func (f *findings) add(rec *kgo.Record) {
@@ -129,11 +198,11 @@ func (f *findings) add(rec *kgo.Record) {
 	}
 	at, ours := c.add(&o, rec.Partition)
 	if !ours {
-		f.mirror.addOther(&o)
+		f.mirror.addOther(rec, &o)
 		return
 	}
 	c.notePlace(rec, &o, at)
-	f.mirror.addOutput(rec, &o, at)
+	f.mirror.addOutput(rec, &o, c, 0, at)
 	for _, feeder := range f.feeders {
 		feeder.add(rec, &o)
 	}

@@ -1,12 +1,11 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -34,24 +33,16 @@ func (s *Stores) leaveChosenStarts(ctx context.Context, f *findings) error {
 	for id, offset := range offsets {
 		c, old := f.mirror.raw[id.Partition], f.outcomes[id.Partition]
 		setByHand := offset.At >= 0 && !topics.Marked(offset.Metadata)
-		if setByHand && len(c.traces) == 0 && old != nil && old.state.W == old.state.D {
+		if setByHand && len(c.traces.all) == 0 && old != nil && old.state.W == old.state.D {
 			c.started = true
 		}
 	}
 	return nil
 }
 
-// firstOffset returns the offset of the first record in doubt, or that after the last record.
-func (c *copies) firstOffset() int64 {
-	if c.match.skipped == 0 {
-		return c.start.Offset
-	}
-	return c.records[c.match.skipped-1].offset + 1
-}
-
 // firstInDoubt reads the first records that will be judged again.
 func (s *Stores) firstInDoubt(ctx context.Context, c *copies) (arrivals []ledger.Arrival, err error) {
-	first := c.from(c.firstOffset())
+	first := c.from(c.start)
 	first.To = min(first.To, first.From+maxArrivals)
 	err = s.readOutputs(ctx, []kafkarange.Range{first}, func(rec *kgo.Record) {
 		arrivals = append(arrivals, ledger.Arrival{PayloadSHA256: sha256.Sum256(rec.Value), RecordTime: topics.RecordTime(rec)})
@@ -61,51 +52,67 @@ func (s *Stores) firstInDoubt(ctx context.Context, c *copies) (arrivals []ledger
 
 // planStarts gives the partitions of a mirror their positions. From then on, the filter and the
 // split stage ignore the offsets that a mirror has translated.
-func (s *Stores) planStarts(ctx context.Context, p *plan, f *findings) error {
+func (s *Stores) planStarts(ctx context.Context, p *plan, f *findings, r Retirement) error {
 	m := f.mirror
-	if m == nil {
-		return nil
-	}
-	for _, n := range slices.Sorted(maps.Keys(m.raw)) {
-		if err := s.planStart(ctx, p, m, m.raw[n], f.outputEnds(n)); err != nil {
+	var refusals []error
+	for _, c := range m.all() {
+		onlyRecreated := !m.moved && c.skipped == 0 && c.delivered == 0
+		if c.started || onlyRecreated {
+			continue
+		}
+		if !r.JudgeAgain {
+			refusals = append(refusals, c.requireNoneAgain(m.restamped))
+		}
+
+		at, err := resume.Resolve(ctx, s.admin(), c.start, c.logStart, c.logEnd)
+		if err != nil {
 			return err
 		}
-	}
-	if m.files == nil {
-		return nil
-	}
-	for _, n := range slices.Sorted(maps.Keys(m.files.partitions)) {
-		if err := s.planStart(ctx, p, m, m.files.partitions[n], m.rawEnds()); err != nil {
-			return err
+		outputs := m.rawEnds()
+		if !c.key.Intake {
+			outputs = f.outputEnds(c.key.Partition.Partition)
+		}
+		p.changes = append(p.changes, ledger.Change{Open: &c.key, To: &at, Outputs: outputs})
+		if c.skipped+c.judged > 0 {
+			p.report(c.state(), "%s", c.describeStart())
 		}
 	}
-	return nil
+	return errors.Join(refusals...)
 }
 
-func (s *Stores) planStart(ctx context.Context, p *plan, m *mirror, c *copies, outputs ledger.Outputs) error {
-	onlyRecreated := !m.moved && c.match.skipped == 0
-	if c.started || onlyRecreated {
-		return nil
-	}
-	at, err := resume.Resolve(ctx, s.admin(), c.firstOffset(), c.start, c.end)
-	if err != nil {
-		return err
-	}
-	p.changes = append(p.changes, ledger.Change{Open: &c.key, To: &at, Outputs: outputs})
-	if len(c.records) > 0 {
-		p.report(ledger.PartitionState{Topic: c.key.Topic, Partition: c.key.Partition}, "%s", c.describeStart())
+func (c *copies) state() ledger.PartitionState {
+	return ledger.PartitionState{Topic: c.key.Topic, Partition: c.key.Partition}
+}
+
+// requireNoneAgain fails if the start would judge delivered records again. Most would be SEEN,
+// but a tombstone passes again, and then deletes what was written after it.
+func (c *copies) requireNoneAgain(restamped bool) error {
+	const effect = "tombstones and rejected documents among them would pass twice: add --judge-again"
+	switch {
+	case c.delivered > 0:
+		why := "no delivery shows that it was filtered"
+		if c.byKey {
+			why = "its outputs are partitioned by key, so later ones prove nothing"
+		}
+		return refuse(c.state(), "a record from offset %d on has no output here, and cannot be passed: %s. "+
+			"Starting there would judge %d delivered records again, and %s. "+
+			"To give up what has no output instead, run this next, before any filter starts: dedup skip %s --to %d --reason ...",
+			c.start, cmp.Or(c.barrier, why), c.delivered, effect, partitionName(c.state()), c.afterAgain)
+	case restamped && c.judged > 0 && len(c.traces.all) > 0:
+		return refuse(c.state(), "a topic has message.timestamp.type=LogAppendTime, so the records cannot be matched with their outputs. "+
+			"Up to %d delivered records would be judged again, and %s", c.judged, effect)
 	}
 	return nil
 }
 
 func (c *copies) describeStart() string {
-	format := "starts at offset %d: %d mirrored records have their outputs, and %d are judged"
+	format := "starts at offset %d: %d mirrored records were filtered, and %d are judged"
 	if c.key.Intake {
-		format = "starts at offset %d: %d mirrored files have all their parts, and %d are split"
+		format = "starts at offset %d: %d mirrored files were split, and %d are split now"
 	}
-	text := fmt.Sprintf(format, c.firstOffset(), c.match.skipped, len(c.records)-c.match.skipped)
-	if c.match.again > 0 {
-		text += fmt.Sprintf(", %d of them only because they follow one in doubt", c.match.again)
+	text := fmt.Sprintf(format, c.start, c.skipped, c.judged)
+	if c.again > 0 {
+		text += fmt.Sprintf(", %d of them only because they follow one in doubt", c.again)
 	}
 	return text
 }
@@ -136,7 +143,7 @@ func (m *mirror) rawEnds() ledger.Outputs {
 	outs := ledger.Outputs{}
 	for n, c := range m.raw {
 		outs.Bind(c.key.Topic, c.key.Partition.Topic)
-		outs[c.key.Topic][n] = c.end.Offset
+		outs[c.key.Topic][n] = c.logEnd.Offset
 	}
 	return outs
 }
