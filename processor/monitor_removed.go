@@ -34,6 +34,9 @@ func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, 
 	if err != nil {
 		return err
 	}
+	if err := gm.keepReplaced(ctx, deleted, states); err != nil {
+		return err
+	}
 	logged := map[ledger.TopicID]bool{}
 	for i := range states {
 		row, id := &states[i], states[i].Partition.Topic
@@ -54,6 +57,31 @@ func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, 
 		}
 	}
 	return nil
+}
+
+// keepReplaced takes the topics of a lost cluster out of deleted, so that after a restore the API
+// waits until they are retired, as the filter does. An existing mark stays.
+func (gm *groupMonitor) keepReplaced(ctx context.Context, deleted map[ledger.TopicID]bool, states []ledger.PartitionState) error {
+	all := positions{}
+	unmarked := map[ledger.TopicID]bool{}
+	for i := range states {
+		row := &states[i]
+		all[row.Partition] = row
+		if deleted[row.Partition.Topic] && !row.Unfiltered {
+			unmarked[row.Partition.Topic] = true
+		}
+	}
+	if len(unmarked) == 0 {
+		return nil
+	}
+
+	replaced, err := findReplaced(ctx, gm.kafka.adm, gm.cfg, all)
+	for _, r := range replaced {
+		if r.withCluster && unmarked[r.id] {
+			delete(deleted, r.id)
+		}
+	}
+	return err
 }
 
 // deletedTopics returns the IDs of the wanted topics that no longer exist. The listing also omits a

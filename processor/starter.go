@@ -82,7 +82,7 @@ func (s *starter) startAll(ctx context.Context, ready []*part, offsets map[*part
 	if err != nil {
 		return err
 	}
-	if ready, err = s.guardStarts(ctx, ready, all, b); err != nil {
+	if ready, err = s.guardStarts(ctx, ready, offsets, all, b); err != nil {
 		return err
 	}
 	if len(ready) == 0 {

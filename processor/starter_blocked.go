@@ -14,14 +14,24 @@ import (
 
 // guardStarts blocks the partitions that need an operator's decision before they
 // start, and returns the others.
-func (s *starter) guardStarts(ctx context.Context, ready []*part, all positions, b bounds) (allowed []*part, err error) {
+func (s *starter) guardStarts(ctx context.Context, ready []*part, offsets map[*part]groupOffset, all positions, b bounds) (allowed []*part, err error) {
 	var otherLedger string
 	if all != nil && slices.ContainsFunc(ready, func(p *part) bool { return all[p.id] == nil }) {
 		if otherLedger, err = s.topicOfOtherLedger(ctx, all); err != nil {
 			return nil, err
 		}
 	}
+	// A partition that has been filtered on this cluster keeps running.
+	isNew := func(p *part) bool { return all[p.id] == nil || !offsets[p].ours }
+	var replaced []replacedTopic
+	if slices.ContainsFunc(ready, isNew) {
+		if replaced, err = findReplaced(ctx, s.kafka.adm, s.cfg, all); err != nil {
+			return nil, err
+		}
+	}
+
 	for _, p := range ready {
+		awaited := awaitedBy(s.router.routes[p.topic], replaced)
 		switch old, mirrored := s.predecessor(p, all), s.mirroredFrom(p, all, b); {
 		case all[p.id] == nil && otherLedger != "":
 			s.assigned.blockUnfenced(p, blockedOtherLedger, otherLedgerMessage(otherLedger))
@@ -31,6 +41,9 @@ func (s *starter) guardStarts(ctx context.Context, ready []*part, all positions,
 		case old != "":
 			s.assigned.blockUnfenced(p, blockedPredecessor, "the topic's predecessor has registered records that may never have been committed, "+
 				"and their copies here would be dropped as duplicates: run dedup topics retire "+old)
+		case awaited != "" && isNew(p):
+			s.assigned.blockUnfenced(p, blockedPredecessor, awaited+" and its clean topic were replaced, as on a mirror, "+
+				"so the ledger may lack its keys, or hold keys that clean lacks: run dedup topics retire --all")
 		default:
 			allowed = append(allowed, p)
 		}
