@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"dedupledger/internal/keys/rules"
@@ -39,7 +40,7 @@ func (c *Config) TopicLines(set *rules.Set, names ...string) []TopicLine {
 	var lines []TopicLine
 	for _, topic := range slices.Compact(all) {
 		if route, err := router.Route(topic); err == nil {
-			lines = append(lines, lineOf(set, route))
+			lines = append(lines, c.lineOf(set, route))
 		}
 	}
 	if len(names) == 0 {
@@ -48,7 +49,7 @@ func (c *Config) TopicLines(set *rules.Set, names ...string) []TopicLine {
 	return lines
 }
 
-func lineOf(set *rules.Set, route *topics.Route) TopicLine {
+func (c *Config) lineOf(set *rules.Set, route *topics.Route) TopicLine {
 	line := TopicLine{Topic: route.Raw, Clean: route.Clean}
 	id, listed := set.ID(route.Raw)
 
@@ -60,7 +61,7 @@ func lineOf(set *rules.Set, route *topics.Route) TopicLine {
 		line.ID = id.String()
 		line.Compared = comparedWithin(set, eachScope)
 	default:
-		line.ID, line.Compared = describeFlows(set)
+		line.ID, line.Compared = c.describeFlows(set)
 	}
 	return line
 }
@@ -71,7 +72,7 @@ func (c *Config) lineOfOthers(set *rules.Set, afterOthers bool) TopicLine {
 		line.Topic = "any other topic of " + c.Topics.Names.Raw
 	}
 
-	line.ID, line.Compared = describeFlows(set)
+	line.ID, line.Compared = c.describeFlows(set)
 	if slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic) {
 		line.Compared = comparedWithin(set, "the topic")
 	}
@@ -90,9 +91,14 @@ func describeScope(set *rules.Set, scope string) (id, compared string) {
 }
 
 // describeFlows serves a topic whose records name their flows.
-func describeFlows(set *rules.Set) (id, compared string) {
-	id = "each flow's rule"
-	ofSomeFlows := func(r rules.Rule) bool { return r.Path != "" && r.Extractors.Set && r.Match.Value != rules.AllScopes }
+func (c *Config) describeFlows(set *rules.Set) (id, compared string) {
+	fixed := slices.Collect(maps.Values(c.Topics.Scopes))
+	ofSomeFlows := func(r rules.Rule) bool {
+		isOwn := r.Path != ""
+		return isOwn && r.Extractors.Set && r.Match.Value != rules.AllScopes && !slices.Contains(fixed, r.Match.Value)
+	}
+
+	id = "each flow's rule (dedup config flow)"
 	flow, known := set.Flow("any:any")
 	if known && !slices.ContainsFunc(set.Rules(), ofSomeFlows) {
 		id = flow.DescribeID()

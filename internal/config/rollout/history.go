@@ -35,6 +35,8 @@ type change struct {
 	replaced []rules.Replaced // what the history gets, as far as its scopes have keys
 	restart  []string         // the changed settings that running processes cannot follow
 
+	longestWindow time.Duration // that a key from before may have
+
 	keepsFlows bool // only the history changes, so no flows are replaced
 	onlyAdds   bool // its new topics were never filtered
 
@@ -52,6 +54,7 @@ func newChange(ours *KeyRules, active *ledger.Rules, force bool) (*change, error
 		return c, err
 	}
 
+	c.longestWindow = longestWindowOf(c.was, c.set, ours.set)
 	c.replaced = c.was.ReplacedBy(ours.definition)
 	c.restart = ours.startSettings(c.was, ours.definition)
 	if len(c.restart) == 0 {
@@ -168,7 +171,23 @@ func (c *change) forget(r *rules.Replaced, limit string, patterns []string) erro
 
 // lastExpiry is when all keys from before this change have expired.
 func (c *change) lastExpiry() time.Time {
-	return c.usage.Expiry.Add(clockMargin).Truncate(time.Second)
+	expiry := c.usage.Expiry
+	if recovered := c.usage.At.Add(c.longestWindow); c.usage.Incomplete && recovered.After(expiry) {
+		expiry = recovered // a recovery can bring back keys whose windows the ledger does not know
+	}
+	return expiry.Add(clockMargin).Truncate(time.Second)
+}
+
+// longestWindowOf returns the longest window of the sets, which may be nil, and of the stored flows.
+func longestWindowOf(stored rules.KeyRules, sets ...*rules.Set) time.Duration {
+	longest := stored.LongestWindow()
+	for _, set := range sets {
+		if set != nil {
+			_, window := set.Windows()
+			longest = max(longest, window.Value)
+		}
+	}
+	return longest
 }
 
 // history returns the replaced rules after this change, newest first.

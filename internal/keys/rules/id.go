@@ -29,7 +29,7 @@ type ID struct {
 }
 
 // dedupKeyFirst is the start of "dedup-key or /id". A comma saves the quotes in a shell.
-var dedupKeyFirst = regexp.MustCompile(`^(?i:dedup-key)(\s+or\s+|\s*,\s*)`)
+var dedupKeyFirst = regexp.MustCompile(`(?i)^dedup-key(\s+or\s+|\s*,\s*)`)
 
 // ParseID reads an entry of topics.ids.
 func ParseID(text string) (ID, error) {
