@@ -12,6 +12,7 @@ import (
 // the hash as the filter does.
 type DocumentRequest struct {
 	Scope         string            `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:rest" doc:"tenant:flow"`
+	Topic         string            `json:"topic,omitempty" nullable:"true" maxLength:"249" pattern:"^[A-Za-z0-9._-]*$" doc:"the raw topic that its Kafka record would have; an entry in topics.ids then says where the ID is"`
 	Document      []byte            `json:"document" pattern:"^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$" doc:"one message as it arrived, in base64"`
 	Headers       map[string]string `json:"headers,omitempty" maxProperties:"64" doc:"the headers that its Kafka record would have, such as dedup-key"`
 	Sender        string            `json:"sender,omitempty" nullable:"true" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"who sent it, as in the header dedup-sender"`

@@ -199,4 +199,52 @@ var keysControls = []control{
 		changes: []change{{`	return n[name].match(space)`, `	return n[name].match("")`}},
 		in:      integration, test: "TestServeSharedScope", says: `actual +: "hot"`,
 	},
+	{
+		name:    "listed topics: an entry does not cover a mirror",
+		file:    "internal/keys/rules/key_listed.go",
+		changes: []change{{`if text, listed := t[topic]; listed {`, `if text, listed := t[topic]; listed || more {`}},
+		in:      rulesOf, test: "TestAnEntryCoversAMirrorAndNoOtherTopic", says: `dr.orders`,
+	},
+	{
+		name:    "listed topics: a changed entry leaves no replaced set",
+		file:    "internal/keys/rules/history_changes.go",
+		changes: []change{{`append(m.replacedIDs(next), `, `append(m.replacedIDs(m), `}},
+		in:      "./internal/config/rollout", test: "TestAChangedEntryLeavesASetForItsTopicAlone", says: `Not equal`,
+	},
+	{
+		name:    "listed topics: replaced flows get today's entries",
+		file:    "internal/keys/rules/history.go",
+		changes: []change{{`ids = ids.with(r.Topic, r.ID)`, `ids = m.idTexts()`}},
+		in:      "./internal/config/rollout", test: "TestReplacedFlowsKeepTheEntriesOfTheirTime", says: `Not equal`,
+	},
+	{
+		name:    "listed topics: a filter gives a filtered topic an entry by itself",
+		file:    "internal/config/rollout/added.go",
+		changes: []change{{`slices.Concat(used, listed, `, `slices.Concat(used, listed[:0], `}},
+		in:      "./internal/config/rollout", test: "TestAFilterActivatesOnlyTheEntryOfANewTopic", says: `its mirror was filtered`,
+	},
+	{
+		name:    "listed topics: recovery ignores the raw topic",
+		file:    "processor/recovery.go",
+		changes: []change{{`w.hashes.decoder.selectTopic(w.p.topic, w.hashes.fixed)`, ``}},
+		in:      integration, test: "TestARestoreKeysOutputsByTheirTopicAndTime", says: `expected: "SEEN NEW"`,
+	},
+	{
+		name:    "recovery reads an output under today's rules",
+		file:    "internal/keys/rules/key.go",
+		changes: []change{{`set := k.setAt(s, k.firstSeen)`, `set := k.set.inUse()`}},
+		in:      "./internal/config/rollout", test: "TestRecoveryUsesTheRulesOfAnOutputsTime", says: `Not equal`,
+	},
+	{
+		name:    "a restored ledger forgets replaced rules early",
+		file:    "internal/config/rollout/history.go",
+		changes: []change{{`c.usage.Incomplete && recovered.After(expiry)`, `false`}},
+		in:      "./internal/config/rollout", test: "TestARestoredLedgerKeepsReplacedRulesForTheLongestWindow", says: `Max difference`,
+	},
+	{
+		name:    "a refused file does not look for its earlier row",
+		file:    "internal/keys/rules/key_missing.go",
+		changes: []change{{`keyed.Previous = &asFile`, `keyed.Previous = &ledger.Keyed{}`}},
+		in:      "./internal/config/rollout", test: "TestAWrittenInvalidCountsFromAnActivation", says: `redelivered`,
+	},
 }

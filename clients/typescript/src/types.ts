@@ -47,6 +47,8 @@ export interface DocumentOptions extends Pick<CheckOptions, "attempt" | "sourceS
   headers?: Record<string, string>;
   /** The partner that sent it, for a file that names none. It changes no key. */
   sender?: string;
+  /** The raw topic that its Kafka record would have. An entry in topics.ids then says where the ID is. */
+  topic?: string;
 }
 
 export interface DocumentVerdict extends Verdict {

@@ -16,6 +16,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -40,10 +41,11 @@ func (s *server) readRequest(ctx context.Context, in *registerInput) (request, *
 		it.attempt = o.attemptOr(it.attempt, in.Attempt)
 		return s.buildRequest(c, it, o)
 	}
-	o.allowOnly("scope", "document", "headers", "sender", "sourceService", "attempt", "fresh")
+	o.allowOnly("scope", "topic", "document", "headers", "sender", "sourceService", "attempt", "fresh")
 	it := item{scope: o.scope(), key: "unknown", source: o.name("sourceService", client.CodeSourceService, maxSource), fresh: o.boolean("fresh")}
 	it.attempt = o.attemptOr(o.name("attempt", client.CodeAttempt, maxAttempt), in.Attempt)
 	rec := o.record()
+	rec.Topic = s.topicOf(o)
 	q, problem := s.buildRequest(c, it, o) // checks the scope and its flow
 	if problem != nil {
 		return q, problem
@@ -52,6 +54,16 @@ func (s *server) readRequest(ctx context.Context, in *registerInput) (request, *
 	r.SourceService = cmp.Or(it.source, r.SourceService)
 	q.call = ledger.Request{Registration: r, Named: q.call.Named, Entry: q.call.Entry, Shared: true, ByDocument: true}
 	return q, problem
+}
+
+// topicOf returns the member topic, if a topic's entry can choose the document's key.
+func (s *server) topicOf(o *object) string {
+	const longest = 249
+	topic, err := s.cfg.Flows.Set.TopicFor(s.cfg.Flows.Router, o.optional("topic", longest))
+	if err != nil {
+		o.addError(client.CodeQueryMalformed, "topic", err.Error(), nil)
+	}
+	return topic
 }
 
 // record returns the members document, headers and sender as the filter would get them.
@@ -84,7 +96,7 @@ func (s *server) decode(ctx context.Context, scope topics.Scope, rec *kgo.Record
 		return r, problem
 	}
 	defer release()
-	if problem = s.checkSingle(scope, rec.Value, header); problem != nil {
+	if problem = s.checkSingle(scope, rec, header); problem != nil {
 		return r, problem
 	}
 	r, err := s.cfg.Decode(ctx, scope, rec, o)
@@ -99,7 +111,13 @@ func (s *server) decode(ctx context.Context, scope topics.Scope, rec *kgo.Record
 }
 
 // checkSingle reads a file as the split stage does, and refuses what that would cut or refuse.
-func (s *server) checkSingle(scope topics.Scope, value []byte, header split.Lookup) *Problem {
+// A listed topic's value is not read as a file.
+func (s *server) checkSingle(scope topics.Scope, rec *kgo.Record, header split.Lookup) *Problem {
+	if rec.Topic != "" && rules.NewKeyer(s.cfg.Flows.Set).OnTopic(rec.Topic).Listed() {
+		return nil
+	}
+
+	value := rec.Value
 	cut := container.CutEDI(value, header, true)
 	several := cut.Messages > 1 || cut.Len() > 0 || cut.Code == split.CodeAttachments
 

@@ -17,6 +17,7 @@ import (
 
 type keyInput struct {
 	Scope   string `query:"scope" example:"acme:as2" doc:"use this flow's extractors and options, and show each result. Cannot be combined with format or lenient"`
+	Topic   string `query:"topic" example:"raw-ingest.shop" doc:"with scope: the message's raw topic, whose entry in topics.ids says where the ID is"`
 	Format  string `query:"format" example:"edifact" doc:"an extractor, or auto (default): the dedup-key header, then format detection"`
 	Lenient bool   `query:"lenient" doc:"skip trailer checks, like a rule with lenient: true"`
 	RawBody []byte `contentType:"application/octet-stream"`
@@ -29,7 +30,8 @@ func (s *server) keyRoute() {
 		OperationID: "keyOf", Method: http.MethodPost, Path: "/v1/key",
 		Summary: "Extract a message's key and hashes",
 		Description: "Send the message as the body and its record headers as HTTP headers (Message-ID, AS2-From, Content-Type, dedup-key, …). " +
-			"Only with scope is it the key that the filter makes. Nothing is stored or looked up. If there is no key, the response has a reason code.",
+			"Only with scope, and for a listed topic with topic, is it the key that the filter makes. " +
+			"Nothing is stored or looked up. If there is no key, the response has a reason code.",
 	}, auth.RoleRegister, s.key, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
 	s.api.OpenAPI().Paths["/v1/key"].Post.RequestBody.Required = false // an empty body gives empty_payload
 }
@@ -41,6 +43,9 @@ func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
 		return nil, busy
 	}
 	defer release()
+	if in.Scope == "" && in.Topic != "" {
+		return nil, invalidField(client.CodeQueryMalformed, "query.topic", "needs scope")
+	}
 	if in.Scope == "" {
 		return s.keyOfFormat(in, header)
 	}
@@ -55,7 +60,15 @@ func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
 	if _, known := s.cfg.Flows.Set.Flow(scope.String()); !known {
 		return nil, unknownFlow("query.scope")
 	}
-	k := s.cfg.Flows.Key(scope, in.RawBody, header)
+	flows, err := s.cfg.Flows.On(in.Topic)
+	if err != nil {
+		return nil, invalidField(client.CodeQueryMalformed, "query.topic", err.Error())
+	}
+
+	k := flows.Key(scope, in.RawBody, header)
+	if in.Topic == "" {
+		k.Note = flows.TopicNote(k.Key)
+	}
 	hideOtherTenants(c, scope, k.Flow.Settings)
 	return &keyOutput{Body: k}, nil
 }

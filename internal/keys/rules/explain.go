@@ -120,15 +120,23 @@ type Choice struct {
 // Explain returns each setting of a tenant:flow with the rule that sets it, or false if no
 // rule matches. Given a full key (without the with_date suffix), each setting has one
 // choice. Otherwise it has one per key-specific rule, plus the fallback.
-func (s *Set) Explain(scope, key string) ([]Explained, bool) {
+func (s *Set) Explain(scope, key string) ([]Explained, bool) { return s.ExplainOn("", scope, key) }
+
+// ExplainOn is Explain for the records of a raw topic, which may be "".
+func (s *Set) ExplainOn(topic, scope, key string) ([]Explained, bool) {
 	s = s.inUse()
-	f := s.resolve(scope)
-	if f == nil {
+	f, known := s.flowOn(topic, []byte(scope))
+	if !known {
 		return nil, false
 	}
 	const applies = 2 // skip match and key, which only select
 	var rules []*compiled
 	var texts [][]optionalText // by rule
+	if f.Listed {
+		entry := f.entryAsRule()
+		rules = append(rules, entry)
+		texts = append(texts, entry.all()[applies:])
+	}
 	for i := range s.rules {
 		if r := &s.rules[i]; i == len(s.rules)-1 || r.match.match(scope) {
 			rules, texts = append(rules, r), append(texts, r.all()[applies:])
@@ -157,6 +165,21 @@ func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 		}
 	}
 	return explained, true
+}
+
+// entryAsRule describes the entry of a listed topic as a rule, which precedes all others.
+func (f *Flow) entryAsRule() *compiled {
+	at := f.set.idsAt
+	list := func(items []string) Setting[[]string] { return Setting[[]string]{items, true, at} }
+
+	return &compiled{&checkedRule{Rule: Rule{
+		Path: idsPath, At: at, Match: Setting[string]{AllScopes, true, at},
+		Extractors:   list(f.Extractors),
+		Aliases:      list(nil),
+		JSONPointers: list(f.with.JSONPointers),
+		KeyHeaders:   list(f.with.KeyHeaders),
+		RecordKey:    Setting[bool]{false, true, at},
+	}}}
 }
 
 // documentWindows describes documentWindow as rules, which precede the built-in ones. No glob can tell a document's class.

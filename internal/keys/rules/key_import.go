@@ -34,3 +34,15 @@ func (f *Flow) Imported(full string) ledger.Key {
 	}
 	return key
 }
+
+// WithScheme turns the key hdr:TEXT, which stands for a bare ID, into the one that a record with that ID
+// gets on a listed topic. It returns any other key as it is, and so it does if the ID has several parts.
+func (f *Flow) WithScheme(key string) string {
+	id, isBare := strings.CutPrefix(key, "hdr:")
+	hasOneField := len(f.with.JSONPointers)+len(f.with.KeyHeaders) == 1
+
+	if isBare && f.Listed && hasOneField && len(f.Extractors) == 1 {
+		return f.Extractors[0] + ":" + id
+	}
+	return key
+}

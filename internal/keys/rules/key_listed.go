@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -62,6 +63,24 @@ func (ids IDs) ListedTopics() []string { return slices.Sorted(maps.Keys(ids)) }
 func (s *Set) ID(topic string) (ID, bool) {
 	id, err := ParseID(s.inUse().ids.of(topic))
 	return id, err == nil
+}
+
+// ErrNotFiltered refuses a topic that a user has named, because a mistyped one would give other keys.
+var ErrNotFiltered = errors.New("names no topic that this hub filters")
+
+// TopicFor checks a topic that a user has named, which may be "". It returns the name for FlowOn and
+// OnTopic: none for a topic with a fixed scope, whose flow says where its ID is.
+func (s *Set) TopicFor(router *topics.Router, topic string) (string, error) {
+	if topic == "" {
+		return "", nil
+	}
+	if _, fixed := router.FixedScope(topic); fixed {
+		return "", nil
+	}
+	if _, hasEntry := s.inUse().ids[topic]; !hasEntry && !router.IsRaw(topic) {
+		return "", ErrNotFiltered
+	}
+	return topic, nil
 }
 
 // FlowOn is Flow for the records of a raw topic, which may be "".

@@ -107,7 +107,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Intake:  router.Intake,
 		Decode:  a.decodeDocument,
 		Avro:    a.avroAsJSON,
-		Flows:   explain.Flows{Set: set, Input: input},
+		Flows:   explain.Flows{Set: set, Input: input, Router: router},
 		Actions: a.actions, Reopen: a.reopener(calls.HotCaller), Protect: a.journal.Protect, Lookup: calls.Lookup, Running: calls.Running,
 		Reject:        a.rejecter(calls.HotCaller),
 		Console:       a.consoleSources(),

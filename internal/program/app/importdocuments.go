@@ -29,7 +29,7 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 		if err != nil {
 			return nil, err
 		}
-		keyer := rules.NewKeyer(set)
+		keyer := rules.NewKeyer(set).OnTopic(o.Topic)
 		e.Keyer, o.Ledger = keyer.Enforcing(), guard
 		o.CheckTenant(ctx, from.Scope.Tenant)
 		if err := o.Begin(ctx); err != nil {

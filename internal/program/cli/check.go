@@ -29,7 +29,7 @@ const (
 
 type checkFlags struct {
 	scope, key, payload, sha256, attempt, ttl, source string
-	document, sender                                  string
+	document, sender, topic                           string
 	headers                                           []string
 	peek, fresh, exitCode                             bool
 }
@@ -57,6 +57,7 @@ func newCheck(p *program) *cobra.Command {
 	c.Flags().StringVar(&f.scope, "scope", "", "`SCOPE` as tenant:flow; a single-tenant token may omit the tenant")
 	c.Flags().StringVar(&f.document, "document", "", "send this `FILE`, or - for stdin, in place of a key and a hash")
 	c.Flags().StringVar(&f.sender, "sender", "", "the partner's `NAME`, for a document that names none")
+	c.Flags().StringVar(&f.topic, "topic", "", topicUsage)
 	c.Flags().StringArrayVar(&f.headers, "header", nil, "record header `K=V` of the document; repeatable")
 	c.Flags().StringVar(&f.key, "key", "", "message `KEY`: any text that identifies it within the flow")
 	c.Flags().StringVar(&f.payload, "payload", "", "message `FILE`, or - for stdin; only its SHA-256 is sent")
@@ -73,7 +74,7 @@ func newCheck(p *program) *cobra.Command {
 const checkColumns = "status payloadHashDrift retryCount scope key id firstSeenAt expiresAt firstPayloadSha256 answeredBy sameAttempt"
 
 func (f *checkFlags) run(c *cobra.Command, p *program) error {
-	if f.document != "" || f.sender != "" || len(f.headers) > 0 {
+	if f.document != "" || f.sender != "" || f.topic != "" || len(f.headers) > 0 {
 		return f.runDocument(c, p)
 	}
 	body, err := f.request(c, p)
@@ -107,7 +108,7 @@ func (f *checkFlags) runDocument(c *cobra.Command, p *program) error {
 	if err := errors.Join(err, refuseFlags(c, "cannot be combined with --document", "key", "payload", "sha256", "ttl", "peek")); err != nil {
 		return usage(c, err)
 	}
-	body := &client.DocumentRequest{Scope: f.scope, Attempt: f.attempt, SourceService: f.source, Sender: f.sender, Headers: map[string]string{}}
+	body := &client.DocumentRequest{Scope: f.scope, Topic: f.topic, Attempt: f.attempt, SourceService: f.source, Sender: f.sender, Headers: map[string]string{}}
 	for _, h := range f.headers {
 		name, value, _ := strings.Cut(h, "=")
 		body.Headers[strings.ToLower(name)] = value

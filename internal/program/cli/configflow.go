@@ -18,7 +18,7 @@ import (
 )
 
 func newConfigFlow(p *program) *cobra.Command {
-	key := ""
+	var key, topic string
 	c := &cobra.Command{
 		Use:   "flow [flags] TENANT:FLOW",
 		Short: "show a flow's settings and the rule that sets each",
@@ -49,7 +49,11 @@ func newConfigFlow(p *program) *cobra.Command {
 			} else if warning != "" {
 				p.note("warning: %s", warning)
 			}
-			flow, known := explain.OfFlow(e.Set, args[0], asked)
+			topic, err := topicFlag(c, e.Config, topic)
+			if err != nil {
+				return err
+			}
+			flow, known := explain.OfFlowOn(e.Set, topic, args[0], asked)
 			if !known {
 				return fmt.Errorf("%s: no rule matches this flow and builtin_rules is false: its records are INVALID %s", args[0], rules.FlowUnknown)
 			}
@@ -57,6 +61,7 @@ func newConfigFlow(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&key, "key", "", "show the settings for this `KEY`, without its with_date suffix; an unknown format is read as hdr:KEY")
+	c.Flags().StringVar(&topic, "topic", "", "show the settings on this raw `TOPIC`, with its entry in topics.ids")
 	return c
 }
 

@@ -54,6 +54,9 @@ func newImport(p *program) *cobra.Command {
 				return err
 			}
 			if info, err := os.Stat(args[0]); err == nil && info.IsDir() {
+				if err := refuseFlags(c, "is not for a tenant's export", "topic"); err != nil {
+					return usage(c, err)
+				}
 				return p.importTenant(c, &archive.ImportOptions{Dir: args[0], Reason: o.Reason, DryRun: o.DryRun})
 			}
 			if err := readWindow(c, window, rules.MaxWindow, &o.Window); err != nil {
@@ -65,6 +68,7 @@ func newImport(p *program) *cobra.Command {
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&documents, "documents", "", "`FOLDER` of files that were processed")
 	c.Flags().StringVar(&o.Scope, "scope", "", "`TENANT:FLOW` that receives such files")
+	c.Flags().StringVar(&o.Topic, "topic", "", topicUsage+"; in a FILE, a key can then be the bare ID")
 	c.Flags().StringVar(&window, "window", "", "`DURATION` of the window for lines without one, 1s to 400d")
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "count what would be done, change nothing")
@@ -103,6 +107,10 @@ func (p *program) importFile(c *cobra.Command, name, window string, o *importer.
 	}
 	if err := readWindow(c, window, app.LongestImported(cfg), &o.Window); err != nil {
 		return fmt.Errorf("%w; months.keep limits the window", err)
+	}
+	o.Topic, err = topicFlag(c, cfg, o.Topic)
+	if err != nil {
+		return err
 	}
 	if o.Actor, err = p.actor(); err != nil {
 		return err

@@ -32,9 +32,17 @@ func (p *program) importDocuments(c *cobra.Command, names []string, o *importer.
 	if err := cmp.Or(checkReason(c, o.Reason, o.DryRun), err1, err); err != nil {
 		return err
 	}
+	o.Topic, err = topicFlag(c, cfg, o.Topic)
+	if err != nil {
+		return err
+	}
 	from, err := fileOptions(cfg, scope, cfg.Topics.Intake != "")
 	if err != nil {
 		return usage(c, err)
+	}
+	if keyer := from.Keyer.OnTopic(o.Topic); keyer.Listed() {
+		from.Keyer = keyer
+		from.Stage = nil // its values are no batches
 	}
 	go paceCollector(c.Context(), filesGC())
 	bar := newStepBar(p)

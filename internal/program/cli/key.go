@@ -21,10 +21,12 @@ const maxMessage = 1 << 30
 
 const headerPointers = explain.PointersHeader
 
+const topicUsage = "take the ID from where this raw `TOPIC` has it (topics.ids)"
+
 // keyFlags holds the flags of `dedup key`.
 type keyFlags struct {
 	format, scope string
-	hash          string
+	hash, topic   string
 	headers       []string
 	lenient       bool
 }
@@ -55,6 +57,8 @@ func newKey(p *program) *cobra.Command {
 			switch {
 			case f.scope != "" && (f.lenient || c.Flags().Changed("format")):
 				return usage(c, errors.New("--scope uses the flow's extractors and options: omit --format and --lenient"))
+			case f.scope == "" && f.topic != "":
+				return usage(c, errors.New("--topic needs --scope TENANT:FLOW"))
 			case f.scope != "" && f.hash != "":
 				return usage(c, errors.New("--scope shows the flow's own hash: omit --hash"))
 			case p.output == outputJSON && len(args) > 1:
@@ -82,6 +86,7 @@ func newKey(p *program) *cobra.Command {
 	c.Flags().BoolVar(&f.lenient, "lenient", false, "skip trailer validation, like a rule with lenient: true")
 	c.Flags().StringVar(&f.hash, "hash", "", "also print the payload hash of this `MODE`: "+strings.Join(msgkey.ModeNames(), ", "))
 	c.Flags().StringVar(&f.scope, "scope", "", "apply and explain the rules of this `TENANT:FLOW`")
+	c.Flags().StringVar(&f.topic, "topic", "", "with --scope: "+topicUsage)
 	return c
 }
 
@@ -91,7 +96,7 @@ func (p *program) extractor(c *cobra.Command, f *keyFlags, header headerFunc) (f
 		if err := oneFlow(c, []string{f.scope}); err != nil {
 			return nil, usage(c, fmt.Errorf("--scope: %w", err))
 		}
-		return p.flowExtractor(f, header)
+		return p.flowExtractor(c, f, header)
 	}
 	extract, err := f.extract(header)
 	if err != nil {

@@ -6,15 +6,18 @@ import (
 	"io"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"dedupledger/client"
 	"dedupledger/internal/base/table"
+	"dedupledger/internal/config"
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 
 // flowExtractor returns an extraction function that applies a flow's rules.
-func (p *program) flowExtractor(f *keyFlags, header headerFunc) (func([]byte) *client.KeyReport, error) {
+func (p *program) flowExtractor(c *cobra.Command, f *keyFlags, header headerFunc) (func([]byte) *client.KeyReport, error) {
 	e, err := p.explainFlows()
 	if err != nil {
 		return nil, err
@@ -26,8 +29,46 @@ func (p *program) flowExtractor(f *keyFlags, header headerFunc) (func([]byte) *c
 	if _, known := e.Set.Flow(f.scope); !known {
 		return nil, fmt.Errorf("%s: no rule matches this flow and builtin_rules is false: its records are INVALID %s", f.scope, rules.FlowUnknown)
 	}
-	flows := explain.Flows{Set: e.Set, Input: e.Input}
-	return func(value []byte) *client.KeyReport { return flows.Key(scope, value, header) }, nil
+	router, err := e.Config.Router()
+	if err != nil {
+		return nil, err
+	}
+	flows, err := explain.Flows{Set: e.Set, Input: e.Input, Router: router}.On(f.topic)
+	if err != nil {
+		return nil, badTopic(c, f.topic, err)
+	}
+
+	warns := f.topic == ""
+	return func(value []byte) *client.KeyReport {
+		k := flows.Key(scope, value, header)
+		if note := flows.TopicNote(k.Key); warns && note != "" {
+			p.note("warning: %s: --topic TOPIC", note)
+			warns = false
+		}
+		return k
+	}, nil
+}
+
+// topicFlag checks the value of --topic, and returns it as rules.Set.TopicFor does.
+func topicFlag(c *cobra.Command, cfg *config.Config, topic string) (string, error) {
+	set, err := cfg.Rules()
+	if err != nil {
+		return "", err
+	}
+	router, err := cfg.Router()
+	if err != nil {
+		return "", err
+	}
+
+	name, err := set.TopicFor(router, topic)
+	if err != nil {
+		return "", badTopic(c, topic, err)
+	}
+	return name, nil
+}
+
+func badTopic(c *cobra.Command, topic string, err error) error {
+	return usage(c, fmt.Errorf("--topic %.300q: %w", topic, err))
 }
 
 // fieldText formats a field and its location: "UNB 0020 control reference, byte 57:

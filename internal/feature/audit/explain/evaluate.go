@@ -93,13 +93,22 @@ func (in *Inspector) reevaluate(q *inspection) {
 	if scope, err := topics.ParseScope(q.reg.Account); err == nil && q.reg.Reason != topics.CodeRecordTooLarge && !q.reg.IsTombstone() {
 		if _, known := in.Flows.Set.Flow(scope.String()); known {
 			header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(q.raw.Record, name, back) }
-			t.Tried = in.Flows.Key(scope, in.Evaluator.Value(q.raw.Record), header).Flow.Tried
+			t.Tried = in.flowsOn(q.raw.Record.Topic).Key(scope, in.Evaluator.Value(q.raw.Record), header).Flow.Tried
 		}
 	}
 	if q.reg.Reason == topics.CodeScopeMalformed {
 		t.ScopeError = in.scopeError(q.raw.Record)
 	}
 	q.Today = t
+}
+
+// flowsOn returns the flows as they key a raw topic's records. A topic that is no longer filtered has no entry.
+func (in *Inspector) flowsOn(topic string) Flows {
+	flows := in.Flows
+	if flows.Router != nil {
+		flows, _ = flows.On(topic)
+	}
+	return flows
 }
 
 // recordedDrift returns ledger.Result.Drift for an event. It depends on the copies that came

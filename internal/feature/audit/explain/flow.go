@@ -9,8 +9,13 @@ import (
 // OfFlow returns a flow's settings, narrowed to key (canonical, without the with_date
 // suffix) if given. It reports false if no rule matches the flow.
 func OfFlow(set *rules.Set, scope, key string) (client.Flow, bool) {
-	settings, known := set.Explain(scope, key)
-	flow, alsoKnown := set.Flow(scope)
+	return OfFlowOn(set, "", scope, key)
+}
+
+// OfFlowOn is OfFlow for the records of a raw topic, which may be "".
+func OfFlowOn(set *rules.Set, topic, scope, key string) (client.Flow, bool) {
+	settings, known := set.ExplainOn(topic, scope, key)
+	flow, alsoKnown := set.FlowOn(topic, scope)
 	if !known || !alsoKnown {
 		return client.Flow{}, false
 	}

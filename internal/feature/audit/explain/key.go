@@ -82,8 +82,25 @@ func isSeveral(code msgkey.Code) bool {
 
 // Flows extracts keys under the configured rules.
 type Flows struct {
-	Set   *rules.Set
-	Input topics.Input // header renames and scope source
+	Set    *rules.Set
+	Input  topics.Input   // header renames and scope source
+	Router *topics.Router // On needs it
+
+	topic string
+}
+
+// On returns the Flows for the records of a raw topic, which may be "". The error is rules.ErrNotFiltered.
+func (f Flows) On(topic string) (_ Flows, err error) {
+	f.topic, err = f.Set.TopicFor(f.Router, topic)
+	return f, err
+}
+
+// TopicNote warns that a listed topic would give a message another key than it has got without a topic.
+func (f Flows) TopicNote(key string) string {
+	if len(f.Set.IDs()) == 0 || ledger.IsDocumentKey(key) {
+		return ""
+	}
+	return "this key was made without a topic, and a topic in topics.ids can make another; name the message's raw topic to get that one"
 }
 
 // Note warns if a key that was made without rules is not the one that the rules for all flows give the message.
@@ -99,7 +116,7 @@ func (f Flows) Note(key string, value []byte, header Headers) string {
 // The flow must match a rule.
 func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.KeyReport {
 	renamed := func(name string, back int) ([]byte, bool) { return header(f.Input.Name(name), back) }
-	t := rules.NewKeyer(f.Set).Try(scope, value, renamed)
+	t := rules.NewKeyer(f.Set).OnTopic(f.topic).Try(scope, value, renamed)
 	var first msgkey.Found
 	flow := &client.KeyFlow{Scope: scope.String(), LedgerScope: t.Keyed.Key.Scope, Aliases: append([]string{}, t.Keyed.Aliases...), HashMode: t.Keyed.HashMode}
 	for i := range t.Chain {
@@ -120,7 +137,7 @@ func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.Key
 	if t.Keyed.Code == "" {
 		flow.Window = setting.FormatDuration(t.Keyed.Key.Window)
 	}
-	explained, _ := OfFlow(f.Set, scope.String(), first.FullKey()) // the caller checked the flow
+	explained, _ := OfFlowOn(f.Set, f.topic, scope.String(), first.FullKey()) // the caller checked the flow
 	flow.Settings = explained.Settings
 	k := newKey(first, msgkey.Code(t.Keyed.Code), value)
 	k.Key, k.Flow = t.Keyed.Key.Key, flow // includes the with_date suffix

@@ -17,6 +17,7 @@ import (
 type Terms struct {
 	Name    string // of the file, in messages
 	Rules   *rules.Set
+	Topic   string        // the raw topic whose records have these keys; may be ""
 	Window  time.Duration // for lines without a window; 0 uses the rules
 	Longest time.Duration // maximum window, at most rules.MaxWindow
 }
@@ -31,13 +32,16 @@ func (t *Terms) line(f *fields) (l ledger.ImportLine, zoneless bool, bad *fieldE
 	if err != nil {
 		return l, false, &fieldError{columnScope, f.Scope, "write tenant:flow, each 1 to 40 of letters, digits, . _ -"}
 	}
-	flow, known := t.Rules.Flow(name)
+	flow, known := t.Rules.FlowOn(t.Topic, name)
 	if !known {
 		return l, false, &fieldError{columnScope, f.Scope, "no rule matches this flow and builtin_rules is false: its records are INVALID " + rules.FlowUnknown}
 	}
 	full, code := t.Rules.Version().FullExplicit([]byte(f.Key))
 	if code != "" {
 		return l, false, &fieldError{columnKey, "", fmt.Sprintf("%s: write 1 to %d bytes", code, msgkey.MaxExplicit)}
+	}
+	if isBare := full != strings.TrimSpace(f.Key); isBare {
+		full = flow.WithScheme(full)
 	}
 	l = ledger.ImportLine{Key: flow.Imported(full), Flow: scope.Flow}
 	if bad = t.window(f.Window, &l.Key.Window); bad != nil {

@@ -34,9 +34,12 @@ func (r *reader) ignore(heading string) {
 // one looks as if it was meant to match more.
 func (r *reader) checkKey(c *chunk, f *fields, key string) {
 	written := strings.Trim(f.Key, " \t\r\n")
-	flow, _ := r.terms.Rules.Flow(strings.TrimSpace(f.Scope)) // the line is valid
+	flow, _ := r.terms.Rules.FlowOn(r.terms.Topic, strings.TrimSpace(f.Scope)) // the line is valid
 	neverMade := flow.NeverMade(key)
-	if key != written {
+	if neverMade != "" && r.terms.Topic == "" && len(r.terms.Rules.IDs()) > 0 {
+		neverMade += ", so name its topic with --topic if that is in topics.ids"
+	}
+	if key != written && strings.HasPrefix(key, "hdr:") {
 		c.opaque++
 	}
 	scheme, _, hasScheme := strings.Cut(strings.ToLower(strings.TrimSpace(written)), ":")
