@@ -80,14 +80,16 @@ with waiting as (
     from dedup_sighting d
     where d.feed = $1 and d.state = 'open' and d.reason = '` + ledger.ReasonEqualFile + `'
       and d.canonical_sha256 = decode($2, 'hex'))
-select json_agg(json_build_object('arrived', c.arrived, 'origin', c.origin) order by c.tie, c.origin)
-from (select coalesce(d.record_time, d.first_seen_at) as arrived, '' as origin, 1 as tie from dedup_ledger d
+select json_agg(json_build_object('arrived', c.arrived, 'registered', c.registered, 'origin', c.origin)
+                order by c.tie, c.origin)
+from (select coalesce(d.record_time, d.first_seen_at) as arrived, d.first_seen_at as registered, '' as origin, 1 as tie
+      from dedup_ledger d
       where d.feed = $1 and d.canonical_sha256 = decode($2, 'hex')
         and d.first_seen_at >= (select min(w.seen_at) - interval '1 day' from waiting w)
       union all
-      select w.arrived, w.origin, 2 from waiting w
+      select w.arrived, w.seen_at, w.origin, 2 from waiting w
       union all
-      select coalesce(d.record_time, d.seen_at), '', 3 from dedup_sighting d
+      select coalesce(d.record_time, d.seen_at), d.seen_at, '', 3 from dedup_sighting d
       where d.feed = $1 and d.state is distinct from 'open' and d.row_key is null and dedup_is_upload_1(d.reason)
         and coalesce(d.canonical_sha256 = decode($2, 'hex'), d.key in (select w.key from waiting w))
         and d.seen_at >= (select min(w.seen_at) - interval '1 day' from waiting w)) c`

@@ -113,8 +113,9 @@ func (s *Subject) Question(thisContent bool) Answer {
 
 // Copy is one arrival of a content in a feed.
 type Copy struct {
-	Arrived time.Time `json:"arrived"`
-	Origin  string    `json:"origin"` // of an open item, as in Dismissal.Origins; otherwise ""
+	Arrived    time.Time `json:"arrived"` // by its record's timestamp
+	Registered time.Time `json:"registered"`
+	Origin     string    `json:"origin"` // of an open item, as in Dismissal.Origins; otherwise ""
 }
 
 // LoopCopies returns the open items that "Hold the copies of this file" closes: those that it would have held on
@@ -130,6 +131,12 @@ func LoopCopies(copies []Copy) (origins []string) {
 		}
 	}
 	return origins
+}
+
+// CopiesUntil returns the copies that were there when an answer was given. The filter has applied the answer
+// to the later ones, and has held some of them only because of an item that it has left open.
+func CopiesUntil(copies []Copy, answered time.Time) []Copy {
+	return slices.DeleteFunc(slices.Clone(copies), func(c Copy) bool { return c.Registered.After(answered) })
 }
 
 // AdviseAfterPause is the advice for an item with ledger.Sighting.AfterPause.

@@ -64,6 +64,14 @@ func TypedPartner(text string) string {
 	return cmp.Or(docalias.Field(strings.Split(text, ":")...), text)
 }
 
+// ShownPartner returns a partner as it wrote its name, unless TypedPartner would not find it by that.
+func ShownPartner(partner string) string {
+	if name := Decoded(partner); TypedPartner(name) == partner && visible.Text(name) == name && strings.TrimSpace(name) == name {
+		return name
+	}
+	return partner
+}
+
 // Document returns a key's document or control number. For a key without such a field it
 // returns everything after the scheme.
 func Document(key string) string {

@@ -78,16 +78,16 @@ func (s *server) answerFeed(ctx context.Context, in *actionBody) (*output[client
 		return nil, problem
 	}
 
-	if file.AfterPause && thisContent && answer == client.AnswerRepeats {
-		return nil, newProblem(client.CodeActionConflict, fmt.Sprintf(alreadyHeld, place))
-	}
-
 	a := file.Question(thisContent)
 	a.Answer = answer
 	done, err := s.storeAnswer(context.WithoutCancel(ctx), file, &a, who)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
+	if file.AfterPause && thisContent && answer == client.AnswerRepeats && done.Dismissed == 0 { // else it was interrupted
+		return nil, newProblem(client.CodeActionConflict, fmt.Sprintf(alreadyHeld, place))
+	}
+
 	done.Warning = s.protect(ctx, who)
 	if a.Contents == "" {
 		done.Covers = s.coverageOf(ctx, place, file)
@@ -173,7 +173,11 @@ func (s *server) settleCopies(ctx context.Context, chosen *review.Subject, who a
 	}
 
 	var held []string
-	if isNew := done.Before != done.Answer; isNew && done.Answer == client.AnswerRepeats { // else all that wait follow a pause
+	switch {
+	case done.Answer != client.AnswerRepeats:
+	case done.Before == done.Answer: // it completes a request that was interrupted
+		held = review.LoopCopies(review.CopiesUntil(copies, time.Time(done.At)))
+	default:
 		held = review.LoopCopies(copies)
 	}
 	if who.DryRun {

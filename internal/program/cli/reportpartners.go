@@ -33,7 +33,7 @@ func reportPartners(c *cobra.Command, p *program, q url.Values, limit int) error
 			estimated = estimated || x.Estimated
 			o := cmp.Or(x.Outcomes, client.Outcomes{Resends: x.Resends, Review: x.Drifts}) // an older server has none
 			return []string{
-				x.Tenant, x.Partner, estimateMark(x) + fmt.Sprint(o.Resends), fmt.Sprint(o.Review), fmt.Sprint(x.DeadLetters), fmt.Sprint(x.Loops), fmt.Sprint(o.Versions), fmt.Sprint(x.Drifts),
+				x.Tenant, review.ShownPartner(x.Partner), estimateMark(x) + fmt.Sprint(o.Resends), fmt.Sprint(o.Review), fmt.Sprint(x.DeadLetters), fmt.Sprint(x.Loops), fmt.Sprint(o.Versions), fmt.Sprint(x.Drifts),
 			}
 		},
 		columns: "tenant partner resends drifts deadLetters loops estimated" + partnerOutcomes,

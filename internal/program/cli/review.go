@@ -146,7 +146,7 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 			if x.Outcome == client.OutcomeQueued || x.Outcome == client.OutcomeDelivered || x.Outcome == client.OutcomeObserved {
 				state = x.Outcome
 			}
-			return []string{x.SeenAt.String(), review.Channel(x.Scope, x.Flow), x.Partner, review.Decoded(x.Document), strings.TrimSpace(x.Status + " " + state), x.Place, deadlineText(x.Deadline), s.of(c.Context(), x), x.SourceName}
+			return []string{x.SeenAt.String(), review.Channel(x.Scope, x.Flow), review.ShownPartner(x.Partner), review.Decoded(x.Document), strings.TrimSpace(x.Status + " " + state), x.Place, deadlineText(x.Deadline), s.of(c.Context(), x), x.SourceName}
 		},
 		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary deadline.at afterRejection flow sourceName sender feed otherSender",
 	}
@@ -167,7 +167,7 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 		r.p.note("No item matches this partner or type; check the spelling.")
 	}
 	if len(queries) > 1 {
-		r.p.note("Answer a feed once: dedup release PLACE --always if each of its files counts, or dedup dismiss PLACE --always if they are repeats.")
+		r.p.note("For a feed's row, use dedup release PLACE or dedup dismiss PLACE. %s", review.Advise(ledger.ReasonEqualFile).Action)
 	}
 	if s.left <= 0 {
 		r.p.note("Not every item was checked for a delivered resend; dedup explain checks one.")
@@ -212,7 +212,7 @@ func printGroups(w io.Writer, groups []client.ReviewGroup) error {
 		if advice := g.Summary + ". " + g.Advice; g.Partner == "" {
 			safeRow(t, g.Count, g.Reason, advice)
 		} else {
-			safeRow(t, g.Count, g.Tenant, g.Partner, g.Reason, advice)
+			safeRow(t, g.Count, g.Tenant, review.ShownPartner(g.Partner), g.Reason, advice)
 		}
 	}
 	return t.Flush()

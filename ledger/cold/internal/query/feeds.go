@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -132,17 +133,35 @@ func (r *Reader) HeldFiles(ctx context.Context, q *review.HeldQuery) (*ledger.Si
 	})
 }
 
-// The first copy of each equal file: its hash, and its sender if that is another. The last column says whether the
-// file's content has the answer repeats.
+// followsCopySQL says, like review.LoopCopies, whether another upload of the content came at most a loop's pause
+// before the event x. A copy that the answer has held since does not count: it may be held because of x.
+const followsCopySQL = `(
+    exists (select from dedup_sighting s
+            where s.feed = x.feed and s.seen_at >= least(x.arrived, x.seen) - dedup_loop_pause_1() - interval '1 hour'
+              and s.row_key is null and dedup_is_upload_1(s.reason)
+              and coalesce(s.canonical_sha256 = d.canonical_sha256, s.key = x.key)
+              and (s.reason is distinct from '` + ledger.ReasonFeedRepeats + `' or s.seen_at < x.seen)
+              and coalesce(s.record_time, s.seen_at) between x.arrived - dedup_loop_pause_1() and x.arrived
+              and (coalesce(s.record_time, s.seen_at) < x.arrived or s.state = 'open' and s.origin_offset < x.o))
+    or exists (select from dedup_ledger r
+               where r.feed = x.feed and r.canonical_sha256 = d.canonical_sha256
+                 and r.first_seen_at >= least(x.arrived, x.seen) - dedup_loop_pause_1() - interval '1 hour'
+                 and coalesce(r.record_time, r.first_seen_at) between x.arrived - dedup_loop_pause_1() and x.arrived))`
+
+// The first copy of each equal file: its hash, and its sender if that is another. The last column says whether an
+// open file is the first after a pause, although its content has the answer repeats.
 const firstCopiesSQL = `
 select x.i - 1, coalesce(d.canonical_sha256, d.payload_sha256),
        case when dedup_other_sender_1(x.flow, nullif(x.sender, ''), x.id, d.flow, d.sent_by, d.envelope)
             then dedup_sender_1(d.sent_by, d.envelope) else '' end,
-       exists (select
-               from dedup_content_answer_1(split_part(x.scope, ':', 1) || ':' || x.flow, x.feed, d.canonical_sha256) a
-               where a.answer = 'repeats')
-from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $6::text[], $7::text[]) with ordinality
-     x (scope, key, first, flow, sender, id, feed, i),
+       case when x.waits and exists (
+                select
+                from dedup_content_answer_1(split_part(x.scope, ':', 1) || ':' || x.flow, x.feed, d.canonical_sha256) a
+                where a.answer = 'repeats')
+            then not ` + followsCopySQL + ` else false end
+from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $6::text[], $7::text[],
+            $8::boolean[], $9::timestamptz[], $10::timestamptz[], $11::bigint[]) with ordinality
+     x (scope, key, first, flow, sender, id, feed, waits, arrived, seen, o, i),
      lateral (select d.* from dedup_ledger d
               where d.ctid = any(dedup_places_1(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first limit 1) d`
 
@@ -151,7 +170,9 @@ from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $
 func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
 	var files []*ledger.Sighting
 	var scopes, keys, flows, senders, ids, feeds []string
-	var firsts []time.Time
+	var firsts, arrivals, seen []time.Time
+	var waiting []bool
+	var offsets []int64
 	for _, x := range events {
 		if isHeld := x.Reason == ledger.ReasonFeedRepeats && x.Key != ""; !isHeld && x.Reason != ledger.ReasonEqualFile {
 			continue
@@ -164,6 +185,10 @@ func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) 
 		senders = append(senders, x.Sender)
 		ids = append(ids, x.Envelope)
 		feeds = append(feeds, x.Feed)
+		waiting = append(waiting, x.State == stateOpen)
+		arrivals = append(arrivals, cmp.Or(x.RecordTime, x.SeenAt))
+		seen = append(seen, x.SeenAt)
+		offsets = append(offsets, x.Origin.Offset)
 	}
 	if len(files) == 0 {
 		return nil
@@ -173,9 +198,10 @@ func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) 
 		Of          int
 		Hash        []byte
 		OtherSender string
-		HoldsCopies bool
+		AfterPause  bool
 	}
-	copies, err := collect(ctx, q, pgx.RowToStructByPos[firstCopy], firstCopiesSQL, scopes, keys, firsts, flows, senders, ids, feeds)
+	copies, err := collect(ctx, q, pgx.RowToStructByPos[firstCopy], firstCopiesSQL,
+		scopes, keys, firsts, flows, senders, ids, feeds, waiting, arrivals, seen, offsets)
 	for _, first := range copies {
 		x := files[first.Of]
 		if x.Reason == ledger.ReasonFeedRepeats {
@@ -185,7 +211,7 @@ func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) 
 		x.OtherSender = first.OtherSender
 		x.Changed = x.CanonicalSHA256 != [32]byte{} && string(x.CanonicalSHA256[:]) != string(first.Hash)
 		takesAnswers := x.Kind != docalias.OnceFile && !x.Changed
-		x.AfterPause = first.HoldsCopies && takesAnswers && x.State == stateOpen
+		x.AfterPause = first.AfterPause && takesAnswers
 	}
 	return err
 }
