@@ -112,6 +112,10 @@ type Names struct {
 
 	Scopes []string `json:"scopes" nullable:"false" doc:"the caller's first 5000 of tenant:flow that have had a message"`
 	Topics []string `json:"topics" nullable:"false" doc:"raw topics; empty without access to all tenants"`
+
+	Documents bool `json:"documents" doc:"the hub has documents or files, and not only messages with their producers' IDs"`
+	Senders   bool `json:"senders" doc:"some of the hub's messages name a partner"`
+	Feeds     bool `json:"feeds" doc:"the hub has an answer for a feed, or lately a feed's held file"`
 }
 
 // ArchivedMonth is one export of a month to the archive.

@@ -128,6 +128,8 @@ type RetryLoop struct {
 	IntervalSeconds float64 `json:"intervalSeconds" doc:"mean time between two copies"`
 	Open            bool    `json:"open" doc:"the window is open"`
 
+	SourceName string `json:"sourceName,omitempty" doc:"the file name and Message-ID of the latest stored duplicate"`
+
 	Feed      string    `json:"feed,omitempty" doc:"present with delivered"`
 	Delivered *FeedFile `json:"delivered,omitempty" doc:"the newest copy, if a wide answer delivers them; repeats then counts the deliveries in the range"`
 }

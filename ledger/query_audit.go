@@ -75,8 +75,8 @@ type Sighting struct {
 	OtherSender string // that copy's sender, if it is another
 	Changed     bool   // the file differs from it, and equals only a changed copy
 
-	// AfterPause marks an open equal file whose content has the answer "repeats". That answer leaves only the
-	// first copy after a pause open, which may be a new order.
+	// AfterPause marks an open equal file whose content has the answer "repeats", and that is the first
+	// copy after a pause. It may be a new order.
 	AfterPause bool
 }
 
@@ -123,6 +123,7 @@ type Loop struct {
 	Flow          string
 	SourceService string // of the latest sighting kept
 	Sender        string // of most copies, if the key names none
+	SourceName    string // of the latest sighting kept, as in Document.Name
 	Repeats       int64  // of the row since FirstSeenAt, without new versions
 	Drifts        int64  // duplicates with a different payload
 	FirstSeenAt   time.Time

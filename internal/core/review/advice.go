@@ -12,7 +12,6 @@ type Advice struct{ Summary, Action string }
 const (
 	// Without an alias, the ledger cannot tell a correction from another document.
 	compareFirst = "Release a correction. Also release a file if its document number has changed. Dismiss a copy whose changes the receiver does not need."
-	compareGroup = compareFirst + paymentsInGroup
 	askPartner   = "Ask the partner to correct and resend it, and dismiss these once the resend has arrived."
 	answerOnce   = "For a loop, or a file that says \"nothing today\", choose \"Answer once\" for this content (on the command line, --always --this-content)."
 	answerWide   = " For a list or a report, answer for the whole feed (--always)."
@@ -31,10 +30,10 @@ var advices = []struct {
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
 	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + answerOnce + answerWide + afterLoop}},
-	{codes(Changed), Advice{"Same key or number, but the bytes differ", compareGroup}},
-	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareGroup}},
-	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareGroup}},
-	{codes(`hash\..*`), Advice{"Same key or number, different content", compareGroup}},
+	{codes(Changed), Advice{"Same key or number, but the bytes differ", compareFirst}},
+	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
+	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "A mere resend closes by itself soon after an activation of the rules. If it stays, open it to compare the two copies. " + compareFirst}},
+	{codes(`hash\..*`), Advice{"Same key or number, different content", compareFirst}},
 	{codes(ledger.ReasonLate), Advice{"Overtaken by a newer version", "The partner sent this change before the version that the receiver has now. Dismiss it if that version replaces or cancels it. A release makes it the last version."}},
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Ask the partner which version counts. Release it if a change or a cancellation was taken back, and dismiss it if it is a late resend."}},
 	{codes(ledger.ReasonRejected), Advice{"A version that the receiver has rejected", "Release it if the cause of the rejection is fixed. First check that the receiver has no later version, which it would replace."}},
@@ -78,6 +77,7 @@ var advices = []struct {
 	{codes(`.*\.(multiple_message_id|repeated_path|duplicate_member)`), Advice{"A field that identifies the message has several values", askPartner}},
 	{codes(`document\.multiple_documents|pdf\.multiple_invoices`), Advice{"Several documents in a file that the hub cannot split", "Ask the partner to send each by itself, then dismiss these." + orAsIs}},
 	{codes(`.*\.(multiple_.*|batch_unsupported)`), Advice{"Several messages in one record", "Split it into one record per message and send those, then dismiss these."}},
+	{codes(`header\.binary_key`), Advice{"The dedup-key is a binary number that trimming would change", "Have the producer write it as text, or have an administrator give the topic the ID header:NAME, which trims nothing. Then redrive these."}},
 	{codes(`.*\.(missing|empty).*`), Advice{"A field that identifies the message is absent or blank", askPartner}},
 	{codes(`.*\.(path_not_found|pointer_not_found|not_scalar)`), Advice{"A configured path has no usable value", changeRule}},
 	{codes(`.*too_long`), Advice{"A field that identifies the message is too long", askPartner}},

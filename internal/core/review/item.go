@@ -19,21 +19,60 @@ func AdviseOn(x *ledger.Sighting) Advice {
 
 	reason := cmp.Or(x.Reason, Changed)
 	advice := Advise(reason)
-	advice.Action = strings.TrimSuffix(advice.Action, paymentsInGroup)
 	if IsChangedPaymentFile(x) {
 		return Advice{"Another version of a known payment file", ChangedPayments}
+	}
+	if HasProducersKey(x) {
+		return forProducersKeys(reason)
 	}
 	if advice.Action != compareFirst || reason == ledger.ReasonAlias {
 		return advice
 	}
 
-	switch {
-	case HasProducersKey(x):
-		return Advice{"Same key, different payload", comparePayloads}
-	case reason == Changed:
+	switch reason {
+	case Changed:
 		advice.Summary = "Same number, but the file differs"
 	default:
 		advice.Summary = "Same number, different content or envelope"
+	}
+	return advice
+}
+
+// forProducersKeys is Advise without the words for documents and files.
+func forProducersKeys(reason string) Advice {
+	advice := Advise(reason)
+	facts, compares := strings.CutSuffix(advice.Action, compareFirst)
+	switch {
+	case !compares || reason == ledger.ReasonAlias:
+	case facts == "":
+		return Advice{"Same key, different payload", comparePayloads}
+	default:
+		advice.Action = facts + comparePayloads
+	}
+	return advice
+}
+
+// Kinds says what is among the items of a group.
+type Kinds struct {
+	Documents bool // or files; otherwise each item has its producer's key
+	Payments  bool
+}
+
+// Add notes an item.
+func (k *Kinds) Add(x *ledger.Sighting) {
+	k.Documents = k.Documents || !HasProducersKey(x)
+	k.Payments = k.Payments || k.Documents && isPaymentFile(x)
+}
+
+// AdviseOnGroup is Advise for the items that a group has.
+func AdviseOnGroup(g *Group) Advice {
+	if !g.Documents {
+		return forProducersKeys(g.Reason)
+	}
+
+	advice := Advise(g.Reason)
+	if g.Payments && sendsAnotherVersion(g.Reason) {
+		advice.Action += paymentsInGroup
 	}
 	return advice
 }

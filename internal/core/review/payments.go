@@ -15,7 +15,7 @@ const ChangedPayments = "This is a payment file, and a release sends all its pay
 	"Release it only if the bank or receiver confirms that it has not executed the earlier file, and will not. " +
 	"Otherwise dismiss it, and ask the partner for a new file with only the changed payments."
 
-// paymentsInGroup ends the advice for a reason's group, which may hold such files.
+// paymentsInGroup ends the advice for a reason's group, if it holds such a file.
 const paymentsInGroup = " Open each payment file first, because its release sends all its payments again."
 
 // paymentTypes are the built-in types whose files hold a whole payment run.
@@ -23,11 +23,15 @@ var paymentTypes = []string{"nacha", "pain.001", "pain.008"}
 
 // IsChangedPaymentFile reports whether a held copy is another version of a known payment file.
 func IsChangedPaymentFile(x *ledger.Sighting) bool {
-	document, _ := docalias.Parse(DocumentKey(x))
-	if !slices.Contains(paymentTypes, document.Type) {
-		return false
-	}
+	return isPaymentFile(x) && sendsAnotherVersion(cmp.Or(x.Reason, Changed))
+}
 
-	reason := cmp.Or(x.Reason, Changed)
-	return reason == ledger.ReasonReverted || strings.HasSuffix(Advise(reason).Action, compareGroup)
+func isPaymentFile(x *ledger.Sighting) bool {
+	document, _ := docalias.Parse(DocumentKey(x))
+	return slices.Contains(paymentTypes, document.Type)
+}
+
+// sendsAnotherVersion reports whether a release for this reason sends a known document once more.
+func sendsAnotherVersion(reason string) bool {
+	return reason == ledger.ReasonReverted || strings.HasSuffix(Advise(reason).Action, compareFirst)
 }

@@ -46,6 +46,7 @@ type ItemsQuery struct {
 type Group struct {
 	Tenant, Partner, Reason string
 	Count                   int64
+	Kinds
 }
 
 // Counts are the open items that match a filter.
@@ -74,7 +75,13 @@ type Dismissed struct {
 }
 
 // Names are a caller's scopes and the raw topics.
-type Names struct{ Scopes, Topics []string }
+type Names struct {
+	Scopes, Topics []string
+	Traffic
+}
+
+// Traffic says which kinds of message a hub has had.
+type Traffic struct{ Documents, Senders, Feeds bool }
 
 // Substitute is a later copy with the content of a review item. It has no item of its own.
 type Substitute struct {

@@ -90,7 +90,9 @@ func (s *server) names(ctx context.Context, _ *struct{}) (*output[client.Names],
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	return &output[client.Names]{client.Names{Scopes: n.Scopes, Topics: n.Topics}}, nil
+	return &output[client.Names]{client.Names{
+		Scopes: n.Scopes, Topics: n.Topics, Documents: n.Documents, Senders: n.Senders, Feeds: n.Feeds,
+	}}, nil
 }
 
 func (s *server) archived(ctx context.Context, _ *struct{}) (*output[client.ArchivedMonths], error) {

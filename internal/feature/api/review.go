@@ -166,7 +166,7 @@ func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*outp
 
 func groupsOf(groups []review.Group) (all []client.ReviewGroup) {
 	for _, g := range groups {
-		a := review.Advise(g.Reason)
+		a := review.AdviseOnGroup(&g)
 		all = append(all, client.ReviewGroup{Tenant: g.Tenant, Partner: g.Partner, Reason: g.Reason, Count: g.Count, Summary: a.Summary, Advice: a.Action})
 	}
 	return all

@@ -123,6 +123,7 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 		loop := client.RetryLoop{
 			Scope: l.Scope, Key: l.Key, Flow: l.Flow, SourceService: l.SourceService, Sender: review.SourceName(l.Sender), Repeats: l.Repeats, Drifts: l.Drifts,
 			FirstSeenAt: client.Time(l.FirstSeenAt), LastSeenAt: client.Time(l.LastSeenAt), IntervalSeconds: l.Interval().Seconds(), Open: l.Open,
+			SourceName: review.SourceName(l.SourceName),
 		}
 		if l.Delivered != nil {
 			loop.Feed = l.Delivered.Feed

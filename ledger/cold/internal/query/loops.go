@@ -18,13 +18,15 @@ const UsualSenderSQL = `mode() within group (order by ` + SenderSQL + `)`
 // Finds candidates by their stored events. $14: scope, null is any; $15: minimum events.
 // Cursor: $16 time, $17 scope, $18 key. From $20 duplicates on, only the row tells how many were held.
 var loopsSQL = `
-select c.scope, c.key, c.first, coalesce(e.source, ''), coalesce(e.sender, ''), coalesce(e.received, interval '0')
+select c.scope, c.key, c.first, coalesce(e.source, ''), coalesce(e.sender, ''), coalesce(e.received, interval '0'),
+       coalesce(e.name, '')
 from (select * from (` + frequentRowsSQL + `) c
       where ($14::text is null or c.scope = $14)
         and ($16::timestamptz is null or c.first < $16 or c.first = $16 and (c.scope, c.key) > ($17, $18))
       order by c.first desc, c.scope, c.key offset 0) c
 cross join lateral (
     select (array_agg(d.source_service order by d.seen_at desc))[1] as source, ` + UsualSenderSQL + ` as sender,
+           (array_agg(d.source_name order by d.seen_at desc))[1] as name,
            (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
     from ` + rowEventsSQL + `
     having count(*) >= $15 and (count(*) filter (where ` + Held + `) >= $15 or max(d.retry_number) >= $20)) e
@@ -42,7 +44,7 @@ type looping struct {
 }
 
 func readLooping(r pgx.CollectableRow) (l looping, err error) {
-	if err := r.Scan(&l.Scope, &l.Key, &l.FirstSeenAt, &l.SourceService, &l.Sender, &l.ReceivedEvery); err != nil {
+	if err := r.Scan(&l.Scope, &l.Key, &l.FirstSeenAt, &l.SourceService, &l.Sender, &l.ReceivedEvery, &l.SourceName); err != nil {
 		return l, fmt.Errorf("reading a loop: %w", err)
 	}
 	l.FirstSeenAt = l.FirstSeenAt.UTC()

@@ -203,6 +203,11 @@ func (r *Reader) Names(ctx context.Context, tenants ledger.Tenants) (*review.Nam
 		if err != nil {
 			return err
 		}
+		n.Traffic, err = trafficOf(ctx, s)
+		if err != nil {
+			return err
+		}
+
 		if n.Scopes, err = collect(ctx, s, pgx.RowTo[string], scopeNamesSQL, names, maxScopeNames); err == nil && names == nil {
 			n.Topics, err = collect(ctx, s, pgx.RowTo[string], topicNamesSQL)
 		}

@@ -18,7 +18,8 @@ var (
 	countsSQL    = `select count(*) filter (where x.status <> 'INVALID'), count(*) filter (where x.status = 'INVALID'), count(distinct x.feed), count(x.feed)
 from (select d.status, ` + itemsFeedSQL + ` as feed` + openItemsSQL + `) x`
 	// PostgreSQL sends these rows in a quarter of the time that it needs to group them by PartnerSQL.
-	groupedItemsSQL = `select d.status, ` + reasonSQL + `, d.scope, d.flow, d.key, ` + SenderSQL + `, ` + itemsFeedSQL + openItemsSQL
+	groupedItemsSQL = `select d.status, ` + reasonSQL + `, d.scope, d.flow, d.key, ` + SenderSQL + `, ` + itemsFeedSQL +
+		`, d.aliases` + openItemsSQL
 )
 
 const itemsFeedSQL = `case when ` + feedItemSQL + ` then d.feed end`
@@ -28,6 +29,7 @@ const openGapsSQL = `select count(*) from dedup_gap where acknowledged_at is nul
 type counted struct {
 	Reason, Tenant, Partner string
 	Count                   int64
+	review.Kinds
 }
 
 // ReviewCounts counts the open items that match, and with groups also by partner and reason.
@@ -83,13 +85,15 @@ func countGroups(ctx context.Context, s snapshot, c *review.Counts, args []any) 
 			c.FeedItems++
 		}
 		tenant, _, _ := bytes.Cut(v[2], []byte(":"))
-		partner := review.PartnerOf(&ledger.Sighting{Flow: string(v[3]), Key: string(v[4]), Sender: string(v[5])})
+		item := &ledger.Sighting{Flow: string(v[3]), Key: string(v[4]), Sender: string(v[5]), Aliases: string(v[7])}
+		partner := review.PartnerOf(item)
 		row := counts[counted{Reason: string(v[1]), Tenant: string(tenant), Partner: partner}]
 		if row == nil {
 			row = &counted{Reason: string(v[1]), Tenant: string(tenant), Partner: partner}
 			counts[*row], rows = row, append(rows, row)
 		}
 		row.Count++
+		row.Add(item)
 	}
 	c.Feeds = int64(len(feeds))
 	c.Reasons, c.Partners = grouped(rows, true), grouped(rows, false)
@@ -107,8 +111,14 @@ func grouped(rows []*counted, byReason bool) []review.Group {
 		if byReason {
 			id = review.Group{Reason: row.Reason}
 		}
-		sum := groups[id]
-		groups[id] = review.Group{Tenant: id.Tenant, Partner: id.Partner, Reason: cmp.Or(sum.Reason, row.Reason), Count: sum.Count + row.Count}
+		sum, known := groups[id]
+		if !known {
+			sum = review.Group{Tenant: id.Tenant, Partner: id.Partner, Reason: row.Reason}
+		}
+		sum.Count += row.Count
+		sum.Documents = sum.Documents || row.Documents
+		sum.Payments = sum.Payments || row.Payments
+		groups[id] = sum
 	}
 	return slices.SortedFunc(maps.Values(groups), func(a, b review.Group) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Partner, b.Partner), cmp.Compare(a.Reason, b.Reason))

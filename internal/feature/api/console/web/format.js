@@ -34,8 +34,13 @@ export function partnerName(partner) {
   return partner.startsWith("flow/") ? `Unnamed on ${partner.slice(5)}` : decoded(partner);
 }
 
-/** @param {{document?: string, sourceName?: string, partner?: string}} message */
-export const messageName = ({ document, sourceName = "", partner = "" }) => `${decoded(document || encodeURIComponent(sourceName)) || "A message"} from ${partnerName(partner)}`;
+/** A message with its partner, or with its scope if it names none. @param {{document?: string, sourceName?: string, partner?: string, scope?: string}} message */
+export function messageName({ document, sourceName = "", partner = "", scope }) {
+  const name = decoded(document || encodeURIComponent(sourceName)) || "A message";
+  const flow = partner.match(/^flow\/([^?]+)$/)?.[1];
+  if (!flow) return `${name} from ${partnerName(partner)}`;
+  return `${name} in ${scope ? `${scope.split(":")[0]}:` : ""}${flow}`;
+}
 
 /** Whether a held copy shares only a control number with its original. @param {{reason?: string}} copy */
 export const isOtherDocument = ({ reason }) => reason === "drift.other_document";

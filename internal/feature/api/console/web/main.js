@@ -1,6 +1,7 @@
 import { get, request } from "./api.js";
 import { fill, h, icon } from "./dom.js";
 import { atLeast } from "./format.js";
+import { hub, learnHub } from "./hub.js";
 import { pressKey } from "./keys.js";
 import { poll } from "./live.js";
 import { currentPath, currentQuery, go, openFile, url } from "./navigation.js";
@@ -19,14 +20,14 @@ import { statusPill } from "./status.js";
 import { suggestions } from "./suggest.js";
 import { button, form, later } from "./ui.js";
 
-/** The server lists the same paths. @type {Record<string, {title: string, icon?: import("./dom.js").Icon, render: (view: View) => Promise<Child>}>} */
+/** The server lists the same paths. @type {Record<string, {title: string, icon?: import("./dom.js").Icon, needs?: keyof typeof hub, render: (view: View) => Promise<Child>}>} */
 const pages = {
   "/": { title: "Overview", icon: "overview", render: overview },
   "/search": { title: "Search", icon: "search", render: search },
   "/m": { title: "Message", render: message },
   "/review": { title: "Review", icon: "review", render: review },
-  "/feeds": { title: "Feeds", icon: "feeds", render: feeds },
-  "/partners": { title: "Partners", icon: "partners", render: partners },
+  "/feeds": { title: "Feeds", icon: "feeds", needs: "feeds", render: feeds },
+  "/partners": { title: "Partners", icon: "partners", needs: "senders", render: partners },
   "/actions": { title: "Actions", icon: "actions", render: actions },
   "/flows": { title: "Flows", icon: "flows", render: flows },
   "/health": { title: "Health", icon: "health", render: health },
@@ -71,9 +72,17 @@ function frame(me, hasSession) {
   const main = h("main", { tabIndex: -1 });
   const side = h("aside", {}, brand(), h("nav", { ariaLabel: "Pages" }, links.map(({ a }) => a)), h("small", {}, "Times are in UTC"));
   fill(document.body, h("div", "app", side, top, main), suggestions());
+  function markLinks() {
+    for (const { path, a } of links) {
+      const { needs } = pages[path];
+      a.ariaCurrent = path === currentPath() ? "page" : null;
+      a.hidden = Boolean(needs && !hub[needs] && !a.ariaCurrent);
+    }
+  }
+  poll(side, 30, () => learnHub().then(markLinks), () => {}); // learnHub does not fail
   return () => {
     const page = pages[currentPath()];
-    for (const { path, a } of links) a.ariaCurrent = path === currentPath() ? "page" : null;
+    markLinks();
     document.querySelector("dialog")?.remove();
     box.value = "";
     showTitle();
@@ -100,6 +109,7 @@ function dragFile(event) {
 
 async function start() {
   const response = await request("/v1/whoami");
+  await learnHub();
   const show = frame(await response.json(), response.headers.has("X-Dedup-Console"));
   history.scrollRestoration = "manual"; // pages load after the browser would scroll
   addEventListener("popstate", show);

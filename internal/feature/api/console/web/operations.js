@@ -3,12 +3,14 @@ import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
 import { askAboutFeed, isFeedItem } from "./feeds.js";
 import { counted, isCutOff, isOtherDocument, isUnsent, messageName, number, partnerName, tenantName } from "./format.js";
+import { hub } from "./hub.js";
 import { follow, sendAll, summary } from "./requests.js";
+import { isChangedCopy, realChangesWarning } from "./retries.js";
 import { changedAccounts, NO_RESENDS, otherDocuments, tally } from "./safeguards.js";
 import { button, field, later, loading, notice, shortcut, time } from "./ui.js";
 
 /** @typedef {import("./requests.js").Outcome} Outcome */
-/** @typedef {{place?: string, key?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, asIs?: boolean, feed?: string, copies?: number, otherSender?: string, sourceName?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
+/** @typedef {{place?: string, key?: string, state?: string, status?: string, outcome?: string, reason?: string, settled?: string, asIs?: boolean, feed?: string, copies?: number, otherSender?: string, sourceName?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, scope?: string, document?: string, seenAt?: string, rejection?: Api["Rejection"], repeats?: Api["Rejection"]}} Item as the page shows it */
 /** @typedef {keyof typeof operations} Operation */
 
 export const operations = {
@@ -120,11 +122,12 @@ function preview({ drifts, deadLetters, capped, forbidden = 0, partners = [], re
   /** @param {string} name @param {number} count */
   const row = (name, count) => h("li", {}, name, h("span", "count", number(count)));
   return [
-    notice("warn", h("strong", {}, `${capped ? "More than " : ""}${counted(drifts + deadLetters, "item")}`), ` of ${counted(partnerCount, "partner")}`),
+    notice("warn", h("strong", {}, `${capped ? "More than " : ""}${counted(drifts + deadLetters, "item")}`), hub.senders && ` of ${counted(partnerCount, "partner")}`),
+    reasons.some(isChangedCopy) && realChangesWarning(),
     others > 0 && notice("warn", reasonCode ? "These are other documents, not resends. The receiver never gets a dismissed one." : `${number(others)} of them will stay open, ${NO_RESENDS}.`),
     forbidden > 0 && notice("warn", `${number(forbidden)} of them will stay open: you lack the role operate for their tenants.`),
     h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Reasons" }, reasons.map((g) => row(g.summary, g.count))),
-    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Partners" }, partners.map((g) => row(`${partnerName(g.partner ?? "")} (${tenantName(g.tenant)})`, g.count))),
+    hub.senders && h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Partners" }, partners.map((g) => row(`${partnerName(g.partner ?? "")} (${tenantName(g.tenant)})`, g.count))),
   ];
 }
 

@@ -4,6 +4,7 @@ import { h } from "../dom.js";
 import { bytes, hoursAgo, percent, scopeName } from "../format.js";
 import { live } from "../live.js";
 import { url } from "../navigation.js";
+import { remedy } from "../retries.js";
 import { lagTable, STATUS_SECONDS } from "../status.js";
 import { listing, loaded, table } from "../table.js";
 import { card, code, dropZone, empty, facts, filters, heading, later, link, messageLink, notice } from "../ui.js";
@@ -82,7 +83,7 @@ async function flow(name, file) {
       "div",
       "pair start",
       card("Effective rules", h("div", "rules", await listing("rules", loaded(settings, 100), columns, null))),
-      h("div", "cards", card("Try a file", trial), snippets(scope)),
+      h("div", "cards", remedy(), card("Try a file", trial), snippets(scope)),
     ),
   ];
 }

@@ -3,6 +3,7 @@ import { barChart, countsOf, outcomesIn, outcomesOf, periodsOf, rangeOf, sparkli
 import { h } from "../dom.js";
 import { askAboutLoop } from "../feeds.js";
 import { atLeast, bytes, counted, duration, hoursAgo, messageName, number, percent, scopeName } from "../format.js";
+import { hub } from "../hub.js";
 import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
@@ -22,7 +23,7 @@ export async function overview(view) {
     "div",
     "pair",
     card("Waiting for review", live(SECONDS, newest, openItems), link(url("/review", { tenant, flow }), "Open the queue")),
-    card("Retry loops", loops(view.me, tenant), link(url("/partners", { tenant, flow, sort: "loops" }), "By partner")),
+    card("Retry loops", loops(view.me, tenant), hub.senders && link(url("/partners", { tenant, flow, sort: "loops" }), "By partner")),
   );
   return [
     heading("Overview", `Outcomes of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow" }), range.tabs),
@@ -64,6 +65,13 @@ function openItems([{ items }, counts]) {
   return [rows, h("footer", "total", `The newest of ${atLeast(counts.drifts + counts.deadLetters, counts.capped)}`)];
 }
 
+/** A file's key is only a hash, so its loop goes by its name. @param {Api["LoopItem"]} loop */
+function loopLink(loop) {
+  const { scope, key } = loop;
+  if (!key.startsWith("file:")) return messageLink(loop);
+  return link(url("/m", { scope, key }), [fileName(loop.sourceName || "An unnamed file"), sentBy(loop)]);
+}
+
 /** A loop whose copies a wide answer delivers. @param {Api["Identity"]} me @param {Api["LoopItem"]} loop @param {Api["FeedFile"]} file */
 function deliveredLoop(me, loop, file) {
   const answer = me.roles.includes("operate") && button("Hold its copies…", () => askAboutLoop(file, loop.repeats), "small");
@@ -82,7 +90,7 @@ function loops(me, tenant) {
   /** @type {Column<Api["LoopItem"]>[]} */
   const columns = [
     { name: "Scope", kind: "csv", value: (l) => l.scope },
-    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [l.delivered ? deliveredLoop(me, l, l.delivered) : messageLink(l), h("small", {}, `${scopeName(l.scope, l.flow)} · first processed `, time(l.firstSeenAt))] },
+    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [l.delivered ? deliveredLoop(me, l, l.delivered) : loopLink(l), h("small", {}, `${scopeName(l.scope, l.flow)} · first processed `, time(l.firstSeenAt))] },
     ...partyColumns((/** @type {Api["LoopItem"]} */ l) => l),
     { name: "Source", kind: "csv", value: (l) => l.sourceService },
     { name: "Duplicates", kind: "number", value: (l) => l.repeats },

@@ -9,6 +9,7 @@ import { currentQuery, refresh, remember, replace, url } from "../navigation.js"
 import { operationButtons } from "../operations.js";
 import { contextOf, filterOf, itemUrl, loadQueue, positionOf, rowCount } from "../queue.js";
 import { itemOf, rejectButton } from "../rejections.js";
+import { hasOwnID, isChangedCopy, remedyLink } from "../retries.js";
 import { badge, button, card, code, deadline, empty, evidenceLink, facts, failure, heading, later, lead, link, notice, shortcut, sourceName, technical, timeFacts } from "../ui.js";
 
 const SECONDS = 10;
@@ -41,7 +42,7 @@ export async function record({ me, query }, place) {
   return [
     heading(
       [titleOf(r), badge(["queued", "observed", "delivered"].find((name) => name === item?.outcome) ?? item?.state)],
-      r.partner ? h("span", "about", messageName({ ...r, sourceName: stored?.sourceName })) : code(place),
+      r.partner ? h("span", "about", messageName({ ...r, scope: stored?.scope, sourceName: stored?.sourceName })) : code(place),
       stored && evidenceLink({ place, archive }),
     ),
     archiveNotices(explanation.skippedMonths),
@@ -69,10 +70,12 @@ function titleOf(r) {
 }
 
 /** @param {Api["PlaceExplained"]} r */
-function advice({ advice: text, settled, status, reason, deadline: until }) {
+function advice({ advice: text, settled, status, reason, deadline: until, sighting }) {
   if (!text) return null;
+  const mayBeRetry = status === "DRIFT" && !settled && sighting && isChangedCopy(sighting) && hasOwnID(sighting);
+  const remedy = mayBeRetry && remedyLink(`${sighting.scope.split(":")[0]}:${sighting.flow}`);
   const due = !settled && !isCutOff({ reason }) && !isUnsent({ reason }) && until && h("div", {}, status === "INVALID" ? "Redrive by " : "Release by ", deadline(until));
-  const box = notice(settled ? "ok" : "info", h("p", {}, h("strong", {}, "Advice: "), text, settled && ` ${settled}`), due);
+  const box = notice(settled ? "ok" : "info", h("p", {}, h("strong", {}, "Advice: "), text, settled && ` ${settled}`, remedy), due);
   box.classList.add("advice");
   return box;
 }

@@ -3,6 +3,7 @@ import { changeOf, readsPayloads } from "../change.js";
 import { fill, h } from "../dom.js";
 import { askAboutFeed, feedUrl } from "../feeds.js";
 import { atLeast, counted, decoded, isOtherDocument, number, partnerName, scopeName, tenantName } from "../format.js";
+import { hub, itemsName } from "../hub.js";
 import { live } from "../live.js";
 import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, operate, redriveAll } from "../operations.js";
@@ -20,7 +21,7 @@ export async function review(view) {
   const { place, queue } = view.query;
   if (place) return record(view, place);
   const showsGaps = queue === "gaps" && view.me.allTenants;
-  const fields = { tenant: "Tenant", flow: "Flow", partner: "Partner", reason: "Reason" };
+  const fields = { tenant: "Tenant", flow: "Flow", ...((hub.senders || view.query.partner) && { partner: "Partner" }), reason: "Reason" };
   const filter = filterOf(view.query);
   const countOf = (/** @type {string} */ status) => get("/v1/review/counts", { ...filter, status, reason: "", feed: "" });
   const active = Object.keys(fields).filter((name) => view.query[name]).length;
@@ -38,7 +39,7 @@ export async function review(view) {
 function queueTabs({ me, query: { queue = "drift", tenant, flow, partner } }, [drifts, dead]) {
   /** @param {string} name @param {string} label @param {string} count @returns {[Child, string, boolean]} */
   const tab = (name, label, count) => [[label, " ", h("span", "count", count)], url("/review", { queue: name, tenant, flow, partner }), name === queue];
-  const all = [tab("drift", "Documents", atLeast(rowCount(drifts), drifts.capped)), tab("invalid", "Dead letters", atLeast(rowCount(dead), dead.capped))];
+  const all = [tab("drift", itemsName(), atLeast(rowCount(drifts), drifts.capped)), tab("invalid", "Dead letters", atLeast(rowCount(dead), dead.capped))];
   return tabs("Queue", me.allTenants ? [...all, tab("gaps", "Gaps", number(drifts.gaps))] : all);
 }
 
@@ -49,7 +50,8 @@ function groups({ partners = [], reasons = [], partnerCount = 0 }, status) {
   const byPartner = partners.map((g) => row({ tenant: g.tenant === "?" ? "" : g.tenant, partner: g.partner }, g.count, partnerName(g.partner ?? ""), h("small", { title: g.advice }, `${tenantName(g.tenant)} · ${g.summary}`)));
   const byReason = reasons.map((g) => row({ reason: g.reason }, g.count, g.summary, " ", reasonCode({ status, reason: g.reason }), h("small", {}, g.advice)));
   const shown = partnerCount > partners.length ? `The largest ${partners.length} of ${number(partnerCount)}` : counted(partnerCount, "partner");
-  return partnerCount > 0 && h("div", "pair groups", card("By partner", h("div", "bounded", byPartner), h("span", "muted", shown)), card("By reason", h("div", "bounded", byReason)));
+  const partnerCard = hub.senders && card("By partner", h("div", "bounded", byPartner), h("span", "muted", shown));
+  return partnerCount > 0 && h("div", hub.senders ? "pair groups" : "groups", partnerCard, card("By reason", h("div", "bounded", byReason)));
 }
 
 /** @param {View} view */
@@ -70,8 +72,8 @@ function items({ me, query }) {
   /** @type {Column<Api["ReviewItem"]>[]} */
   const columns = [
     ...work.columns,
-    { name: "Document", value: (s) => decoded(s.document), cell: (s) => copyLink(itemUrl(query, s.place, rows.indexOf(s)), s) },
-    { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [fileName(partnerName(s.partner)), h("small", {}, scopeName(s.scope, s.flow))] },
+    { name: "Document", head: hub.documents ? "Document" : "ID", value: (s) => decoded(s.document), cell: (s) => copyLink(itemUrl(query, s.place, rows.indexOf(s)), s) },
+    { name: "Partner", head: hub.senders ? "Partner" : "Scope", value: (s) => partnerName(s.partner), cell: partnerCell },
     { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [suspect.has(s.place) && !readsPayloads(me) && h("span", "badge FAIL", "Bank account changed"), changeOf(me, s), feedTools(me, s), s.afterRejection && !s.rejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && !s.copies && h("small", {}, code(s.reason))] },
     { name: "Received", kind: "time", value: (s) => s.recordTime, cell: (s) => [time(s.recordTime ?? s.seenAt), s.deadline && timeLeft(s.deadline), s.deadline && (s.copies ?? 1) > 1 && h("small", {}, "for the newest file")] },
     { name: "Processed", kind: "csv", value: (s) => s.seenAt },
@@ -86,8 +88,9 @@ function items({ me, query }) {
     { name: "Feed", kind: "csv", value: (s) => s.feed },
     { name: "Files", kind: "csv", value: (s) => s.copies ?? 1 },
   ];
-  const about = drift ? "A message appears here if its number is known but its content differs, such as a corrected invoice, or if the receiver has rejected it." : "Records without a usable key or tenant appear here.";
-  const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? "No documents to decide" : "No open dead letters", about);
+  const changed = hub.documents ? "its number is known but its content differs, such as a corrected invoice" : "its ID is known but its payload differs";
+  const about = drift ? `A message appears here if ${changed}, or if the receiver has rejected it.` : "Records without a usable key or tenant appear here.";
+  const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? `No ${itemsName().toLowerCase()} to decide` : "No open dead letters", about);
   /** @param {Awaited<ReturnType<typeof loadQueue>>} first */
   async function draw(first) {
     const { items: top, capped } = first.accounts;
@@ -99,7 +102,13 @@ function items({ me, query }) {
   const order = tabs("Order", ["oldest", "newest"].map((name) => [`${name === "oldest" ? "Oldest" : "Newest"} first`, here({ order: name, ...fromStart }), name === (query.order ?? "oldest")]));
   const reveal = drift && me.roles.includes("payload") && !readsPayloads(me) && button("Show changes", () => go(here({})), "small");
   const list = live(SECONDS, () => loadQueue({ ...query, row: currentQuery().row }), draw);
-  return h("div", "worklist", card(drift ? "Documents to decide" : "Open dead letters", [back, status, list], reveal, order), work.bar);
+  return h("div", "worklist", card(drift ? `${itemsName()} to decide` : "Open dead letters", [back, status, list], reveal, order), work.bar);
+}
+
+/** @param {Api["ReviewItem"]} item */
+function partnerCell({ partner, scope, flow }) {
+  if (partner.startsWith("flow/")) return scopeName(scope, flow);
+  return [fileName(partnerName(partner)), h("small", {}, scopeName(scope, flow))];
 }
 
 /** The row of a feed stands for all its waiting files. @param {Api["Identity"]} me @param {Api["ReviewItem"]} item */

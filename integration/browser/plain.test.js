@@ -1,0 +1,52 @@
+// TestAHubWithoutEDIHasPlainWords in ../actions_plain_console_tools_test.go starts a filter and runs this file. The tests run in order.
+import assert from "node:assert/strict";
+import { after, afterEach, test } from "node:test";
+import { violations } from "./axe.js";
+import { fixture, HUNG_MS, launch, settled } from "./chromium.js";
+import { photograph } from "./screenshots.js";
+
+const browser = await launch();
+after(() => browser.close());
+const page = await browser.newPage({ baseURL: fixture.server });
+page.setDefaultTimeout(HUNG_MS);
+
+/** @type {string[]} */
+const errors = [];
+page.on("pageerror", (error) => errors.push(error.message));
+afterEach(() => assert.deepEqual(errors.splice(0), []));
+
+const EDI_WORDS = /document|partner|unnamed|feed|payment|invoice/i;
+
+async function text() {
+  await settled(page);
+  return page.locator("body").innerText();
+}
+
+test("the overview and the queue speak of messages, IDs and scopes", async () => {
+  await page.goto("/");
+  assert.match(await text(), /order-5 in acme:orders/);
+  assert.doesNotMatch(await text(), EDI_WORDS);
+
+  await page.getByRole("link", { name: "Open the queue" }).click();
+  assert.match(await text(), /Messages to decide.*\bID\s+Scope\b/is);
+  assert.doesNotMatch(await text(), EDI_WORDS);
+  assert.deepEqual([...(await violations(page)), ...(await photograph(page, "plain-queue"))], []);
+});
+
+test("a dismissal of all warns of real changes, and names what closes only the equal ones", async () => {
+  await page.getByRole("button", { name: "Dismiss all that match…" }).click();
+  assert.match(await text(), /Real changes may be among these items.*hash_ignore.*dedup config activate/s);
+  assert.doesNotMatch(await text(), EDI_WORDS);
+  assert.deepEqual([...(await violations(page)), ...(await photograph(page, "plain-dismiss"))], []);
+  await page.keyboard.press("Escape");
+});
+
+test("an item links to the remedy for retries", async () => {
+  await page.getByRole("link", { name: "order-0" }).click();
+  assert.match(await text(), /order-0 in acme:orders/);
+  assert.deepEqual([...(await violations(page)), ...(await photograph(page, "plain-item"))], []);
+
+  await page.getByRole("link", { name: "One setting closes those" }).click();
+  assert.match(await page.getByLabel("If retries differ").innerText(), /dedup doctor.*hash_ignore.*dedup config activate/s);
+  assert.deepEqual([...(await violations(page)), ...(await photograph(page, "plain-flow"))], []);
+});

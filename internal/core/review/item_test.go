@@ -1,0 +1,48 @@
+package review_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/core/review"
+	"dedupledger/ledger"
+)
+
+func TestAGroupsAdviceFitsItsItems(t *testing.T) {
+	t.Parallel()
+	const (
+		order    = "json:order-1"
+		invoice  = "document:A/B/INVOIC:380/INV-1/2026/9"
+		payments = "document:A/B/pain.001/RUN-1//9"
+	)
+	advise := func(reason string, keys ...string) string {
+		g := review.Group{Reason: reason}
+		for _, key := range keys {
+			g.Add(&ledger.Sighting{Key: key})
+		}
+		advice := review.AdviseOnGroup(&g)
+		return advice.Summary + ". " + advice.Action
+	}
+
+	for _, reason := range []string{review.Changed, "hash.body/1", ledger.ReasonNotComparable} {
+		require.NotRegexp(t, "number|document|file|payment", advise(reason, order))
+		require.Contains(t, advise(reason, order, invoice), "document number")
+		require.NotContains(t, advise(reason, order, invoice), "payment")
+		require.Contains(t, advise(reason, order, payments, invoice), "payment file")
+	}
+}
+
+func TestAPartnerIsShownAsItCanBeTyped(t *testing.T) {
+	t.Parallel()
+	for stored, shown := range map[string]string{
+		"Nordwind%20Handel": "Nordwind Handel",
+		"M%C3%BCller:14":    "Müller:14",
+		"flow/orders":       "flow/orders",
+		"0088%3A4098765":    "0088%3A4098765", // a typed colon would divide it
+		"A%1B%5B2J":         "A%1B%5B2J",
+	} {
+		require.Equal(t, shown, review.ShownPartner(stored))
+		require.Equal(t, stored, review.TypedPartner(shown))
+	}
+}
