@@ -23,7 +23,8 @@ func TestDoctorNamesRepeatsThatEachOpenAnItem(t *testing.T) {
 	b.start(t, 0, oneSession)
 	b.awaitSQL(t, `select count(*) = 25 from dedup_sighting where seen_at < now() - interval '1s'`)
 	said := b.try(t, nil, "doctor").stdout
-	require.Regexp(t, `warn +rules .*acme:reports.*review item`, said)
+	require.Regexp(t, `warn +rules .*acme:reports.*review item.*25 changed copies differ.*/sentAt`, said)
 	require.Regexp(t, `warn +growth .*purge.*acme:reports.*25`, said)
-	require.Contains(t, said, "hash_ignore")
+	require.Regexp(t, `repair: .*hash_ignore: \[.?/sentAt.*dedup config activate`, said)
+	require.NotContains(t, said, "on_drift")
 }

@@ -33,3 +33,27 @@ func TestDoctorAndTheLogWarnOfOneIDOnTwoTopics(t *testing.T) {
 	f.awaitLog(t, billing+" had their IDs first")
 	f.term(t)
 }
+
+//suite:full
+func TestDoctorKnowsAListedTopic(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Hub: true, Partitions: 1, Flows: `- {match: "acme:sftp", on_missing_key: invalid}`})
+	topic := b.raw[0]
+	listed := "DEDUP_TOPICS_IDS=" + topic + "=/messageId"
+	doctor := func(env ...string) string { return b.try(t, append(env, listed), "doctor").stdout }
+
+	f := b.start(t, 0, oneSession, listed)
+	b.sendPlain(t, topic, inField("acme:orders", 1, 5))
+	b.awaitSQL(t, `select exists (select from dedup_position where not intake and w_offset > 0)`)
+	f.term(t)
+
+	said := doctor()
+	require.Regexp(t, `ok +ids +`+topic+`: ID from /messageId; .*`+b.clean[0], said)
+	require.NotRegexp(t, "bank account|180d|has gone to|not obeyed", said)
+
+	require.Regexp(t, `warn +topics +`+topic+` has gone to `+b.clean[0]+`.* moved\.`, doctor("DEDUP_TOPICS_CLEAN=moved.$1"))
+
+	// As an earlier release has activated them.
+	b.asOwner(t, `update dedup_meta set rules = rules #- '{0,file,obeysInvalid}'`)
+	require.Regexp(t, `warn +rules +on_missing_key: invalid for acme:sftp .*not obeyed.*\n.*dedup config activate`, doctor())
+}

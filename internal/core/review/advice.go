@@ -61,6 +61,7 @@ var advices = []struct {
 	{codes(`split\..*`), Advice{"The batch is too large to split", "Ask the partner to send its documents in smaller files, then dismiss these." + orAsIs}},
 	{codes(`.*\.multiple_interchanges`), Advice{"Several interchanges in one file", "Have an administrator turn on the splitting of batches, then redrive these."}},
 	{codes(`ledger\.rejected`), Advice{"PostgreSQL refused one of its values", "The filter's log has the cause. Correct it, then redrive these."}},
+	{codes(`header\.missing_key|headers\.missing|json\.pointer_not_found`), Advice{"The message has no ID where one is expected", "Have the producer send it again with its ID, then dismiss these. If the ID is in another place, have an administrator set that for the topic or flow, then redrive these."}},
 	{codes(`key\.not_found|.*\.(unknown_root|missing_key|no_isa)`), Advice{"The flow cannot read this format", "Send a dedup-key header, or add an extractor to the flow and redrive these."}},
 	{codes(`empty_payload`), Advice{"The file is empty", "If an upload has failed, ask the partner to resend it, and dismiss these. An empty file can also mean \"nothing today\". " + answerOnce}},
 	{codes(`.*\.not_supported`), Advice{"The ledger's key version cannot read this format", "Activate the latest key version, then redrive these."}},

@@ -7,7 +7,9 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -44,6 +46,13 @@ func runDoctor(ctx context.Context, o doctor.Options, servers *cold.Servers) (do
 		ActiveRules: cold.QueryRules,
 		Usage:       func(ctx context.Context, conn *pgx.Conn) (*ledger.Usage, error) { return cold.QueryUsage(ctx, conn) },
 		OpenArchive: archiveStore,
+		Values: func(set *rules.Set) (func(*kgo.Record) []byte, error) {
+			evaluator, err := NewEvaluator(o.Config, set)
+			if err != nil {
+				return nil, err
+			}
+			return evaluator.Value, nil
+		},
 		CheckOwnerURL: func(ctx context.Context, conn *pgx.Conn) error {
 			return checkOwnerURL(ctx, conn, o.Config.ForArchiving(), log)
 		},

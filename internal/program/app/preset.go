@@ -96,6 +96,9 @@ func (a *app) onBatch() func(processor.BatchReport) {
 			return
 		}
 		for rec := range b.Records {
+			if _, listed := a.Config.Topics.IDs[rec.Topic]; listed {
+				return
+			}
 			if scope := string(a.evaluator.Input.Scope(rec)); keyer.ByEnvelopeAlone(scope, rec.Value) && !warned.Swap(true) {
 				a.Log.Warn(rules.EnvelopeAlone, "scope", scope, "fix", rules.MoveToPreset)
 			}

@@ -19,7 +19,8 @@ func TestJudgeDiffs(t *testing.T) {
 		for topic, ms := range retentions {
 			r.Settings[topic] = map[string]string{"retention.ms": ms}
 		}
-		return judgeDiffs(Window{Length: 30 * 24 * time.Hour, At: "dedup.yaml:9"}, r, router, "kafka:9092", true)
+		ofHub := need{window: Window{Length: 30 * 24 * time.Hour, At: "dedup.yaml:9"}, documents: true}
+		return judgeDiffs(func(string) need { return ofHub }, r, router, "kafka:9092")
 	}
 	short := judge(map[string]string{"raw.a": threeDays, "clean.a": "-1", "raw.b": threeDays, "clean.b": week, "duplicates": "-1"})[0]
 	require.Contains(t, short.Text, "for 7d of the longest window, 30d")

@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 const areaRecords = "records"
@@ -91,6 +92,8 @@ func (t *invalidTopic) mostly(ctx context.Context, q Querier, router *topics.Rou
 
 // Fix says what to do if many records are INVALID with a reason code.
 func Fix(code string) string {
+	const chooseID = "dedup try TOPIC suggests an ID, and dedup init TOPIC --id X sets it."
+
 	family, _, _ := strings.Cut(code, ".")
 	byCode := map[string]string{
 		topics.CodeScopeMalformed: "The records do not name tenant:flow. Correct their producer. Only if the record key means something else and all records are one tenant's, " +
@@ -100,12 +103,14 @@ func Fix(code string) string {
 		ledger.CodeFedByAPI:       "The API feeds this flow. Use another flow, or set entry: both.",
 		topics.CodeRecordTooLarge: "Raise topics.max_record_bytes, or send large files by reference.",
 		topics.CodeOutputRejected: "The clean topic refuses the records. Run dedup topics check.",
-		topics.CodeKeyNotFound:    "No extractor of the flow finds a key. Set its extractors and json_pointers; dedup try TOPIC suggests fields.",
+		topics.CodeKeyNotFound:    "The records have no ID where the topic or its flow expects one. " + chooseID,
+
+		string(msgkey.HeaderMissingKey): "The records lack the header dedup-key. Correct their producer, or say where their ID is. " + chooseID,
 	}
 	byFamily := map[string]string{
-		"json":       "The flow's json_pointers select no string or number in the values. Correct them; dedup try TOPIC suggests fields.",
-		"record_key": "The records have no usable record key. Choose another extractor; dedup try TOPIC suggests fields.",
-		"headers":    "The records lack a usable header of the flow's key_headers. Correct the names, or choose another extractor.",
+		"json":       "The values have no string or number in the fields of the topic's ID, or of the flow's json_pointers. " + chooseID,
+		"record_key": "The records have no usable record key. " + chooseID,
+		"headers":    "The records lack a usable header of the topic's ID, or of the flow's key_headers. " + chooseID,
 	}
 	return cmp.Or(byCode[code], explain.Advice(code), byFamily[family],
 		"Check that the flow's extractors fit the records: dedup explain on a dead letter shows the result of each.")

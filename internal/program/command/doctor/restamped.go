@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/keys/rules"
 )
 
@@ -17,6 +19,8 @@ type ItemBacklog struct {
 	Usual []string
 	// Unpurged counts the items that keep a row past its purge_after, by flow.
 	Unpurged map[string]int
+	// Changed has a sample of the open items, by flow.
+	Changed map[string][]changed.Pair
 }
 
 const (
@@ -61,11 +65,20 @@ func AskItemBacklog(ctx context.Context, q Querier, set *rules.Set) (o ItemBackl
 
 // Judge warns of repeats that each need a person, and of the rows that they keep.
 func (o *ItemBacklog) Judge() (fs Findings) {
-	const repair = "if repeats carry their own timestamp, name it in hash_ignore, and if they are equal files of an unknown format, declare their type; then decide the items that dedup review lists. " +
-		"on_drift: drop also ends the reviews, but loses every real correction"
-	if len(o.Usual) > 0 {
-		fs.add(Warn, areaRules, repair, "most recent duplicates of %s differ from their original, and each opens a review item", firstFew(o.Usual))
+	const repair = "if repeats carry their own timestamp, name it in hash_ignore and run dedup config activate, which closes their items; " +
+		"if they are equal files of an unknown format, declare their type. Then decide the items that dedup review lists"
+
+	unexplained := slices.Clone(o.Usual)
+	for _, scope := range slices.Sorted(maps.Keys(o.Changed)) {
+		if f, found := judgeChanged(scope, o.Changed[scope], slices.Contains(o.Usual, scope)); found {
+			fs = append(fs, f)
+			unexplained = slices.DeleteFunc(unexplained, func(usual string) bool { return usual == scope })
+		}
 	}
+	if len(unexplained) > 0 {
+		fs.add(Warn, areaRules, repair, "most recent duplicates of %s differ from their original, and each opens a review item", firstFew(unexplained))
+	}
+
 	items := 0
 	for _, n := range o.Unpurged {
 		items += n
@@ -75,4 +88,42 @@ func (o *ItemBacklog) Judge() (fs Findings) {
 			firstFew(slices.Sorted(maps.Keys(o.Unpurged))), items)
 	}
 	return fs
+}
+
+// judgeChanged names the fields in which a flow's open items differ. usual says that most of its duplicates open one.
+func judgeChanged(scope string, pairs []changed.Pair, usual bool) (f Finding, found bool) {
+	advice := changed.Advise(pairs)
+	f = Finding{Level: Warn, Area: areaRules, Repair: advice.Remedy}
+	f.Text = fmt.Sprintf("%s has open review items: in a sample, %s", scope, advice.Finding)
+
+	switch {
+	case advice.Copies == 0 && len(pairs[0].Ignored) > 0:
+		f.Text = fmt.Sprintf("%s has open review items that are equal under the hash_ignore of this configuration", scope)
+		f.Repair = "run dedup config activate, unless you have: a restart closes no item. dedup status shows how many are left to compare"
+		return f, usual
+	case len(advice.Fields) == 0:
+		return f, false
+	case len(advice.Rules) > 0:
+		f.Repair += ". Then run dedup config activate, which closes the items that are equal under the rule"
+	case !usual: // real changes are routine
+		f.Level = OK
+		f.Repair = ""
+	}
+	return f, true
+}
+
+func (p *checker) checkItemBacklog(ctx context.Context) {
+	set, err := p.Config.Rules()
+	if err != nil {
+		return // reported by the topics check
+	}
+	o, backlogErr := AskItemBacklog(ctx, p.conn, set)
+	items, sampleErr := askChangedItems(ctx, p.conn)
+	if err := cmp.Or(backlogErr, sampleErr); err != nil {
+		p.failed(areaGrowth, "", err)
+		return
+	}
+
+	o.Changed = p.readPairs(ctx, set, items)
+	p.add(o.Judge())
 }

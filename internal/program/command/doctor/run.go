@@ -50,6 +50,9 @@ type Tiers struct {
 	OpenArchive func(*config.Archive) (store.Store, error)
 	OpenRedis   func(ledgerID string) (Redis, error)
 
+	// Values returns a function that gives a raw record's value as the filter reads it: Avro as JSON.
+	Values func(*rules.Set) (func(*kgo.Record) []byte, error)
+
 	CheckOwnerURL func(context.Context, *pgx.Conn) error // fails if archive.postgres_url is another database
 }
 
@@ -219,12 +222,13 @@ func (p *checker) checkTopics(ctx context.Context) {
 		p.failed("rules", "dedup config check", err)
 		return
 	}
+	p.describeTopics(set)
 	p.add(p.judgeChangelogs(set))
-	if shortest, longest := set.Windows(); shortest.Set {
+	if shortest := set.ShortestOnLedgerClock(); shortest.Set {
 		p.add(JudgeWindows(Window{Length: shortest.Value, At: shortest.At.String()},
 			RawRetentions(&report, p.router.IsRaw), c.Topics.Create.RawRetention))
-		p.add(judgeDiffs(Window{Length: longest.Value, At: longest.At.String()}, &report, p.router, p.who.Bootstrap, mayHaveDocuments(c)))
 	}
+	p.add(judgeDiffs(p.needsOf(set), &report, p.router, p.who.Bootstrap))
 }
 
 func (p *checker) checkRights(ctx context.Context) {

@@ -76,6 +76,7 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 	if err := ours.Preview(&active); err != nil {
 		return err
 	}
+	p.add(judgeIgnoredInvalid(set))
 	if r.Refused != "" && !r.Adds && stored.Preset().Hub { // no filter uses this file, and the ledger has the modes
 		theirs, _ := stored.Rules()
 		set = cmp.Or(theirs, set)
@@ -165,6 +166,7 @@ func (p *checker) checkPositions(ctx context.Context) {
 		}
 	}
 	p.add(all.Judge(time.Now(), p.Config.Kafka.TransactionTimeout, p.running))
+	p.add(judgeMovedOutputs(p.router, all.Partitions))
 	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	backlog, err := AskBacklog(ctx, p.adm, all.Partitions, &p.report, p.router.IsRaw)
@@ -203,6 +205,7 @@ func (p *checker) checkLedger(ctx context.Context) {
 	}
 	p.checkMonthIndexes(ctx)
 	p.checkWindows(ctx)
+	p.checkItemBacklog(ctx)
 	if fs, err := MostlyInvalid(ctx, p.conn, p.router); err != nil {
 		p.failed(areaRecords, "", err)
 	} else {

@@ -91,6 +91,10 @@ func (p *checker) checkBatches(ctx context.Context) {
 		if text := merged.Add(rec); text != "" {
 			p.found.add(Warn, areaTenants, SeparateTenants, "%s", text)
 		}
+		if _, listed := set.ID(rec.Topic); listed { // its values are not opened as documents
+			return
+		}
+
 		scope := string(input.Scope(rec))
 		if !warned && rules.NewKeyer(set).ByEnvelopeAlone(scope, rec.Value) {
 			warned = true
@@ -121,12 +125,7 @@ func (p *checker) checkBatches(ctx context.Context) {
 
 // sampleRaw ignores errors, which other checks report.
 func (p *checker) sampleRaw(ctx context.Context, visit func(*kgo.Record)) {
-	var raw []string
-	for _, t := range p.report.Present {
-		if p.router.IsRaw(t.Name) {
-			raw = append(raw, t.Name)
-		}
-	}
+	raw := p.rawTopics()
 	if p.adm == nil || len(raw) == 0 {
 		return
 	}

@@ -145,9 +145,4 @@ func (p *checker) checkWindows(ctx context.Context) {
 	} else {
 		p.add(w.Judge(p.Config.Archive.Dir != "" || p.Config.Archive.S3.Bucket != ""))
 	}
-	if o, err := AskItemBacklog(ctx, p.conn, set); err != nil {
-		p.failed(areaGrowth, "", err)
-	} else {
-		p.add(o.Judge())
-	}
 }
