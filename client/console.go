@@ -106,6 +106,24 @@ type FlowWarnings struct {
 	Items []Finding `json:"items" nullable:"false"`
 }
 
+// TopicLines is the response of GET /v1/flows/topics.
+type TopicLines struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Items []TopicLine `json:"items" nullable:"false"`
+}
+
+// TopicLine says what becomes of the records of one raw topic.
+type TopicLine struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Topic    string `json:"topic"`
+	Listed   bool   `json:"listed" doc:"it has an entry in topics.ids"`
+	ID       string `json:"id" doc:"where its records have their ID"`
+	Compared string `json:"compared" doc:"whose IDs are compared"`
+	Clean    string `json:"clean" doc:"its clean topic"`
+}
+
 // Names is the response of GET /v1/names.
 type Names struct {
 	_ struct{} `additionalProperties:"true"`

@@ -77,6 +77,11 @@ func (c *Client) FlowWarnings(ctx context.Context, query url.Values) (*FlowWarni
 	return get[FlowWarnings](ctx, c, "/v1/flows/warnings", query)
 }
 
+// TopicLines says for each raw topic where its ID is, whose IDs are compared, and where it goes.
+func (c *Client) TopicLines(ctx context.Context) (*TopicLines, error) {
+	return get[TopicLines](ctx, c, "/v1/flows/topics", nil)
+}
+
 // Status returns the state of the installation and of the process that answers.
 func (c *Client) Status(ctx context.Context) (*Findings, error) {
 	return get[Findings](ctx, c, "/v1/status", nil)

@@ -66,7 +66,7 @@ func (h *hub) probes() []string {
 		"POST " + checkPath + " " + checkBody("k", ""), "POST " + checkPath + `/batch {"items":[` + checkBody("k", "") + `]}`,
 		"POST /v1/key?scope=acme:as4 m", "POST /v1/key?scope=acm:as4 m", "GET /v1/flows?scope=acme:as4", "GET /v1/flows?scope=acm:as4",
 		"POST /v1/flows/try?scope=acme:as4 m", "POST /v1/flows/try?scope=acm:as4 m", "POST /v1/file-keys m", "GET /v1/whoami",
-		"GET /v1/flows/warnings?tenant=acme", "GET /v1/names", "GET /v1/archive", "GET /v1/status", "POST /v1/doctor", "GET /v1/diff?place=" + h.raw[0] + "/0/1&original=" + h.raw[0] + "/0/0",
+		"GET /v1/flows/warnings?tenant=acme", "GET /v1/flows/topics", "GET /v1/names", "GET /v1/archive", "GET /v1/status", "POST /v1/doctor", "GET /v1/diff?place=" + h.raw[0] + "/0/1&original=" + h.raw[0] + "/0/0",
 		"GET /v1/evidence?scope=acme:as4&key=k", "GET /v1/evidence?place=" + h.raw[0] + "/0/1", "GET /v1/diff?place=" + h.raw[0] + "/0/1&original=auto",
 		"GET /v1/history?scope=acme:as4&key=k", "GET /v1/explain?scope=acme:as4&key=k", "GET /v1/registrations?scope=acme:as4&key=k",
 		"GET /v1/sightings?scope=acme:as4", "GET /v1/actions/1", "GET /v1/gaps", "GET /v1/explain?place=api:all/a0",
@@ -159,7 +159,7 @@ func TestServeKeepsTenantsApart(t *testing.T) {
 			want = `^200 {"items":\[\]}`
 			require.Regexp(t, "^403 ", before["one "+probe])
 		}
-		if probe == "GET /v1/status" || probe == "POST /v1/doctor" || probe == "GET /v1/gaps" || probe == "GET /v1/archive" { // they are of no tenant
+		if probe == "GET /v1/status" || probe == "POST /v1/doctor" || probe == "GET /v1/gaps" || probe == "GET /v1/archive" || probe == "GET /v1/flows/topics" { // they are of no tenant
 			want = "^200 "
 			require.Regexp(t, "^403 ", before["one "+probe])
 		}

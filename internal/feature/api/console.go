@@ -7,6 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"dedupledger/client"
+	"dedupledger/internal/config"
 	"dedupledger/internal/config/auth"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/keys/rules"
@@ -22,6 +23,7 @@ type Console struct {
 
 	Archived      func(context.Context) ([]client.ArchivedMonth, error)
 	KeptApart     func(context.Context, *rules.Set, ledger.Tenants) ([]client.Finding, error)
+	TopicLines    func(set *rules.Set, names ...string) []config.TopicLine // optional
 	Reviews       Reviews
 	Feeds         Feeds
 	Trail         func(context.Context, []ledger.Event) (*review.Trail, error)               // optional
@@ -38,6 +40,10 @@ func (s *server) consoleRoutes() {
 	handle(s, &huma.Operation{
 		OperationID: "flowWarnings", Method: http.MethodGet, Path: "/v1/flows/warnings", Summary: "List the flows whose numbered documents are kept apart",
 	}, auth.RoleRead, s.flowWarnings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	handle(s, &huma.Operation{
+		OperationID: "topicLines", Method: http.MethodGet, Path: "/v1/flows/topics", Summary: "List the raw topics, with the place of their ID and their clean topic",
+		Description: "Requires access to all tenants.",
+	}, auth.RoleRead, s.topicLines, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
 		OperationID: "names", Method: http.MethodGet, Path: "/v1/names", Summary: "List known scopes and raw topics, for suggestions",
 	}, auth.RoleRead, s.names, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)

@@ -22,7 +22,7 @@ type Endpoint struct {
 func (e Endpoint) Interactive() bool {
 	below := func(prefix string) bool { return strings.HasPrefix(e.Route, prefix) }
 	return below("/v1/replays") || below("/v1/review") || below("/v1/feeds") || below("/v1/partners") || slices.Contains([]string{
-		"/v1/archive", "/v1/flows/warnings", "/v1/names",
+		"/v1/archive", "/v1/flows/topics", "/v1/flows/warnings", "/v1/names",
 		"/v1/diff", "/v1/doctor", "/v1/evidence", "/v1/file-keys", "/v1/flows/try", lookupPath, "/v1/redrive", "/v1/reject", "/v1/release", "/v1/reopen", "/v1/status", "/v1/totals", "/v1/whoami",
 	}, e.Route)
 }

@@ -75,6 +75,25 @@ func (s *server) flowWarnings(ctx context.Context, in *TenantInput) (*output[cli
 	return out, nil
 }
 
+func (s *server) topicLines(ctx context.Context, _ *struct{}) (*output[client.TopicLines], error) {
+	if !clientOf(ctx).AllTenants() {
+		return nil, newProblem(client.CodeScopeForbidden, "Raw topics mix tenants, so their list requires access to all.")
+	}
+	out := &output[client.TopicLines]{client.TopicLines{Items: []client.TopicLine{}}}
+	if s.cfg.Console.TopicLines == nil {
+		return out, nil
+	}
+
+	filtered, err := s.cfg.Console.Reviews.Names(ctx, clientOf(ctx))
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	for _, l := range s.cfg.Console.TopicLines(s.cfg.Flows.Set, filtered.Topics...) {
+		out.Body.Items = append(out.Body.Items, client.TopicLine{Topic: l.Topic, Listed: l.Listed, ID: l.ID, Compared: l.Compared, Clean: l.Clean})
+	}
+	return out, nil
+}
+
 // invalidField reports one invalid field.
 func invalidField(code, at, message string) *Problem {
 	return newProblem(code, at+": "+message, client.FieldError{Location: at, Message: message})

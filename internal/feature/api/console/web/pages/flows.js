@@ -19,9 +19,22 @@ export async function flows(view) {
   return [
     heading("Flows", "Open a flow to see its rules or to try a file against them", filters(view, { scope: "tenant:flow" }, "Open")),
     later(warnings()),
+    view.me.allTenants && card("Topics", later(topicTable())),
     card("Active in the last 7 days", live(30, totals, (t) => flowTable(t, true))),
     view.me.allTenants && card("Lag", live(STATUS_SECONDS, () => get("/v1/status"), lagTable)),
   ];
+}
+
+async function topicTable() {
+  const { items } = await get("/v1/flows/topics");
+  /** @type {Column<Api["TopicLine"]>[]} */
+  const columns = [
+    { name: "Raw topic", value: (t) => t.topic },
+    { name: "ID from", value: (t) => t.id, cell: (t) => (t.listed ? code(t.id) : t.id) },
+    { name: "Compared within", kind: "wide", value: (t) => t.compared },
+    { name: "Clean topic", value: (t) => t.clean },
+  ];
+  return listing("topics", loaded(items), columns, empty("flows", "No raw topics", "A topic appears once it is filtered."));
 }
 
 /** @param {string} [tenant] */
