@@ -16,7 +16,7 @@ func TestDoctorNamesRepeatsThatEachOpenAnItem(t *testing.T) {
 	var records []*kgo.Record
 	for n := range 50 {
 		r := b.report(n/2, 0, time.Now().Add(-time.Hour))
-		r.Value = fmt.Appendf(nil, `{"sentAt":%d}`, n)
+		r.Value = fmt.Appendf(nil, `{"sentAt":"2026-11-02T09:30:%02dZ"}`, n)
 		records = append(records, r)
 	}
 	b.copyIn(t, records, false)

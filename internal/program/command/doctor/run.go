@@ -204,11 +204,15 @@ func (p *checker) checkTopics(ctx context.Context) {
 	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	c := p.Config
-	report, err := topics.Ensure(ctx, p.adm, topics.Plan{
-		Router: p.router, MaxRecordBytes: c.Topics.MaxRecordBytes, Create: topics.Create(c.Topics.Create),
-		Bootstrap: p.who.Bootstrap, Principal: p.who.Name, CheckOnly: true, Partial: true, Operator: true,
-		Skip: func(raw string) bool { return slices.Contains(p.Skipped, raw) },
-	})
+	plan := c.TopicPlan(p.router, nil)
+	plan.Bootstrap = p.who.Bootstrap
+	plan.Principal = p.who.Name
+	plan.CheckOnly = true
+	plan.Partial = true
+	plan.Operator = true
+	plan.Skip = func(raw string) bool { return slices.Contains(p.Skipped, raw) }
+
+	report, err := topics.Ensure(ctx, p.adm, plan)
 	if err != nil {
 		p.failed("topics", "", p.explain(err))
 		return
