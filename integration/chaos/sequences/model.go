@@ -42,6 +42,7 @@ type output struct {
 	role        string // of its topic
 	at          address
 	status      string
+	reason      string
 	key         string
 	id, firstID string
 	replayID    string

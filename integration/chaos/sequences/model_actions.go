@@ -105,6 +105,17 @@ func (m *model) needsReview(r *record) bool {
 	return r.is(statusDrift) && !closed && !r.excused && !r.erased
 }
 
+// deadLetterCodes returns the reasons of a tenant's dead letters. That of the flow strict is always among them.
+func (m *model) deadLetterCodes(tenant string) []string {
+	codes := []string{"key.not_found"}
+	for _, r := range m.where(func(r *record) bool { return r.message.tenant == tenant && r.is(statusInvalid) }) {
+		if !slices.Contains(codes, r.out.reason) {
+			codes = append(codes, r.out.reason)
+		}
+	}
+	return codes
+}
+
 // redrive checks the copies that a redrive of all the tenant's dead letters appended to raw.
 func (m *model) redrive(tenant string, succeeded bool, appended []*record) error {
 	for _, c := range appended {

@@ -36,7 +36,7 @@ func (r *run) observe(ctx context.Context) error {
 			return err
 		}
 		r.note("%s: %s %s %s", o.of, o.status, o.role, o.replayID)
-		r.consume(o, invariants.Header(rec, "dedup-reason"))
+		r.consume(o)
 		if isAction(rec) {
 			r.sent = append(r.sent, o)
 		} else {
@@ -72,7 +72,8 @@ func (r *run) outputOf(role string, rec *kgo.Record) (*output, error) {
 	}
 	o := &output{
 		of: of, role: role, at: r.kafka.addressOf(role, rec),
-		status: header("status"), key: header("key"), id: header("id"), firstID: header("first-id"), replayID: header("replay-id"),
+		status: header("status"), reason: header("reason"),
+		key: header("key"), id: header("id"), firstID: header("first-id"), replayID: header("replay-id"),
 	}
 	if of.message.flow == rejected {
 		o.simplify()

@@ -14,7 +14,7 @@ import (
 type figure struct{ scope, name string }
 
 // consume counts a record as a consumer of the three output topics would.
-func (r *run) consume(o *output, reason string) {
+func (r *run) consume(o *output) {
 	add := func(name string) { r.consumed[figure{o.of.message.scope(), name}]++ }
 	if o.role == clean {
 		add("clean")
@@ -28,7 +28,7 @@ func (r *run) consume(o *output, reason string) {
 		add("delivered")
 	case o.role == deadLetter:
 		add("unreadable")
-	case o.status == statusSeen, reason == "drift.repeated", reason == "drift.dropped":
+	case o.status == statusSeen, o.reason == "drift.repeated", o.reason == "drift.dropped":
 		add("resends")
 	default:
 		add("review")

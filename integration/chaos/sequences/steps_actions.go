@@ -89,22 +89,27 @@ func (r *run) redrive(ctx context.Context, s step) error {
 	if err := r.settle(ctx); err != nil {
 		return err
 	}
-	said, err := r.command(ctx, "redrive", "--reason-code", "key.not_found", "--tenant", s.variant)
-	if err != nil {
-		return err
+	succeeded := true
+	for _, code := range r.model.deadLetterCodes(s.variant) {
+		said, err := r.command(ctx, "redrive", "--reason-code", code, "--tenant", s.variant)
+		if err != nil {
+			return err
+		}
+		succeeded = succeeded && said.succeeded
 	}
+
 	var appended []*record
-	err = r.kafka.read(ctx, func(role string, rec *kgo.Record) error {
+	err := r.kafka.read(ctx, func(role string, rec *kgo.Record) error {
 		appended = append(appended, &record{tag: tagOf(rec), at: r.kafka.addressOf(role, rec)})
 		return nil
 	}, r.kafka.raws()...)
 	if err != nil {
 		return err
 	}
-	if err := r.model.redrive(s.variant, said.succeeded, appended); err != nil {
+	if err := r.model.redrive(s.variant, succeeded, appended); err != nil {
 		return err
 	}
-	if !said.succeeded && r.model.rules == 0 {
+	if !succeeded && r.model.rules == 0 {
 		if err := r.activate(ctx, step{variant: "rules"}); err != nil {
 			return err
 		}
