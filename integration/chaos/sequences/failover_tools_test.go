@@ -16,6 +16,7 @@ var failoverFaults = []struct{ name, kind, steps string }{
 	{"a failback", "judged again", "tombstone 0; failover; failover new"},
 	{"a partition that the mirror lacks", "withheld", "start; lag 0 raw; lag 0 clean; send acme/keyed1 0; failover"},
 	{"a second raw topic", "doubled", "start; backup; send acme/keyed1 4; failover backup early"},
+	{"a delivery of a second raw topic", "withheld", "start; lag 0 spare; lag 0 clean; send acme/keyed1 4; failover early"},
 }
 
 func failoverJobs(t *testing.T) (jobs []*job) {
@@ -24,6 +25,11 @@ func failoverJobs(t *testing.T) (jobs []*job) {
 		jobs = append(jobs, written(t, fault.name, fault.steps))
 	}
 	return jobs
+}
+
+func TestFailoversLoseAndDoubleNothing(t *testing.T) {
+	t.Parallel()
+	require.NoError(t, hired(t, campaign{}, 2).conduct(t.Context(), failoverJobs(t)))
 }
 
 // Release 0.10.0 judges everything behind a record without an output again, holds the resends of

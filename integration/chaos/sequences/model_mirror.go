@@ -39,6 +39,7 @@ func (m *model) failOver(lost map[partition]string, moved map[address]address) [
 		m.mirrored[p.topic] = true
 		m.failover.unknown[p.topic] = !m.positions[partition{p.topic, 0}]
 	}
+	maps.Copy(m.mirrored, m.deleted) // they are retired with the others
 	m.moveOutputs(moved)
 
 	sources := m.where(func(r *record) bool { return lost[r.at.partition] != "" })
