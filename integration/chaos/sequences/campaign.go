@@ -31,6 +31,7 @@ type campaign struct {
 	out     io.Writer
 	logs    string        // directory for the trace of each job, or ""
 	shorten time.Duration // per failed sequence
+	limit   time.Duration // after which no further sequence begins, or 0
 	noRedis bool
 	split   bool
 	steady  *steadyOptions // nil outside the steady mode
@@ -67,6 +68,10 @@ func (c *campaign) conduct(ctx context.Context, jobs []*job) error {
 	)
 	g.SetLimit(cap(c.idle))
 	for _, j := range jobs {
+		if c.limit > 0 && time.Since(began) > c.limit {
+			fmt.Fprintf(c.out, "the time is up: continue with %s\n", j.name)
+			break
+		}
 		g.Go(func() error {
 			if ctx.Err() != nil {
 				return ctx.Err()

@@ -98,5 +98,9 @@ func withLags(rng *rand.Rand, q sequence, raws []string) sequence {
 			q = slices.Insert(q, between(rng, max(0, len(q)-lagSteps), len(q)), added)
 		}
 	}
+
+	if rng.IntN(2) == 0 { // then every stopped partition of raw and clean misses something
+		q = append(q, stepOf("traffic", ""))
+	}
 	return q
 }

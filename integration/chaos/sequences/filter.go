@@ -52,8 +52,9 @@ type readiness struct {
 
 type blockedPartition struct{ Partition, Reason, Why string }
 
-func (s *readiness) holds(name string) bool {
-	return slices.ContainsFunc(s.Held, func(b blockedPartition) bool { return b.Partition == name })
+// blocks reports whether a partition waits for an operator.
+func (s *readiness) blocks(name string) bool {
+	return slices.ContainsFunc(s.Held, func(b blockedPartition) bool { return b.Partition == name && b.Reason != "awaits_recovery" })
 }
 
 // probeTenant sends the records that show a partition at work.

@@ -55,6 +55,7 @@ func parse() *options {
 	flag.BoolVar(&o.campaign.split, "split", false, "run the split stage without the preset too: a file waits at each stop, and a reset covers both groups; not with -steady")
 	flag.StringVar(&o.campaign.logs, "logs", "", "write each sequence's outputs, commands and filter log to this `directory`")
 	flag.DurationVar(&o.campaign.shorten, "shorten", 3*time.Minute, "time to spend on shortening each failed sequence")
+	flag.DurationVar(&o.campaign.limit, "for", 0, "begin no further sequence after this `time`")
 	flag.Usage = func() {
 		flag.PrintDefaults()
 		fmt.Fprintf(os.Stderr, "\nOperations, separated by semicolons. TENANT is one of %v and FLOW one of %v, or %s.\n", tenants, flows, orders)

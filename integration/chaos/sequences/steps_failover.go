@@ -197,7 +197,7 @@ func (r *run) filtersWhatItMay(ctx context.Context) (bool, error) {
 	_ = json.Unmarshal(r.get(ctx, "/readyz"), &state) // asked again
 
 	for p, name := range r.kafka.rawPartitions() {
-		if state.holds(name) {
+		if state.blocks(name) {
 			continue
 		}
 		if !slices.Contains(state.Running, name) {
