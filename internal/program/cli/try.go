@@ -28,7 +28,7 @@ type tryCommand struct {
 	topicFlags
 	since, against string
 	limit          int64
-	scope          string
+	scope, topic   string
 	order          files.Order
 	lenient        bool
 
@@ -50,13 +50,14 @@ func newTry(p *program) *cobra.Command {
 			"It exits with 1 if a file could not be opened, not if it finds duplicates.\n\n" +
 			"With a topic, it reads the committed records up to its present end, and counts the verdicts of a filter\n" +
 			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --id it\n" +
-			"uses the configured or built-in rules, and suggests fields and headers that look like IDs. On a\n" +
+			"uses the configured or built-in rules, and lists the fields and headers that look like IDs. It\n" +
+			"prints the `dedup init` for one of them only if the records or an unmistakable name decide. On a\n" +
 			"raw-ingest topic the record key names tenant:flow, also with --id; --scope-from chooses otherwise.\n\n" +
 			fmt.Sprintf("After %d keys, or on Ctrl-C, it reports what it has read and exits with 1.", try.MaxKeys),
 		Example: "  dedup try ./inbox\n" +
 			"  dedup try ./orders.jsonl --id /id -o csv\n" +
 			"  dedup try orders --id /id --kafka localhost\n" +
-			"  dedup try orders --since 2h --kafka localhost       # suggest a key\n" +
+			"  dedup try orders --since 2h --kafka localhost       # find the ID\n" +
 			"  dedup try orders -c current.yaml --against new.yaml # preview a change of rules",
 		Annotations: map[string]string{heading: underRun, opens: opensAll, formats: "table json csv"},
 		Args:        arguments(cobra.MinimumNArgs(1)),
@@ -74,7 +75,7 @@ func newTry(p *program) *cobra.Command {
 			} else if !t.hasKafka() {
 				t.progress("%q is no file or folder here, so it is taken as a topic", args[0])
 			}
-			if err := refuseFlags(c, "is for files", "scope", "order", "lenient"); err != nil {
+			if err := refuseFlags(c, "is for files", "scope", "topic", "order", "lenient"); err != nil {
 				return usage(c, err)
 			}
 			o, err := t.prepare(c, args[0])
@@ -91,6 +92,7 @@ func newTry(p *program) *cobra.Command {
 	f.Int64Var(&t.limit, "limit", 0, "stop after `N` records, spread over the partitions (default: no limit)")
 	f.StringVar(&t.against, "against", "", "list the verdicts that the rules in this configuration `FILE` would change")
 	f.StringVar(&t.scope, "scope", "", "judge files by the rules of this `TENANT:FLOW` (default default:files)")
+	f.StringVar(&t.topic, "topic", "", "judge files as records of this raw `TOPIC`: by its entry in topics.ids, or its fixed scope")
 	f.Var(&t.order, "order", orderUsage)
 	f.BoolVar(&t.lenient, "lenient", false, lenientUsage)
 	return c
@@ -255,7 +257,7 @@ func (t *tryCommand) explainUnknown(e *records.UnknownTopicError) error {
 // firstInit says how to filter by a key, if no configuration was given.
 func (t *tryCommand) firstInit(topic, key string) string {
 	if t.skipsLocalFile() {
-		return fmt.Sprintf("For the commands that add this key to ./%s, run:\n  dedup try %s -c %[1]s", localFile, topic)
+		return fmt.Sprintf("For the commands that add this ID to ./%s, run:\n  dedup try %s -c %[1]s", localFile, topic)
 	}
 	words := []string{"dedup init", topic, "--id", setup.ShellWord(key)}
 	if t.scopeFrom != "" {

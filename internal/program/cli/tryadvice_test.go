@@ -124,3 +124,42 @@ func TestTryPrintsACommandOnlyIfTheSampleDecides(t *testing.T) {
 		}
 	}
 }
+
+func TestTryJudgesFilesAsATopicWould(t *testing.T) {
+	t.Parallel()
+	file := configWith(t, `
+preset: hub
+topics:
+  ids: {raw-ingest.shop: /no, raw-ingest.both: dedup-key or /no, raw-ingest.web: "header:message-id"}
+  scopes: {orders: "acme:orders"}
+flows: [{match: "acme:orders", extractors: [json], json_pointers: [/id]}]
+`)
+	dir := folderOf(t, map[string]string{"a.jsonl": `{"id":1,"no":1}` + "\n" + `{"id":1,"no":2}` + "\n" + `{"id":1,"no":2}` + "\n" + `{"id":2}`})
+	for topic, want := range map[string]try.Verdicts{
+		"raw-ingest.shop": {New: 2, Seen: 1, Invalid: 1},
+		"raw-ingest.both": {New: 2, Seen: 1, Invalid: 1},
+		"orders":          {New: 2, Drift: 2},
+		"raw-ingest.edi":  {New: 1},
+	} {
+		require.Equal(t, want, tryFiles(t, exitDone, dir, "-c", file, "--topic", topic).Verdicts, topic)
+	}
+
+	for args, want := range map[string]string{
+		dir + " --topic raw-ingest.web":                   "has no record key or headers",
+		dir + " --topic mistyped":                         "not filtered",
+		dir + " --topic raw-ingest.shop --id /id":         "omit --id",
+		dir + " --topic orders --scope acme:other":        "fixed scope",
+		"orders --kafka 127.0.0.1:1 --topic raw-ingest.a": "is for files",
+	} {
+		o := call{}.run(t, append([]string{"try", "-c", file}, strings.Fields(args)...)...)
+		require.Equal(t, exitUsage, o.code, args)
+		require.Contains(t, o.stderr, want, args)
+	}
+}
+
+func TestTryNamesTheFieldsThatRetriesInFilesChange(t *testing.T) {
+	t.Parallel()
+	dir := folderOf(t, map[string]string{"a.jsonl": `{"id":1,"tries":1}` + "\n" + `{"id":1,"tries":2}`})
+	warnings := tryFiles(t, exitDone, dir, "--id", "/id", "--scope", "acme:orders").Warnings
+	require.Contains(t, strings.Join(warnings, "\n"), `{match: "acme:orders", hash_ignore: [/tries]}`)
+}

@@ -19,6 +19,7 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/feature/intake"
 	"dedupledger/internal/keys/rules"
+	"dedupledger/internal/program/app"
 	"dedupledger/internal/program/command/files"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/internal/program/command/try"
@@ -106,7 +107,7 @@ func (t *tryCommand) configureFiles() (*try.FileOptions, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e := rule.Key.Extractor; e == msgkey.RecordKey || e == msgkey.Headers {
+	if needsRecord(rule.Key.Extractor) {
 		return nil, errors.New("--id: a file has no record key or headers; write a JSON pointer such as /id, or content")
 	}
 	scope := topics.TopicScope(setup.FilesTopic)
@@ -116,22 +117,77 @@ func (t *tryCommand) configureFiles() (*try.FileOptions, error) {
 	if err := t.loadWithFlags("topics.raw"); err != nil { // has a default, so no setting is required
 		return nil, err
 	}
-	splits := t.cfg.Topics.Intake != ""
-	if t.file() == "" && len(t.keys) == 0 {
+	var entry string
+	if err := parseGiven(givenFlag{"topic", t.topic, func(string) (err error) { entry, err = t.takeTopic(&scope); return err }}); err != nil {
+		return nil, err
+	}
+
+	splits := t.cfg.Topics.Intake != "" && entry == ""
+	if t.file() == "" && len(t.keys) == 0 && entry == "" {
 		splits = true
 		t.cfg.FollowLedger(ledger.Rules{Empty: true})
 	} else if len(t.keys) == 0 && t.scope == "" {
 		t.progress("using the rules of the flow %s; name another with --scope", scope)
 	}
-	if err = cmp.Or(err, setup.ForFiles(t.cfg, scope, rule, t.lenient)); err != nil {
+	if err := setup.ForFiles(t.cfg, scope, rule, t.lenient); err != nil {
 		return nil, err
 	}
-	o, err1 := fileOptions(t.cfg, scope, splits)
-	topic, err2 := tryOptions(t.cfg, setup.FilesTopic)
+	return trialOfFiles(t.cfg, scope, entry, splits)
+}
+
+func needsRecord(extractor string) bool {
+	return extractor == msgkey.RecordKey || extractor == msgkey.Headers || extractor == msgkey.Header
+}
+
+// takeTopic returns the entry of --topic in topics.ids, or "". If the topic has a fixed scope, it sets scope.
+func (t *tryCommand) takeTopic(scope *topics.Scope) (string, error) {
+	router, err1 := t.cfg.Router()
+	set, err2 := t.cfg.Rules()
+	if err := cmp.Or(err1, err2); err != nil {
+		return "", err
+	}
+
+	id, listed := set.ID(t.topic)
+	fixed, isFixed := router.FixedScope(t.topic)
+	switch {
+	case len(t.keys) > 0:
+		return "", errors.New("the topic says where the ID is: omit --id")
+	case !router.IsRaw(t.topic):
+		return "", fmt.Errorf("%.100q is not filtered under this configuration; check its spelling and --config", t.topic)
+	case listed && needsRecord(id.Extractor):
+		return "", fmt.Errorf("%s has its ID in %s, and a file has no record key or headers; try the topic itself", t.topic, id)
+	case listed:
+		return id.String(), nil
+	case isFixed && t.scope != "" && *scope != fixed:
+		return "", fmt.Errorf("%s has the fixed scope %s: omit --scope", t.topic, fixed)
+	case isFixed:
+		*scope = fixed
+	}
+	return "", nil
+}
+
+// trialOfFiles judges files by an entry of topics.ids, or without one by their flow.
+func trialOfFiles(cfg *config.Config, scope topics.Scope, entry string, splits bool) (*try.FileOptions, error) {
+	const listed = "raw-ingest.files" // setup.ForFiles has set the default names
+	cfg.Topics.IDs = nil
+	if entry != "" {
+		cfg.Topics.IDs = map[string]string{listed: entry}
+	}
+	o, err1 := fileOptions(cfg, scope, splits)
+	set, err2 := cfg.Rules()
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	o.Rules = topic.Rules
+	e, err := app.NewEvaluator(cfg, set)
+	if err != nil {
+		return nil, err
+	}
+
+	o.Flow, _ = set.FlowOn(listed, scope.String()) // fileOptions has found its rule
+	o.Reader = files.NewReader(cfg.Topics.MaxRecordBytes, o.Flow)
+	o.Keyer = o.Keyer.OnTopic(listed)
+	e.Keyer = o.Keyer
+	o.Rules = try.Rules{NewDecoder: func() try.Decoder { return e.Topic(setup.FilesTopic) }, Decide: e.Decide}
 	return o, nil
 }
 

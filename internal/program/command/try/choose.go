@@ -66,7 +66,7 @@ func (s *sample) isSound(c candidate) bool {
 	fewChanges := 5*n.content <= n.all && 50*(n.content-n.counted) <= n.all
 	switch {
 	case c.rank >= unmistakable:
-		return 2*n.content <= n.all
+		return 2*n.content <= n.all || n.content == 1 // a single correction shows nothing
 	case !fewChanges, c.holdsBackMost(), s.isSubject(c):
 		return false
 	case c.rank == own:

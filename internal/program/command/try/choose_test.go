@@ -117,6 +117,14 @@ func TestOnlyANameDecidesBetweenARetryAndAnEqualEvent(t *testing.T) {
 	}
 }
 
+func TestOneCorrectionDoesNotOutweighAnUnmistakableName(t *testing.T) {
+	t.Parallel()
+	for id, want := range map[string]string{"header:message-id": "header:message-id", "/orderId": ""} {
+		sent := func(n, total int) *kgo.Record { return recordWith(at(id, n), at("/total", total)) }
+		require.Equal(t, want, suggested(t, []*kgo.Record{sent(1, 5), sent(2, 5), sent(1, 6)}).UnreadID)
+	}
+}
+
 func TestAnIDIsFoundBesideNaN(t *testing.T) {
 	t.Parallel()
 	records := []*kgo.Record{

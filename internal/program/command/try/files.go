@@ -113,6 +113,7 @@ func Files(ctx context.Context, o *FileOptions) (*FileReport, error) {
 	r.Verdicts = t.judge.tally.report().Verdicts
 	r.Verdicts.Invalid += t.refused
 	err = cmp.Or(err, o.compare(ctx, t.pairs))
+	t.warnOfRetries(ctx)
 	r.Complete = err == nil && files.Failures(r.Skipped) == 0
 
 	t.types.finish(r)

@@ -5,12 +5,16 @@ import (
 	"crypto/sha256"
 	"runtime"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/keys/diff"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/files"
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // Payloads are not kept while files are judged. Those of changed documents are read again, in
@@ -56,6 +60,26 @@ func (o *FileOptions) compare(ctx context.Context, pairs []pair) error {
 		}
 	}
 	return nil
+}
+
+// warnOfRetries sums up how a sample of the changed JSON records differs. The report lists each by itself.
+func (t *fileTrial) warnOfRetries(ctx context.Context) {
+	const tooFew = 5
+	isOther := func(p pair) bool {
+		return !strings.HasPrefix(p.changed.Key, msgkey.JSON+":") || p.changed.Outcome != ledger.OutcomeReview.String()
+	}
+	sample := nextRound(slices.DeleteFunc(slices.Clone(t.pairs), isOther))
+	values := t.reread(ctx, sample)
+
+	var pairs []changed.Pair
+	for _, p := range sample {
+		pairs = append(pairs, changed.Pair{
+			Scope: t.Scope.String(), Ignored: t.Flow.HashIgnore, First: values[p.original.Source], Copy: values[p.changed.Source],
+		})
+	}
+	if advice := changed.Advise(pairs); len(advice.Rules) > 0 || advice.Copies > tooFew {
+		t.report.Warnings = append(t.report.Warnings, advice.String())
+	}
 }
 
 func nextRound(pairs []pair) []pair {
