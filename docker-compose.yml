@@ -120,6 +120,9 @@ services:
       # A new ledger gets `preset: hub` with splitting, so gateways write to
       # intake.raw-ingest.as2. Any other keeps its rules (deploy/README.md).
       DEDUP_PRESET: auto
+      # Where topics have their IDs, as in raw-ingest.orders=dedup-key,raw-ingest.shop=/messageId.
+      # deploy/README.md has the commands that add one.
+      DEDUP_TOPICS_IDS: ${TOPIC_IDS:-}
       DEDUP_POSTGRES_URL: postgres://dedup_app:${DEDUP_APP_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable
       DEDUP_KAFKA_BROKERS: kafka:9092
       DEDUP_TOPICS_CREATE_REPLICATION: "1"

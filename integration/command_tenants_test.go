@@ -30,6 +30,11 @@ type shop struct {
 func newShop(t *testing.T) *shop {
 	t.Helper()
 	b, flags := newPlainBundle(t)
+	return shopOf(t, b, flags)
+}
+
+func shopOf(t *testing.T, b *bundle, flags []string) *shop {
+	t.Helper()
 	s := &shop{bundle: b, topic: rig.ID(b.id).Raw("shop"), flags: append(flags, "--set=topics.operator=operator."+b.id)}
 	s.output = "clean." + s.topic
 	b.raw, b.clean = []string{s.topic}, []string{s.output, "operator." + b.id}
@@ -113,10 +118,13 @@ func TestAKeyOnARawIngestTopicKeepsTenantsApart(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.sendPlain(t, s.topic, inField("tenant40:as4", 1, 5), inField("tenant41:as4", 2, 5))
-	page := s.commandsOf(t, "engineer/use-your-own-id.md")
+	page := []string{
+		"dedup try " + s.topic + " --kafka " + s.brokers[0],
+		"dedup init " + s.topic + " --key /messageId '" + strings.Join(s.flags, "' '") + "'",
+	}
 	require.Regexp(t, "dedup init .*ACLs", s.shell(t, 1, strings.Replace(page[0], s.topic, s.topic+"x", 1)))
 	said := s.shell(t, 0, page[0])
-	require.Contains(t, said, "dedup init "+s.topic+" --key /messageId --kafka")
+	require.Contains(t, said, "dedup init "+s.topic+" --id /messageId --kafka")
 	require.NotRegexp(t, "unreadable|envelope", said)
 	said = s.shell(t, 0, page[1])
 	require.Regexp(t, "producers write to "+s.topic+".*/messageId\nconsumers read "+s.output+".*\n.*its own tenant", said)
@@ -138,100 +146,38 @@ func TestAKeyOnARawIngestTopicKeepsTenantsApart(t *testing.T) {
 }
 
 //suite:full
-func TestSuggestedKeysWorkOnAHubInUse(t *testing.T) {
+func TestAFilteredTopicGetsAnID(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	other := rig.ID(s.id).Raw("other")
-	s.output = rig.ID(s.id).Clean("shop")
-	s.raw, s.clean = append(s.raw, other), append(s.clean, s.output, rig.ID(s.id).Clean("other"))
-	s.sendPlain(t, s.topic, inHeader("acme:orders", "Message-ID", 1, 5), inHeader("acme:orders", "Message-ID", 2, 5),
-		inHeader("birch:orders", "dedup-key", 1, 5), &kgo.Record{Key: []byte("acme:sftp"), Value: []byte("a;b\n1;2\n")})
-	said := s.try(t, nil, slices.Concat([]string{"init", s.topic, other, `--set=topics.raw=^raw-ingest\.(` + s.id + `\..+)$`}, s.flags)...)
-	require.Zero(t, said.code, said.stderr)
-	require.NotContains(t, said.stdout, "ready")
-	require.Regexp(t, `(?s)producers write.*dedup-key.*consumers read.*EDI files`, said.stderr)
-	require.Equal(t, []string{"dedup init " + s.topic + " --key header:message-id -c " + s.config}, printedCommands(said.stderr))
+	s.use("shop")
+	s.sendPlain(t, s.topic, inHeader("acme:orders", "Message-ID", 1, 5), inHeader("acme:orders", "Message-ID", 2, 5), inHeader("birch:orders", "dedup-key", 1, 5))
+	said := s.firstInit(t, s.ownPattern())
+	require.NotContains(t, said, "is ready")
+	require.Regexp(t, `(?s)producers write.*dedup-key.*consumers read.*EDI files`, said)
+	require.Equal(t, []string{"dedup init " + s.topic + " --id header:message-id -c " + s.config}, printedCommands(said))
 
 	f := s.start(t, 0)
-	require.Equal(t, []string{"NEW acme:orders", "DRIFT acme:orders", "NEW birch:orders", "NEW acme:sftp"}, s.judged(t, 0))
-
-	suggested := printedCommands(s.shell(t, 0, s.commandsOf(t, "engineer/use-your-own-id.md")[2]))
-	require.Equal(t, []string{
-		"dedup init " + s.topic + " --key header:message-id -c dedup.yaml", "dedup config activate --wrong-keys '*:orders' -c dedup.yaml",
-	}, suggested)
-	require.Equal(t, suggested[1:], printedCommands(s.shell(t, 0, suggested[0])))
-	s.shell(t, 0, suggested[1])
-	require.NotContains(t, s.shell(t, 0, "dedup doctor"), "numbered documents")
-	require.Equal(t, []string{"NEW acme:orders", "SEEN acme:orders", "DRIFT acme:orders", "NEW cedar:orders", "SEEN birch:orders", "DRIFT acme:sftp"},
-		s.judged(t, 4, inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 6),
-			inHeader("cedar:orders", "message-id", 3, 5), inHeader("birch:orders", "dedup-key", 1, 5), &kgo.Record{Key: []byte("acme:sftp"), Value: []byte("a;b\n1;2\n")}))
-
-	// The rule that init prints for flows that it does not know.
-	refusal := s.shell(t, 2, "dedup init "+other+" --key /messageId")
-	rule := strings.Replace(regexp.MustCompile(`(?m)^  - \{.*\n`).FindString(refusal), "*:FLOW", "dune:sftp", 1)
-	require.NoError(t, os.WriteFile(s.config, []byte(strings.Replace(s.configText(t), "flows:\n", "flows:\n"+rule, 1)), 0o600))
-	steps := printedCommands(refusal)
-	require.Len(t, steps, 2)
-	for _, line := range steps {
-		s.shell(t, 0, line)
-	}
-	first := s.topic
-	s.topic, s.output = other, rig.ID(s.id).Clean("other")
-	require.Equal(t, []string{"NEW dune:sftp", "DRIFT dune:sftp"}, s.judged(t, 0, inField("dune:sftp", 1, 5), inField("dune:sftp", 1, 6)))
-	s.refusesAFlowOf(t, first)
-	f.term(t)
-	s.startsATopicOnlyWithItsRule(t)
-}
-
-// startsATopicOnlyWithItsRule follows the advice for a topic with a backlog and no outputs, beside a running filter.
-func (s *shop) startsATopicOnlyWithItsRule(t *testing.T) {
-	t.Helper()
-	id := rig.ID(s.id)
-	late, unnamed := id.Raw("late"), id.Raw("unnamed")
-	s.topic, s.output = late, id.Clean("late")
-	s.raw, s.clean = append(s.raw, late, unnamed), append(s.clean, s.output, id.Clean("unnamed"))
-	for topic, scope := range map[string]string{late: "acme:late", unnamed: "acme:unnamed"} {
-		_, err := testtopic.Create(t.Context(), s.admin, 1, 1, nil, topic)
-		require.NoError(t, err)
-		s.sendPlain(t, topic, inHeader(scope, "message-id", 1, 5), inHeader(scope, "message-id", 2, 5), inHeader(scope, "message-id", 1, 6))
-	}
-	exists := func(topic string) bool {
-		layout, err := topics.FetchLayout(t.Context(), s.admin, topic)
-		require.NoError(t, err)
-		return layout.Count(topic) > 0
-	}
-	f := s.start(t, 0)
-	f.awaitLog(t, s.output) // blocked for the lack of it
-
-	steps := printedCommands(s.shell(t, 0, "dedup try "+late+" -c dedup.yaml"))
-	require.Len(t, steps, 3)
-	for _, early := range []string{steps[0], steps[0], steps[2]} {
-		said := s.shell(t, 0, early)
-		require.False(t, exists(s.output), "the running filter would start with the old rules")
-		require.NotContains(t, said, "is ready")
-		require.Equal(t, steps[1:], printedCommands(said))
-	}
-	require.Contains(t, s.shell(t, 1, "dedup doctor"), "are active: dedup topics ensure")
-	s.shell(t, 0, steps[1])
-	require.Contains(t, s.shell(t, 0, steps[2]), "is ready")
-	require.Equal(t, []string{"NEW acme:late", "NEW acme:late", "DRIFT acme:late"}, s.judged(t, 0))
-
-	require.False(t, exists(id.Clean("unnamed")) || exists("intake."+unnamed))
-	require.Regexp(t, `(?s)records of `+unnamed+` seem to have their ID.*about to start`, s.shell(t, 0, "dedup init "+late))
-	require.True(t, exists(id.Clean("unnamed")))
-	f.term(t)
-}
-
-// refusesAFlowOf checks a flow that another topic has, also once its records there have expired.
-func (s *shop) refusesAFlowOf(t *testing.T, other string) {
-	t.Helper()
+	require.Equal(t, []string{"NEW acme:orders", "DRIFT acme:orders", "NEW birch:orders"}, s.judged(t, 0))
 	before := s.configText(t)
-	line := "dedup init " + s.topic + " --key /messageId"
-	s.sendPlain(t, s.topic, inField("acme:sftp", 1, 5))
-	require.Contains(t, s.shell(t, 2, line), other+" has the scope acme:sftp")
-	s.deleteRecords(t, other, 0, 10)
-	require.Contains(t, s.shell(t, 2, line), "acme:sftp from another topic")
-	require.Equal(t, before, s.configText(t))
+	require.Contains(t, s.shell(t, 2, printedCommands(said)[0]), "--id 'dedup-key or header:message-id'")
+	require.Equal(t, before, s.configText(t), "one record would be a dead letter")
+
+	said = s.shell(t, 0, "dedup init "+s.topic+" --key header:message-id")
+	require.NotContains(t, said, "is ready")
+	require.Equal(t, []string{"dedup config activate --wrong-keys " + s.topic + " -c dedup.yaml"}, printedCommands(said))
+	require.Zero(t, ask[int](t, s.bundle, `select count(*) from dedup_action where kind = 'config.activate'`))
+	s.follow(t, said)
+	require.NotContains(t, s.shell(t, 0, "dedup doctor"), "numbered documents")
+	require.Equal(t, []string{"NEW acme:orders", "SEEN acme:orders", "DRIFT acme:orders", "NEW cedar:web", "SEEN birch:orders"},
+		s.judged(t, 3, inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 6),
+			inHeader("cedar:web", "message-id", 3, 5), inHeader("birch:orders", "dedup-key", 1, 5)))
+
+	t.Log("without --id, init also starts the topics that it was not asked for")
+	filtered := s.topic
+	s.useBacklog(t, "unnamed", nil, inField("acme:web", 1, 5), inField("acme:web", 2, 5), inField("acme:web", 1, 5))
+	require.Regexp(t, `(?s)records of `+s.topic+` seem to have their ID.*about to start`, s.shell(t, 0, "dedup init "+filtered))
+	require.True(t, s.exists(t, s.output))
+	f.term(t)
 }
 
 //suite:full
@@ -260,7 +206,9 @@ func TestMergedTenantsAreSeparated(t *testing.T) {
 
 	page := s.commandsOf(t, "operator/separate-tenants.md")
 	require.Contains(t, s.shell(t, 1, page[1]), "edit it first")
-	edited := strings.Replace(regexp.MustCompile(`(?m)^ *scope_from:.*\n`).ReplaceAllString(written, ""), merged, "*:*", 1)
+	settings, _, _ := strings.Cut(written, "flows:")
+	edited := regexp.MustCompile(`scope_from:.*`).ReplaceAllString(settings, "ids: {"+s.topic+": /messageId}")
+	edited += "flows: [{match: '*:as4', window_clock: record}]\n"
 	require.NoError(t, os.WriteFile(s.config, []byte(edited), 0o600))
 	s.shell(t, 0, page[0])
 	s.shell(t, 1, page[1]+" --dry-run")

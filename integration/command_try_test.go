@@ -105,6 +105,7 @@ func TestFirstRecipeForAnyTopic(t *testing.T) {
 func runRecipes(t *testing.T, recipes []*recipe) {
 	t.Helper()
 	b, flags := newPlainBundle(t)
+	flags = append(flags, b.ownPattern())
 	for _, r := range recipes {
 		r.topic = b.plainTopic(t, r.name, nil, r.records...)
 		if i := slices.Index(r.flags, "--schema-registry"); i >= 0 {
@@ -113,6 +114,7 @@ func runRecipes(t *testing.T, recipes []*recipe) {
 		said := b.try(t, nil, slices.Concat([]string{"init", r.topic}, r.flags, flags)...)
 		require.Zero(t, said.code, said.stderr+said.stdout)
 		require.Contains(t, said.stderr, "oldest record of "+r.topic)
+		require.NotContains(t, said.stderr, "does not exist", "of an earlier recipe's topic")
 		flags = nil
 		if r.rule != "" {
 			written := regexp.MustCompile(`(?m)^  - \{match: .?default:` + r.topic + `.*\n`)
@@ -206,7 +208,7 @@ func TestTryReadsARangeAndWritesNothing(t *testing.T) {
 	for flag, want := range map[string]int{"--limit=0": 100, "--limit=7": 7, "--since=1d": 40, "--since=2999-01-01": 0, "--since=1960-01-01": 100} {
 		require.Equal(t, want, bare.tryTopic(t, topic, kafka, flag).Records, flag)
 	}
-	require.Contains(t, bare.command(t, nil, "try", topic, kafka), "--key /id")
+	require.Contains(t, bare.command(t, nil, "try", topic, kafka), "--id /id")
 
 	existing, err := b.admin.ListTopics(t.Context())
 	require.NoError(t, err)
@@ -239,7 +241,7 @@ func TestTryAndInitWarnOfAChangelogAndAWrongKey(t *testing.T) {
 	require.NotContains(t, said.stdout, "ready")
 
 	other := b.plainTopic(t, "orders", nil, plainOrders(20)...)
-	require.Contains(t, b.try(t, nil, "init", other).stderr, "give --key")
+	require.Contains(t, b.try(t, nil, "init", other).stderr, "give --id")
 	require.Contains(t, b.try(t, nil, "init", other, "--key=/mistyped").stderr, "json.pointer_not_found")
 }
 
@@ -252,7 +254,6 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 	f := b.start(t, 0)
 	b.produce(t, order("acme:edifact", "1", 5))
 	b.check(t)
-	hub := b.raw[0]
 	topic := b.plainTopic(t, "orders", nil, &kgo.Record{Value: []byte(`{"id":"history"}`)})
 
 	said := b.try(t, nil, "init", topic, "--key=/id")
@@ -261,7 +262,6 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 	require.Regexp(t, `(?s)once the group is empty.*--reset-offsets.*dedup run`, said.stderr)
 	written := b.configText(t)
 	require.Equal(t, 2, b.try(t, nil, "init", topic, "--key=content").code)
-	require.Equal(t, 2, b.try(t, nil, "init", hub, "--key=content").code)
 	f.term(t)
 
 	// What the printed kafka-consumer-groups.sh does.

@@ -135,9 +135,9 @@ func (e *existing) counted(t *testing.T) string {
 		from (select status, sum(count) n from dedup_hour where scope = 'shop:orders' group by 1) x`)
 }
 
-func (e *existing) setting(t *testing.T, topic, name string) string {
+func (b *bundle) setting(t *testing.T, topic, name string) string {
 	t.Helper()
-	all, err := e.admin.DescribeTopicConfigs(t.Context(), topic)
+	all, err := b.admin.DescribeTopicConfigs(t.Context(), topic)
 	require.NoError(t, err)
 	configs := all[0].Configs
 	return configs[slices.IndexFunc(configs, func(c kadm.Config) bool { return c.Key == name })].MaybeValue()

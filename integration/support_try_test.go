@@ -18,9 +18,16 @@ import (
 func newPlainBundle(t *testing.T) (b *bundle, flags []string) {
 	t.Helper()
 	b = newBundle(t, setup{Unprepared: true})
+	return b, b.plainFlags(t)
+}
+
+// plainFlags removes the bundle's configuration and topics, and returns the flags of a first init.
+func (b *bundle) plainFlags(t *testing.T) []string {
+	t.Helper()
 	b.initArguments(t)
-	b.raw, b.clean = nil, nil
-	return b, []string{
+	b.raw = nil
+	b.clean = nil
+	return []string{
 		"--kafka", b.brokers[0], "--postgres", b.db.AppURL, "--postgres-owner", b.db.OwnerURL, "--set=kafka.group=" + b.group,
 		"--set=topics.duplicates=" + b.duplicates, "--set=topics.dead_letter=" + b.deadLetter, "--set=topics.create.partitions=3",
 		"--set=kafka.session_timeout=45s", "--set=processor.sessions=1",

@@ -80,7 +80,7 @@ func (c *comparison) note(t *topicState, repair, format string, args ...any) {
 // listed notes the topics of topics.scopes that are not there.
 func (c *comparison) listed(raws map[string]*topicState) {
 	for _, name := range c.plan.Router.Listed() {
-		if raws[name] == nil {
+		if skipped := c.plan.Skip != nil && c.plan.Skip(name); raws[name] == nil && !skipped {
 			c.note(&topicState{name: name}, "correct topics.scopes, or create the topic and run dedup topics ensure", "is in topics.scopes but does not exist, or ACLs hide it")
 		}
 	}

@@ -15,7 +15,8 @@ config:
 postgresOwnerURL: ""
 
 # Raw topics that a job creates with their intake topics and outputs. It uses the filter's
-# login and never alters a topic. [] omits the job.
+# login and never alters a topic. [] omits the job. For a topic whose records have an ID, also
+# set config.topics.ids, as in {raw-ingest.orders: dedup-key}; the job activates a new entry.
 topics: [raw-ingest.as2]
 
 # Keys of existing Secrets. Each one with a name is mounted and entered in the

@@ -57,7 +57,7 @@ type statefulSet struct{ pods [2]*server }
 func (s *statefulSet) upgrade(t *testing.T, replaced func(ordinal int), values ...string) {
 	t.Helper()
 	m := decodeText(t, output(t, helm(t, append([]string{"template", "dedup", chart, "--kube-version=1.34.0"}, values...)...)))
-	for _, name := range []string{"dedup-migrate", "dedup-topics", "dedup-activate"} {
+	for _, name := range []string{"dedup-migrate", "dedup-activate", "dedup-topics"} {
 		for _, p := range m.pods() {
 			if p.name == name {
 				new(release).runJob(t, p)

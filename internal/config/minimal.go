@@ -3,6 +3,7 @@ package config
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"dedupledger/internal/base/setting"
 )
@@ -18,7 +19,15 @@ func Minimal(environ []string) string {
 			values = append(values, Value{Key: k, Written: w})
 		}
 	}
-	return minimalHead + yamlOf(values, func(v Value) string { return plain(v.Meaning) })
+	return minimalHead + yamlOf(values, func(v Value) string { return firstClause(plain(v.Meaning)) })
+}
+
+// firstClause keeps a comment to one short line.
+func firstClause(meaning string) string {
+	for _, end := range []string{". ", ": ", ", as in "} {
+		meaning, _, _ = strings.Cut(meaning, end)
+	}
+	return meaning
 }
 
 // Overridden lists the settings whose value in environ is not the file's, or the default

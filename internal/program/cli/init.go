@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/config/rollout"
 	"dedupledger/internal/program/app"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/internal/program/command/try"
@@ -25,38 +27,36 @@ type initCommand struct {
 	work            setup.Init
 }
 
-func setupLedger() setup.Ledger {
-	return setup.Ledger{ActiveRules: app.ActiveRules, ScopeElsewhere: app.ScopeElsewhere}
-}
-
 func newInit(p *program) *cobra.Command {
 	i := &initCommand{program: p, work: setup.Init{
-		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, KeyWarnings: keyWarnings, UnreadID: unreadID, Ledger: setupLedger(),
+		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, ReadLatest: readLatest,
+		ActiveRules: app.ActiveRules, AddIDs: p.addIDs,
 		CheckNewHub: app.CheckNewHub, CheckRedis: app.CheckRedis, ExplainPostgres: app.ExplainPostgres, Doctor: app.Doctor,
 	}}
+	i.work.CheckID = i.checkID
 	c := &cobra.Command{
 		Use:   "init [TOPIC...]",
 		Short: "set up the configuration, schema and topics, then run doctor",
 		Long: "Connects to the services, migrates the database, creates the named raw topics and their\n" +
 			"outputs, writes the configuration (--config, default dedup.yaml) and summarises the checks of\n" +
 			"`dedup doctor`. If no raw topic is named or exists, it creates " + setup.FirstRawTopic + ". Topics get three\n" +
-			"replicas, or one per broker in a smaller cluster.\n\n" +
-			"--key says where a record's ID is. On a raw-ingest topic the record key still names tenant:flow, so\n" +
-			"tenants stay apart. Any other topic gets one scope for all its records; --scope-from chooses either\n" +
-			"way. If the file exists, init adds to it and keeps a copy of the old file. The key of a raw-ingest\n" +
-			"topic then applies to the flows of its latest records, which no other topic may have.\n\n" +
-			"With --key or --only it sets up only the named topics; otherwise also every other one that matches\n" +
-			"topics.raw. A running filter starts a topic once its outputs exist. So if the topic's rule is not active\n" +
-			"yet, init leaves them out, and prints the activation and the command that creates them.\n\n" +
+			"replicas, or one per broker in a smaller cluster. If the file exists, init adds to it and keeps a\n" +
+			"copy of the old file.\n\n" +
+			"--id says where the records of the named topics have their ID. A raw-ingest topic gets an entry in\n" +
+			"topics.ids, which init activates, so running filters need no restart. Its record keys name\n" +
+			"tenant:flow. Any other topic gets one scope for all its records; --scope-from chooses either way.\n" +
+			"If the entry needs your own `dedup config activate`, init prints that. It then creates no outputs\n" +
+			"for a new topic, because a running filter would start on it, and exits with 1.\n\n" +
+			"Without --id, a topic is for EDI files, and init also sets up every other one that matches topics.raw.\n" +
 			"A new hub gets `preset: hub` and splitting: gateways write to intake topics, and each document of a\n" +
 			"batch is judged alone. --split=false leaves splitting out, and --split adds it to a hub in use.\n\n" +
 			"The file holds the flags and the DEDUP_ variables, passwords included, and only its owner can read\n" +
-			"it. Repeating the command is safe: it never changes an existing setting or topic.",
-		Example: "  dedup init --kafka localhost --redis localhost --postgres postgres://me@localhost/dedup\n" +
-			"  dedup init orders --key /id --kafka localhost --postgres postgres://me@localhost/dedup\n" +
-			"  dedup init raw-ingest.orders --key header:message-id\n" +
-			"  dedup init raw-ingest.connect --scope acme:sftp\n" +
-			"  dedup init raw-ingest.sftp    # add a raw topic to the setup in dedup.yaml",
+			"it. Repeating the command is safe, and it never alters an existing topic.",
+		Example: "  dedup init raw-ingest.orders --id dedup-key --kafka localhost --postgres postgres://me@localhost/dedup\n" +
+			"  dedup init raw-ingest.shop --id /messageId    # add a topic to the setup in dedup.yaml\n" +
+			"  dedup init payments --id header:payment-id\n" +
+			"  dedup init raw-ingest.as2                     # for EDI files\n" +
+			"  dedup init raw-ingest.connect --scope acme:sftp",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		RunE: func(c *cobra.Command, raw []string) error {
 			i.work.NoSplit = c.Flags().Changed("split") && !i.work.Split
@@ -76,7 +76,7 @@ func newInit(p *program) *cobra.Command {
 	f.StringVar(&i.postgres, "postgres", "", "`URL` or libpq keywords of an existing database, with the filter's role")
 	f.StringVar(&i.work.Owner, "postgres-owner", "", "`URL` with the role that migrates, if it is not the filter's; never saved")
 	f.StringVar(&i.work.Scope, "scope", "", "`TENANT:CHANNEL` of all records of the named hub topics, for a gateway that sends no record key")
-	f.BoolVar(&i.work.Only, "only", false, "set up only the named topics, and no other that matches topics.raw; --key implies it")
+	f.BoolVar(&i.work.Only, "only", false, "set up only the named topics, and no other that matches topics.raw; --id implies it")
 	f.BoolVar(&i.work.Split, "split", false, "split EDIFACT and X12 batches before the filter: creates intake.RAW for each raw topic; the default for a new hub")
 	return c
 }
@@ -112,24 +112,26 @@ func (i *initCommand) parseFlags(environment setup.Settings) (setup.Settings, er
 		givenFlag{"postgres-owner", i.work.Owner, func(text string) (err error) { i.work.Owner, err = setup.PostgresURL(text); return err }})
 }
 
-// parseKey validates the topics of --key.
+// parseKey validates the topics of --id.
 func (i *initCommand) parseKey(names []string) (setup.Rule, error) {
 	rule, err := i.rule()
+	hasID := rule.Key.Extractor != ""
+	i.work.ByKey = i.byKey
 	switch {
 	case err != nil:
 		return rule, err
-	case i.work.Scope != "" && (len(i.keys) > 0 || len(names) == 0):
-		return rule, errors.New("--scope needs a hub's topic and no --key, as in: dedup init raw-ingest.sftp --scope acme:sftp")
+	case i.work.Scope != "" && (hasID || len(names) == 0):
+		return rule, errors.New("--scope needs a hub's topic and no --id, as in: dedup init raw-ingest.sftp --scope acme:sftp")
 	case i.work.Only && len(names) == 0:
 		return rule, errors.New("--only needs a topic, as in: dedup init raw-ingest.orders --only")
-	case len(i.keys) == 0 && i.window != "":
-		return rule, errors.New("--window needs --key; set the windows of other topics in flows")
-	case len(i.keys) == 0 && i.scopeFrom != "":
-		return rule, errors.New("--scope-from needs --key; without it a raw topic's record keys are its scopes, unless --scope fixes one")
-	case len(i.keys) == 0:
+	case !hasID && i.window != "":
+		return rule, errors.New("--window needs --id; set the windows of other topics in flows")
+	case !hasID && i.scopeFrom != "":
+		return rule, errors.New("--scope-from needs --id; without it a raw topic's record keys are its scopes, unless --scope fixes one")
+	case !hasID:
 		return rule, nil
 	case len(names) == 0:
-		return rule, errors.New("--key needs a topic, as in: dedup init orders --key /id")
+		return rule, errors.New("--id needs a topic, as in: dedup init orders --id /id")
 	}
 	i.work.Keyed = slices.Compact(slices.Sorted(slices.Values(names)))
 	for _, name := range i.work.Keyed {
@@ -141,31 +143,48 @@ func (i *initCommand) parseKey(names []string) (setup.Rule, error) {
 // trialRecords is how many records init reads to see whether they have the key.
 const trialRecords = 1000
 
-// unreadID returns the --key for the latest records in which the rules find no ID, or "".
-func unreadID(ctx context.Context, cfg *config.Config, topic string) (string, error) {
-	o, err := tryOptions(cfg, topic)
+// addIDs is the activation of `dedup init` and `dedup topics ensure`.
+func (p *program) addIDs(ctx context.Context, cfg *config.Config) (rollout.NewIDs, error) {
+	actor, err := p.actor()
 	if err != nil {
-		return "", err
+		return rollout.NewIDs{}, err
 	}
-	o.Latest, o.Suggest = true, true
-	r, err := try.Run(ctx, o)
-	if err != nil {
-		return "", err
-	}
-	return r.UnreadID, nil
+	done, warning, err := app.AddIDs(ctx, cfg, actor)
+	p.warnUnprotected(warning)
+	return done, err
 }
 
-// keyWarnings warns before a wrong key holds back the topic, or sends it to dead-letter.
-func keyWarnings(ctx context.Context, cfg *config.Config, topic string) ([]string, error) {
+// readLatest judges the latest records of a topic as the filter would.
+func readLatest(ctx context.Context, cfg *config.Config, topic string) (setup.Trial, error) {
+	o, err := tryOptions(cfg, topic)
+	if err != nil {
+		return setup.Trial{}, err
+	}
+	o.Latest = true
+	o.Suggest = true
+	r, err := try.Run(ctx, o)
+	if err != nil {
+		return setup.Trial{}, err
+	}
+	return setup.Trial{Records: r.Records, Invalid: r.Verdicts.Invalid, UnreadID: r.UnreadID, Undecided: r.Undecided}, nil
+}
+
+// checkID warns before a wrong ID holds back the topic, or sends it to dead-letter.
+func (i *initCommand) checkID(ctx context.Context, cfg *config.Config, topic string) ([]string, error) {
 	o, err := tryOptions(cfg, topic)
 	if err != nil {
 		return nil, err
 	}
 	o.Limit = trialRecords
+	o.ID = strings.Join(i.keys, ",")
 	r, err := try.Run(ctx, o)
 	if err != nil {
 		return nil, err
 	}
+	for _, finding := range r.Findings {
+		i.progress("%s", finding)
+	}
+
 	warnings := slices.Concat(r.Warnings, changelogWarnings(ctx, cfg, o, r))
 	values := r.Records
 	for _, reason := range r.Reasons {

@@ -38,7 +38,10 @@ func newTopicsEnsure(p *program) *cobra.Command {
 		Short: "create missing topics and check the settings of existing ones",
 		Long: "Creates the named raw topics and their clean, duplicates and dead-letter topics if they are missing.\n" +
 			"Existing raw topics are included without being named. An existing topic is never changed: each\n" +
-			"unsuitable setting is reported with the command that fixes it. Needs kafka.brokers.",
+			"unsuitable setting is reported with the command that fixes it. Needs kafka.brokers.\n\n" +
+			"A running filter starts a topic once its outputs exist. So the command first activates a new entry of\n" +
+			"topics.ids, for which it needs postgres.url. If the configuration differs from the active rules in\n" +
+			"anything else, it leaves that topic out, prints the commands that must follow, and exits with 1.",
 		Example: "  dedup topics ensure raw-ingest.as2 --dry-run -c /etc/dedup.yaml",
 		RunE: func(c *cobra.Command, args []string) error {
 			cfg, err := p.loadHub("kafka.brokers")
@@ -58,10 +61,10 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			plan := setup.PlanOf(cfg, router, args)
+			plan := cfg.TopicPlan(router, args)
 			plan.Scopes, plan.DryRun = of, dryRun
-			report, err := topics.Ensure(c.Context(), kadm.NewClient(client), plan)
-			err = clients.ExplainKafka(cfg.Kafka, err)
+			ensure := setup.Ensure{Config: cfg, File: p.file(), AddIDs: p.addIDs, Progress: p.progress}
+			report, err := ensure.Run(c.Context(), kadm.NewClient(client), plan)
 			if err != nil && len(report.Created) == 0 {
 				return err
 			}
@@ -102,7 +105,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 				return fmt.Errorf("creating the Kafka client: %w", err)
 			}
 			defer client.Close()
-			plan := setup.PlanOf(cfg, router, args)
+			plan := cfg.TopicPlan(router, args)
 			plan.Scopes, plan.CheckOnly = of, true
 			report, err := topics.Ensure(c.Context(), kadm.NewClient(client), plan)
 			if err != nil {

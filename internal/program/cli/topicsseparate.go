@@ -79,6 +79,7 @@ func (s *separateCommand) run(c *cobra.Command, args []string) (err error) {
 	note := func(problem setting.Problem) { s.note("warning: %s", problem.Error()) }
 	order := &importer.Order{Reason: s.reason, DryRun: o.DryRun, Say: func(string, ...any) {}, Bad: note, Warn: note}
 	order.Name = "keys of " + o.Topic
+	order.Topic = o.Topic
 	if order.Actor, err = s.actor(); err != nil {
 		return err
 	}
@@ -109,6 +110,10 @@ func (s *separateCommand) printReport(w io.Writer, r *separate.Report) error {
 		for places := range slices.Chunk(r.Obsolete, placesPerRequest) {
 			fmt.Fprintf(&text, "  dedup dismiss %s --reason 'judged again in its own scope'\n", strings.Join(places, " "))
 		}
+	}
+	if old := s.options.OldScope; !r.DryRun {
+		fmt.Fprintf(&text, "Earlier review items, dead letters and counts stay in the scope %s, so select them with --tenant %s --flow %s.\n",
+			old, old.Tenant, old.Flow)
 	}
 	if _, err := io.WriteString(w, text.String()); err != nil || len(r.Undecided) == 0 {
 		return err

@@ -43,6 +43,7 @@ func OpenSplitStage(c *config.Config, router *topics.Router, opts ...kgo.Opt) (i
 	}
 	reader := records.New(records.Config{Client: opts, Router: intakes, Principal: clients.Principal(c.Kafka)})
 	in = &Installation{Kafka: adm, First: reader.First, IsRaw: intakes.IsRaw, Group: c.Kafka.SplitGroup(), isStage: true}
+	in.mayLackFiles = len(c.Topics.IDs)+len(c.Topics.Scopes) > 0
 	in.ScopeOf = NewScopeReader(c, router)
 	return in, func() { reader.Close(); adm.Close() }, nil
 }
@@ -55,7 +56,9 @@ func (in *Installation) lookAtStage(ctx context.Context) (found client.Findings)
 	intakes, err := in.Kafka.ListTopics(ctx)
 	maps.DeleteFunc(intakes, func(name string, _ kadm.TopicDetail) bool { return !in.IsRaw(name) })
 	if err == nil && len(intakes) == 0 {
-		fs.fix(client.LevelWarn, areaSplit, "No topic that this process may see matches topics.intake", "dedup topics check")
+		if !in.mayLackFiles {
+			fs.fix(client.LevelWarn, areaSplit, "No topic that this process may see matches topics.intake", "dedup topics check")
+		}
 		return found
 	}
 	var all []*backlog

@@ -1,6 +1,7 @@
 package send
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,8 @@ func (s *sender) findTarget(ctx context.Context) error {
 	if s.route, err = router.Route(raw); err != nil {
 		return err
 	}
-	if s.topic = router.Intake(raw); s.topic == "" {
+	s.topic = cmp.Or(router.Intake(raw), raw)
+	if _, hasID := set.ID(raw); hasID && s.Topic != s.topic { // its records are not split, unless the intake topic is named
 		s.topic = raw
 	}
 	if !listed.Has(s.topic) {
@@ -114,7 +116,7 @@ func (s *sender) nameScope(scope topics.Scope) error {
 			s.headers = append(slices.Clone(s.Headers), kgo.RecordHeader{Key: s.input.Name(topics.HeaderScope), Value: s.key})
 		}
 	}
-	s.flow, _ = s.set.Flow(s.scope.String()) // the filter answers flow.unknown
+	s.flow, _ = s.set.FlowOn(s.route.Raw, s.scope.String()) // the filter answers flow.unknown
 	s.reader = files.NewReader(s.Config.Topics.MaxRecordBytes, s.flow)
 	return nil
 }

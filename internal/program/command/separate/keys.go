@@ -60,7 +60,7 @@ func (s *separation) importKeys(ctx context.Context) error {
 		return fmt.Errorf("importing the delivered keys: %w", err)
 	case imported.Bad+imported.Suspect > 0:
 		return fmt.Errorf("%d delivered keys do not fit the rules of their new scopes, so their resends would pass; "+
-			"let the topic's rule match those scopes, activate it, and repeat this command", imported.Bad+imported.Suspect)
+			"give the topic its ID in topics.ids, activate that, and repeat this command", imported.Bad+imported.Suspect)
 	}
 	s.report.Imported = imported.Imported
 	return nil
@@ -117,7 +117,7 @@ func (s *separation) addOwnerless(f *keyFile, k Key) error {
 
 	noPayload := [sha256.Size]byte{1}
 	for scope := range s.scopes {
-		if flow, known := s.rules.Flow(scope.String()); known && flow.Decide(k.Key).OnDrift != ledger.DriftReview {
+		if flow, known := s.rules.FlowOn(s.Topic, scope.String()); known && flow.Decide(k.Key).OnDrift != ledger.DriftReview {
 			return fmt.Errorf("%s no longer shows whose some keys are, so their next copies need a review; "+
 				"give %s on_drift: review for one window, and repeat this command", s.route.Clean, scope)
 		}

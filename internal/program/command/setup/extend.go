@@ -84,12 +84,38 @@ func (a *Addition) apply(text []byte) ([]byte, error) {
 	for _, topic := range slices.Sorted(maps.Keys(a.Scopes)) {
 		*descend(root, "topics", "scopes", topic) = *scalar(a.Scopes[topic])
 	}
+	for _, topic := range slices.Sorted(maps.Keys(a.IDs)) {
+		*descend(root, "topics", "ids", topic) = *scalar(a.IDs[topic])
+	}
 	for _, path := range a.Removed {
 		section, name, _ := strings.Cut(path, ".")
 		remove(descend(root, section), name)
 	}
+	for _, e := range slices.Backward(a.edits) {
+		e.apply(as(descend(root, "flows"), yaml.SequenceNode))
+	}
 	addRules(root, a.Rules, a.last)
 	return encode(&document)
+}
+
+// ruleEdit changes the rule at an index of the file's flows.
+type ruleEdit struct {
+	index     int
+	unset     []string // a rule that keeps only its match is deleted
+	noAliases bool
+}
+
+func (e ruleEdit) apply(flows *yaml.Node) {
+	rule := as(flows.Content[e.index], yaml.MappingNode)
+	for _, name := range e.unset {
+		remove(rule, name)
+	}
+	if e.noAliases {
+		*descend(rule, "aliases") = *sequence(nil)
+	}
+	if len(rule.Content) == 2 {
+		flows.Content = slices.Delete(flows.Content, e.index, e.index+1)
+	}
 }
 
 // descend returns the node at a path of names, which it creates if necessary.

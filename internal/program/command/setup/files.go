@@ -15,6 +15,7 @@ const FilesTopic = "files"
 // that has one.
 func ForFiles(c *config.Config, scope topics.Scope, r Rule, lenient bool) error {
 	c.Topics.Names, c.Topics.Scopes = config.Default().Topics.Names, map[string]string{FilesTopic: scope.String()}
+	c.Topics.IDs = nil
 	if lenient {
 		all := rules.Setting[string]{Value: "*:*", Set: true}
 		c.Flows = slices.Insert(c.Flows, 0, rules.Rule{Match: all, Lenient: rules.Setting[bool]{Value: true, Set: true}})

@@ -27,6 +27,15 @@ func (a *Addition) keepAliases(c *config.Config, stored rules.KeyRules) error {
 	return nil
 }
 
+// keepIDs repeats in a new file the ledger's entries of topics.ids, which an activation would otherwise remove.
+func (a *Addition) keepIDs(c *config.Config, stored rules.KeyRules) {
+	for topic, id := range stored.IDs() {
+		if _, given := c.Topics.IDs[topic]; !given && c.CheckID(topic) == nil {
+			a.list(c, topic, id)
+		}
+	}
+}
+
 // hasAliases reports whether the user has chosen aliases for all flows, such as document.
 func hasAliases(c *config.Config) bool {
 	return slices.ContainsFunc(c.Flows, func(r rules.Rule) bool { return r.Match.Value == "*:*" && r.Aliases.Set })
@@ -38,10 +47,7 @@ func (a *Addition) addSplitRule(c *config.Config) error {
 	hasLevel := slices.ContainsFunc(c.Flows, func(r rules.Rule) bool { return r.Match.Value == "*:*" && r.MessageLevel.Set })
 	switch {
 	case c.BuiltinRules && !hasLevel:
-		r := Rule{Match: "*:*", MessageLevel: rules.LevelMessage}
-		err := r.AddTo(c)
-		c.Flows, a.Rules, a.last = slices.Concat(c.Flows[1:], c.Flows[:1]), append(a.Rules, r), 1
-		return err
+		return a.addLast(c, Rule{Match: "*:*", MessageLevel: rules.LevelMessage})
 	case c.SplitsAnyFlow():
 		return nil
 	case hasLevel:

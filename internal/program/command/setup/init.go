@@ -20,11 +20,12 @@ import (
 )
 
 // Init is one run of `dedup init`. init_steps.go has its work on the services,
-// init_key.go what --key adds, init_hub.go what a hub gets, and init_start.go which topics may start.
+// init_key.go what --id adds, init_hub.go what a hub gets, and init_start.go which topics may start.
 type Init struct {
 	Path, Owner    string // of the configuration; the URL of --postgres-owner
 	Environ        []string
-	Keyed          []string // the topics of --key
+	Keyed          []string // the topics of --id or --key
+	ByKey          bool     // the flag is --key
 	Scope          string   // --scope
 	ScopeFrom      string   // --scope-from
 	Only           bool     // --only
@@ -35,9 +36,10 @@ type Init struct {
 	Logger         func(*config.Config) *slog.Logger // nil without --verbose
 
 	// These need the program's wiring.
-	KeyWarnings     func(ctx context.Context, cfg *config.Config, topic string) ([]string, error)
-	UnreadID        func(ctx context.Context, cfg *config.Config, topic string) (key string, err error)
-	Ledger          Ledger
+	CheckID         func(ctx context.Context, cfg *config.Config, topic string) (warnings []string, err error)
+	ReadLatest      ReadLatest
+	ActiveRules     func(context.Context, *config.Config) (ledger.Rules, error)
+	AddIDs          AddIDs
 	CheckNewHub     func(context.Context, *config.Config, ledger.Rules) error
 	CheckRedis      func(context.Context, *config.Config) error
 	ExplainPostgres func(config.Postgres, error) error
@@ -49,14 +51,16 @@ type Init struct {
 	added    []string // Keyed, or the raw topics that are named for an existing file
 	addition Addition // what they add to the configuration
 
-	keying           keying // the work of --key
-	scopesOverridden bool   // a variable or flag sets topics.scopes
+	keying     keying   // the work of --id
+	overridden Settings // what variables and flags set
 
-	formerPattern string // the topics.raw of running filters; "" if unknown
+	formerPattern string   // the topics.raw of running filters; "" if unknown
+	newInput      []string // the named topics that the file did not filter
 	active        ledger.Rules
 	starts        starts
 
 	chosePreset bool
+	firstFiles  bool     // the first topic for files joins those with IDs
 	keepsWindow bool     // init has chosen the retention of clean
 	keyInDoubt  bool     // the records of a topic do not fit its key
 	backlogged  []string // the topics whose history the filter will read
@@ -64,8 +68,8 @@ type Init struct {
 
 // Configure works out the configuration, and contacts no service.
 func (i *Init) Configure(names []string, rule Rule, flags, environment Settings) (err error) {
-	_, byFlag := flags["topics.scopes"]
-	_, byVariable := environment["topics.scopes"]
+	i.overridden = maps.Clone(environment)
+	maps.Copy(i.overridden, flags)
 	for _, k := range config.Keys() {
 		variable, set := environment[k.Path]
 		if value, given := flags[k.Path]; set && given && value != variable {
@@ -84,13 +88,23 @@ func (i *Init) Configure(names []string, rule Rule, flags, environment Settings)
 	if !i.keying.narrowed {
 		i.formerPattern = i.cfg.Topics.Names.Raw
 	}
-	if i.added = i.Keyed; len(i.Keyed) == 0 && i.unsaved == nil {
-		i.added = names
-		i.addition.AddHubTopics(i.cfg, names)
+	router, err := i.cfg.Router()
+	if err != nil {
+		return err
 	}
-	i.keying.rule, i.scopesOverridden = rule, byFlag || byVariable
+	i.newInput = slices.DeleteFunc(slices.Clone(names), router.IsRaw)
+
+	i.added = i.Keyed
+	if len(i.Keyed) == 0 && i.unsaved == nil {
+		i.added = names
+		i.addHubTopics()
+	}
+	i.keying.rule = rule
 	return errors.Join(i.fixScope(names), i.saveInput(), i.addIntake())
 }
+
+// byID is false for --key, whose new file filters only the named topics and has no preset.
+func (i *Init) byID() bool { return len(i.Keyed) > 0 && !i.ByKey }
 
 // loadExisting refuses flags that contradict the file. A topic may bring the first Schema Registry.
 func (i *Init) loadExisting(flags Settings) error {
@@ -114,7 +128,7 @@ func (i *Init) loadExisting(flags Settings) error {
 }
 
 func (i *Init) loadNew(flags, environment Settings) error {
-	if len(i.Keyed) > 0 {
+	if i.ByKey {
 		i.keying.narrowed = flags.OnlyTopics(i.Keyed, environment)
 	}
 	maps.Copy(environment, flags)

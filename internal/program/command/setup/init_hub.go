@@ -39,7 +39,7 @@ func (i *Init) addIntake() error {
 	const path = "topics.intake"
 	switch {
 	case i.Split && len(i.Keyed) > 0:
-		return errors.New("--split is for a hub's EDIFACT and X12 files, and cannot be combined with --key")
+		return errors.New("--split is for a hub's EDIFACT and X12 files, and cannot be combined with --id or --key")
 	case i.NoSplit && i.cfg.Topics.Intake != "":
 		return errors.New("--split=false contradicts topics.intake; remove one of them")
 	case !i.Split:
@@ -70,7 +70,7 @@ func (i *Init) write(path, value string) {
 func (i *Init) chooseRules(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	active, err := i.Ledger.ActiveRules(ctx, i.cfg)
+	active, err := i.ActiveRules(ctx, i.cfg)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,8 @@ func (i *Init) chooseRules(ctx context.Context) error {
 	if i.NoSplit && !c.IsSet("topics.intake") && active.Empty {
 		i.write("topics.intake", "") // or the next init would turn it on
 	}
-	isNew := len(i.Keyed) == 0 && (active.Empty || i.unsaved != nil)
+	isNewFile := i.unsaved != nil && !i.ByKey
+	isNew := isNewFile || len(i.Keyed) == 0 && active.Empty
 	if asked == rules.PresetAuto || isNew && !c.IsSet("preset") {
 		if err := i.CheckNewHub(ctx, c, active); err != nil {
 			return err
@@ -94,11 +95,15 @@ func (i *Init) chooseRules(ctx context.Context) error {
 			i.writePreset()
 		}
 	}
-	if stored, _ := rules.ParseKeyRules(active.Text); i.unsaved != nil && len(i.Keyed) == 0 { // doctor reports rules that cannot be read
-		err = i.addition.keepAliases(c, stored)
+	if stored, _ := rules.ParseKeyRules(active.Text); isNewFile { // doctor reports rules that cannot be read
+		i.addition.keepIDs(c, stored)
+		err = errors.Join(i.addition.keepAliases(c, stored), i.saveInput())
 	}
 	err = errors.Join(err, i.splitWithoutPreset())
-	if i.keepsWindow = isNew && c.KeepCleanForWindow(); i.keepsWindow {
+
+	startsHub := isNew && len(i.Keyed) == 0 || i.firstFiles && c.Preset == rules.PresetHub
+	i.keepsWindow = startsHub && c.KeepCleanForWindow()
+	if i.keepsWindow {
 		i.write("topics.create.clean_retention", setting.FormatDuration(c.Topics.Create.CleanRetention))
 	}
 	return err
@@ -155,7 +160,7 @@ func (i *Init) describeHub(router *topics.Router, report *topics.Report) {
 	if len(intakes) > 0 {
 		i.Progress("EDI files go to %s, where they are split into single documents", strings.Join(intakes, ", "))
 	}
-	if i.chosePreset {
+	if i.chosePreset && len(i.Keyed) == 0 {
 		i.Progress("a tenant's EDI document passes once, on whichever of the flows %s it comes (channels)", strings.Join(i.cfg.Channels, ", "))
 	}
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"dedupledger/internal/config"
+	"dedupledger/internal/config/clients"
 	"dedupledger/internal/config/rollout"
 	"dedupledger/topics"
 )
@@ -20,40 +22,77 @@ type starts struct {
 	now      []string
 	waiting  []string // for an activation
 	skipped  []string // those, and the ones that are not named
+	unnamed  []string // the other raw topics that have their outputs
+	ids      rollout.NewIDs
 }
 
 // setsUpOnlyNamed is false for the plain command, which also completes all other raw topics.
 func (i *Init) setsUpOnlyNamed() bool { return i.Only || len(i.Keyed) > 0 }
 
-// chooseStarts takes the topics that must not start out of the plan.
-func (i *Init) chooseStarts(ctx context.Context, admin *kadm.Client, plan *topics.Plan) error {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	listed, err := admin.ListTopics(ctx)
+// chooseStarts activates new entries of topics.ids, and takes the topics that must not start out of the plan.
+func (i *Init) chooseStarts(ctx context.Context, admin *kadm.Client, plan *topics.Plan) (err error) {
+	s := &i.starts
+	s.existing, err = listTopics(ctx, admin, i.cfg)
 	if err != nil {
-		return fmt.Errorf("listing the topics: %w", err)
+		return err
+	}
+	named := plan.Raw
+	isUnwanted := func(topic string) bool { return i.setsUpOnlyNamed() && !slices.Contains(named, topic) }
+	lacking := unstarted(plan.Router, s.existing, named)
+	s.unnamed = slices.DeleteFunc(slices.Clone(s.existing), func(topic string) bool {
+		return !plan.Router.IsRaw(topic) || !isUnwanted(topic) || slices.Contains(lacking, topic)
+	})
+
+	if err := i.activateIDs(ctx, slices.Concat(i.Keyed, slices.DeleteFunc(slices.Clone(lacking), isUnwanted))); err != nil {
+		return err
 	}
 	inactive, err := i.rulesAreInactive()
 	if err != nil {
 		return err
 	}
 
-	s, named := &i.starts, plan.Raw
-	s.existing = namesOf(listed)
-	isUnwanted := func(topic string) bool { return i.setsUpOnlyNamed() && !slices.Contains(named, topic) }
-	for _, topic := range unstarted(plan.Router, s.existing, named) {
-		mayWait := i.setsUpOnlyNamed() || i.unsaved == nil && slices.Contains(s.existing, topic)
+	for _, topic := range lacking {
 		switch {
 		case isUnwanted(topic):
 			s.skipped = append(s.skipped, topic)
-		case inactive && mayWait && matches(i.formerPattern, topic):
-			s.skipped, s.waiting = append(s.skipped, topic), append(s.waiting, topic)
+		case i.waits(topic, inactive):
+			s.skipped = append(s.skipped, topic)
+			s.waiting = append(s.waiting, topic)
 		default:
 			s.now = append(s.now, topic)
 		}
 	}
 	plan.Skip = func(topic string) bool { return isUnwanted(topic) || slices.Contains(s.waiting, topic) }
 	return nil
+}
+
+// activateIDs does nothing unless one of the topics is listed.
+func (i *Init) activateIDs(ctx context.Context, wanted []string) (err error) {
+	i.starts.ids, err = i.AddIDs.before(ctx, i.cfg, wanted)
+	if done := i.starts.ids.Activated; len(done) > 0 {
+		i.Progress("activated the ID of %s; no other key changes", strings.Join(done, ", "))
+	}
+	return err
+}
+
+// waits reports whether a running filter could start a topic with other rules than the file's.
+func (i *Init) waits(topic string, rulesAreInactive bool) bool {
+	if _, listed := i.cfg.Topics.IDs[topic]; listed {
+		return slices.Contains(i.starts.ids.Pending, topic)
+	}
+	hasBacklog := i.unsaved == nil && slices.Contains(i.starts.existing, topic)
+	mayWait := i.setsUpOnlyNamed() || hasBacklog || len(i.addition.edits) > 0
+	return rulesAreInactive && mayWait && matches(i.formerPattern, topic)
+}
+
+func listTopics(ctx context.Context, admin *kadm.Client, c *config.Config) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	listed, err := admin.ListTopics(ctx)
+	if err != nil {
+		return nil, clients.ExplainKafka(c.Kafka, fmt.Errorf("listing the topics: %w", err))
+	}
+	return namesOf(listed), nil
 }
 
 // namesOf leaves out the missing topics that the client has asked for earlier, which its cache lists too.
@@ -66,7 +105,7 @@ func (i *Init) rulesAreInactive() (bool, error) {
 	if i.active.Empty {
 		return false, nil
 	}
-	if len(i.addition.Rules)+len(i.addition.Scopes) > 0 { // also if they were active once, which is no mismatch
+	if i.addition.changesRules() { // also if they were active once, which is no mismatch
 		return true, nil
 	}
 	set, err := i.cfg.Rules()
@@ -106,26 +145,51 @@ func matches(pattern, topic string) bool {
 	return is && pattern != ""
 }
 
-// startCommand returns the command that creates the outputs of these topics, and of no others.
-func startCommand(names []string, option string) string {
-	return "dedup init " + strings.Join(names, " ") + " --only" + option
+// startCommands returns the commands that create the outputs of the waiting topics, and of no others.
+func (i *Init) startCommands() (lines []string) {
+	var others []string
+	for _, topic := range i.starts.waiting {
+		if id, listed := i.cfg.Topics.IDs[topic]; listed {
+			lines = append(lines, "dedup init "+topic+" --id "+ShellWord(id)+i.option)
+		} else {
+			others = append(others, topic)
+		}
+	}
+	if len(others) > 0 {
+		lines = append(lines, "dedup init "+strings.Join(others, " ")+" --only"+i.option)
+	}
+	return lines
 }
 
-// activationSteps returns what the changed file needs, or "". A rule for a topic that is being
-// filtered needs an activation even if it alters no key, or running filters would go on without it.
+// activationSteps returns what the changed file needs, or "". A window for a flow needs an activation
+// although it alters no key, or running filters would go on without it.
 func (i *Init) activationSteps(refused bool) string {
-	k := &i.keying
-	k.option = i.option
-	keysFlows := i.unsaved == nil && k.flowRule != nil && !i.active.Empty
-	switch waiting := i.starts.waiting; {
-	case len(waiting) > 0:
-		return fmt.Sprintf("the outputs of %s were not created, because a running filter would start on them with the old rules.\n"+
-			"Activate the new rules first, and then create them:\n  %s\n  %s%s",
-			strings.Join(waiting, ", "), k.activation(), startCommand(waiting, i.option), k.wrongKeysNote())
-	case keysFlows && i.addition.Settings[rawPattern] == "":
-		return "activate the new rule; running filters follow it:\n  " + k.activation() + k.wrongKeysNote()
+	activation := "dedup config activate"
+	for _, topic := range i.keying.wrongKeys {
+		activation += " --wrong-keys " + topic
+	}
+	activation += i.option
+
+	s := &i.starts
+	changesWindows := !i.active.Empty && (i.keying.addsWindow || len(i.addition.edits) > 0)
+	switch {
+	case len(s.waiting) > 0:
+		return withheld(s.waiting, s.ids, append([]string{activation}, i.startCommands()...)) + i.wrongKeysNote()
+	case len(s.ids.Pending) > 0:
+		return whyPending(s.ids) + previewFirst + " and activate it; running filters follow:\n  " + activation + i.wrongKeysNote()
 	case refused:
-		return "activate the new rules, which can stop running filters until you restart them:\n  " + k.activation()
+		return "activate the new rules, which can stop running filters until you restart them:\n  " + activation
+	case changesWindows:
+		return "activate the new rules; running filters follow them:\n  " + activation
 	}
 	return ""
+}
+
+// wrongKeysNote says what --wrong-keys does and costs, if the activation has it.
+func (i *Init) wrongKeysNote() string {
+	if len(i.keying.wrongKeys) == 0 {
+		return ""
+	}
+	return "\nWithout --wrong-keys, a new ID with an earlier message's payload would stay held. With it, a resend of an earlier message passes once more." +
+		"\nWhat is held already stays held; `dedup review` lists it."
 }

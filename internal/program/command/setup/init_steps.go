@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -41,7 +42,7 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 	}
 	defer kafka.Close()
 	i.Progress("connecting to the services")
-	if err := i.addKeyed(ctx); err != nil {
+	if err := errors.Join(i.addKeyed(ctx), i.makeRoomForFiles(ctx, raw)); err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
 	var plan topics.Plan
@@ -68,21 +69,36 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 	if err != nil {
 		return err
 	}
-	plan = PlanOf(i.cfg, router, plan.Raw) // with the intake topics and the retention that the rules need
-	if err := i.chooseStarts(ctx, kadm.NewClient(kafka), &plan); err != nil {
-		return clients.ExplainKafka(i.cfg.Kafka, err)
-	}
-	report, err := i.ensure(ctx, kadm.NewClient(kafka), plan)
+	plan = i.cfg.TopicPlan(router, plan.Raw) // with the intake topics and the retention that the rules need
+	report, err := i.apply(ctx, kadm.NewClient(kafka), plan)
 	if err != nil {
-		return err
-	}
-	if err := i.save(); err != nil {
 		return err
 	}
 	i.describeRaw(ctx, raw, plan.Router, &report)
 	i.describeTopics(ctx, kadm.NewClient(kafka), plan.Router, &report)
 	i.describeHub(plan.Router, &report)
+	i.describeOthers()
 	return i.finish(ctx)
+}
+
+// apply creates the topics and writes the file. A new entry of topics.ids is written first, because the
+// ledger must not get an entry that the file lacks.
+func (i *Init) apply(ctx context.Context, admin *kadm.Client, plan topics.Plan) (topics.Report, error) {
+	save := sync.OnceValue(i.save)
+	if len(i.addition.IDs) > 0 && !i.active.Empty {
+		if err := save(); err != nil {
+			return topics.Report{}, err
+		}
+	}
+
+	if err := i.chooseStarts(ctx, admin, &plan); err != nil {
+		return topics.Report{}, err
+	}
+	report, err := i.ensure(ctx, admin, plan)
+	if err != nil {
+		return report, err
+	}
+	return report, save()
 }
 
 // ensure creates the missing topics.
@@ -162,10 +178,10 @@ func (i *Init) planTopics(ctx context.Context, kafka *kgo.Client, raw []string) 
 	for _, name := range raw {
 		if !router.IsRaw(name) && CheckTopic(name) == nil {
 			return topics.Plan{}, fmt.Errorf("%q is not a raw topic: it does not match topics.raw, %s. "+
-				"To filter it as it is, give --key; `dedup try %[1]s` suggests one. If its record keys are tenant:flow, see docs/engineer/change-the-rules.md#add-a-hub-topic", name, router.Pattern())
+				"To filter it as it is, give --id; `dedup try %[1]s` suggests one. If its record keys are tenant:flow, see docs/engineer/add-a-topic.md#scopes", name, router.Pattern())
 		}
 	}
-	plan := PlanOf(i.cfg, router, raw)
+	plan := i.cfg.TopicPlan(router, raw)
 	trial := plan
 	trial.DryRun = true
 	if i.setsUpOnlyNamed() {
@@ -178,15 +194,6 @@ func (i *Init) planTopics(ctx context.Context, kafka *kgo.Client, raw []string) 
 		i.Note("warning: the cluster limits %s to %s", maxRecord, i.unsaved[maxRecord])
 	}
 	return plan, err
-}
-
-// PlanOf returns the topics that a configuration needs.
-func PlanOf(cfg *config.Config, router *topics.Router, raw []string) topics.Plan {
-	return topics.Plan{
-		Router: router, Raw: raw, MaxRecordBytes: cfg.Topics.MaxRecordBytes,
-		Create: topics.Create(cfg.Topics.Create), Bootstrap: strings.Join(cfg.Kafka.Brokers, ","),
-		Principal: cfg.Kafka.Principal(), Operator: true,
-	}
 }
 
 // needsMigration logs in as the filter. With a current schema, init needs no owner.
@@ -288,8 +295,8 @@ func (i *Init) finish(ctx context.Context) error {
 	}
 	// An added topic changes the key rules. Activating them can stop the running filters,
 	// so the operator chooses the moment.
-	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed)+len(i.addition.Scopes) > 0 || i.Split && (i.unsaved != nil || !i.addition.Empty())
-	extended = extended || len(i.starts.waiting) > 0
+	extended := (i.unsaved == nil || i.Split) && i.addition.changesRules() || i.Split && (i.unsaved != nil || !i.addition.Empty())
+	extended = extended || len(i.starts.waiting)+len(i.starts.ids.Pending) > 0
 	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
 	if inactive >= 0 {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"
@@ -303,26 +310,46 @@ func (i *Init) finish(ctx context.Context) error {
 	}
 	steps := i.activationSteps(inactive >= 0)
 	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option, i.unfinished(steps)) }
-	if err := i.PrintFindings(found, brief); err != nil {
-		return err
-	}
+	err = i.PrintFindings(found, brief)
 	if steps != "" {
 		i.Note("%s", steps)
 	}
+	if err != nil {
+		return err
+	}
 	i.describeSkip()
-	if len(i.starts.waiting) == 0 {
+	return i.describeNextStep()
+}
+
+// describeNextStep fails if a topic of --id is left without outputs. Scripts with --key or --only expect success.
+func (i *Init) describeNextStep() error {
+	waiting := i.starts.waiting
+	switch {
+	case len(waiting) > 0 && i.byID():
+		return fmt.Errorf("%s is not filtered yet; run the commands above", strings.Join(waiting, ", "))
+	case i.needsRestart():
+		i.Note("running filters do not read %s; restart them with: dedup run%s", strings.Join(i.newInput, ", "), i.option)
+	case len(waiting) > 0 || len(i.starts.ids.Pending) > 0:
+	case len(i.starts.ids.Activated) > 0:
+		i.Progress("running filters start on it within 30 seconds; if none runs: dedup run%s", i.option)
+	default:
 		i.Progress("start the filter with: dedup run%s", i.option)
 	}
 	return nil
 }
 
+// needsRestart reports whether filters may be running with a topics.raw or topics.scopes that lacks a named topic.
+func (i *Init) needsRestart() bool { return len(i.newInput) > 0 && i.unsaved == nil && !i.active.Empty }
+
 // unfinished says why the setup cannot be called ready, or returns "".
 func (i *Init) unfinished(steps string) string {
 	switch {
 	case i.keyInDoubt:
-		return "Check the key before you start the filter; see the warning above."
+		return "Check the ID before you start the filter; see the warning above."
 	case steps != "":
 		return "The new rules are not active yet; see the commands below."
+	case i.needsRestart():
+		return "Running filters need a restart."
 	}
 	return ""
 }

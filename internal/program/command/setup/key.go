@@ -7,70 +7,95 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics/msgkey"
 )
 
-// The forms of --key besides JSON pointers.
+// The forms of --id besides JSON pointers.
 const (
+	KeyExplicit    = rules.IDDedupKey
 	KeyRecord      = "record-key"
-	KeyHeader      = "header:" // followed by a name
-	KeyCloudEvents = "cloudevents"
-	KeyContent     = "content"
+	KeyHeader      = rules.IDHeader // followed by a name
+	KeyCloudEvents = rules.IDCloudEvents
+	KeyContent     = rules.IDContent
 	KeyDebezium    = "debezium"
 )
 
-const keyForms = "a JSON pointer such as /id, record-key, header:NAME, cloudevents, debezium or content"
-
-// Key is what --key says: an extractor and the fields that it reads.
+// Key is what --id says: an extractor and the fields that it reads. Unlike an entry of topics.ids,
+// it can use the record key.
 type Key struct {
 	Extractor     string
 	Fields        []string // JSON pointers or header names
 	WithRecordKey bool     // the record key counts as well
+	AfterHeader   bool     // a dedup-key header takes precedence
 }
 
-// keySeparator is a comma, or the blanks before another pointer.
-var keySeparator = regexp.MustCompile(`\s*,\s*|\s+/`)
+// keySeparator is a comma, the blanks before another pointer, or the word after dedup-key.
+var keySeparator = regexp.MustCompile(`(?i)^dedup-key\s+or\s+|\s*,\s*|\s+/`)
 
-// ParseKey reads the values of --key. Several pointers, or several headers, form one key.
+// ParseKey reads the values of --id. Several pointers, or several headers, form one key.
 // The record key can join those, or content.
 func ParseKey(values []string) (Key, error) {
-	var k Key
-	list := keySeparator.ReplaceAllStringFunc(strings.TrimSpace(strings.Join(values, ",")), func(s string) string {
-		return "," + strings.Trim(s, ", \t\r\n")
-	})
-	for part := range strings.SplitSeq(list, ",") {
-		extractor, field, err := parseKeyPart(part)
-		switch {
-		case err != nil:
-			return Key{}, fmt.Errorf("--key %.100q: %w", part, err)
-		case extractor == msgkey.RecordKey && k.WithRecordKey, slices.Contains(k.Fields, field):
-			return Key{}, fmt.Errorf("--key %.100q: given twice", part)
-		case extractor == msgkey.RecordKey:
-			k.WithRecordKey = true
-			continue
-		case k.Extractor != "" && (extractor != k.Extractor || field == ""):
-			return Key{}, fmt.Errorf("--key %.100q: only several pointers, or several headers, can form one key; record-key can join them", list)
-		case field != "":
-			k.Fields = append(k.Fields, field)
-		}
-		k.Extractor = extractor
+	text := strings.TrimSpace(strings.Join(values, ","))
+	k, err := parseKey(keyParts(text))
+	if err != nil {
+		return Key{}, fmt.Errorf("the ID %.100q: %w", text, err)
 	}
-	switch {
-	case k.Extractor == "":
-		k = Key{Extractor: msgkey.RecordKey}
-	case k.WithRecordKey && (k.Extractor == msgkey.CE || k.Extractor == msgkey.Debezium):
-		return Key{}, fmt.Errorf("--key %.100q: record-key can join only pointers, headers or content; leave it out", list)
-	}
-	return k, k.check()
+	return k, nil
 }
 
-// check lets the extractor examine its fields.
-func (k *Key) check() error {
-	_, err := k.chain()
-	if bad, ok := errors.AsType[*msgkey.OptionError](err); ok {
-		return fmt.Errorf("--key %.100q: %s", bad.Value, bad.Why)
+// keyParts splits an ID, and gives each word its usual spelling.
+func keyParts(text string) []string {
+	list := keySeparator.ReplaceAllStringFunc(text, func(s string) string {
+		if strings.HasPrefix(strings.ToLower(s), KeyExplicit) {
+			return KeyExplicit + ","
+		}
+		return "," + strings.Trim(s, ", \t\r\n")
+	})
+
+	parts := strings.Split(list, ",")
+	for n, part := range parts {
+		switch strings.ToLower(part) {
+		case KeyRecord, msgkey.RecordKey:
+			parts[n] = KeyRecord
+		case "cloudevent", msgkey.CE:
+			parts[n] = KeyCloudEvents
+		case KeyDebezium:
+			parts[n] = KeyDebezium
+		}
 	}
-	return err
+	return parts
+}
+
+func parseKey(parts []string) (Key, error) {
+	rest := slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == KeyRecord })
+	withRecordKey := len(rest) < len(parts)
+	text := strings.Join(rest, ",")
+
+	switch word := strings.ToLower(text); {
+	case len(parts)-len(rest) > 1:
+		return Key{}, errors.New("record-key is named twice")
+	case len(rest) == 0:
+		return Key{Extractor: msgkey.RecordKey}, nil
+	case withRecordKey && (text == KeyDebezium || text == KeyCloudEvents || rest[0] == KeyExplicit):
+		return Key{}, errors.New("record-key can join only pointers, headers or content; leave it out")
+	case text == KeyDebezium:
+		return Key{Extractor: msgkey.Debezium}, nil
+	case slices.Contains(rest, KeyDebezium):
+		return Key{}, errors.New("only several pointers, or several headers, can form one ID")
+	case word == "key", word == "recordkey":
+		return Key{}, errors.New("write record-key for the Kafka record key, or /" + text + " for a field")
+	case strings.HasPrefix(word, "debez"):
+		return Key{}, errors.New("did you mean " + KeyDebezium + "?")
+	}
+
+	id, err := rules.ParseID(text)
+	return Key{Extractor: id.Extractor, Fields: id.Fields, WithRecordKey: withRecordKey, AfterHeader: id.AfterHeader}, err
+}
+
+// id returns the entry of topics.ids. The key must not use the record key.
+func (k *Key) id() rules.ID {
+	return rules.ID{Extractor: k.Extractor, Fields: k.Fields, AfterHeader: k.AfterHeader}
 }
 
 func (k *Key) chain() (msgkey.Chain, error) {
@@ -80,13 +105,35 @@ func (k *Key) chain() (msgkey.Chain, error) {
 	} else {
 		o.KeyHeaders = k.Fields
 	}
-	return o.NewChain(k.Extractor)
+	return o.NewChain(k.id().Extractors()...)
 }
 
 // usesRecordKey reports whether the record key is a part of the message's identity.
 func (k *Key) usesRecordKey() bool {
 	return k.WithRecordKey || k.Extractor == msgkey.RecordKey || k.Extractor == msgkey.Debezium
 }
+
+// schemeOf returns how the keys of an ID's extractor begin.
+func schemeOf(extractor string) string {
+	if extractor == msgkey.Header {
+		return "hdr"
+	}
+	return extractor
+}
+
+// keyGlob matches the keys of the IDs, and none of a document or file.
+func keyGlob(ids ...rules.ID) string {
+	var schemes []string
+	for _, id := range ids {
+		for _, extractor := range id.Extractors() {
+			schemes = append(schemes, schemeOf(extractor))
+		}
+	}
+	return oneOf(schemes) + ":*"
+}
+
+// keyGlobs matches what keyGlob returns.
+var keyGlobs = regexp.MustCompile(`^\{?(,?(hdr|json|headers|ce|content))+\}?:\*$`)
 
 var plainWord = regexp.MustCompile(`^[\w/:.,@=+-]+$`)
 
@@ -96,49 +143,4 @@ func ShellWord(text string) string {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
-func parseKeyPart(part string) (extractor, field string, err error) {
-	word := strings.ToLower(part)
-	switch {
-	case strings.HasPrefix(part, "/"):
-		if part == "/" {
-			return "", "", errors.New("name a field, as in /id; for the whole value write content")
-		}
-		return msgkey.JSON, part, nil
-	case strings.HasPrefix(word, KeyHeader):
-		if field = strings.TrimSpace(word[len(KeyHeader):]); field == "" {
-			return "", "", errors.New("name the header, as in header:message-id")
-		}
-		return msgkey.Headers, field, nil
-	case word == KeyRecord, word == msgkey.RecordKey:
-		return msgkey.RecordKey, "", nil
-	case word == KeyCloudEvents, word == "cloudevent", word == msgkey.CE:
-		return msgkey.CE, "", nil
-	case word == KeyDebezium:
-		return msgkey.Debezium, "", nil
-	case word == KeyContent:
-		return msgkey.Content, "", nil
-	}
-	return "", "", errors.New(keyAdvice(part))
-}
-
-var fieldPath = regexp.MustCompile(`^\$?\.?([\w-]+(\.[\w-]+|\[\d+\])*)$`)
-
-// keyAdvice guesses what was meant by id, order.id or $.order.id.
-func keyAdvice(part string) string {
-	m := fieldPath.FindStringSubmatch(part)
-	switch word := strings.ToLower(part); {
-	case word == "key", word == "recordkey":
-		return "write record-key for the Kafka record key, or /" + part + " for a field"
-	case word == "header", word == "headers":
-		return "name the header, as in header:message-id"
-	case strings.HasPrefix(word, "debez"):
-		return "did you mean " + KeyDebezium + "?"
-	case m != nil:
-		pointer := "/" + strings.NewReplacer(".", "/", "[", "/", "]", "").Replace(m[1])
-		return "did you mean " + pointer + "? Write " + keyForms
-	default:
-		return "write " + keyForms
-	}
 }

@@ -10,15 +10,19 @@ import (
 func TestKeyForms(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]Key{
-		"/id":                       {"json", []string{"/id"}, false},
-		" /shop , /order/no\r\n":    {"json", []string{"/shop", "/order/no"}, false},
-		"/shop /no|/Order Line/a~1": {"json", []string{"/shop", "/no", "/Order Line/a~1"}, false},
-		"Record-Key":                {"record_key", nil, false},
-		"Header: X-Id,header:shop":  {"headers", []string{"x-id", "shop"}, false},
-		"record-key,/state":         {"json", []string{"/state"}, true},
-		"content|record-key":        {"content", nil, true},
-		"cloudevents":               {"ce", nil, false},
-		"content":                   {"content", nil, false},
+		"/id":                       {"json", []string{"/id"}, false, false},
+		" /shop , /order/no\r\n":    {"json", []string{"/shop", "/order/no"}, false, false},
+		"/shop /no|/Order Line/a~1": {"json", []string{"/shop", "/no", "/Order Line/a~1"}, false, false},
+		"Record-Key":                {"record_key", nil, false, false},
+		"Header: X-Id,header:shop":  {"headers", []string{"x-id", "shop"}, false, false},
+		"record-key,/state":         {"json", []string{"/state"}, true, false},
+		"content|record-key":        {"content", nil, true, false},
+		"dedup-key":                 {"header", nil, false, false},
+		"dedup-key or /id":          {"json", []string{"/id"}, false, true},
+		"dedup-key,header:id":       {"headers", []string{"id"}, false, true},
+		"debezium":                  {"debezium", nil, false, false},
+		"cloudevents":               {"ce", nil, false, false},
+		"content":                   {"content", nil, false, false},
 	} {
 		got, err := ParseKey(strings.Split(text, "|"))
 		require.NoError(t, err, text)

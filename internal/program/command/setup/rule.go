@@ -19,8 +19,8 @@ type Rule struct {
 	Match  string
 	Key    Key
 	Window time.Duration
-	// AfterHeader lets a dedup-key header take precedence over Key.
-	AfterHeader bool
+	// KeyGlob is written as key unless it is empty.
+	KeyGlob string
 	// RecordClock is window_clock: record. PurgeAfter is written unless it is zero.
 	RecordClock bool
 	PurgeAfter  time.Duration
@@ -44,10 +44,11 @@ func (r *Rule) entries() []setting.Entry {
 		all = append(all, setting.Entry{Name: name, Value: setting.Written{At: at, Shape: setting.List, Items: items}})
 	}
 	scalar("match", r.Match)
-	if r.AfterHeader {
-		list("extractors", msgkey.Header, r.Key.Extractor)
-	} else if r.Key.Extractor != "" {
-		list("extractors", r.Key.Extractor)
+	if r.KeyGlob != "" {
+		scalar("key", r.KeyGlob)
+	}
+	if r.Key.Extractor != "" {
+		list("extractors", r.Key.id().Extractors()...)
 	}
 	switch r.Key.Extractor {
 	case msgkey.JSON:
@@ -104,6 +105,9 @@ func (r *Rule) forNewTopic(c *config.Config, scope string) {
 		}
 		r.neverPurge = all.PurgeAfter.Set
 	}
+	if slices.ContainsFunc(c.Flows, isWindowOfFirstTopic) {
+		r.Window = cmp.Or(r.Window, rules.DefaultWindow)
+	}
 	if r.Window > 0 && r.Window < setting.Day {
 		r.PurgeAfter = setting.Day
 	}
@@ -112,6 +116,11 @@ func (r *Rule) forNewTopic(c *config.Config, scope string) {
 			r.Aliases = []string{}
 		}
 	}
+}
+
+// isWindowOfFirstTopic reports whether a rule is what --window writes for the topics of a new file.
+func isWindowOfFirstTopic(r rules.Rule) bool {
+	return r.Match.Value == everyScope && r.Window.Set && keyGlobs.MatchString(r.Key.Value)
 }
 
 // Describe says in one line how the windows of a new topic's rule work.

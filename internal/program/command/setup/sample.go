@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
-	"strings"
+	"strconv"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
@@ -29,22 +32,23 @@ const (
 	sampleBytes        = 128 << 20
 )
 
-// sample is what the latest records of a topic say about its scopes.
+// sample is what the latest records of a topic say about its scopes and keys.
 type sample struct {
 	records  int
-	scopes   map[topics.Scope]*scopeSample // that the records name
-	filtered bool                          // the filter's group has an offset in the topic
+	scopes   map[topics.Scope]bool // that the records name
+	filtered bool                  // the filter's group has an offset in the topic
+	explicit bool                  // a record has a dedup-key header
+
+	idOfFile  map[ledger.Key]string // of the filtered records that are known by their content
+	heldApart bool                  // such a key joins two IDs
 }
 
-// scopeSample counts the records of one scope.
-type scopeSample struct {
-	withID    int // have the ID of --key
-	explicit  int // have a dedup-key header
-	lacking   int // have neither
-	documents int // get a key from their format today
-
-	idOfFile  map[string]string // of the filtered records that are known by their content
-	heldApart bool              // such a key joins two IDs
+// flows returns those that the records name.
+func (s *sample) flows() (names []string) {
+	for scope := range s.scopes {
+		names = append(names, scope.Flow)
+	}
+	return names
 }
 
 // Latest narrows the ranges of a topic's partitions to a sample at their ends.
@@ -62,7 +66,7 @@ type sampler struct {
 	admin   *kadm.Client
 	input   topics.Input
 	keyer   rules.Keyer
-	id      *msgkey.Chain        // of --key; nil without one
+	id      *msgkey.Chain        // of --id; nil without one
 	offsets kadm.OffsetResponses // of the filter's group
 }
 
@@ -116,21 +120,11 @@ func (s *sampler) readOffsets(ctx context.Context) {
 	s.offsets, _ = clients.GroupOffsets(ctx, s.admin, s.c.Kafka.Group)
 }
 
-func (s *sampler) listTopics(ctx context.Context) (kadm.TopicDetails, error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	existing, err := s.admin.ListTopics(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("listing the topics: %w", err)
-	}
-	return existing, nil
-}
-
 // read returns an empty sample for a topic that does not exist.
 func (s *sampler) read(ctx context.Context, topic string) (*sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	found := &sample{scopes: map[topics.Scope]*scopeSample{}, filtered: len(s.offsets[topic]) > 0}
+	found := &sample{scopes: map[topics.Scope]bool{}, idOfFile: map[ledger.Key]string{}, filtered: len(s.offsets[topic]) > 0}
 	ranges, err := records.CommittedRanges(ctx, s.admin, clients.Principal(s.c.Kafka), topic)
 	if errors.As(err, new(*records.UnknownTopicError)) {
 		return found, nil
@@ -168,55 +162,55 @@ func (s *sampler) add(to *sample, rec *kgo.Record) {
 	if err != nil {
 		return
 	}
-	if to.scopes[scope] == nil {
-		to.scopes[scope] = &scopeSample{idOfFile: map[string]string{}}
+	to.scopes[scope] = true
+	if _, has := s.input.Lookup(rec, topics.HeaderKey, 0); has {
+		to.explicit = true
 	}
-	if s.id != nil {
-		s.count(to.scopes[scope], scope, rec)
+	if s.id != nil && to.filtered {
+		s.compare(to, scope, rec)
 	}
 }
 
-// count compares a record's key under today's rules with its ID.
-func (s *sampler) count(in *scopeSample, scope topics.Scope, rec *kgo.Record) {
+// compare notes whether today's rules give one key to records with different IDs.
+func (s *sampler) compare(in *sample, scope topics.Scope, rec *kgo.Record) {
 	header := func(name string, back int) ([]byte, bool) { return s.input.Lookup(rec, name, back) }
-	today := s.keyer.Key(scope, rec.Value, header)
+	today := s.keyer.OnTopic(rec.Topic).Key(scope, rec.Value, header)
 	id, code := s.id.Extract(&msgkey.Message{Value: rec.Value, Header: header})
-	_, isExplicit := header(topics.HeaderKey, 0)
-
-	if isExplicit {
-		in.explicit++
-	}
-	if isDocument(&today, isExplicit) {
-		in.documents++
-	}
-	if code != "" {
-		if !isExplicit {
-			in.lacking++
-		}
+	if code != "" || !docalias.IsFile(today.Key.Key) {
 		return
 	}
-	in.withID++
 
-	if !docalias.IsFile(today.Key.Key) {
-		return
-	}
-	first, known := in.idOfFile[today.Key.Key]
+	first, known := in.idOfFile[today.Key]
 	committed, _ := s.offsets.Lookup(rec.Topic, rec.Partition)
 	switch {
 	case known:
 		in.heldApart = in.heldApart || first != id.Key
 	case rec.Offset < committed.At:
-		in.idOfFile[today.Key.Key] = id.Key
+		in.idOfFile[today.Key] = id.Key
 	}
 }
 
-// isDocument reports whether a record's key comes from a format that the built-in rules know.
-func isDocument(today *ledger.Keyed, isExplicit bool) bool {
-	if today.Code != "" || today.Unkeyed || docalias.IsFile(today.Key.Key) {
-		return false
+// retention returns how long a topic keeps its records, or will once it is created.
+func (s *sampler) retention(ctx context.Context, topic string) (time.Duration, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	described, err := s.admin.DescribeTopicConfigs(ctx, topic)
+	if err == nil {
+		err = described[0].Err
 	}
-	if isExplicit {
-		return ledger.IsDocumentKey(today.Key.Key) || slices.ContainsFunc(today.Aliases, ledger.IsDocumentKey)
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return s.c.Topics.Create.RawRetention, nil
+	} else if err != nil {
+		return 0, fmt.Errorf("reading the settings of %s: %w", topic, err)
 	}
-	return !strings.HasPrefix(today.Key.Key, msgkey.AS2+":")
+
+	settings := map[string]string{}
+	for _, c := range described[0].Configs {
+		settings[c.Key] = c.MaybeValue()
+	}
+	ms, err := strconv.ParseInt(settings["retention.ms"], 10, 64)
+	if err != nil || ms < 0 || ms > rules.MaxWindow.Milliseconds() || settings["cleanup.policy"] == "compact" {
+		return math.MaxInt64, nil //nolint:nilerr // a topic without a limit keeps its records for ever
+	}
+	return time.Duration(ms) * time.Millisecond, nil
 }

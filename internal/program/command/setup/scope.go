@@ -17,7 +17,7 @@ func CheckScopeFrom(from string, key Key) error {
 	case from != "" && from != topics.ScopeFromKey && from != topics.ScopeFromTopic:
 		return fmt.Errorf("--scope-from %.100q: write key if each record key is tenant:flow, or topic for one scope", from)
 	case from == topics.ScopeFromKey && key.usesRecordKey():
-		return errors.New("--scope-from key: this --key uses the record key to identify a message, so that cannot be its scope; choose a field or a header")
+		return errors.New("--scope-from key: this ID uses the record key to identify a message, so that cannot be its scope; choose a field or a header")
 	}
 	return nil
 }
@@ -100,20 +100,27 @@ func ForTry(c *config.Config, topic string, r Rule, inRecords bool) error {
 			Raw: `^dedup-try\.raw\.(.+)$`, Clean: unused + "clean.$1", Duplicates: unused + "duplicates", DeadLetter: unused + "dead-letter", Operator: unused + "operator",
 		}
 		c.Topics.Scopes = map[string]string{topic: topics.TopicScope(topic).String()}
+		c.Topics.IDs = nil
 		if inRecords {
 			c.Topics.Names.Raw, c.Topics.Scopes = patternOf([]string{topic}), nil
 			c.Topics.ScopeFrom = scopeSources(c)
 		}
 	}
 
-	if r.Key.Extractor == "" && r.Window == 0 {
-		return nil
-	}
-	if r.Key.Extractor != "" && !isAsConfigured {
+	switch {
+	case r.Key.Extractor == "":
+	case inRecords && !r.Key.usesRecordKey():
+		c.Topics.IDs = with(c.Topics.IDs, topic, r.Key.id().String())
+		r.Key = Key{}
+		r.RecordClock = true // init chooses it if the backlog can be older than the window
+	case inRecords:
+		c.Topics.IDs = nil
+		r.Aliases = []string{}
+	case !isAsConfigured:
 		r.forNewTopic(c, topics.TopicScope(topic).String())
 	}
-	if r.Key.Extractor != "" && inRecords {
-		r.Aliases = []string{}
+	if r.Key.Extractor == "" && r.Window == 0 && !r.RecordClock {
+		return nil
 	}
 	r.Match = everyScope
 	return r.AddTo(c)

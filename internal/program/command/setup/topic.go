@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 
@@ -74,10 +75,7 @@ func (a *Addition) AddHubTopics(c *config.Config, names []string) {
 		return
 	}
 	pattern := config.Default().Topics.Names.Raw
-	isAdded := func(name string) bool {
-		matches, _ := regexp.MatchString(pattern, name) // the default is valid
-		return matches && !before.IsRaw(name)
-	}
+	isAdded := func(name string) bool { return matches(pattern, name) && !before.IsRaw(name) }
 	if slices.ContainsFunc(names, isAdded) && a.replacePattern(c, pattern, keyed) {
 		a.Removed = []string{rawPattern, scopeSource}
 	}
@@ -158,14 +156,38 @@ func outputs(r *topics.Router, topic string) []string {
 type Addition struct {
 	Settings Settings          // scalars, and channels
 	Scopes   map[string]string // entries of topics.scopes
+	IDs      map[string]string // entries of topics.ids
 	Rules    []Rule
 	Removed  []string // settings that return to their defaults
 
-	last int // so many of Rules follow those of the file
+	last  int        // so many of Rules follow those of the file
+	edits []ruleEdit // of the file's rules
 }
 
 // Empty reports whether the configuration lacked nothing.
-func (a *Addition) Empty() bool { return len(a.Settings)+len(a.Scopes)+len(a.Rules) == 0 }
+func (a *Addition) Empty() bool { return len(a.Settings)+len(a.IDs) == 0 && !a.changesRules() }
+
+// changesRules reports whether it changes the stored rules in more than topics.ids.
+func (a *Addition) changesRules() bool {
+	return len(a.Scopes)+len(a.Rules)+len(a.Removed)+len(a.edits) > 0
+}
+
+// list gives a topic its entry of topics.ids, in c and in a.
+func (a *Addition) list(c *config.Config, topic string, id rules.ID) {
+	a.IDs = with(a.IDs, topic, id.String())
+	c.Topics.IDs = with(c.Topics.IDs, topic, id.String())
+}
+
+// addLast puts a rule behind all others, in c and in a.
+func (a *Addition) addLast(c *config.Config, r Rule) error {
+	if err := r.AddTo(c); err != nil {
+		return err
+	}
+	c.Flows = slices.Concat(c.Flows[1:], c.Flows[:1])
+	a.Rules = append(a.Rules, r)
+	a.last++
+	return nil
+}
 
 // Add gives a topic a fixed scope and the key and window of r, in c and in a. If c is in use,
 // it refuses to change how a topic is already filtered.

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -40,7 +41,7 @@ func requireFiltered(t *testing.T, cfg *config.Config, topic string, r Rule) {
 
 func TestANewFileFiltersOnlyItsTopics(t *testing.T) {
 	t.Parallel()
-	rule := Rule{Key: Key{"json", []string{"/a: #b", "/{c}"}, false}, Window: 36 * time.Hour}
+	rule := Rule{Key: Key{"json", []string{"/a: #b", "/{c}"}, false, false}, Window: 36 * time.Hour}
 	names := []string{"shop.orders", "123", strings.Repeat("x", 60)}
 	s := Settings{}
 	s.OnlyTopics(names, nil)
@@ -82,7 +83,7 @@ func TestANewTopicRunsOnTheRecordsClock(t *testing.T) {
 
 func TestATopicIsAddedToAnyFile(t *testing.T) {
 	t.Parallel()
-	rule := Rule{Key: Key{"headers", []string{"null"}, false}}
+	rule := Rule{Key: Key{"headers", []string{"null"}, false, false}}
 	for _, old := range []string{
 		"",
 		"topics:\nflows:\n",
@@ -128,7 +129,8 @@ func TestATopicIsAddedToAnyFile(t *testing.T) {
 
 func TestAHubTopicIsAddedToTheFileOfKeyedTopics(t *testing.T) {
 	t.Parallel()
-	rule, names := Rule{Key: Key{"json", []string{"/id"}, false}}, []string{"shop.orders", "a-b_c"}
+	rule := Rule{Key: Key{"json", []string{"/id"}, false, false}}
+	names := []string{"shop.orders", "a-b_c"}
 	s, first := Settings{}, Addition{}
 	s.OnlyTopics(names, nil)
 	cfg, _, err := config.Load("", append(services(), s.Environ()...))
@@ -162,7 +164,7 @@ func TestAHubTopicIsAddedToTheFileOfKeyedTopics(t *testing.T) {
 
 func TestATopicWithScopesInItsRecordsJoinsAPatternOfNames(t *testing.T) {
 	t.Parallel()
-	rule := Rule{Key: Key{"json", []string{"/id"}, false}, Match: "default:orders"}
+	rule := Rule{Key: Key{"json", []string{"/id"}, false, false}, Match: "default:orders"}
 	s := Settings{}
 	s.OnlyTopics([]string{"orders"}, nil)
 	file := filepath.Join(t.TempDir(), "dedup.yaml")
@@ -184,4 +186,34 @@ func TestATopicWithScopesInItsRecordsJoinsAPatternOfNames(t *testing.T) {
 		require.Equal(t, []any{"clean." + topic, false}, []any{route.Clean, route.Fixed()})
 	}
 	require.False(t, new(Addition).addToPattern(load(t, ""), []string{"orders"}, true), "the default pattern names the clean topics otherwise")
+}
+
+func TestTheRuleForAllFlowsLosesOnlyWhatInitWrote(t *testing.T) {
+	t.Parallel()
+	const fixed = "  - {match: 'default:pay', extractors: [content]}\n"
+	const all = "  - {match: '*:*', extractors: [header, json], json_pointers: [/a, /b], aliases: [], window: 2d%s}\n"
+	for more, rules := range map[string]int{"": 1, ", on_drift: drop": 2} {
+		file := filepath.Join(t.TempDir(), "dedup.yaml")
+		require.NoError(t, os.WriteFile(file, []byte("flows:\n"+fixed+fmt.Sprintf(all, more)), 0o600))
+		cfg := load(t, file)
+		id, isEntry := idOf(&cfg.Flows[1])
+		require.True(t, isEntry)
+		require.Equal(t, "dedup-key or /a,/b", id.String())
+
+		var a Addition
+		a.list(cfg, "raw-ingest.shop", id)
+		a.emptyRule(cfg, 1)
+		_, err := a.Extend(file, services())
+		require.NoError(t, err)
+
+		written := load(t, file)
+		require.Len(t, written.Flows, rules)
+		require.True(t, written.Flows[0].Aliases.Set, "or the preset would apply to the fixed scope")
+		require.Equal(t, cfg.Topics.IDs, written.Topics.IDs)
+		inMemory, err := cfg.Rules()
+		require.NoError(t, err)
+		inFile, err := written.Rules()
+		require.NoError(t, err)
+		require.Equal(t, inMemory.FlowsDigest(), inFile.FlowsDigest())
+	}
 }

@@ -1,0 +1,110 @@
+package rollout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"dedupledger/internal/base/wait"
+	"dedupledger/internal/config"
+	"dedupledger/internal/keys/rules"
+	"dedupledger/ledger"
+)
+
+// NewIDs says what became of the entries of topics.ids that were not active.
+type NewIDs struct {
+	Activated []string // their topics
+	Pending   []string // the topics whose entries need `dedup config activate`
+	Why       string   // they do
+}
+
+// AddIDs activates the entries of topics that were never filtered, under the ledger's key version. It
+// activates nothing if the configuration differs in anything but added topics: an edit that nobody
+// has previewed could change the verdicts of other topics.
+func AddIDs(ctx context.Context, l Activator, c *config.Config, actor string) (NewIDs, error) {
+	set, err := c.Rules()
+	if err != nil {
+		return NewIDs{}, err
+	}
+	ours, err := NewKeyRules(c, set)
+	if err != nil {
+		return NewIDs{}, err
+	}
+
+	for {
+		done, err := ours.addIDs(ctx, l, c, actor)
+		if !errors.Is(err, ledger.ErrRulesChanged) {
+			return done, err
+		}
+	}
+}
+
+func (m *KeyRules) addIDs(ctx context.Context, l Activator, c *config.Config, actor string) (NewIDs, error) {
+	active, err := l.ActiveRules(ctx)
+	if err != nil || active.Empty { // the first filter stores its own file
+		return NewIDs{}, err
+	}
+	inactive := m.inactiveIDs(readable(&active))
+	if len(inactive) == 0 {
+		return NewIDs{}, nil
+	}
+
+	usage, err := l.Usage(ctx)
+	if err != nil {
+		return NewIDs{}, err
+	}
+	if why := m.whyNotAdded(c, &active, usage, inactive); why != "" {
+		return NewIDs{Pending: inactive, Why: why}, nil
+	}
+
+	if _, err := add(ctx, l, m, &active, actor); err != nil {
+		return NewIDs{}, err
+	}
+	return NewIDs{Activated: inactive}, wait.For(ctx, rulesLease)
+}
+
+// inactiveIDs returns the topics whose entries theirs lack, or have with another ID.
+func (m *KeyRules) inactiveIDs(theirs rules.KeyRules) []string {
+	ours := m.definition.IDs()
+	active := theirs.IDs()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(ours)), func(topic string) bool {
+		id, listed := active[topic]
+		return listed && id.Equal(ours[topic])
+	})
+}
+
+// whyNotAdded returns "" if the configuration is the activated one with further topics.
+func (m *KeyRules) whyNotAdded(c *config.Config, active *ledger.Rules, u *ledger.Usage, inactive []string) string {
+	theirs := readable(active)
+	added := m.additions(theirs)
+	filtered := slices.DeleteFunc(slices.Clone(inactive), func(topic string) bool { return !slices.Contains(u.Topics, topic) })
+
+	switch {
+	case len(filtered) > 0:
+		return someOf(filtered) + " has been filtered with other keys"
+	case !theirs.HasFile():
+		return "the active rules were stored by an older release"
+	case !m.Adds(active, u) || !hasFlowsOf(c, theirs, added):
+		differ, _ := m.differences(active) // they are readable
+		differ = append(differ, m.set.OtherDifferences(theirs)...)
+		return "the configuration also differs from the active rules in other ways (" + strings.Join(differ, "; ") + ")"
+	}
+	if n := m.countUnactivated(theirs, u.Flows); n > 0 {
+		return fmt.Sprintf("processes have run with %d other set(s) of flows, which an activation replaces", n)
+	}
+	return ""
+}
+
+// hasFlowsOf reports whether the flows and types are the activated ones, but for the rules of added fixed scopes.
+func hasFlowsOf(c *config.Config, theirs rules.KeyRules, added rules.Additions) bool {
+	before := *c
+	before.Flows = slices.DeleteFunc(slices.Clone(c.Flows), func(r rules.Rule) bool {
+		isScopeOf := func(topic string) bool { return c.Topics.Scopes[topic] == r.Match.Value }
+		return slices.Contains(added.Scopes, r.Match.Value) && slices.ContainsFunc(added.TopicNames(), isScopeOf)
+	})
+	set, err := before.Rules()
+	return err == nil && theirs.HasFileOf(set)
+}

@@ -1,0 +1,238 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"dedupledger/internal/base/setting"
+	"dedupledger/internal/config/clients"
+	"dedupledger/internal/feature/audit/records"
+	"dedupledger/internal/keys/rules"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// describeStart says what the filter will do with the records that a topic already has.
+func (i *Init) describeStart(ctx context.Context, admin *kadm.Client, topic string) error {
+	ranges, err := records.CommittedRanges(ctx, admin, clients.Principal(i.cfg.Kafka), topic)
+	if err != nil {
+		return err
+	}
+	group := i.cfg.Kafka.Group
+	committed, err := clients.GroupOffsets(ctx, admin, group)
+	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+		return fmt.Errorf("reading the offsets of group %s: %w", group, err)
+	}
+	var backlog int64
+	resumes := false
+	for _, g := range ranges {
+		if o, ok := committed.Lookup(topic, g.Partition); ok && o.At >= 0 {
+			g.From, resumes = max(g.From, o.At), true
+		}
+		backlog += max(0, g.To-g.From)
+	}
+	switch {
+	case resumes:
+		i.Progress("the filter will continue %s at the offsets of group %s, up to %d records before the end", topic, group, backlog)
+	case backlog == 0:
+		i.Progress("%s is empty; the filter will start with its first record", topic)
+	default:
+		i.Progress("the filter will start at the oldest record of %s, up to %d records before the end", topic, backlog)
+		i.backlogged = append(i.backlogged, topic)
+	}
+	return nil
+}
+
+// describeSkip belongs right before the start, because Kafka moves only the offsets of an empty group.
+func (i *Init) describeSkip() {
+	if len(i.backlogged) > 0 && len(i.starts.ids.Activated) == 0 { // or running filters have started already
+		i.Progress("to skip the existing records, end every `dedup run` of this group, and once the group is empty run:\n"+
+			"  kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s --reset-offsets --to-latest --execute",
+			strings.Join(i.cfg.Kafka.Brokers, ","), i.cfg.Kafka.Group, strings.Join(i.backlogged, " --topic "))
+	}
+}
+
+// describeTopics only informs, so a failure is a warning.
+func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, router *topics.Router, report *topics.Report) {
+	for _, topic := range i.Keyed {
+		i.describeUse(router, topic)
+		i.describeWindow(topic)
+	}
+	i.describeRules()
+	for _, topic := range i.Keyed {
+		if slices.ContainsFunc(report.Created, func(t topics.NewTopic) bool { return t.Name == topic }) {
+			if _, fixed := router.FixedScope(topic); fixed { // it is meant to exist
+				i.Note("warning: %s did not exist and was created; check its spelling", topic)
+			}
+			continue
+		}
+		if !slices.Contains(i.starts.existing, topic) {
+			i.Note("warning: %s does not exist; check its spelling", topic)
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		unread := i.describeStart(ctx, admin, topic)
+		warnings, err := i.CheckID(ctx, i.cfg, topic)
+		for _, w := range warnings {
+			i.Note("warning: %s\n  Edit %s, and check it with: dedup try %s%s", w, i.Path, topic, i.option)
+			i.keyInDoubt = true
+		}
+		if err := errors.Join(unread, err); err != nil {
+			i.Note("warning: could not examine the records of %s: %s", topic, err)
+		}
+		cancel()
+	}
+}
+
+// describeUse says what a topic's producers and consumers must do.
+func (i *Init) describeUse(router *topics.Router, topic string) {
+	var needs []string
+	if _, fixed := router.FixedScope(topic); !fixed {
+		needs = append(needs, "tenant:flow in the "+scopeField(i.cfg))
+	}
+	if place := i.placeOfID(topic); place != "" {
+		needs = append(needs, "the message ID in "+place)
+	}
+	producers := "producers write to " + topic
+	if len(needs) > 0 {
+		producers += ", with " + strings.Join(needs, " and ")
+	}
+	i.Progress("%s", producers)
+	if clean, err := router.Clean(topic); err == nil {
+		i.Progress("consumers read %s, with isolation.level=read_committed", clean)
+	}
+	i.Progress("%s", DescribeScopes(i.cfg, topic))
+}
+
+// placeOfID returns "" if producers need not write an ID, or if its place is not known.
+func (i *Init) placeOfID(topic string) string {
+	explicit := "the header " + cmp.Or(i.cfg.Topics.HeaderNames[topics.HeaderKey], topics.HeaderKey)
+	key := i.keying.rule.Key
+	if text, listed := i.cfg.Topics.IDs[topic]; listed {
+		key, _ = ParseKey([]string{text}) // the configuration is valid
+	}
+
+	var place string
+	switch {
+	case key.Extractor == msgkey.Header, key.Extractor == "" && !i.hasOwnKeys():
+		return explicit
+	case key.Extractor == msgkey.Headers:
+		place = "the header " + strings.Join(key.Fields, ", ")
+	case key.Extractor == msgkey.JSON:
+		place = "the field " + strings.Join(key.Fields, ", ")
+	default:
+		return ""
+	}
+	if key.AfterHeader {
+		return explicit + " or else " + place
+	}
+	return place
+}
+
+// hasOwnKeys reports whether a rule of the file reads IDs elsewhere than in dedup-key.
+func (i *Init) hasOwnKeys() bool {
+	return slices.ContainsFunc(i.cfg.Flows, func(r rules.Rule) bool {
+		return r.Extractors.Set && !slices.Contains(r.Extractors.Value, msgkey.Header)
+	})
+}
+
+// describeRules says what the added rules do besides finding the ID.
+func (i *Init) describeRules() {
+	for n := range i.addition.Rules {
+		switch r := &i.addition.Rules[n]; {
+		case r.Key.Extractor == "" && (r.RecordClock || r.Window > 0):
+			i.Progress("windows belong to flows, so flows now has the rule %s", r.text())
+		case r.RecordClock && n == len(i.addition.Rules)-1: // all topics get the same
+			i.Progress("%s", r.Describe())
+		}
+	}
+}
+
+// describeWindow names the window of a listed topic, which it may have from another topic's rule.
+func (i *Init) describeWindow(topic string) {
+	set, err := i.cfg.Rules()
+	if _, listed := i.cfg.Topics.IDs[topic]; err != nil || !listed {
+		return
+	}
+	var windows []string
+	for _, w := range i.keying.windowsOf(set, topic) {
+		windows = append(windows, setting.FormatDuration(w.length))
+	}
+	if windows = slices.Compact(slices.Sorted(slices.Values(windows))); len(windows) > 0 {
+		i.Progress("an ID is remembered for %s", strings.Join(windows, " or "))
+	}
+}
+
+// describeOthers names the topics that a filter will try to read although nobody has set them up.
+func (i *Init) describeOthers() {
+	others := slices.DeleteFunc(slices.Clone(i.starts.skipped), func(topic string) bool { return slices.Contains(i.starts.waiting, topic) })
+	if len(others) > 0 && len(i.Keyed) > 0 {
+		i.Note("warning: topics.raw also matches %.500s. The filter reports such a topic as blocked until you add it too, or narrow topics.raw",
+			strings.Join(others, ", "))
+	}
+	if started := i.starts.unnamed; len(started) > 0 && i.unsaved != nil && len(i.Keyed) > 0 {
+		i.Note("warning: topics.raw also matches %.500s, which the filter will read too; narrow it if they belong to another installation",
+			strings.Join(started, ", "))
+	}
+}
+
+// examinedTopics bounds the time that init takes on a large hub. It examines every topic that it starts.
+const examinedTopics = 20
+
+// describeRaw names the scopes of a hub's topics, and the ID that their records have in vain.
+func (i *Init) describeRaw(ctx context.Context, named []string, router *topics.Router, report *topics.Report) {
+	if len(i.Keyed) > 0 {
+		return
+	}
+	examined := 0
+	for _, t := range slices.Concat(report.Created, report.Present) {
+		isStarted := slices.Contains(i.starts.now, t.Name)
+		isMeant := router.IsRaw(t.Name) && (len(named) == 0 || slices.Contains(named, t.Name) || isStarted)
+		if !isMeant {
+			continue
+		}
+		i.describeUse(router, t.Name)
+		isNew := slices.ContainsFunc(report.Created, func(created topics.NewTopic) bool { return created.Name == t.Name })
+		if isNew || i.cfg.Topics.IDs[t.Name] != "" || examined >= examinedTopics && !isStarted {
+			continue
+		}
+		examined++
+		if err := i.suggestKey(ctx, t.Name); err != nil {
+			i.Note("warning: could not examine the records of %s: %s", t.Name, err)
+		}
+	}
+}
+
+func (i *Init) suggestKey(ctx context.Context, topic string) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	found, err := i.ReadLatest(ctx, i.cfg, topic)
+	if err != nil || found.UnreadID+found.Undecided == "" {
+		return err
+	}
+	warning := UnreadIDWarning(topic, found.UnreadID)
+	steps := fmt.Sprintf("To filter by it, run:\n  dedup init %s --id %s%s", topic, ShellWord(found.UnreadID), i.option)
+	if found.UnreadID == "" {
+		warning = "records of " + topic + " seem to have an ID that no rule reads"
+		steps = found.Undecided
+	}
+	if slices.Contains(i.starts.now, topic) && !i.active.Empty {
+		warning += ".\nThe topic now has its outputs, so a running filter is about to start on it without that ID. To prevent that, stop the filter"
+	}
+	i.Note("warning: %s\n%s", warning, steps)
+	i.keyInDoubt = true
+	return nil
+}
+
+// UnreadIDWarning says what happens to records whose ID no rule reads.
+func UnreadIDWarning(topic, key string) string {
+	return fmt.Sprintf("records of %s seem to have their ID in %s, which no rule reads, so a resend is not known by it, "+
+		"and a changed copy is not held", topic, key)
+}
