@@ -37,6 +37,10 @@ func compareWorkloads(records int64) []workload {
 		{name: "channels", records: records, size: 2048, resends: 1, scopes: int64(len(channels)), extract: true, oneTenant: true},
 		{name: "names", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, named: true},
 		{name: "aliases", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, alias: true},
+		{name: "resends", records: records, size: valueSize, resends: 9, scopes: scopes},
+		{name: "clock", records: records, size: valueSize, resends: 1, scopes: 1, format: formatJSON, recordClock: true},
+		{name: "listed", records: records, size: valueSize, resends: 1, scopes: scopes, format: formatJSON, listed: true},
+		{name: "unlisted", records: records, size: valueSize, resends: 1, scopes: scopes, unlisted: true},
 	}
 }
 
@@ -133,7 +137,7 @@ func (s *stage) compareBuilds(ctx context.Context, c *comparison, rounds int) er
 func (s *stage) round(ctx context.Context, c *comparison, n, distinct int) (costs []cost, err error) {
 	var all []*instance
 	for i, b := range c.builds {
-		in := &instance{stage: s, build: b, names: rig.ID(fmt.Sprintf("%s_%d_%d", s.id, n, i))}
+		in := &instance{stage: s, build: b, workingTree: i == 0, names: rig.ID(fmt.Sprintf("%s_%d_%d", s.id, n, i))}
 		defer in.remove(context.WithoutCancel(ctx))
 		all = append(all, in)
 	}

@@ -27,6 +27,8 @@ type instance struct {
 	cache    *devservices.Redis
 	cost     cost
 	verdicts verdicts
+
+	workingTree bool // it is what the other builds are compared with
 }
 
 func (in *instance) file(extension string) string {
@@ -41,7 +43,7 @@ func (in *instance) operatorTopic() string { return "dedup-operator." + string(i
 func (in *instance) settings() []string {
 	return []string{
 		"DEDUP_KAFKA_BROKERS=" + strings.Join(in.stage.services.KafkaBrokers, ","), "DEDUP_KAFKA_GROUP=" + in.names.Group(),
-		`DEDUP_TOPICS_RAW=^raw-ingest\.(` + in.stage.id + `)$`, "DEDUP_TOPICS_CLEAN=" + in.names.Clean("$1"),
+		`DEDUP_TOPICS_RAW=^raw-ingest\.(` + in.stage.id + `(?:-[a-c])?)$`, "DEDUP_TOPICS_CLEAN=" + in.names.Clean("$1"),
 		"DEDUP_TOPICS_DUPLICATES=" + in.names.Duplicates(), "DEDUP_TOPICS_DEAD_LETTER=" + in.names.DeadLetter(),
 		"DEDUP_TOPICS_OPERATOR=" + in.operatorTopic(), "DEDUP_TOPICS_CREATE_REPLICATION=1",
 		"DEDUP_POSTGRES_URL=" + in.db.AppURL, "DEDUP_REDIS_ADDRS=" + in.cache.Addr(),
@@ -66,17 +68,9 @@ func (in *instance) install(ctx context.Context, w workload) (err error) {
 	if err := in.program.Migrate(ctx, in.db.OwnerURL); err != nil {
 		return err
 	}
-	args := []string{"topics", "ensure", s.raw}
-	if w.alias {
-		in.program.Config = in.file(".yaml")
-		if err := os.WriteFile(in.program.Config, []byte(`flows: [{match: "*:*", aliases: [document]}]`), 0o600); err != nil {
-			return err
-		}
-	} else if w.extract || w.format == formatJSON {
-		args, in.program.Config = []string{"init", s.raw}, in.file(".yaml")
-	}
-	if w.format == formatJSON {
-		args, in.program = append(args, "--key", "/id"), in.program.With("DEDUP_TOPICS_SCOPE_FROM=topic")
+	args, err := in.configure(w)
+	if err != nil {
+		return err
 	}
 	if _, err = in.program.Command(ctx, args...); err != nil {
 		_, err = in.program.Command(ctx, args...) // a lone broker that is busy knows a topic late
@@ -90,6 +84,46 @@ func (in *instance) install(ctx context.Context, w workload) (err error) {
 	}
 	defer conn.Close(ctx)
 	return preload(ctx, conn, w.months*w.records, w.months)
+}
+
+// configure gives the build a workload's rules, and returns the command that sets up the topics.
+func (in *instance) configure(w workload) (args []string, err error) {
+	if w.format == formatJSON && w.scopes == 1 {
+		in.program = in.program.With("DEDUP_TOPICS_SCOPE_FROM=topic")
+	}
+
+	raw := in.stage.raw
+	ensure := []string{"topics", "ensure", raw}
+	switch rules := in.writtenRules(w); {
+	case rules != "":
+		in.program.Config = in.file(".yaml")
+		return ensure, os.WriteFile(in.program.Config, []byte(rules), 0o600)
+	case w.format == formatJSON:
+		in.program.Config = in.file(".yaml")
+		return []string{"init", raw, "--key", "/id"}, nil
+	case w.extract:
+		in.program.Config = in.file(".yaml")
+		return []string{"init", raw}, nil
+	}
+	return ensure, nil
+}
+
+// writtenRules returns a workload's configuration file, or "" if it has the rules of `dedup init` or the built-in ones.
+func (in *instance) writtenRules(w workload) string {
+	const byField = "extractors: [json], json_pointers: [/id]"
+	switch {
+	case w.alias:
+		return `flows: [{match: "*:*", aliases: [document]}]`
+	case w.recordClock:
+		return `flows: [{match: "*:*", ` + byField + `, window_clock: record}]`
+	case w.listed && in.workingTree:
+		return fmt.Sprintf(`topics: {ids: {%s: /id}}`, in.stage.raw)
+	case w.listed:
+		return `flows: [{match: "*:*", ` + byField + `}]`
+	case w.unlisted && in.workingTree:
+		return fmt.Sprintf(`topics: {ids: {%[1]s-a: /id, %[1]s-b: dedup-key, %[1]s-c: content}}`, in.stage.raw)
+	}
+	return ""
 }
 
 // drain runs the filter until it has committed and cached the backlog, and sets the cost.

@@ -39,7 +39,12 @@ func (s *stage) copyArgs(to, group string) []string {
 }
 
 // copier is the child process.
-type copier struct{ brokers, from, to, group string }
+type copier struct {
+	brokers, from, to, group string
+
+	postgres   string // set for the floor, as is duplicates
+	duplicates string
+}
 
 func runCopy(ctx context.Context, args []string) error {
 	var c copier
@@ -49,6 +54,8 @@ func runCopy(ctx context.Context, args []string) error {
 	f.StringVar(&c.from, "from", "", "topic")
 	f.StringVar(&c.to, "to", "", "topic")
 	f.StringVar(&c.group, "group", "", "consumer group")
+	f.StringVar(&c.postgres, "postgres", "", "URL of the floor's database")
+	f.StringVar(&c.duplicates, "duplicates", "", "topic for the floor's resends")
 	sessions := f.Int("sessions", 1, "client sessions")
 	if err := f.Parse(args); err != nil {
 		return err
@@ -71,6 +78,13 @@ func (c *copier) session(ctx context.Context, i int) error {
 	if _, _, err := gts.Client().ProducerID(ctx); err != nil {
 		return fmt.Errorf("fencing: %w", err)
 	}
+
+	keys, err := openFloor(ctx, c.postgres)
+	if err != nil {
+		return err
+	}
+	defer keys.close(ctx)
+
 	for ctx.Err() == nil {
 		records, err := poll(ctx, gts)
 		if err != nil {
@@ -79,7 +93,11 @@ func (c *copier) session(ctx context.Context, i int) error {
 		if len(records) == 0 {
 			continue
 		}
-		if err := c.transact(gts, records); err != nil {
+		resends, err := keys.resends(ctx, records)
+		if err != nil {
+			return err
+		}
+		if err := c.transact(gts, records, resends); err != nil {
 			return err
 		}
 	}
@@ -133,13 +151,16 @@ func pollOnce(ctx context.Context, gts *kgo.GroupTransactSession, most int, wait
 	return fetches.Records(), nil
 }
 
-func (c *copier) transact(gts *kgo.GroupTransactSession, records []*kgo.Record) error {
+func (c *copier) transact(gts *kgo.GroupTransactSession, records []*kgo.Record, resends []bool) error {
 	if err := gts.Begin(); err != nil {
 		return fmt.Errorf("beginning a transaction: %w", err)
 	}
 	first := kgo.AbortingFirstErrPromise(gts.Client())
-	for _, r := range records {
+	for i, r := range records {
 		out := &kgo.Record{Topic: c.to, Partition: r.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp}
+		if resends[i] {
+			out.Topic = c.duplicates
+		}
 		gts.Produce(context.Background(), out, first.Promise())
 	}
 	if err := gts.Client().Flush(context.Background()); err != nil {

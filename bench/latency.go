@@ -62,7 +62,7 @@ func (s *stage) otherLanes(built string) []*latencyLane {
 // compareLatency runs the lanes in turn.
 func (s *stage) compareLatency(ctx context.Context, o *peerOptions, others []build) error {
 	lanes := s.filterLanes(others)
-	if slices.ContainsFunc(o.lanes, func(l lane) bool { return l.peer }) {
+	if slices.ContainsFunc(o.lanes, func(l lane) bool { return l.peer && l.name != floorLane }) {
 		lanes = append(lanes, s.otherLanes(o.built)...)
 	}
 	// The broker's JIT compiler would take the CPU from whichever lane ran first.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"dedupledger/internal/dev/compat/released"
 )
 
 // peersCommand selects the comparison with Bento and Kafka Streams.
@@ -45,9 +47,10 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	for _, l := range allLanes() {
 		laneNames = append(laneNames, l.name)
 	}
+	laneNames = append(laneNames, releaseLane)
 	f := flag.NewFlagSet(peersCommand, flag.ContinueOnError)
 	f.SetOutput(w)
-	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, hub, topic, avro, debezium and flood")
+	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, resends, hub, topic, clock, avro, debezium and flood")
 	kill := f.Int64("kill-messages", 200_000, "`records` of the kill workload")
 	other := f.Int64("other-messages", 300_000, "`records` of each other workload; large has a thirtieth")
 	subset(f, "workloads", workloadNames, &workloadNames)
@@ -77,6 +80,9 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	o.killRecords = *kill
 	o.workloads = slices.DeleteFunc(allWorkloads(*base, *kill, *other), func(w workload) bool { return !slices.Contains(workloadNames, w.name) })
 	o.lanes = slices.DeleteFunc(allLanes(), func(l lane) bool { return !slices.Contains(laneNames, l.name) })
+	if slices.Contains(laneNames, releaseLane) {
+		o.also = append(o.also, released.Last().Version)
+	}
 	o.latency = slices.Contains(workloadNames, latencyWorkload)
 	if slices.Contains(workloadNames, floodWorkload) {
 		o.flood = *base
@@ -161,7 +167,7 @@ func (s *stage) takeTurns(ctx context.Context, o *peerOptions, w workload) ([]la
 	}
 	var results []laneResult
 	for _, l := range o.lanes {
-		if !w.alone || !l.peer {
+		if l.runs(w) {
 			results = append(results, laneResult{lane: l})
 		}
 	}

@@ -9,7 +9,11 @@ import (
 	"strings"
 )
 
-const filterLane = "filter"
+const (
+	filterLane  = "filter"
+	floorLane   = "floor"
+	releaseLane = "release" // the newest one, which runs like a build of -also
+)
 
 // lane is one of the compared programs.
 type lane struct {
@@ -24,7 +28,16 @@ func allLanes() []lane {
 		{"bento", "Bento, tuned", true, (*trial).bentoJob},
 		{"streams", "Kafka Streams, default", true, (*trial).streamsJob},
 		{"streams-tuned", "Kafka Streams, tuned", true, (*trial).tunedStreamsJob},
+		{floorLane, "The floor", true, (*trial).floorJob},
 	}
+}
+
+// runs reports whether the lane takes part in a workload. The floor knows only header keys on one topic.
+func (l lane) runs(w workload) bool {
+	if l.name == floorLane && (w.extract || w.kills > 0 || w.topics > 1) {
+		return false
+	}
+	return !w.alone || !l.peer
 }
 
 // buildLane is the nth build that the command line adds.

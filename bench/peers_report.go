@@ -99,7 +99,9 @@ func (w workload) checkMemory(results []laneResult) error {
 
 // chart draws the median rates as SVG bars, beside the results of the kill workload.
 func chart(load workload, results, killed []laneResult, killRecords int64) []byte {
-	results = slices.DeleteFunc(slices.Clone(results), func(r laneResult) bool { return !r.peer && r.name != filterLane })
+	results = slices.DeleteFunc(slices.Clone(results), func(r laneResult) bool {
+		return !r.peer && r.name != filterLane || r.name == floorLane
+	})
 	const width, margin, top, rowHeight, barLeft, barWidth, killLeft = 780, 16, 44, 34, 190, 320, 590
 	height := top + rowHeight*len(results) + 30
 	svg := fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" role="img" font-family="sans-serif" font-size="14" fill="#1f2328">

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/dev/compat/released"
 )
 
 func TestWorkloadsMatchTheirDescription(t *testing.T) {
@@ -98,9 +99,15 @@ func TestPeerOptions(t *testing.T) {
 	t.Parallel()
 	o, err := parsePeers(strings.Fields("-workloads scopes -lanes bento,filter -other-messages 50000"), io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, allWorkloads(0, 0, 50_000)[5:6], o.workloads)
+	require.Equal(t, allWorkloads(0, 0, 50_000)[6:7], o.workloads)
 	require.Len(t, o.lanes, 2)
 	require.False(t, o.latency)
+	require.Empty(t, o.also)
+
+	o, err = parsePeers(strings.Fields("-lanes filter,release"), io.Discard)
+	require.NoError(t, err)
+	require.Equal(t, []string{released.Last().Version}, o.also)
+
 	for _, args := range []string{"-lanes flink", "-workloads base,", "-messages 5", "-repeat 0", "more"} {
 		_, err := parsePeers(strings.Fields(args), io.Discard)
 		require.Error(t, err, args)

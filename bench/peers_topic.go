@@ -95,6 +95,10 @@ func (w workload) configure(config string) (env []string, stop func(), err error
 	case "":
 		return nil, func() {}, nil
 	}
+	if w.recordClock {
+		rule += ", window_clock: record"
+	}
+
 	text, err := os.ReadFile(config)
 	if err != nil {
 		return nil, nil, err

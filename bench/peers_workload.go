@@ -49,11 +49,16 @@ type workload struct {
 	oneTenant bool  // the scopes are its channels
 	named     bool  // each record has a file name
 	months    int64 // of the ledger that are filled beforehand
+
+	recordClock bool // the flow has window_clock: record
+	listed      bool // the working tree has the topic's ID in topics.ids, and other builds in a flow rule
+	unlisted    bool // the working tree has entries in topics.ids, but none for this topic
 }
 
 func allWorkloads(base, kill, other int64) []workload {
 	return []workload{
 		{name: baseWorkload, records: base, size: valueSize, resends: 1, scopes: scopes},
+		{name: "resends", records: base, size: valueSize, resends: 9, scopes: scopes},
 		{name: killWorkload, records: kill, size: valueSize, resends: 1, scopes: scopes, kills: 3},
 		{name: "hub", records: base, size: valueSize, resends: 1, scopes: 24, topics: 2},
 		{name: "edifact", records: other, size: 2048, resends: 1, scopes: scopes, extract: true},
@@ -61,6 +66,7 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: "scopes", records: other, size: valueSize, resends: 1, scopes: 10_000},
 		{name: "large", records: other / 30, size: 100_000, resends: 1, scopes: scopes, alone: true},
 		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON},
+		{name: "clock", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON, recordClock: true},
 		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatAvro},
 		{name: "debezium", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatDebezium},
 	}
@@ -84,10 +90,16 @@ func (w workload) String() string {
 		key += ", the document's number as an alias"
 	}
 	if w.format != "" {
-		spread, key = "one scope on all partitions", "key in a field, encoded as "+w.format
+		key = "key in a field, encoded as " + w.format
+	}
+	if w.format != "" && w.scopes == 1 {
+		spread = "one scope on all partitions"
 	}
 	if w.format == formatDebezium {
 		key = "key from a Debezium change event"
+	}
+	if w.recordClock {
+		key += ", on the records' clock"
 	}
 	return fmt.Sprintf("%s records of %d B, %d %% resends, %s, %s", thousands(float64(w.records)), w.size, 10*w.resends, spread, key)
 }
@@ -128,10 +140,16 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 	if w.format == formatDebezium {
 		return w.change(n)
 	}
-	if w.format != "" {
+	if w.format != "" && w.scopes == 1 {
 		return w.order(n)
 	}
+
 	flow := &flows[n%w.scopes%scopes]
+	if w.format != "" {
+		key := []byte(flow.Scope)
+		return &kgo.Record{Key: key, Value: w.order(n).Value, Partition: topics.Partition(key, 0, 0, partitions)}
+	}
+
 	document := traffic.Interchange
 	switch w.syntax {
 	case syntaxX12:
