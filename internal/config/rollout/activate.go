@@ -83,6 +83,7 @@ type Activation struct {
 	// Refusing are the globs of the rules whose on_missing_key: invalid counts from now on.
 	Refusing []string `json:"refusingUnkeyed,omitempty"`
 
+	onlyIDs                     bool     // the change replaces only entries of topics.ids
 	afterRestart                []string // what running processes go on without
 	otherFile                   bool     // the flows or types differ, if only in settings that make no key
 	dryRun, movesPreset, preset bool
@@ -294,7 +295,7 @@ func (a *Activation) Print(w io.Writer) error {
 	if more := len(a.Groups) - shownGroups; more > 0 {
 		_, _ = fmt.Fprintf(t, "  and %d more lines; -o json has all\n", more)
 	}
-	if len(a.Groups) > 0 {
+	if len(a.Groups) > 0 && !a.onlyIDs {
 		_, _ = fmt.Fprintln(t, "Counts are estimates by scope, flow and scheme, since no payloads are stored.\n"+
 			"Keys sent in dedup-key are always found. Rules with `key` were not evaluated per key.")
 	}
@@ -340,7 +341,9 @@ func (a *Activation) printLookup(w io.Writer) {
 	if a.formats != "" {
 		_, _ = fmt.Fprintln(w, a.formats)
 	}
-	if a.Replaced > 0 && a.movesPreset {
+	if a.onlyIDs {
+		a.printIDs(w)
+	} else if a.Replaced > 0 && a.movesPreset {
 		_, _ = fmt.Fprintf(w, "Until %s, old keys still count: resends are held, versions join their documents, and a reused control number goes to review.\n"+
 			"A document of an unsplit batch is NEW if it comes alone.\n", a.PreviousUntil.Format(time.RFC3339))
 	} else if a.Replaced > 0 && a.Added.Empty() && a.preset {

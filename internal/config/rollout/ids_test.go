@@ -142,10 +142,16 @@ func TestThePreviewCountsByTopic(t *testing.T) {
 	l.live = []ledger.LiveKeys{
 		{Scope: "a:as2", Flow: "as2", Scheme: "json", Topic: "raw-ingest.shop", Count: 10},
 		{Scope: "a:as2", Flow: "as2", Scheme: "json", Topic: "raw-ingest.web", Count: 5},
+		{Scope: "a:as2", Flow: "as2", Scheme: "json", Count: 3}, // through the API
 	}
 	changed := withIDs("", "shop: /b", "web: dedup-key or /a")
 
-	_, err := l.activate(t, changed, false, "raw-ingest.shpo")
+	_, set, ours := configured(t, changed)
+	preview, err := Activate(t.Context(), l, set, &ours, ActivateOptions{DryRun: true})
+	require.NoError(t, err)
+	require.Contains(t, printed(t, preview), "name the topic with --wrong-keys")
+
+	_, err = l.activate(t, changed, false, "raw-ingest.shpo")
 	require.ErrorContains(t, err, "raw-ingest.shpo")
 
 	a, err := l.activate(t, changed, false, "raw-ingest.shop")

@@ -16,6 +16,7 @@ func (a *Activation) noteRollout(c *change) {
 	}
 
 	a.Restart = c.restart
+	a.onlyIDs = len(c.replaced) > 0 && !slices.ContainsFunc(c.replaced, func(r rules.Replaced) bool { return r.Topic == "" })
 	for _, r := range c.replaced {
 		if !slices.ContainsFunc(r.Keys, rules.IsVersionMark) {
 			a.KeyGlobs = append(a.KeyGlobs, r.Keys...)

@@ -2,8 +2,10 @@ package rollout
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
@@ -66,6 +68,19 @@ func matchWrong(glob string, live []ledger.LiveKeys) (matched []string, err erro
 		return nil, fmt.Errorf("nothing was activated: --wrong-keys %s matches no tenant:flow or topic that has live keys", glob)
 	}
 	return matched, nil
+}
+
+// printIDs says what becomes of the earlier messages of a topic whose entry changes.
+func (a *Activation) printIDs(w io.Writer) {
+	if len(a.Groups) == 0 {
+		return
+	}
+
+	_, _ = fmt.Fprintln(w, "Where a topic's ID changes, a changed copy of an earlier message is NEW.")
+	if len(a.WrongKeys) == 0 {
+		_, _ = fmt.Fprintf(w, "Until %s, a record with an earlier one's payload is held, even if its new ID differs.\n"+
+			"If those are different messages, name the topic with --wrong-keys.\n", a.PreviousUntil.Format(time.RFC3339))
+	}
 }
 
 // warnOfChangeStreams notes the Debezium flows that leave key version 3, whose keys hash row images.

@@ -62,6 +62,9 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	at := position(flow.Extractors, k.Scheme)
 	madeByPreset := flow.ownKeys && ledger.HasNumber(k.Scheme+":")
 	alias := position(flow.Aliases, k.Scheme) >= 0 || madeByPreset
+	if at < 0 && !alias && was.leavesToEntry(flow, k) {
+		return Found, ""
+	}
 	if at < 0 && !alias {
 		return Lost, fmt.Sprintf("the chain %s has no extractor for them", strings.Join(flow.Extractors, ", "))
 	}
@@ -106,6 +109,19 @@ func fateOfID(was *Set, flow *Flow, k ledger.LiveKeys) (Fate, string) {
 		return Unsure, why
 	}
 	return Found, ""
+}
+
+// leavesToEntry reports whether keys that flow cannot make were not made by that flow under s either, which
+// may be nil. They come from a topic's former ID, or from the API or an import that has named a topic.
+func (s *Set) leavesToEntry(flow *Flow, k ledger.LiveKeys) bool {
+	if s == nil || len(s.ids) == 0 {
+		return false
+	}
+	before, known := s.FlowOn(k.Topic, flow.scope)
+	if !known {
+		return false
+	}
+	return before.ownKeys == flow.ownKeys && position(slices.Concat(before.Extractors, before.Aliases), k.Scheme) < 0
 }
 
 // typesIn returns the entries of a scope's declared types, without their match.
