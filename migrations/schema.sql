@@ -405,6 +405,17 @@ CREATE TABLE dedup_caught_up (
     CONSTRAINT dedup_caught_up_pkey PRIMARY KEY (group_name)
 );
 
+CREATE TABLE dedup_comparison (
+    seen_at    timestamptz NOT NULL,
+    topic      uuid NOT NULL,
+    "offset"   bigint NOT NULL,
+    partition  integer NOT NULL,
+    account    text COLLATE "C" NOT NULL,
+    hash_rules text COLLATE "C" NOT NULL,
+    CONSTRAINT dedup_comparison_pkey PRIMARY KEY (topic, partition, "offset", seen_at)
+);
+CREATE INDEX dedup_comparison_rules ON dedup_comparison USING btree (account, hash_rules, topic, partition, "offset", seen_at);
+
 CREATE TABLE dedup_day (
     day       timestamptz NOT NULL,
     summed_at timestamptz NOT NULL DEFAULT now(),

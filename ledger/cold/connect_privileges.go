@@ -27,6 +27,7 @@ func needs() (privileges, objects []string) {
 		{"update", "dedup_gap.acknowledged_at"},
 		{"update", "dedup_gap.action"},
 		{"select update", "dedup_watch"},
+		{"select update", "dedup_comparison"},
 		{"select", "dedup_meta"},
 		{"update", "dedup_meta.fingerprint"},
 		{"update", "dedup_meta.rules"},

@@ -64,23 +64,33 @@ func (s *Service) addDocument(ctx context.Context, payload *kgo.Record, r *state
 	if r.Document = nil; len(reg.Keys) == 0 { // the rules have changed
 		return nil
 	}
-	_, flow, _ := strings.Cut(reg.Account, ":")
-	r.Document = &state.Document{Scope: reg.Keys[0].Scope, Flow: flow, Seconds: int64(reg.Keys[0].Window / time.Second), Mode: reg.HashMode}
-	r.Document.Kind, r.Document.Envelope, r.Document.Elsewhere = reg.Document.Kind, reg.Document.Envelope, elsewhere
-	if !reg.Observe {
-		r.Document.Observed = strings.Fields(reg.Document.Observed)
-	}
-	for _, k := range reg.Keys {
-		r.Document.Keys = append(r.Document.Keys, k.Key)
-	}
-	if reg.HashMode != ledger.HashRaw {
-		r.Document.Canonical = hex.EncodeToString(reg.CanonicalSHA256[:])
-		r.Document.Compared, r.Document.Revised = map[string]*bool{}, reg.HashRevised
-	}
+	r.Document = documentOf(&reg)
+	r.Document.Elsewhere = elsewhere
 
 	reg.RecordTime = topics.RecordTime(payload)
 	r.DescribeFile(reg)
 	return nil
+}
+
+// documentOf takes the keys and hashes of a registration that has a key.
+func documentOf(reg *ledger.Registration) *state.Document {
+	_, flow, _ := strings.Cut(reg.Account, ":")
+	d := &state.Document{
+		Scope: reg.Keys[0].Scope, Flow: flow, Seconds: int64(reg.Keys[0].Window / time.Second), Mode: reg.HashMode,
+		Kind: reg.Document.Kind, Envelope: reg.Document.Envelope,
+	}
+	if !reg.Observe {
+		d.Observed = strings.Fields(reg.Document.Observed)
+	}
+	for _, k := range reg.Keys {
+		d.Keys = append(d.Keys, k.Key)
+	}
+	if reg.HashMode != ledger.HashRaw {
+		d.Canonical = hex.EncodeToString(reg.CanonicalSHA256[:])
+		d.Compared = map[string]*bool{}
+		d.Revised = reg.HashRevised
+	}
+	return d
 }
 
 // Caution puts a result of dedup_caution_1 or dedup_copy_caution_1 into words.

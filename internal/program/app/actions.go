@@ -42,6 +42,7 @@ func newActions(cfg *config.Config, set *rules.Set, l *cold.Ledger, home *instal
 // openActions sets a.actions if brokers are configured. Only a filter executes actions, so
 // `dedup serve` never writes to Kafka.
 func (a *app) openActions(ctx context.Context, set *rules.Set) (err error) {
+	a.activated = &activatedRules{cfg: a.Config, store: cold.ActionStore{Ledger: a.cold}}
 	if len(a.Config.Kafka.Brokers) == 0 {
 		return nil
 	}
@@ -51,6 +52,9 @@ func (a *app) openActions(ctx context.Context, set *rules.Set) (err error) {
 	a.cleanup.onStop("actions", func(context.Context) error { a.actions.Close(); return nil })
 	if a.component != componentAPI {
 		a.background(ctx, "action worker", a.actions.Work)
+
+		comparer := &actions.Comparer{Service: a.actions, Store: a.activated.store, Activated: a.rulesToCompareBy, Avro: a.avroAsJSON}
+		a.background(ctx, "item comparer", comparer.Run)
 	}
 	return nil
 }

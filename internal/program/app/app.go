@@ -81,6 +81,7 @@ type app struct {
 	kafkaOutage *monitor.Outage
 	pgOutage    *monitor.Outage
 	keyRules    rollout.KeyRules
+	activated   *activatedRules
 	evaluator   *processor.Evaluator
 	metrics     *monitor.TierMetrics
 	trace       tracing.Hooks

@@ -36,6 +36,13 @@ func Activate(ctx context.Context, o rollout.ActivateOptions) (*rollout.Activati
 		return nil, err
 	}
 	defer l.Close()
+
+	items, err := cold.ActionStore{Ledger: l}.CountItemsToCompare(ctx, set.HashesAs)
+	if err != nil {
+		return nil, ExplainPostgres(o.Config.Postgres, err)
+	}
+	o.ItemsToCompare = items
+
 	out, err := rollout.Activate(ctx, l, set, &ours, o)
 	if err != nil {
 		return nil, ExplainPostgres(o.Config.Postgres, err)

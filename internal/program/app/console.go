@@ -21,6 +21,7 @@ import (
 
 func (a *app) consoleSources() api.Console {
 	in := &health.Installation{Positions: a.cold.PartitionStates, Invalid: a.mostlyInvalid, Group: a.Config.Kafka.Group, LedgerID: a.cold.ID()}
+	in.ItemsToCompare = a.activated.countItems
 	c := api.Console{
 		Totals: a.cold.Totals, Reviews: cold.ReviewStore{Ledger: a.cold}, LoopThreshold: int64(a.Config.Sightings.LoopThreshold), Archived: a.archivedMonths,
 		Feeds: cold.FeedStore{Ledger: a.cold},

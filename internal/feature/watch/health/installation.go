@@ -38,6 +38,7 @@ const (
 	areaLag   = "Lag"
 
 	areaRecovery = "Recovery"
+	areaReview   = "Review"
 )
 
 // Installation asks Kafka whether anything filters, whichever process it runs in. It works
@@ -53,6 +54,9 @@ type Installation struct {
 	LedgerID  uuid.UUID
 	Now       func() time.Time // optional
 	Stage     *Installation    // of OpenSplitStage; optional
+
+	// ItemsToCompare counts the review items that wait for a comparison under the activated rules. It is optional.
+	ItemsToCompare func(context.Context) (int64, error)
 
 	isStage      bool
 	mayLackFiles bool // all raw topics may have IDs, and so no intake topic
@@ -93,6 +97,7 @@ func (in *Installation) look(ctx context.Context) (found client.Findings) {
 	rows := in.positions(ctx)
 	if len(rows) > 0 {
 		found.Items = in.mostlyInvalid(ctx)
+		in.addItemsToCompare(ctx, fs)
 	}
 	if in.Kafka == nil {
 		if len(rows) > 0 {
@@ -157,6 +162,21 @@ func (in *Installation) mostlyInvalid(ctx context.Context) []client.Finding {
 		}
 	}
 	return slices.Clone(in.invalid)
+}
+
+func (in *Installation) addItemsToCompare(ctx context.Context, fs *findings) {
+	if in.ItemsToCompare == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, postgresTimeout)
+	defer cancel()
+
+	left, err := in.ItemsToCompare(ctx)
+	if err != nil {
+		fs.add(client.LevelWarn, areaReview, "Unknown how many items are left to compare: "+err.Error())
+	} else if left > 0 {
+		fs.add(client.LevelOK, areaReview, fmt.Sprintf("Items left to compare under the activated rules: %d", left))
+	}
 }
 
 func (in *Installation) describeGroup(ctx context.Context, fs *findings) *client.FilterGroup {

@@ -1,0 +1,180 @@
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	ignoresNothing = "hash_ignore: []"
+	ignoresTime    = "hash_ignore: [/sentAt]"
+)
+
+func ordersFlow(rules string) setup {
+	return setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:orders", ` + ignoresNothing + "}\n" + rules}
+}
+
+func addresses(places ...place) (all []string) {
+	for _, p := range places {
+		all = append(all, p.String())
+	}
+	return all
+}
+
+//suite:full
+func TestItemsThatAnActivationLeavesOpen(t *testing.T) {
+	t.Parallel()
+	const events = `- {match: "acme:events", extractors: [json], json_pointers: [/door], hash_ignore: []}`
+	o := operate(t, newBundle(t, ordersFlow(events)), true)
+	o.f = o.start(t, 0)
+	invoice := func(id, iban string, sentAt int) message {
+		return keyed("acme:orders", id, fmt.Appendf(nil, `{"id":%q,"meta":{"iban":%q},"sentAt":%d}`, id, iban, sentAt))
+	}
+	event := func(id int) message {
+		return message{Key: "acme:events", Value: fmt.Appendf(nil, `{"door":7,"event":%d}`, id)}
+	}
+	want := map[string]place{}
+
+	old := o.feed(t, stampedOrder("expired", 1, 1), stampedOrder("in-outputs", 1, 1), stampedOrder("no-copy", 1, 1),
+		stampedOrder("no-copy", 1, 2), stampedOrder("expired", 1, 2), stampedOrder("in-outputs", 1, 2))
+	want["its copy has expired"] = old[3]
+	want["its delivery has expired"] = old[4]
+
+	at := o.feed(t, stampedOrder("back", 1, 1), stampedOrder("back", 2, 2))
+	o.resent(t, "release", at[1].String())
+	want["a change back"] = o.feed(t, stampedOrder("back", 1, 3), stampedOrder("back", 2, 4))[0]
+
+	at = o.feed(t, stampedOrder("rejected", 1, 1), stampedOrder("rejected", 1, 2))
+	actDone[json.RawMessage](t, o, "reject", at[0].String())
+	want["its delivery was rejected"] = at[1]
+
+	want["another account"] = o.feed(t, invoice("fraud", "DE89370400440532013000", 1), invoice("fraud", "GB82WEST12345698765432", 2))[1]
+	o.feed(t, invoice("same", "DE89370400440532013000", 1), invoice("same", "DE89370400440532013000", 2))
+	want["another message under the new key"] = o.feed(t, event(1), event(2))[1]
+
+	o.expireRaw(t, int64(len(old)))
+	o.deleteRecords(t, o.clean[0], 0, 1)
+	o.deleteRecords(t, o.duplicates, 0, 1)
+
+	o.edit(t, ignoresNothing, "hash_ignore: [/sentAt, /meta]")
+	o.edit(t, "[/door], "+ignoresNothing, "[/event], hash_ignore: [/event]")
+	o.activate(t, "--wrong-keys", "acme:events")
+
+	open := o.awaitCompared(t)
+	for why, p := range want {
+		require.Contains(t, open, p.String(), why)
+	}
+	require.Len(t, open, len(want))
+	require.NotContains(t, o.activate(t, "--dry-run"), "open review item", "they are not read again")
+}
+
+// Only what a person has activated closes an item, and only while the process agrees.
+//
+//suite:full
+func TestAnEditByRestartClosesNoItem(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, ordersFlow(`- {match: "acme:other", window: 1d}`)), true)
+	o.f = o.start(t, 0)
+
+	before := o.feed(t, stampedOrder("before", 1, 1), stampedOrder("before", 1, 2))[1].String()
+	o.feed(t, stampedOrder("after", 1, 1))
+	o.edit(t, "window: 1d", "window: 2d")
+	o.f.term(t)
+	o.activate(t)
+
+	// This restart activates the whole file, because it adds a rule for a flow without keys.
+	o.edit(t, `orders", `+ignoresNothing, `orders", `+ignoresTime+"}\n"+`  - {match: "new:orders", extractors: [content]`)
+	o.f = o.start(t, 0)
+	require.EqualValues(t, 1, o.sumOf(t, `select count(*) from dedup_action where actor = 'dedup run'`))
+	later := o.feed(t, stampedOrder("after", 1, 2))[0].String()
+	o.awaitSQL(t, `select count(*) = 2 and bool_and(hash_rules = 'body/1') from dedup_comparison`)
+	require.ElementsMatch(t, []string{before, later}, o.openItems(t))
+
+	require.Contains(t, o.activate(t), " 2 open review item")
+	require.Empty(t, o.awaitCompared(t))
+
+	o.f.term(t)
+	o.edit(t, ignoresTime, "hash_ignore: [/other]")
+	o.f = o.start(t, 0)
+	takenBack := o.feed(t, stampedOrder("after", 1, 3))[0].String()
+	require.Equal(t, []string{takenBack}, o.awaitCompared(t))
+}
+
+//suite:full
+func TestAMistakenIgnoreIsUndone(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, ordersFlow("")), true)
+	o.f = o.start(t, 0)
+	at := o.feed(t, stampedOrder("a", 1, 1), stampedOrder("a", 1, 2), stampedOrder("a", 2, 3), stampedOrder("a", 3, 4))[1:]
+	o.edit(t, ignoresNothing, "hash_ignore: [/sentAt, /quantity]")
+	o.activate(t)
+	require.Empty(t, o.awaitCompared(t))
+
+	listed := o.command(t, []string{"DEDUP_SERVER=" + o.f.url}, "actions", "--kind", "close", "--since", "1d", "--limit", "0")
+	for _, p := range at {
+		require.Contains(t, listed, p.String()+" ")
+	}
+	require.Len(t, o.committed(t, o.clean[0]), 1)
+
+	o.refused(t, "--again", "release", at[1].String())
+	o.resent(t, "release", at[1].String(), "--again")
+
+	// Under the corrected rule, a release tells the changes from the retries.
+	o.edit(t, ", /quantity]", "]")
+	o.activate(t)
+	until(t, "the filter to follow", func(context.Context) (bool, error) {
+		return o.act(t, "release", at[2].String(), "--dry-run").code == 0, nil
+	})
+	o.refused(t, "--again", "release", at[0].String())
+	o.resent(t, "release", at[2].String())
+	require.Len(t, o.committed(t, o.clean[0]), 3)
+}
+
+//suite:full
+func TestComparisonsResumeAfterAKillAndARestore(t *testing.T) {
+	t.Parallel()
+	const retries = 600 // more than one page
+	b, pg := bundleOnOwnPostgres(t, ordersFlow(""))
+	o := operate(t, b, true)
+	o.f = o.start(t, 0)
+	var copies []message
+	for i := range retries {
+		copies = append(copies, stampedOrder(fmt.Sprint(i), 1, 1), stampedOrder(fmt.Sprint(i), 1, 2))
+	}
+	at := o.feed(t, slices.Concat(copies[:2], []message{stampedOrder("0", 2, 3)})...)
+	backup := o.copyData(t, pg)
+	o.resent(t, "release", at[2].String()) // which makes the first retry a change back
+	o.feed(t, copies[2:]...)
+	changed := o.feed(t, stampedOrder("1", 2, 3))[0]
+	want := addresses(at[1], changed)
+	o.awaitSQL(t, `select bool_and(w_offset > $1::bigint) from dedup_position`, changed.Offset)
+
+	o.asOwner(t, `alter table dedup_action add constraint stalled check (place not like '%/1100')`)
+	o.edit(t, ignoresNothing, ignoresTime)
+	o.activate(t)
+	o.f.awaitLog(t, "stalled")
+	until(t, "the rest in the status", func(context.Context) (bool, error) { return strings.Contains(o.status(t), "rules: 101\n"), nil })
+
+	// A release does not wait for the rest.
+	o.resent(t, "release", o.feed(t, stampedOrder("2", 2, 3))[0].String())
+
+	o.f.kill(t)
+	o.asOwner(t, `alter table dedup_action drop constraint stalled`)
+	o.f = o.start(t, 0)
+	require.ElementsMatch(t, want, o.awaitCompared(t))
+	require.EqualValues(t, retries-1, o.sumOf(t, `select count(*) from dedup_action where kind = 'close'`))
+
+	o.f.kill(t)
+	o.putBack(t, pg, backup)
+	o.f = o.start(t, 0)
+	o.awaitSQL(t, `select sum(count) = $1::bigint from dedup_hour`, len(o.books()))
+	o.awaitSQL(t, `select count(*) = 2 from dedup_sighting where reason like 'hash.%' and state = 'released' and delivered_as is null`)
+	require.ElementsMatch(t, append(want, place{Topic: o.raw[0], Offset: 6}.String()), o.awaitCompared(t),
+		"the retry of order 2 is a change back by now")
+}
