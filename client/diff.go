@@ -24,7 +24,7 @@ type Diff struct {
 	Summary    string `json:"summary,omitempty" doc:"the change in one line; absent without an original, unless that was imported"`
 	Incomplete bool   `json:"incomplete,omitempty" doc:"the original is missing, or a payload is binary, too large or cut short"`
 
-	BankAccount string `json:"bankAccount,omitempty" enum:"changed,unchanged,unchecked" doc:"of a comparison: whether a field that says where money goes has changed"`
+	BankAccount string `json:"bankAccount,omitempty" enum:"changed,unchanged,unchecked" doc:"of a comparison: whether a field that says where money goes has changed. Plain JSON without such a field is unchanged, or has no value if its original is gone"`
 }
 
 // Values of Diff.BankAccount and ResendResult.BankAccount.

@@ -185,7 +185,10 @@ func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddres
 		return comparison{diff.Result{Bank: second.CheckAccounts(imported.Accounts)}, imported}, nil
 	}
 	if err != nil {
-		return unchecked, err
+		if busy := records.TakeTurn(ctx); busy != nil {
+			return unchecked, errors.Join(err, busy)
+		}
+		return comparison{Result: diff.Result{Bank: second.CheckAccounts("")}}, err
 	}
 	if original.SHA256 == resent.SHA256 {
 		return comparison{Result: diff.Result{Bank: client.BankUnchanged}}, nil

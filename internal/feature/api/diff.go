@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -66,13 +67,15 @@ func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
 	d.Rows, d.Notes, d.Incomplete = append([]client.DiffRow{}, result.Rows...), result.Notes, result.Incomplete
 	if imported != nil {
 		d.BankAccount = second.CheckAccounts(imported.Accounts)
-		d.Summary = explain.Account(d.BankAccount) + " " + imported.Error()
+		d.Summary = strings.TrimSpace(explain.Account(d.BankAccount) + " " + imported.Error())
 		d.Notes = append(d.Notes, d.Summary+" To see what has changed, run: dedup diff "+in.Place+" FILE")
 		d.Incomplete = true
 	}
 	if problem != nil { // windows outlast retention, so the copy alone is still worth showing
-		d.Notes, d.Incomplete = append(d.Notes, "The original is not available. "+diff.Unchecked+" "+problem.Detail), true
-		d.BankAccount = client.BankUnchecked
+		d.BankAccount = second.CheckAccounts("")
+		missing := strings.TrimSpace("The original is not available. " + explain.Account(d.BankAccount))
+		d.Notes = append(d.Notes, missing+" "+problem.Detail)
+		d.Incomplete = true
 	}
 	return &diffOutput{Cache: "no-store", Body: d}, nil
 }

@@ -62,18 +62,19 @@ func AccountsHash(payload []byte, types *doctype.Catalog) string {
 	return d.hashAccounts(t).String()
 }
 
-// CheckAccounts returns the Bank of a comparison with an original of which only the AccountsHash is known.
+// CheckAccounts returns the Bank of a comparison with an original of which only the AccountsHash is known,
+// or nothing. It returns "" if there is nothing to check: the copy is plain JSON, and no account is known of either.
 func (d *Document) CheckAccounts(stored string) string {
 	if d.frozen != nil {
 		return d.frozen.CheckAccounts(stored)
 	}
 
 	before, known := parseAccountsHash(stored)
-	if !known {
-		return client.BankUnchecked
-	}
-	if before.kind == "" && before == d.hashWhole() {
+	if known && before.kind == "" && before == d.hashWhole() {
 		return client.BankUnchanged
+	}
+	if before.kind == "" && d.namesNoAccount() {
+		return ""
 	}
 	t := d.accountsTree()
 	if t == nil || before.kind == "" {

@@ -30,7 +30,7 @@ func TestUnchangedMeansThatTheAccountsWereRead(t *testing.T) {
 		"1\n2\n3\n4\n" + payment:                                             client.BankUnchecked,
 		"payee,account,amount,currency\nAcme Industries,#,5,EUR\n":           client.BankUnchecked,
 		"STX=ANA:1+A+B'PAY=#'END=1'":                                         client.BankUnchecked,
-		`{"to":"#"}`:                                                         client.BankUnchecked,
+		`{"to":"#"}`:                                                         client.BankUnchanged, // plain JSON is no invoice
 		`{"bankAccount":"#"`:                                                 client.BankUnchecked,
 		`<Invoice><Til>#</Til></Invoice>`:                                    client.BankUnchecked,
 		`{"bankAccount":"7","amount":#}`:                                     client.BankUnchanged,

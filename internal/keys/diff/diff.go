@@ -127,7 +127,7 @@ func (r *Result) compareFields(original, resent string) {
 	defer r.keepComparable(a, b, resent)
 	if a.kind() == b.kind() {
 		r.listChanges(a, b)
-		if r.ChangeCount > 0 && !r.Changes[0].BankAccount && r.finding == "" && (!a.showsAccounts(original) || !b.showsAccounts(resent)) {
+		if r.ChangeCount > 0 && !r.Changes[0].BankAccount && r.finding == "" && (r.mayHideAccount(a, original) || r.mayHideAccount(b, resent)) {
 			r.Bank, r.finding = client.BankUnchecked, Unchecked+" "+b.whyUnchecked()
 		}
 		return
@@ -135,6 +135,10 @@ func (r *Result) compareFields(original, resent string) {
 	r.Changes = changedAccounts(a, b)
 	r.ChangeCount, r.Bank = len(r.Changes), client.BankUnchecked
 	r.finding = fmt.Sprintf("The documents have different formats, %s and %s. Of their fields, only IBANs are compared.", a.kind(), b.kind())
+}
+
+func (r *Result) mayHideAccount(t *tree, text string) bool {
+	return !t.isPlainJSON(text, r.types) && !t.showsAccounts(text)
 }
 
 // sameFields says how payloads differ whose fields are equal.

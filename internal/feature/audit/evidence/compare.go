@@ -52,9 +52,10 @@ func (p *page) compareWithOriginal(s *Source, c *arrival) {
 	for i, side := range []*arrival{c.before, c} {
 		var why string
 		if documents[i], why = side.Version.content(s); why != "" {
-			bank := accountOfImport(s, c)
-			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared with copy %d. The content of copy %d is missing: %s. The checksums show that they differ. %s",
-				c.Number, c.before.Number, side.Number, why, explain.Account(bank)))
+			bank := accountWithoutOriginal(s, c)
+			missing := fmt.Sprintf("Copy %d is not compared with copy %d. The content of copy %d is missing: %s. The checksums show that they differ. %s",
+				c.Number, c.before.Number, side.Number, why, explain.Account(bank))
+			p.Missing = append(p.Missing, strings.TrimSpace(missing))
 			p.warnOfAccount(c, bank)
 			return
 		}
@@ -75,17 +76,17 @@ func (p *page) compareWithOriginal(s *Source, c *arrival) {
 	p.Comparisons = append(p.Comparisons, comparison{c.before, c, result})
 }
 
-// accountOfImport checks a copy's accounts against the hash that the import of its original has kept.
-func accountOfImport(s *Source, c *arrival) string {
-	imported := explain.ImportOf(c.before.event)
-	if imported == nil {
-		return client.BankUnchecked
-	}
+// accountWithoutOriginal checks a copy's accounts against the hash that an import of its original has kept, if any.
+func accountWithoutOriginal(s *Source, c *arrival) string {
 	document, why := c.Version.content(s)
 	if why != "" {
 		return client.BankUnchecked
 	}
-	return document.CheckAccounts(imported.Accounts)
+
+	if imported := explain.ImportOf(c.before.event); imported != nil {
+		return document.CheckAccounts(imported.Accounts)
+	}
+	return document.CheckAccounts("")
 }
 
 func (p *page) warnOfAccount(c *arrival, bank string) {

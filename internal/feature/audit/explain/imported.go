@@ -54,13 +54,15 @@ func (in *Inspector) retrieveOriginal(ctx context.Context, e *ledger.Event, even
 	return b, err
 }
 
-// Account puts the result of diff.Document.CheckAccounts into a sentence.
+// Account puts the result of diff.Document.CheckAccounts into a sentence, if it calls for one.
 func Account(bank string) string {
 	switch bank {
 	case client.BankChanged:
 		return "The bank account or payee has changed."
 	case client.BankUnchanged:
 		return "The bank account is unchanged."
+	case "":
+		return ""
 	}
 	return diff.Unchecked
 }
