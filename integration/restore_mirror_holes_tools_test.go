@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/topics/acl"
 )
 
 // mirrorWithout replaces the raw topics and their outputs by a mirror that lacks some records.
@@ -77,12 +79,40 @@ func TestMirrorLacksAWholePartition(t *testing.T) {
 	b.filterOnce(t, slices.Concat(distinctOrders("a", 1), first, expired)...)
 	b.asOwner(t, `update dedup_ledger set first_seen_at = first_seen_at - interval '2 hours' where origin_partition = 2`)
 	old := b.mirrorWithout(t, func(rec *kgo.Record) bool { return rec.Partition > 0 })
-	b.keepFor(t, b.clean[0], time.Hour)
+	b.configure(t, b.clean[0], "retention.ms", "3600000")
 
+	restoreACLs := b.onlyRetireACLs(t)
 	b.act(t, 1, b.raw[0]+"/1: cannot tell whether records 0..4", nil, "topics", "retire", old)
-	b.act(t, 0, "5 offsets from 0 on", nil, "topics", "retire", old, "--assume", "aborted")
+	b.act(t, 0, "5 offsets from 0 on", nil, "topics", "retire", "--all", "--assume", "aborted")
+	restoreACLs()
 	b.filterOnce(t, slices.Concat(first, expired)...)
 	b.requireClean(t, 1+5)
+}
+
+// onlyRetireACLs leaves the filter's user the ACLs that permissions.md lists for the command.
+func (b *bundle) onlyRetireACLs(t *testing.T) (restore func()) {
+	t.Helper()
+	if b.restricted != "" {
+		require.NoError(t, devservices.Revoke(t.Context(), b.client, devservices.UserFilter, b.filterRights()...))
+	}
+	least := acl.Tail(append(b.outputNames(), acl.Named(b.raw[0])))
+	least = append(least,
+		acl.Entry{Resource: acl.Topic, Name: acl.Named(b.clean[0]), Operation: acl.DescribeConfigs},
+		acl.Entry{Resource: acl.Group, Name: acl.Named(b.group), Operation: acl.Describe})
+	b.allow(t, devservices.UserFilter, least...)
+	return func() { b.allow(t, devservices.UserFilter, b.filterRights()...) }
+}
+
+// The new cluster's brokers replace the timestamps of the mirrored raw records.
+func TestMirrorWithOtherTimestamps(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 1})
+	b.filterOnce(t, distinctOrders("a", 2)...)
+	_, records := b.loseTopics(t)
+	b.configure(t, b.raw[0], "message.timestamp.type", "LogAppendTime")
+	b.copyIn(t, records, false)
+	b.act(t, 1, "LogAppendTime", nil, "topics", "retire", "--all")
+	b.act(t, 0, "and 2 are judged", nil, "topics", "retire", "--all", "--judge-again")
 }
 
 // A cluster without any output is the target of a move, unless the operator fails over to it.
@@ -125,9 +155,9 @@ func TestRecoverWithAcceptedGap(t *testing.T) {
 		ask[string](t, b, `select detail->>'acceptedGaps' from dedup_action where (detail->'acceptGap')::boolean`))
 }
 
-func (b *bundle) keepFor(t *testing.T, topic string, retention time.Duration) {
+func (b *bundle) configure(t *testing.T, topic, name, value string) {
 	t.Helper()
-	setting := kadm.AlterConfig{Name: "retention.ms", Value: new(fmt.Sprint(retention.Milliseconds()))}
+	setting := kadm.AlterConfig{Name: name, Value: &value}
 	altered, err := b.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{setting}, topic)
 	require.NoError(t, errors.Join(err, altered[0].Err))
 }

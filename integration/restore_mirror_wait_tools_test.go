@@ -6,6 +6,8 @@ import (
 	"context"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // The backup lacks what the second topic has delivered. Its resends come over the first.
@@ -32,10 +34,22 @@ func TestMirrorWaitsForEveryReplacedTopic(t *testing.T) {
 		return b.isDrained(ctx, t)
 	})
 	b.requireClean(t, 5)
+	b.requireAPIWaitsFor(t, b.raw[1])
 	f.term(t)
 
 	b.act(t, 1, "add --recover", nil, "topics", "retire", "--all")
 	b.act(t, 0, "recovered 5 records", nil, "topics", "retire", "--all", "--recover")
 	b.filterOnce(t)
 	b.requireClean(t, 5)
+}
+
+// requireAPIWaitsFor adds an unconfigured topic, whose mark shows that the filter has checked them all.
+func (b *bundle) requireAPIWaitsFor(t *testing.T, topic string) {
+	t.Helper()
+	b.asOwner(t, `
+		insert into dedup_position (topic_id, partition, topic, group_name, claim, timeline, seq,
+		                            d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at)
+		values (gen_random_uuid(), 0, 'unconfigured', $1, gen_random_uuid(), dedup_timeline_1(), 0, 0, 0, 0, 0, '{}', now())`, b.group)
+	b.awaitSQL(t, `select count(*) = 0 from dedup_filtered_positions_1() where topic = 'unconfigured'`)
+	require.EqualValues(t, 1, b.sumOf(t, `select count(*) from dedup_filtered_positions_1() where topic = $1`, topic))
 }

@@ -3,53 +3,23 @@
 package integration
 
 import (
-	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/integration/invariants"
-	"dedupledger/internal/dev/devservices"
 )
 
-const mirrorPage = "operator/fail-over-to-a-mirror"
-
-// mirrorOnOneBroker adds to the manual's settings what a cluster of one broker needs.
-const mirrorOnOneBroker = `
-plugin.discovery = service_load
-checkpoints.topic.replication.factor = 1
-heartbeats.topic.replication.factor = 1
-offset-syncs.topic.replication.factor = 1
-offset.storage.replication.factor = 1
-status.storage.replication.factor = 1
-config.storage.replication.factor = 1
-offset.storage.partitions = 1
-status.storage.partitions = 1
-`
-
-// documentedMirrorSettings returns the manual's file with the addresses and the operator topics of the test.
-func documentedMirrorSettings(t *testing.T, source, target string) string {
-	t.Helper()
-	page, err := os.ReadFile("../docs/" + mirrorPage + ".md")
-	require.NoError(t, err)
-	_, rest, found := strings.Cut(string(page), "```properties\n")
-	require.True(t, found)
-	settings, _, _ := strings.Cut(rest, "```")
-	here := strings.NewReplacer("kafka-old:9092", source, "kafka-new:9092", target, "dedup-operator", "operator.*", "factor = 3", "factor = 1")
-	return here.Replace(settings) + mirrorOnOneBroker
-}
-
-func startBroker(t *testing.T) string {
-	t.Helper()
-	broker, err := shared.services.StartKafka(t.Context(), devservices.KafkaOptions{})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, broker.Close()) })
-	return broker.Addr()
+// A failback starts from empty topics on the first cluster.
+func TestFailoverAndBackWithMirrorMaker(t *testing.T) {
+	// Not parallel: three more JVMs must start in time.
+	first := startBroker(t)
+	second := startBroker(t)
+	s := newTableHub(t, first)
+	s.loseSite(second, 1)
+	s.loseSite(first, 2)
 }
 
 // Two hubs share the mirror. One keeps its database, and the other has only an older backup.
@@ -58,14 +28,7 @@ func TestSiteLossWithMirrorMaker(t *testing.T) {
 	source, target := startBroker(t), startBroker(t)
 	current, restored := newSite(t, source), newSite(t, source)
 	sites := []*site{current, restored}
-	mirror, err := shared.services.StartMirrorMaker(documentedMirrorSettings(t, source, target), "new")
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		require.NoError(t, mirror.Kill())
-		if t.Failed() {
-			t.Log(mirror.Log())
-		}
-	})
+	mirror := startMirrorMaker(t, source, target)
 	before := map[*site][]string{}
 	for _, s := range sites {
 		s.openTransaction(t, s.clean[0], 0)(kgo.TryAbort) // must not be mirrored
@@ -74,7 +37,7 @@ func TestSiteLossWithMirrorMaker(t *testing.T) {
 		before[s] = s.consumed()
 	}
 	for _, s := range sites {
-		s.awaitMirror(target)
+		s.awaitMirror(t, target, s.allTopics()...)
 	}
 
 	// The site is lost under traffic, so each topic's mirror ends somewhere else.
@@ -104,24 +67,12 @@ func TestSiteLossWithMirrorMaker(t *testing.T) {
 	}
 }
 
-// awaitMirror waits until the target has as many records of the site as the source.
-func (s *site) awaitMirror(target string) {
-	want := len(s.committedIn(s.t, s.allTopics()...))
-	there := &bundle{brokers: []string{target}}
-	there.connect(s.t)
-	until(s.t, "the mirror has caught up", func(ctx context.Context) (bool, error) {
-		records, err := invariants.ReadCommitted(ctx, there.brokers, there.admin, s.allTopics()...)
-		return err == nil && len(records) >= want, nil // the topics may not exist yet
-	})
-}
-
-// followFailover runs the manual's commands with the topics that doctor names.
+// followFailover runs the manual's commands.
 func (s *site) followFailover(source, target string, olderBackup bool) {
 	s.edit(s.t, source, target)
 	s.brokers = []string{target}
 	s.connect(s.t)
 	s.command(s.t, nil, "topics", "ensure")
-	raw, intake := s.toRetire()
 
 	var lines []string
 	for _, command := range readPage(s.t, mirrorPage).blocks {
@@ -129,27 +80,27 @@ func (s *site) followFailover(source, target string, olderBackup bool) {
 			lines = append(lines, command.line)
 		}
 	}
-	require.Len(s.t, lines, 3)
-	retireRaw, retireIntake, withRecover := lines[0], lines[1], lines[2]
-	said := s.follow(retireRaw, raw)
+	require.Len(s.t, lines, 2)
+	retire := lines[0]
+	withRecover := lines[1]
+	said := s.follow(retire)
 	if olderBackup {
 		require.Equal(s.t, 1, said.code, said.stdout)
 		require.Contains(s.t, said.stderr, "add --recover")
-		retireRaw, said = withRecover, s.follow(withRecover, raw)
+		retire = withRecover
+		said = s.follow(retire)
 	}
 	if strings.Contains(said.stderr, "--assume aborted") { // the consumer has read only the new cluster
-		said = s.follow(retireRaw, raw, "--assume", "aborted")
+		said = s.follow(retire, "--assume", "aborted")
 	}
 	require.Zero(s.t, said.code, said.stderr)
-	require.Zero(s.t, s.follow(retireIntake, intake).code)
 	s.run()
 }
 
-// follow runs a line of the form: dedup topics retire TOPIC@ID FLAG… --reason 'WHY'.
-func (s *site) follow(line, topic string, more ...string) result {
+// follow runs a line of the form: dedup topics retire FLAG… --reason 'WHY'.
+func (s *site) follow(line string, more ...string) result {
 	command, why, _ := strings.Cut(line, "'")
 	args := strings.Fields(command)[1:]
-	args[2] = topic
 	said := s.try(s.t, nil, slices.Concat(args, []string{strings.TrimSuffix(why, "'")}, more)...)
 	s.t.Logf("%s %v\n%s%s", line, more, said.stdout, said.stderr)
 	return said

@@ -11,6 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+func TestFailoverWithMirrorMaker(t *testing.T) {
+	// Not parallel: three more JVMs must start in time.
+	newTableHub(t, startBroker(t)).loseSite(startBroker(t), 1)
+}
+
 // The mirror has the last batch file, but only the first of its parts and of their outputs.
 func TestSiteLossWithTheCurrentDatabase(t *testing.T) {
 	t.Parallel()
@@ -54,6 +59,7 @@ func TestSiteLossWithAnOlderBackup(t *testing.T) {
 	require.NoError(t, s.put(t.Context(), waiting))
 	s.mirrorByHand(func(records []*kgo.Record) []*kgo.Record { return append(records, repeated...) })
 	s.loseDatabase()
+	s.vacate(t)
 
 	s.bundle.act(t, 1, "add --recover", nil, "topics", "retire", "--all", "--assume", "committed")
 	s.bundle.act(t, 0, "would recover", nil, "topics", "retire", "--all", "--recover", "--dry-run")
@@ -65,6 +71,12 @@ func TestSiteLossWithAnOlderBackup(t *testing.T) {
 	s.arrive(siteInvoice("BEFORE", 1), orderBatch("A2", "A3"), siteInvoice("RELEASED", 1), siteInvoice("RELEASED", 2))
 	require.Equal(t, want, s.consumed())
 	s.requireReviewIntact()
+
+	// In a failback, the parts name their files by the offsets of two intake topics.
+	s.f.term(t)
+	s.mirrorByHand(func(records []*kgo.Record) []*kgo.Record { return records })
+	said := s.bundle.act(t, 0, "and 0 are split", nil, "topics", "retire", "--all")
+	require.Contains(t, said, "and 0 are judged")
 }
 
 func lastOf(records []*kgo.Record, n int) []*kgo.Record { return records[len(records)-n:] }

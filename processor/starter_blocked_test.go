@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 func TestPredecessor(t *testing.T) {
@@ -39,5 +40,24 @@ func TestPredecessor(t *testing.T) {
 			all[p.id] = &ledger.PartitionState{Topic: c.topic}
 		}
 		require.Equal(t, c.blocks, s.starter.predecessor(p, all) != "", name)
+	}
+}
+
+func TestWhoWaitsForAReplacedTopic(t *testing.T) {
+	t.Parallel()
+	as2 := &topics.Route{Raw: "raw.as2", Tenant: "acme"}
+	for name, c := range map[string]struct {
+		replaced    topics.Route
+		withCluster bool
+		waits       bool
+	}{
+		"its own topic":                {replaced: *as2, waits: true},
+		"another channel":              {replaced: topics.Route{Raw: "raw.sftp", Tenant: "acme"}, withCluster: true, waits: true},
+		"another channel of everybody": {replaced: topics.Route{Raw: "raw.sftp"}, withCluster: true, waits: true},
+		"another tenant's topic":       {replaced: topics.Route{Raw: "raw.beta", Tenant: "beta"}, withCluster: true},
+		"a topic that was recreated":   {replaced: topics.Route{Raw: "raw.sftp"}},
+	} {
+		awaited := awaitedBy(as2, []replacedTopic{{route: &c.replaced, withCluster: c.withCluster}})
+		require.Equal(t, c.waits, awaited != "", name)
 	}
 }

@@ -3,6 +3,60 @@ package main
 // startControls break where a partition starts, and what waits for it.
 var startControls = []control{
 	{
+		name:    "mirror: no delivery settles a record without an output",
+		file:    "internal/program/command/admin/retire_match.go",
+		changes: []change{{`m.hasHole = m.hasHole && !t.inOrder`, ``}},
+		in:      "./internal/program/command/admin", test: "TestFirstRecordInDoubt", says: `Not equal`,
+	},
+	{
+		name:    "mirror: a delivery in a keyed topic settles earlier records",
+		file:    "internal/program/command/admin/retire_mirror.go",
+		changes: []change{{`inOrder: delivered && !c.byKey,`, `inOrder: delivered,`}},
+		in:      integration, test: "TestMirrorOfAKeyedCleanTopic", says: `Not equal|partitioned by key`,
+	},
+	{
+		name:    "mirror: an open item without its output is passed",
+		file:    "internal/program/command/admin/retire_match.go",
+		changes: []change{{`if rec.item != "" {`, `if false {`}},
+		in:      "./internal/program/command/admin", test: "TestFirstRecordInDoubt", says: `the hole has an open item`,
+	},
+	{
+		name:    "mirror: a recovery hides which records are newer than the backup",
+		file:    "internal/program/command/admin/retire_outcome.go",
+		changes: []change{{`if !recovered {`, `if recovered || decided == 0 {`}},
+		in:      integration, test: "TestMirrorLacksAChangedCopyAfterTheBackup", says: `starts at offset 4`,
+	},
+	{
+		name:    "mirror: a failback ignores the first cluster's outputs",
+		file:    "internal/program/command/admin/retire_mirror.go",
+		changes: []change{{`if state.Partition.Topic != retired {`, `if false {`}},
+		in:      integration, test: "TestMirrorKeepsASkippedRecordOut", says: `records that were judged again`,
+	},
+	{
+		name:    "mirror: a partition without mirrored outputs lacks nothing",
+		file:    "internal/program/command/admin/retire_lag.go",
+		changes: []change{{`case mirrored:`, `case false:`}},
+		in:      integration, test: "TestMirrorLacksAWholePartition", says: `up to 5, is committed`,
+	},
+	{
+		name:    "mirror: a start that depends on a dropped output counts",
+		file:    "internal/program/command/admin/retire_match.go",
+		changes: []change{{`m.inexact = m.inexact || rec.millis < m.traces.floor`, ``}},
+		in:      "./internal/program/command/admin", test: "TestOnlyTheNewestTracesAreKept", says: `raw lags by more`,
+	},
+	{
+		name:    "mirror: all outputs stay in memory",
+		file:    "internal/program/command/admin/retire_traces.go",
+		changes: []change{{`if len(times) > ts.keep {`, `if false {`}},
+		in:      "./internal/program/command/admin", test: "TestOnlyTheNewestTracesAreKept", says: `is not less than`,
+	},
+	{
+		name:    "mirror: a partition waits only for its own topic",
+		file:    "processor/starter_replaced.go",
+		changes: []change{{` || r.withCluster && sharesTenant {`, ` && sharesTenant {`}},
+		in:      unit, test: "TestWhoWaitsForAReplacedTopic", says: `another channel`,
+	},
+	{
 		name: "a partition started behind a transaction of ours that hangs",
 		file: "processor/starter.go",
 		changes: []change{{

@@ -22,12 +22,16 @@ func TestDocumentedCommands(t *testing.T) {
 	intake, operator := acl.Prefix("intake."), acl.Named("dedup-operator")
 	splitGroup := acl.Member("dedup-ledger-split")[:1] // the filter's prefix covers its transactional IDs
 	receipts := acl.Output(operator)[:2]               // Read and Write
-	for who, rights := range map[string]acl.List{
-		"User:dedup":        slices.Concat(acl.Filter([]acl.Name{raw}, outputs, "dedup-ledger"), acl.Split(intake, raw), splitGroup, receipts),
-		"User:dedup-topics": acl.Ensure(slices.Concat([]acl.Name{raw}, outputs, []acl.Name{intake, operator})),
+	for _, c := range []struct {
+		who    string
+		rights acl.List
+	}{
+		{"User:dedup", slices.Concat(acl.Filter([]acl.Name{raw}, outputs, "dedup-ledger"), receipts)},
+		{"User:dedup", slices.Concat(acl.Split(intake, raw), splitGroup)},
+		{"User:dedup-topics", acl.Ensure(slices.Concat([]acl.Name{raw}, outputs, []acl.Name{intake, operator}))},
 	} {
 		block := "```sh\n"
-		for _, line := range (acl.Principal{Name: who, Bootstrap: "kafka:9092"}).Commands(rights) {
+		for _, line := range (acl.Principal{Name: c.who, Bootstrap: "kafka:9092"}).Commands(c.rights) {
 			block += line + "\n"
 		}
 		require.Contains(t, string(page), block+"```\n")

@@ -16,7 +16,8 @@ import (
 )
 
 func (s *Stores) topicNames(ctx context.Context) (map[ledger.TopicID]string, error) {
-	all, err := s.admin().ListTopics(ctx)
+	// WithAuthorizedOps bypasses the metadata cache, where a denied topic would fail the listing.
+	all, err := s.admin().ListTopics(kadm.WithAuthorizedOps(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("listing topics: %w", err)
 	}

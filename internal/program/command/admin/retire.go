@@ -62,12 +62,15 @@ func (s *Stores) retireBy(ctx context.Context, o Order, r Retirement, buildPlan 
 	}
 
 	report, err := s.apply(ctx, "retire", o, build)
-	behind := onlyBehind(err)
+	behind, refusals := splitBehind(err)
 	if len(behind) == 0 || !r.Recover {
 		return report, err
 	}
-	if err := requireNoneExpired(behind); err != nil && !r.AcceptGap {
-		return nil, err
+	if !r.AcceptGap {
+		refusals = errors.Join(refusals, requireNoneExpired(behind))
+	}
+	if refusals != nil {
+		return nil, refusals
 	}
 	if o.DryRun {
 		return previewRecovery(behind), nil

@@ -123,12 +123,13 @@ func (s *Stores) replacedTopics(ctx context.Context, p *plan, in *inventory) ([]
 			p.acts = append(p.acts, Act{Partition: old.Topic, Text: text})
 		}
 
+		configured := s.Router.IsRaw(old.Topic) || s.Router.RawOf(old.Topic) != ""
 		switch {
 		case old.Group != s.Group && old.Group != s.of(old.Topic).Group:
 			leave(fmt.Sprintf("it belongs to group %q", old.Group))
-		case layout.Hidden(old.Topic):
+		case configured && layout.Hidden(old.Topic):
 			return nil, fmt.Errorf("%s: cannot tell whether it was replaced: grant Read on it", old.Topic)
-		case old.Intake && layout.Count(old.Topic) > 0:
+		case configured && old.Intake && layout.Count(old.Topic) > 0:
 			intake = append(intake, old)
 		case !old.Intake && s.successorOf(&old, in.existing) != "":
 			raw = append(raw, old)

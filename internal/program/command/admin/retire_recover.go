@@ -103,20 +103,20 @@ func (c *outcome) beforeFirstNewer() ledger.Range {
 	return ledger.Range{From: c.state.D, To: *c.firstNewer}
 }
 
-// onlyBehind returns the topics that need a recovery, or nil if err has any other cause.
-func onlyBehind(err error) (all []*behindError) {
+// splitBehind separates the topics that need a recovery from the other refusals in err.
+func splitBehind(err error) (all []*behindError, others error) {
 	causes := []error{err}
-	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // each cause is tested below
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		causes = joined.Unwrap()
 	}
 	for _, cause := range causes {
-		behind, ok := errors.AsType[*behindError](cause)
-		if !ok {
-			return nil
+		if behind, ok := errors.AsType[*behindError](cause); ok {
+			all = append(all, behind)
+		} else {
+			others = errors.Join(others, cause)
 		}
-		all = append(all, behind)
 	}
-	return all
+	return all, others
 }
 
 func requireNoneExpired(all []*behindError) error {
