@@ -50,3 +50,9 @@ test("an item links to the remedy for retries", async () => {
   assert.match(await page.getByLabel("If retries differ").innerText(), /dedup doctor.*hash_ignore.*dedup config activate/s);
   assert.deepEqual([...(await violations(page)), ...(await photograph(page, "plain-flow"))], []);
 });
+
+test("the page Flows has a line for each topic", async () => {
+  await page.getByLabel("Pages").getByRole("link", { name: "Flows" }).click();
+  await settled(page);
+  assert.match(await page.getByLabel("Topics").first().innerText(), /raw-ingest\S+\s+dedup-key.*tenant:flow.*clean\./s);
+});

@@ -31,6 +31,7 @@ const (
 
 var controls = slices.Concat(
 	keysControls,
+	adviceControls,
 	registerControls,
 	startControls,
 	apiControls,

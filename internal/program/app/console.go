@@ -26,6 +26,7 @@ func (a *app) consoleSources() api.Console {
 		Totals: a.cold.Totals, Reviews: cold.ReviewStore{Ledger: a.cold}, LoopThreshold: int64(a.Config.Sightings.LoopThreshold), Archived: a.archivedMonths,
 		Feeds: cold.FeedStore{Ledger: a.cold},
 		Trail: cold.ReviewStore{Ledger: a.cold}.Trail, KeptApart: a.keptApart,
+		TopicLines: a.Config.TopicLines,
 		Status: func(ctx context.Context) *client.Findings {
 			return health.Merge(in.Status(ctx), a.ready.Findings(a.reg))
 		},
