@@ -29,6 +29,9 @@ func quickStart(term *terminal) {
 	term.followAll("dedup topics tail", "kcat -C", "dedup diff", "dedup explain")
 	term.page = readme
 
+	term.follow("dedup init raw-ingest.edi")
+	term.says("delivered", "dedup send examples/inbox/1-invoice.edi --scope acme:as2 --topic raw-ingest.edi")
+
 	term.createTopic(term.t, "payments", nil)
 	term.sendPlain(term.t, "payments", orderWithID(1), orderWithID(1), orderWithID(2))
 	term.follow("dedup try")
@@ -39,7 +42,7 @@ func quickStart(term *terminal) {
 	term.drained()
 	term.says("dedup-outcome: review", "dedup topics tail duplicates -n 1")
 	term.says("1", "dedup review -o jsonl | wc -l")
-	term.run("dedup release raw-ingest.orders/2/2 --reason 'a correction'")
+	term.run("dedup release raw-ingest.orders/4/2 --reason 'a correction'")
 	term.run(changed)
 	term.drained()
 	term.delivered("clean.payments", 2)
@@ -119,7 +122,7 @@ func existingTopic(term *terminal) {
 	require.NoError(t, term.admin.CommitAllOffsets(t.Context(), "billing", read))
 
 	term.open("engineer/filter-an-existing-topic")
-	term.followAll("dedup try", "dedup init orders --key /id", "dedup run")
+	term.followAll("dedup try", "dedup init orders --id /id", "dedup run")
 	term.drained()
 	term.run("dedup topics move-group billing orders --dry-run")
 	term.follow("dedup topics move-group")
@@ -127,7 +130,7 @@ func existingTopic(term *terminal) {
 	term.follow("dedup topics move-group billing", "2026-11-28", "2001-01-01")
 	term.run("dedup topics move-group billing orders --back")
 
-	term.run("dedup init payments --key /id && dedup init doors --key /door")
+	term.run("dedup init payments --id /id && dedup init doors --id /door")
 	term.start("dedup run")
 	opened := func(id int) *kgo.Record { return &kgo.Record{Value: fmt.Appendf(nil, `{"door":1,"event":%d}`, id)} }
 	term.sendPlain(t, "doors", opened(1), opened(2))
@@ -141,8 +144,7 @@ func existingTopic(term *terminal) {
 	term.delivered("clean.doors", 2)
 
 	term.write("dedup.yaml", term.read("new.yaml"))
-	require.Contains(t, term.follow("dedup init raw-ingest.edi"), "every topic that matches")
-	term.follow("dedup config activate --reason 'add the hub'")
+	term.run("dedup init raw-ingest.edi")
 	term.start("dedup run")
 	term.saveInvoice()
 	term.run(produceEDI + "invoice.edi")

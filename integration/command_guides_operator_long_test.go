@@ -77,7 +77,14 @@ func answerFeeds(term *terminal) {
 func addRawTopics(term *terminal) {
 	term.install()
 	term.says("intake.raw-ingest.spare", "dedup topics ensure raw-ingest.spare")
-	term.says("raw-ingest.late", "dedup init raw-ingest.late --only")
+
+	term.open("engineer/add-a-topic")
+	term.follow("dedup init")
+	const produce = `echo '{"messageId":"m-1"}' | kcat -P -b localhost -t raw-ingest.shop -k acme:shop`
+	term.run(produce + " && " + produce)
+	term.drained()
+	term.delivered("clean.shop", 1)
+	term.run("dedup try raw-ingest.shop && dedup topics ensure raw-ingest.shop")
 	term.run("dedup topics check")
 }
 

@@ -107,8 +107,8 @@ func (l *commandLog) covers(mention string) bool {
 
 // notFollowed matches the commands that TestGuides leaves out.
 var notFollowed = regexp.MustCompile(strings.Join([]string{
-	`^dedup init \S+ --key \S+( --schema-registry \S+)?$`, // the tests of the recipes, in command_try_test.go
-	`raw-ingest\.shop\b|--reason 'separate the tenants'$`, // command_tenants_test.go runs them from their pages
+	`^dedup init [a-z.]+ --id \S+( --schema-registry \S+)?$`,  // the tests of the recipes, in command_try_test.go
+	`^dedup topics separate|--reason 'separate the tenants'$`, // command_tenants_test.go runs them from their page
 	`^(helm|kubectl) `,                  // TestChartOnAnAPIServer has no kubelet, so it runs their equivalents
 	`^connect-mirror-maker|site lost'$`, // TestSiteLossWithMirrorMaker
 	`^docker `,                          // make long-docker
