@@ -52,6 +52,7 @@ func operations() []operation {
 		{name: "copy", variants: append([]string{"activate"}, tenants...), do: (*run).operateOnCopy},
 		{name: "slow", do: (*run).slowCommits},
 		{name: "id", apart: true, variants: idEntries, do: (*run).setID},
+		{name: "init", apart: true, variants: idPlaces, do: (*run).initTopic},
 		{name: "skip", apart: true, message: true, partition: true, do: (*run).skip},
 		{name: "tombstone", apart: true, partition: true, do: (*run).deleteRow},
 		{name: "reject", apart: true, partition: true, variants: []string{"", "resent"}, do: (*run).rejectDelivery},

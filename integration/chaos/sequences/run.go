@@ -185,7 +185,7 @@ func (r *run) command(ctx context.Context, args ...string) (reply, error) {
 	cmd := r.dedup().Cmd(ctx, args...)
 	if args[0] == "tenant" && args[1] == "hold" { // the reason names the hold, and the model has one per tenant
 		cmd.Args = append(cmd.Args, "--reason", "the case")
-	} else if args[0] != "archive" || args[1] == "adopt" { // the others are not audited
+	} else if takesReason(args) {
 		cmd.Args = append(cmd.Args, "--reason", fmt.Sprint("command ", r.commands))
 	}
 	if args[0] == "tenant" {
@@ -200,6 +200,13 @@ func (r *run) command(ctx context.Context, args ...string) (reply, error) {
 		return reply{}, fmt.Errorf("dedup %s: %w\n%s", args[0], err, said)
 	}
 	return reply{true, string(said)}, nil
+}
+
+func takesReason(args []string) bool {
+	if args[0] == "archive" {
+		return args[1] == "adopt" // the others are not audited
+	}
+	return args[0] != "init"
 }
 
 // mustSucceed runs a command, and then again with each fallback added until it succeeds.

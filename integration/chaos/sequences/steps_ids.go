@@ -4,13 +4,17 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strings"
 )
 
 // noEntry stands for a topic that topics.ids does not list.
 const noEntry = "none"
 
-// idEntries are the entries that the topic orders can have.
-var idEntries = []string{"dedup-key", "header:" + refHeader, "/id", noEntry}
+// The entries that the topic orders can have.
+var (
+	idPlaces  = []string{"dedup-key", "header:" + refHeader, "/id"}
+	idEntries = append(slices.Clone(idPlaces), noEntry)
+)
 
 // keyVariants has the variant of the key that each entry gives. Without one, dedup-key counts.
 var keyVariants = map[string]int{noEntry: 0, "dedup-key": 0, "header:" + refHeader: 1, "/id": 2}
@@ -24,8 +28,36 @@ func (r *run) setID(ctx context.Context, s step) error {
 	return r.activate(ctx, step{})
 }
 
+// initTopic creates the topic orders, and lets dedup init add it. If the file has another change
+// that nobody has activated, the command leaves the activation to the operator.
+func (r *run) initTopic(ctx context.Context, s step) error {
+	if r.kafka.topics[orders] != nil || r.model.id != noEntry {
+		return nil
+	}
+	if err := r.needTopic(ctx, orders); err != nil {
+		return err
+	}
+
+	said, err := r.command(ctx, "init", r.kafka.topics[orders].name, "--id", s.variant)
+	if err != nil {
+		return err
+	}
+	r.model.id = s.variant
+
+	// The exit code says nothing, because the command's last check fails on a server without fsync.
+	switch {
+	case strings.Contains(said.text, "dedup config activate") && !strings.Contains(said.text, "activated the ID"):
+		return r.activate(ctx, step{})
+	case strings.Contains(said.text, "checking the setup"):
+		r.model.counts["topics that init has added"]++
+		return r.protect(ctx, said)
+	default:
+		return violated("refused", "dedup init: %s", said.text)
+	}
+}
+
 // withIDs turns one message of every third seed into an order, and changes its topic's entry
-// up to three times. Half of those seeds add the entry before the topic exists.
+// up to three times. Half of those seeds add the entry before the first order, by hand or with init.
 func withIDs(seed uint64, q sequence) sequence {
 	rng := rand.New(rand.NewPCG(seed, 4))
 	first := slices.IndexFunc(q, func(s step) bool { return s.operation.partition && s.operation.message })
@@ -49,7 +81,7 @@ func withIDs(seed uint64, q sequence) sequence {
 		q = slices.Insert(q, between(rng, first+1, len(q)), stepOf("id", pick(rng, idEntries)), resend)
 	}
 	if rng.IntN(2) == 0 {
-		q = slices.Insert(q, first, stepOf("id", pick(rng, idEntries[:len(idEntries)-1])))
+		q = slices.Insert(q, first, stepOf(pick(rng, []string{"id", "init"}), pick(rng, idPlaces)))
 	}
 	return q
 }
