@@ -71,9 +71,12 @@ func (s *Stores) boundOutputs(ctx context.Context, state ledger.PartitionState) 
 	return outs, nil
 }
 
+// readBudget is small, because a decoded output with its headers is several times its size.
+const readBudget = 16 << 20
+
 // readOutputs uses read_committed, so it waits for open transactions.
 func (s *Stores) readOutputs(ctx context.Context, ranges []kafkarange.Range, each func(*kgo.Record)) error {
-	client := slices.Concat(fetchbudget.New(fetchbudget.Default).Options(), s.Kafka, []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted())})
+	client := slices.Concat(fetchbudget.New(readBudget).Options(), s.Kafka, []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted())})
 	return kafkarange.Each(ctx, ranges, kafkarange.Options{Client: client, Silent: errReadTimeout}, func(rec *kgo.Record) error {
 		each(rec)
 		return nil

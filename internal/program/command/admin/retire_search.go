@@ -24,7 +24,7 @@ const (
 
 	// firstTraces is how many of a topic's newest outputs a first search keeps. If the mirror of
 	// raw lags by more, the search is repeated with moreTraces times as many.
-	firstTraces = 100_000
+	firstTraces = 50_000
 	moreTraces  = 8
 )
 
