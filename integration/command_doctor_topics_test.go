@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/rig"
 )
 
 //suite:full
@@ -52,6 +54,13 @@ func TestDoctorKnowsAListedTopic(t *testing.T) {
 	require.NotRegexp(t, "bank account|180d|has gone to|not obeyed", said)
 
 	require.Regexp(t, `warn +topics +`+topic+` has gone to `+b.clean[0]+`.* moved\.`, doctor("DEDUP_TOPICS_CLEAN=moved.$1"))
+
+	// Its outputs must not come before its ID.
+	unlisted := rig.ID(b.id).Raw("new")
+	b.createTopic(t, unlisted, nil)
+	b.raw = append(b.raw, unlisted)
+	b.clean = append(b.clean, rig.ID(b.id).Clean("new"))
+	require.Contains(t, doctor(), "dedup init "+unlisted+" --id X")
 
 	// As an earlier release has activated them.
 	b.asOwner(t, `update dedup_meta set rules = rules #- '{0,file,obeysInvalid}'`)

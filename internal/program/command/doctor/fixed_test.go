@@ -70,6 +70,7 @@ func TestRedriveAdviceNamesTheWriteToASource(t *testing.T) {
 	require.NoError(t, err)
 	router, err = router.WithFixedScopes(false, map[string]string{"orders": "a:orders"})
 	require.NoError(t, err)
-	require.Regexp(t, "--write-to-source.*twice.*compacted", afterFix(router, "orders"))
-	require.NotContains(t, afterFix(router, "raw.as2"), "--write-to-source")
+	require.Regexp(t, "--write-to-source.*twice.*compacted", afterFix(router, "orders", "json.not_json"))
+	require.NotContains(t, afterFix(router, "raw.as2", "json.not_json"), "--write-to-source")
+	require.Contains(t, afterFix(router, "raw.as2", "json.not_json"), "dedup redrive --reason-code json.not_json --reason ")
 }

@@ -1,6 +1,10 @@
 package doctor
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
 	"dedupledger/internal/config/rollout"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
@@ -24,6 +28,30 @@ func (p *checker) rawTopics() (raw []string) {
 		}
 	}
 	return raw
+}
+
+// chooseIDBeforeEnsure replaces a repair that would start a new topic without an ID, if other topics have one.
+func (p *checker) chooseIDBeforeEnsure() {
+	set, err := p.Config.Rules()
+	if err != nil || len(p.Config.Topics.IDs) == 0 {
+		return
+	}
+	awaitsID := func(raw string) bool {
+		route, err := p.router.Route(raw)
+		if _, listed := set.ID(raw); err != nil || listed || route.Fixed() {
+			return false
+		}
+		return slices.ContainsFunc(p.report.Created, func(missing topics.NewTopic) bool { return missing.Name == route.Clean })
+	}
+
+	for n := range p.found {
+		f := &p.found[n]
+		arguments, ensures := strings.CutPrefix(f.Repair, "dedup topics ensure ")
+		named := strings.Fields(arguments)
+		if i := slices.IndexFunc(named, awaitsID); ensures && i >= 0 {
+			f.Repair = fmt.Sprintf("dedup try %[1]s, then dedup init %[1]s --id X; or for EDI files, dedup init %[1]s", named[i])
+		}
+	}
 }
 
 // judgeMovedOutputs warns of each filtered topic to which the configuration gives another clean topic.

@@ -54,7 +54,7 @@ func MostlyInvalid(ctx context.Context, q Querier, router *topics.Router) (fs Fi
 			return nil, fmt.Errorf("reading the hourly counts: %w", err)
 		}
 		if mostly {
-			fs.add(Fail, areaRecords, Fix(t.Reason)+" "+afterFix(router, t.Topic),
+			fs.add(Fail, areaRecords, Fix(t.Reason)+" "+afterFix(router, t.Topic, t.Reason),
 				"%s: nearly all of its latest records are INVALID, most often %s", t.Topic, t.Reason)
 		}
 	}
@@ -62,12 +62,13 @@ func MostlyInvalid(ctx context.Context, q Querier, router *topics.Router) (fs Fi
 }
 
 // afterFix says what to do with a topic's dead letters.
-func afterFix(router *topics.Router, topic string) string {
+func afterFix(router *topics.Router, topic, code string) string {
+	redrive := "dedup redrive --reason-code " + code + " --reason ..."
 	if _, fixed := router.FixedScope(topic); fixed {
-		return "Then have the producer send the records again, and dismiss the dead letters. dedup redrive --write-to-source appends them to " +
+		return "Then have the producer send the records again, and dismiss the dead letters. " + redrive + " --write-to-source appends them to " +
 			topic + " instead, where its other consumers get them twice; it refuses a compacted topic."
 	}
-	return "Then send the dead letters again with dedup redrive, or dismiss them."
+	return "Then send the dead letters again with " + redrive + ", or dismiss them."
 }
 
 // mostly decides by offsets if it can. But transaction markers take up to every other offset,

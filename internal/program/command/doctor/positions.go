@@ -92,7 +92,8 @@ func (p *Partition) isForeign() bool {
 	if p.Row == nil || p.Open || p.Stand.Ours {
 		return false
 	}
-	return p.Stand.Found || p.Row.Seq > 0 && p.Row.D.Offset > 0 // a command also raises seq
+	inFirstBatch := p.Row.W.Offset <= p.Start && p.Row.D.Offset > p.Start
+	return p.Stand.Found || p.Row.Seq > 0 && p.Row.D.Offset > 0 && !inFirstBatch // a command also raises seq
 }
 
 func (p *Partition) judgeForeign(fs *Findings, running bool) {

@@ -34,6 +34,12 @@ func TestJudgePositions(t *testing.T) {
 	unusedAfterACommand := func(p *Partition) {
 		p.Row, p.Stand, p.Offset = &ledger.PositionRow{Group: "g", Seq: 1}, processor.PartitionState{Learns: true}, -1
 	}
+	beforeItsFirstCommit := func(p *Partition) {
+		p.Row.W = at(p.Start)
+		p.Stand = processor.PartitionState{Learns: true}
+		p.Offset = -1
+	}
+	requireOne(t, judged(beforeItsFirstCommit), "ok positions 1 partition consistent with Kafka", "")
 	requireOne(t, judged(unusedAfterACommand), "ok positions 1 partition consistent with Kafka", "")
 	requireOne(t, judged(func(p *Partition) { p.Row.Seq, p.Stand = 0, processor.PartitionState{Learns: true}; p.Offset = -1 }), "ok positions 1 partition consistent with Kafka", "")
 	verify := processor.PartitionState{Found: true, Learns: true, From: at(7741), At: at(7741)}

@@ -11,12 +11,15 @@ import (
 
 	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/keys/rules"
+	"dedupledger/ledger"
 )
 
 // ItemBacklog shows the flows in which review items pile up.
 type ItemBacklog struct {
-	// Usual lists the flows in which most recent duplicates have an open item.
+	// Usual lists the flows in which most recent duplicates have an open item, because they differ.
 	Usual []string
+	// Equal lists those whose items are equal files instead.
+	Equal []string
 	// Unpurged counts the items that keep a row past its purge_after, by flow.
 	Unpurged map[string]int
 	// Changed has a sample of the open items, by flow.
@@ -27,7 +30,10 @@ const (
 	usualItemsSQL = `
 select split_part(scope, ':', 1) || ':' || flow
 from (select * from dedup_sighting where seen_at > now() - interval '7 days' order by seen_at desc limit 10000) s
-where status <> 'INVALID' group by 1 having count(*) filter (where state = 'open') >= greatest(20, 0.8 * count(*)) order by 1`
+where status <> 'INVALID' group by 1
+having count(*) filter (where state = 'open') >= greatest(20, 0.8 * count(*))
+   and $1 = (2 * count(*) filter (where reason = '` + ledger.ReasonEqualFile + `') > count(*))
+order by 1`
 
 	oldestItemsSQL = `
 select split_part(scope, ':', 1) || ':' || flow, coalesce(row_key, key), extract(epoch from now() - seen_at)::float8,
@@ -38,7 +44,13 @@ from dedup_sighting where state = 'open' and status = 'DRIFT' order by seen_at l
 // AskItemBacklog reads the newest events and the oldest open items.
 func AskItemBacklog(ctx context.Context, q Querier, set *rules.Set) (o ItemBacklog, err error) {
 	o.Unpurged = map[string]int{}
-	rows, _ := q.Query(ctx, usualItemsSQL) // CollectRows returns the error
+	rows, _ := q.Query(ctx, usualItemsSQL, true) // CollectRows returns the error
+	o.Equal, err = pgx.CollectRows(rows, pgx.RowTo[string])
+	if err != nil {
+		return o, fmt.Errorf("reading open review items: %w", err)
+	}
+
+	rows, _ = q.Query(ctx, usualItemsSQL, false)
 	if o.Usual, err = pgx.CollectRows(rows, pgx.RowTo[string]); err == nil && set.Purges() {
 		var account, key string
 		var age, recordAge float64
@@ -66,7 +78,13 @@ func AskItemBacklog(ctx context.Context, q Querier, set *rules.Set) (o ItemBackl
 // Judge warns of repeats that each need a person, and of the rows that they keep.
 func (o *ItemBacklog) Judge() (fs Findings) {
 	const repair = "if repeats carry their own timestamp, name it in hash_ignore and run dedup config activate, which closes their items; " +
-		"if they are equal files of an unknown format, declare their type. Then decide the items that dedup review lists"
+		"then decide the items that dedup review lists"
+	const forEqual = "if they have an ID, dedup try TOPIC suggests it and dedup init TOPIC --id X sets it; " +
+		"if they are files of an unknown format, declare their type. Then decide the items that dedup review lists"
+
+	if len(o.Equal) > 0 {
+		fs.add(Warn, areaRules, forEqual, "most recent duplicates of %s were equal files without an ID, and each has a review item", firstFew(o.Equal))
+	}
 
 	unexplained := slices.Clone(o.Usual)
 	for _, scope := range slices.Sorted(maps.Keys(o.Changed)) {

@@ -103,6 +103,7 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 			return nil, fmt.Errorf("running the checks: %w", err)
 		}
 	}
+	p.chooseIDBeforeEnsure()
 	p.activateBeforeEnsure()
 	return p.found, nil
 }
@@ -205,11 +206,8 @@ func (p *checker) checkTopics(ctx context.Context) {
 	defer cancel()
 	c := p.Config
 	plan := c.TopicPlan(p.router, nil)
-	plan.Bootstrap = p.who.Bootstrap
-	plan.Principal = p.who.Name
 	plan.CheckOnly = true
 	plan.Partial = true
-	plan.Operator = true
 	plan.Skip = func(raw string) bool { return slices.Contains(p.Skipped, raw) }
 
 	report, err := topics.Ensure(ctx, p.adm, plan)

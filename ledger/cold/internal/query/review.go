@@ -203,7 +203,7 @@ func (r *Reader) Names(ctx context.Context, tenants ledger.Tenants) (*review.Nam
 		if err != nil {
 			return err
 		}
-		n.Traffic, err = trafficOf(ctx, s)
+		n.Traffic, err = trafficOf(ctx, s, names)
 		if err != nil {
 			return err
 		}

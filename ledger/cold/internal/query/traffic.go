@@ -8,25 +8,31 @@ import (
 	"dedupledger/ledger"
 )
 
-// No index tells what kinds of message a hub has. So this reads the newest events and open items, and
+// No index tells what kinds of message a hub has. So this reads the newest events and some open items, and
 // the tables that outlast them: the scopes, the sums by partner and the answers.
 var trafficSQL = `
 with sample as (
-    (select * from dedup_sighting where seen_at > now() - interval '31 days' order by seen_at desc limit 500)
+    (select d.key, d.feed, ` + PartnerSQL + ` as partner
+     from (select * from dedup_sighting where seen_at > now() - interval '31 days' order by seen_at desc limit 500) d
+     where ` + ofTenants("$1") + `)
     union all
-    (select * from dedup_sighting where state = 'open' order by seen_at desc limit 500))
+    (select d.key, d.feed, ` + PartnerSQL + `
+     from ` + Queue("$1") + ` d where d.state = 'open' and ` + ofTenants("$1") + ` limit 500))
 select coalesce((select array_agg(distinct split_part(d.key, ':', 1)) from sample d where d.key is not null), '{}'),
-       exists (select from dedup_scope where max_window > 0
-               and split_part(scope, ':', 2) in ('` + ledger.SharedNamespace + `', '` + ledger.ObservedNamespace + `')),
-       exists (select from sample d where not starts_with(` + PartnerSQL + `, '` + review.FlowPartner + `'))
-           or exists (select from dedup_sum_partner where not starts_with(partner, '` + review.FlowPartner + `')),
+       exists (select from dedup_scope d where d.max_window > 0 and ` + ofTenants("$1") + `
+               and split_part(d.scope, ':', 2) in ('` + ledger.SharedNamespace + `', '` + ledger.ObservedNamespace + `')),
+       exists (select from sample d where not starts_with(d.partner, '` + review.FlowPartner + `'))
+           or exists (select from dedup_sum_partner d
+                      where not starts_with(d.partner, '` + review.FlowPartner + `') and ($1 is null or d.tenant = any($1))),
        exists (select from sample d where d.feed is not null)
-           or exists (select from dedup_decision where doc->>'key' like 'feed:%' or doc->>'key' like 'content:%')`
+           or exists (select from (select doc->>'scope' as scope from dedup_decision
+                                   where doc->>'key' like 'feed:%' or doc->>'key' like 'content:%') d
+                      where ` + ofTenants("$1") + `)`
 
-// trafficOf covers all tenants, because it names none.
-func trafficOf(ctx context.Context, s snapshot) (t review.Traffic, err error) {
+// trafficOf covers some tenants, or all for nil.
+func trafficOf(ctx context.Context, s snapshot, tenants []string) (t review.Traffic, err error) {
 	var schemes []string
-	err = s.tx.QueryRow(ctx, trafficSQL).Scan(&schemes, &t.Documents, &t.Senders, &t.Feeds)
+	err = s.tx.QueryRow(ctx, trafficSQL, tenants).Scan(&schemes, &t.Documents, &t.Senders, &t.Feeds)
 
 	t.Senders = t.Senders || t.Documents
 	t.Documents = t.Documents || slices.ContainsFunc(schemes, func(scheme string) bool {
