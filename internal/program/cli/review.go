@@ -191,10 +191,19 @@ func (r *reviewCommand) groups(c *cobra.Command, q url.Values) error {
 	}
 	err = r.p.printAnswer(server.response(), func(w io.Writer) error { return printGroups(w, groups) }, groupColumns, rowsOf(groups)...)
 	r.p.note("Open: %s.", describeCounts(counts))
+	if slices.ContainsFunc(counts.Reasons, mayBeRetries) {
+		r.p.note("If many copies differ only in a time or a counter, dedup doctor prints a hash_ignore rule. Its activation closes only those items.")
+	}
 	if r.by == "partner" && counts.PartnerCount > int64(len(groups)) {
 		r.p.note("These are the %d largest of %d partners.", len(groups), counts.PartnerCount)
 	}
 	return err
+}
+
+// mayBeRetries reports whether a group has enough changed copies to be worth a setting.
+func mayBeRetries(g client.ReviewGroup) bool {
+	const many = 20
+	return g.Count >= many && (g.Reason == review.Changed || strings.HasPrefix(g.Reason, "hash."))
 }
 
 const groupColumns = "count tenant partner reason summary advice"

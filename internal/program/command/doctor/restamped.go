@@ -114,11 +114,10 @@ func judgeChanged(scope string, pairs []changed.Pair, usual bool) (f Finding, fo
 	f = Finding{Level: Warn, Area: areaRules, Repair: advice.Remedy}
 	f.Text = fmt.Sprintf("%s has open review items: in a sample, %s", scope, advice.Finding)
 
-	switch {
-	case advice.Copies == 0 && len(pairs[0].Ignored) > 0:
-		f.Text = fmt.Sprintf("%s has open review items that are equal under the hash_ignore of this configuration", scope)
+	switch equal := len(pairs) - advice.Copies; {
+	case equal >= fewestChanged && len(pairs[0].Ignored) > 0 && len(advice.Rules) == 0:
+		f.Text = fmt.Sprintf("%s has open review items: %d of a sample of %d are equal under the hash_ignore of this configuration", scope, equal, len(pairs))
 		f.Repair = "run dedup config activate, unless you have: a restart closes no item. dedup status shows how many are left to compare"
-		return f, usual
 	case len(advice.Fields) == 0:
 		return f, false
 	case len(advice.Rules) > 0:
