@@ -29,9 +29,6 @@ func quickStart(term *terminal) {
 	term.followAll("dedup topics tail", "kcat -C", "dedup diff", "dedup explain")
 	term.page = readme
 
-	term.follow("dedup init raw-ingest.edi")
-	term.says("delivered", "dedup send examples/inbox/1-invoice.edi --scope acme:as2 --topic raw-ingest.edi")
-
 	term.createTopic(term.t, "payments", nil)
 	term.sendPlain(term.t, "payments", orderWithID(1), orderWithID(1), orderWithID(2))
 	term.follow("dedup try")
@@ -49,6 +46,10 @@ func quickStart(term *terminal) {
 	term.delivered("clean.orders", 3)
 	term.delivered("duplicates", 5)
 	term.says("dedup-reason: drift.repeated\ndedup-outcome: resend", "dedup topics tail duplicates -n 1")
+	term.says("hdr:order-1", "dedup search order-1")
+
+	term.follow("dedup init raw-ingest.edi")
+	term.says("delivered", "dedup send examples/inbox/1-invoice.edi --scope acme:as2 --topic raw-ingest.edi")
 }
 
 func tutorial(term *terminal) {
