@@ -61,11 +61,11 @@ func (s *shop) exists(t *testing.T, topic string) bool {
 	return layout.Count(topic) > 0
 }
 
-func (s *shop) rewrite(t *testing.T, old, new string) {
+func (s *shop) rewrite(t *testing.T, old, with string) {
 	t.Helper()
 	text := s.configText(t)
 	require.Contains(t, text, old)
-	require.NoError(t, os.WriteFile(s.config, []byte(strings.Replace(text, old, new, 1)), 0o600))
+	require.NoError(t, os.WriteFile(s.config, []byte(strings.Replace(text, old, with, 1)), 0o600))
 }
 
 func (s *shop) follow(t *testing.T, said string) {

@@ -17,7 +17,7 @@ type Keyer = interface {
 type EarlierRules struct {
 	Input Input
 	Keyer Keyer
-	Avro bool // values that name a schema were decoded
+	Avro  bool // values that name a schema were decoded
 	// Differ reports whether they can give the records of a tenant:flow other keys than
 	// the current rules.
 	Differ func(scope string) bool

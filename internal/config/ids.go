@@ -114,9 +114,9 @@ func (c *Config) filteredAs(router *topics.Router, topic string) (string, bool) 
 	}
 
 	start, _ := regexp.MustCompile(strings.TrimPrefix(c.Topics.Names.Raw, "^")).LiteralPrefix() // Router has compiled it
-	prefix := ""
-	for _, part := range strings.SplitAfter(start, ".") {
-		prefix += part
+	parts := strings.SplitAfter(start, ".")
+	for i := range parts {
+		prefix := strings.Join(parts[:i+1], "")
 		takesAnyName := router.IsRaw(prefix + "x" + topic) // raw-ingest.orders is no mirror of orders
 
 		if strings.HasSuffix(prefix, ".") && router.IsRaw(prefix+topic) && !takesAnyName {

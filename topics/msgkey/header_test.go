@@ -59,7 +59,7 @@ func TestBinaryNumbersNeverShareAKey(t *testing.T) {
 		for n := range uint64(10_000) {
 			number := order.AppendUint64(nil, n)
 			key := result(number)
-			if strings.Contains("\t\n\r ", string([]byte{byte(n)})) {
+			if strings.IndexByte("\t\n\r ", byte(n)) >= 0 {
 				require.Equal(t, string(msgkey.HeaderBinaryKey), key, n)
 				continue
 			}

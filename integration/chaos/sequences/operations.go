@@ -102,8 +102,8 @@ func (o operation) String() string {
 	if o.partition {
 		text += " PARTITION"
 	}
-	for _, option := range o.options {
-		text += " [" + option + "]"
+	if len(o.options) > 0 {
+		text += " [" + strings.Join(o.options, "] [") + "]"
 	}
 	switch variants := slices.Compact(slices.Clone(o.variants)); {
 	case len(variants) == 0:

@@ -87,11 +87,12 @@ func (c checked) print(w io.Writer) error {
 		variables = strings.Join(c.Variables, ", ")
 	}
 
-	text := fmt.Sprintf("ok: %s; from the environment: %s; custom rules: %d\n", file, variables, c.Rules)
+	var text strings.Builder
+	fmt.Fprintf(&text, "ok: %s; from the environment: %s; custom rules: %d\n", file, variables, c.Rules)
 	for _, line := range c.Topics {
-		text += "  " + line.String() + "\n"
+		fmt.Fprintf(&text, "  %s\n", line.String())
 	}
-	_, err := io.WriteString(w, text)
+	_, err := io.WriteString(w, text.String())
 	return err
 }
 

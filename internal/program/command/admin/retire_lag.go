@@ -148,9 +148,9 @@ func (s *Stores) hasMirroredOutputs(ctx context.Context, f *findings, in *invent
 // replacedOutputs returns the topics that have taken the place of the positions' outputs.
 func (in *inventory) replacedOutputs(states ...ledger.PartitionState) []string {
 	names := map[string]bool{}
-	for i := range states {
-		for topic := range states[i].Outputs {
-			if !states[i].Intake && in.hasReplaced(&states[i], topic) {
+	for _, state := range states {
+		for topic := range state.Outputs {
+			if !state.Intake && in.hasReplaced(&state, topic) {
 				names[topic] = true
 			}
 		}

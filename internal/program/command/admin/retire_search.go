@@ -33,16 +33,6 @@ type outputLogs struct{ starts, ends kadm.ListedOffsets }
 
 func (l outputLogs) topics() []string { return slices.Sorted(maps.Keys(l.ends)) }
 
-// isTrimmed reports whether a partition of the topic has lost its first records.
-func (l outputLogs) isTrimmed(topic string) bool {
-	for _, start := range l.starts[topic] {
-		if start.Offset > 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // findings is what this cluster has of a raw topic that is to be retired.
 type findings struct {
 	outcomes map[int32]*outcome

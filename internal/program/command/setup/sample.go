@@ -210,7 +210,7 @@ func (s *sampler) retention(ctx context.Context, topic string) (time.Duration, e
 	}
 	ms, err := strconv.ParseInt(settings["retention.ms"], 10, 64)
 	if err != nil || ms < 0 || ms > rules.MaxWindow.Milliseconds() || settings["cleanup.policy"] == "compact" {
-		return math.MaxInt64, nil //nolint:nilerr // a topic without a limit keeps its records for ever
+		return math.MaxInt64, nil // a topic without a limit keeps its records for ever
 	}
 	return time.Duration(ms) * time.Millisecond, nil
 }

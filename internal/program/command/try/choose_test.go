@@ -87,7 +87,9 @@ func TestTracingHeadersAreNeverIDs(t *testing.T) {
 	t.Parallel()
 	for name := range strings.FieldsSeq(`traceparent tracestate baggage b3 x-b3-traceid x-b3-spanid x-b3-parentspanid
 		x-datadog-trace-id x-datadog-parent-id uber-trace-id jaeger-debug-id x-amzn-trace-id awstraceheader sentry-trace`) {
-		records := withRetries(func(event, attempt int) []placed { return []placed{at("header:"+name, attempt), at("/bookingId", event)} })
+		records := withRetries(func(event, attempt int) []placed {
+			return []placed{at("header:"+name, attempt), at("/bookingId", event)}
+		})
 		r := suggested(t, records)
 		require.Equal(t, "/bookingId", r.UnreadID, name)
 		require.Len(t, r.Suggestions, 1, name)
@@ -152,7 +154,8 @@ func drawnTopic(random *rand.Rand) (records []*kgo.Record, events int, eventID s
 		for try := 0; try == 0 || random.Float64() < retryShare; try++ {
 			all := []placed{
 				at(eventID, event), at(entityID, event/perEntity), at("/step", event%perEntity), at(attemptID, len(records)),
-				{counter, fmt.Sprint(try)}, {sent, fmt.Sprintf("2026-01-05T09:00:00.%dZ", len(records))},
+				{counter, fmt.Sprint(try)},
+				{sent, fmt.Sprintf("2026-01-05T09:00:00.%dZ", len(records))},
 			}
 			var places []placed
 			for _, i := range order {
