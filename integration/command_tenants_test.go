@@ -158,6 +158,11 @@ func TestAFilteredTopicGetsAnID(t *testing.T) {
 
 	f := s.start(t, 0)
 	require.Equal(t, []string{"NEW acme:orders", "DRIFT acme:orders", "NEW birch:orders"}, s.judged(t, 0))
+	s.useBacklog(t, "early", nil, inField("acme:web", 1, 5), inField("acme:web", 2, 5), inField("acme:web", 1, 5))
+	s.startsNoUnnamed(t, rig.ID(s.id).Raw("shop"))
+	s.deleteTopic(t, s.topic)
+
+	s.use("shop")
 	before := s.configText(t)
 	require.Contains(t, s.shell(t, 2, printedCommands(said)[0]), "--id 'dedup-key or header:message-id'")
 	require.Equal(t, before, s.configText(t), "one record would be a dead letter")
@@ -172,12 +177,23 @@ func TestAFilteredTopicGetsAnID(t *testing.T) {
 		s.judged(t, 3, inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 5), inHeader("acme:orders", "message-id", 3, 6),
 			inHeader("cedar:web", "message-id", 3, 5), inHeader("birch:orders", "dedup-key", 1, 5)))
 
-	t.Log("without --id, init also starts the topics that it was not asked for")
+	t.Log("beside a listed topic, no command starts another that it was not asked for")
 	filtered := s.topic
 	s.useBacklog(t, "unnamed", nil, inField("acme:web", 1, 5), inField("acme:web", 2, 5), inField("acme:web", 1, 5))
-	require.Regexp(t, `(?s)records of `+s.topic+` seem to have their ID.*about to start`, s.shell(t, 0, "dedup init "+filtered))
-	require.True(t, s.exists(t, s.output))
+	s.startsNoUnnamed(t, filtered)
+	require.Contains(t, s.shell(t, 1, "dedup doctor"), "dedup init "+s.topic+" --id X")
+	require.Contains(t, s.shell(t, 2, "dedup init "+s.topic+" --id /messageid"), "none of the latest 3 records")
+	require.NotContains(t, s.configText(t), s.topic)
 	f.term(t)
+}
+
+// startsNoUnnamed requires that the shop's topic, whose ID no rule reads, gets no outputs from commands for others.
+func (s *shop) startsNoUnnamed(t *testing.T, named string) {
+	t.Helper()
+	for line, code := range map[string]int{"dedup init " + named: 0, "dedup topics ensure " + named: 0, "dedup topics ensure": 1} {
+		require.Contains(t, s.shell(t, code, line), "dedup init "+s.topic+" --id X")
+		require.False(t, s.exists(t, s.output) || s.exists(t, "intake."+s.topic), line)
+	}
 }
 
 //suite:full

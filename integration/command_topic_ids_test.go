@@ -268,6 +268,7 @@ func TestInitWarnsOfAnEntitysID(t *testing.T) {
 	said := s.firstInit(t, "--id=/parcel", s.ownPattern())
 	require.Regexp(t, `warning: .*/step \(20\).*entity`, said)
 	require.NotRegexp(t, "is ready|on_drift: drop", said)
+	require.Contains(t, s.shell(t, 0, "dedup init "+s.topic+" --id /parcel,/step"), "set the ID of "+s.topic)
 }
 
 func TestInitAcceptsRecordsWithoutATimestamp(t *testing.T) {

@@ -174,7 +174,13 @@ func (p *Plan) command(t *topicState) string {
 	if t.role == roleRaw {
 		raws = []string{cmp.Or(p.Router.RawOf(t.name), t.name)}
 	}
-	return "dedup topics ensure " + strings.Join(raws, " ") + scopeFlags(p.Scopes)
+	ensure := "dedup topics ensure " + strings.Join(raws, " ") + scopeFlags(p.Scopes)
+
+	// Beside topics with IDs, that command could start this one without its own.
+	if _, fixed := p.Router.FixedScope(raws[0]); p.HasID != nil && len(raws) == 1 && !p.HasID(raws[0]) && !fixed {
+		return fmt.Sprintf("dedup init %s --id X (dedup try %[1]s suggests X); only for EDI files: %s", raws[0], ensure)
+	}
+	return ensure
 }
 
 func (p *Plan) state(name string, r role, partitions int32, have *Layout) *topicState {

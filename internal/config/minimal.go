@@ -24,8 +24,10 @@ func Minimal(environ []string) string {
 
 // firstClause keeps a comment to one short line.
 func firstClause(meaning string) string {
-	for _, end := range []string{". ", ": ", ", as in "} {
-		meaning, _, _ = strings.Cut(meaning, end)
+	meaning, _, _ = strings.Cut(meaning, ". ")
+	meaning, _, _ = strings.Cut(meaning, ", as in ")
+	if before, _, _ := strings.Cut(meaning, ": "); !strings.HasSuffix(before, "preset") { // as in "Under preset: hub"
+		return before
 	}
 	return meaning
 }

@@ -16,7 +16,7 @@ func (c *Config) TopicPlan(router *topics.Router, raw []string) topics.Plan {
 		Principal: c.Kafka.Principal(), Operator: true,
 	}
 	set, err := c.Rules()
-	if err != nil { // the command reports it
+	if err != nil || len(c.Topics.IDs) == 0 { // the command reports an error
 		return plan
 	}
 

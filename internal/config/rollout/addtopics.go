@@ -84,7 +84,7 @@ func (m *KeyRules) whyNotAdded(c *config.Config, active *ledger.Rules, u *ledger
 
 	switch {
 	case len(filtered) > 0:
-		return someOf(filtered) + " has been filtered with other keys"
+		return "a filter has already started on " + someOf(filtered) + ", with other keys"
 	case !theirs.HasFile():
 		return "the active rules were stored by an older release"
 	case !m.Adds(active, u) || !hasFlowsOf(c, theirs, added):

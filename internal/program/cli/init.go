@@ -47,7 +47,8 @@ func newInit(p *program) *cobra.Command {
 			"tenant:flow. Any other topic gets one scope for all its records; --scope-from chooses either way.\n" +
 			"If the entry needs your own `dedup config activate`, init prints that. It then creates no outputs\n" +
 			"for a new topic, because a running filter would start on it, and exits with 1.\n\n" +
-			"Without --id, a topic is for EDI files, and init also sets up every other one that matches topics.raw.\n" +
+			"Without --id, a topic is for EDI files. init then also sets up every other one that matches topics.raw,\n" +
+			"unless that may lack its entry, as in `dedup topics ensure`.\n\n" +
 			"A new hub gets `preset: hub` and splitting: gateways write to intake topics, and each document of a\n" +
 			"batch is judged alone. --split=false leaves splitting out, and --split adds it to a hub in use.\n\n" +
 			"The file holds the flags and the DEDUP_ variables, passwords included, and only its owner can read\n" +

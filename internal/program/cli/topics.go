@@ -41,7 +41,9 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			"unsuitable setting is reported with the command that fixes it. Needs kafka.brokers.\n\n" +
 			"A running filter starts a topic once its outputs exist. So the command first activates a new entry of\n" +
 			"topics.ids, for which it needs postgres.url. If the configuration differs from the active rules in\n" +
-			"anything else, it leaves that topic out, prints the commands that must follow, and exits with 1.",
+			"anything else, it leaves that topic out, prints the commands that must follow, and exits with 1.\n" +
+			"It starts no topic that may lack its entry unless you name it: one whose records have an ID that no\n" +
+			"rule reads, or any without an entry if other topics have one.",
 		Example: "  dedup topics ensure raw-ingest.as2 --dry-run -c /etc/dedup.yaml",
 		RunE: func(c *cobra.Command, args []string) error {
 			cfg, err := p.loadHub("kafka.brokers")
@@ -63,7 +65,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			}
 			plan := cfg.TopicPlan(router, args)
 			plan.Scopes, plan.DryRun = of, dryRun
-			ensure := setup.Ensure{Config: cfg, File: p.file(), AddIDs: p.addIDs, Progress: p.progress}
+			ensure := setup.Ensure{Config: cfg, File: p.file(), AddIDs: p.addIDs, ReadLatest: readLatest, Progress: p.progress, Note: p.note}
 			report, err := ensure.Run(c.Context(), kadm.NewClient(client), plan)
 			if err != nil && len(report.Created) == 0 {
 				return err

@@ -32,47 +32,90 @@ func (add AddIDs) before(ctx context.Context, c *config.Config, wanted []string)
 	return done, nil
 }
 
-// Ensure is one run of `dedup topics ensure`.
-type Ensure struct {
-	Config   *config.Config
-	File     string // "" if the configuration has none
-	AddIDs   AddIDs
-	Progress func(format string, args ...any)
+// withoutID returns the topics without a clean topic that nobody has named, and that a running filter
+// might start without their ID. Beside topics with entries, even an empty topic may be such a one.
+func (read ReadLatest) withoutID(ctx context.Context, c *config.Config, plan *topics.Plan, existing []string) []string {
+	return slices.DeleteFunc(unstarted(plan.Router, existing, nil), func(topic string) bool {
+		clean, _ := plan.Router.Clean(topic) // unstarted has its route
+		_, fixed := plan.Router.FixedScope(topic)
+		switch {
+		case fixed || slices.Contains(plan.Raw, topic) || slices.Contains(existing, clean):
+			return true
+		case plan.HasID != nil:
+			return plan.HasID(topic)
+		}
+
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		defer cancel()
+		found, _ := read(ctx, c, topic) // a login that creates topics need not be able to read them
+		return found.UnreadID+found.Undecided == ""
+	})
 }
 
-// Run creates the plan's topics. It fails if it has left out a listed topic whose entry is not active.
+// notAdded says how to add the topics that were left without outputs because nobody has named them.
+func notAdded(others []string, option string) string {
+	return fmt.Sprintf("topics.raw also matches %.500s. Such a topic is not filtered, and is reported as blocked, until you add it:\n"+
+		"  with an ID, which `dedup try %[2]s%[3]s` suggests: dedup init %[2]s --id X%[3]s\n"+
+		"  for EDI files: dedup init %[2]s%[3]s", strings.Join(others, ", "), others[0], option)
+}
+
+// Ensure is one run of `dedup topics ensure`.
+type Ensure struct {
+	Config         *config.Config
+	File           string // "" if the configuration has none
+	AddIDs         AddIDs
+	ReadLatest     ReadLatest
+	Note, Progress func(format string, args ...any)
+}
+
+// Run creates the plan's topics. It fails if it has left out one that it was asked for.
 func (e *Ensure) Run(ctx context.Context, admin *kadm.Client, plan topics.Plan) (topics.Report, error) {
+	existing, err := listTopics(ctx, admin, e.Config)
+	if err != nil {
+		return topics.Report{}, err
+	}
+	others := e.ReadLatest.withoutID(ctx, e.Config, &plan, existing)
+	lacking := unstarted(plan.Router, existing, plan.Raw)
+
 	var ids rollout.NewIDs
-	var waiting []string
-	if len(e.Config.Topics.IDs) > 0 && !plan.DryRun {
-		existing, err := listTopics(ctx, admin, e.Config)
-		if err != nil {
-			return topics.Report{}, err
-		}
-		lacking := unstarted(plan.Router, existing, plan.Raw)
+	if !plan.DryRun {
 		if ids, err = e.AddIDs.before(ctx, e.Config, lacking); err != nil {
 			return topics.Report{}, err
 		}
-		waiting = slices.DeleteFunc(lacking, func(topic string) bool { return !slices.Contains(ids.Pending, topic) })
 	}
 	if len(ids.Activated) > 0 {
 		e.Progress("activated the ID of %s; no other key changes", strings.Join(ids.Activated, ", "))
 	}
+	waiting := slices.DeleteFunc(lacking, func(topic string) bool { return !slices.Contains(ids.Pending, topic) })
 
-	plan.Skip = func(topic string) bool { return slices.Contains(waiting, topic) }
+	plan.Skip = func(topic string) bool { return slices.Contains(waiting, topic) || slices.Contains(others, topic) }
 	report, err := topics.Ensure(ctx, admin, plan)
-	if err != nil || len(waiting) == 0 {
-		return report, clients.ExplainKafka(e.Config.Kafka, err)
+	if len(others) > 0 {
+		e.Note("warning: %s", notAdded(others, e.option()))
 	}
-	return report, errors.New(withheld(waiting, ids, e.commandsFor(waiting)))
+	switch {
+	case err != nil:
+		return report, clients.ExplainKafka(e.Config.Kafka, err)
+	case len(waiting) > 0:
+		return report, errors.New(withheld(waiting, ids, e.commandsFor(waiting)))
+	case len(others) > 0 && len(plan.Raw) == 0:
+		return report, errNotAll
+	}
+	return report, nil
+}
+
+// errNotAll ends a command that names no topic, and so was asked for all.
+var errNotAll = errors.New("some topics were left without outputs; see the warning above")
+
+func (e *Ensure) option() string {
+	if e.File == "" {
+		return ""
+	}
+	return " -c " + ShellWord(e.File)
 }
 
 func (e *Ensure) commandsFor(waiting []string) []string {
-	option := ""
-	if e.File != "" {
-		option = " -c " + ShellWord(e.File)
-	}
-	return []string{"dedup config activate" + option, "dedup topics ensure " + strings.Join(waiting, " ") + option}
+	return []string{"dedup config activate" + e.option(), "dedup topics ensure " + strings.Join(waiting, " ") + e.option()}
 }
 
 // previewFirst warns against an outdated file, whose activation would undo a later one.

@@ -91,7 +91,7 @@ func (a *Addition) apply(text []byte) ([]byte, error) {
 		section, name, _ := strings.Cut(path, ".")
 		remove(descend(root, section), name)
 	}
-	for _, e := range slices.Backward(a.edits) {
+	for _, e := range a.edits {
 		e.apply(as(descend(root, "flows"), yaml.SequenceNode))
 	}
 	addRules(root, a.Rules, a.last)

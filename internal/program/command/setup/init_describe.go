@@ -81,7 +81,7 @@ func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, router *t
 		unread := i.describeStart(ctx, admin, topic)
 		warnings, err := i.CheckID(ctx, i.cfg, topic)
 		for _, w := range warnings {
-			i.Note("warning: %s\n  Edit %s, and check it with: dedup try %s%s", w, i.Path, topic, i.option)
+			i.Note("warning: %s\n  %s", w, i.howToCorrect(topic))
 			i.keyInDoubt = true
 		}
 		if err := errors.Join(unread, err); err != nil {
@@ -89,6 +89,19 @@ func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, router *t
 		}
 		cancel()
 	}
+}
+
+// howToCorrect says what to do about a topic whose records speak against its ID.
+func (i *Init) howToCorrect(topic string) string {
+	check := "`dedup try " + topic + i.option + "` shows the verdicts."
+	switch {
+	case i.cfg.Topics.IDs[topic] == "":
+		return "Edit " + i.Path + "; " + check
+	case i.active.Empty || slices.Contains(i.starts.ids.Pending, topic):
+		return "If the ID is wrong, repeat this command with another --id; " + check
+	}
+	return fmt.Sprintf("Running filters use this ID already. If it is wrong, repeat this command with another --id, "+
+		"run `dedup config activate --wrong-keys %s%s`, and release the held copies that `dedup review` lists.", topic, i.option)
 }
 
 // describeUse says what a topic's producers and consumers must do.
@@ -173,9 +186,8 @@ func (i *Init) describeWindow(topic string) {
 // describeOthers names the topics that a filter will try to read although nobody has set them up.
 func (i *Init) describeOthers() {
 	others := slices.DeleteFunc(slices.Clone(i.starts.skipped), func(topic string) bool { return slices.Contains(i.starts.waiting, topic) })
-	if len(others) > 0 && len(i.Keyed) > 0 {
-		i.Note("warning: topics.raw also matches %.500s. The filter reports such a topic as blocked until you add it too, or narrow topics.raw",
-			strings.Join(others, ", "))
+	if len(others) > 0 && !i.Only {
+		i.Note("warning: %s", notAdded(others, i.option))
 	}
 	if started := i.starts.unnamed; len(started) > 0 && i.unsaved != nil && len(i.Keyed) > 0 {
 		i.Note("warning: topics.raw also matches %.500s, which the filter will read too; narrow it if they belong to another installation",

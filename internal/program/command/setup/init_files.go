@@ -10,15 +10,21 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
 
 // addHubTopics makes a file whose topics.raw lists names filter the named raw-ingest topics too.
 func (i *Init) addHubTopics() {
 	c := i.cfg
+	isFromKey := slices.ContainsFunc(c.Flows, hasIDForAll)
 	if scopesFromNames(c) {
-		i.addition.AddHubTopics(c, i.newInput)
-		return
+		lacksID := func(topic string) bool { return ruleWithKey(c, topics.TopicScope(topic).String()) == nil }
+		isFromKey = !slices.ContainsFunc(namesIn(c.Topics.Names.Raw), lacksID)
+		i.addition.AddHubTopics(c, i.newInput) // does nothing if the default pattern would move an output
+		if !i.addition.Empty() {
+			return
+		}
 	}
 	isOther := func(topic string) bool { return !matches(config.Default().Topics.Names.Raw, topic) }
 	added := slices.DeleteFunc(slices.Clone(i.newInput), isOther)
@@ -27,7 +33,8 @@ func (i *Init) addHubTopics() {
 	}
 
 	// The file of --key has had no documents, so they start as on a new hub.
-	if slices.ContainsFunc(c.Flows, hasIDForAll) && !i.NoSplit && !c.IsSet("preset") && c.BuiltinRules {
+	if isFromKey && !i.NoSplit && !c.IsSet("preset") && c.BuiltinRules {
+		i.addition.keepPresetOut(c)
 		i.Split = true
 		c.FollowLedger(ledger.Rules{Empty: true})
 		i.writePreset()
@@ -173,20 +180,24 @@ func (i *Init) narrowRule(ctx context.Context, s *sampler, index int) error {
 	return i.addition.addLast(c, clock)
 }
 
-// emptyRule takes from a rule of the file what init writes into one, in c and in a. The other rules with
-// an ID keep the empty aliases that they have had from it.
-func (a *Addition) emptyRule(c *config.Config, index int) {
-	none := c.Flows[index].Aliases
+// keepPresetOut gives empty aliases to the rules with an ID of their own, in c and in a.
+func (a *Addition) keepPresetOut(c *config.Config) {
 	for n := range c.Flows {
-		r := &c.Flows[n]
-		if n == index {
-			unset := []string{"extractors", "json_pointers", "key_headers", "aliases", "window", "window_clock", "purge_after"}
-			a.edits = append(a.edits, ruleEdit{index: n, unset: unset})
-		} else if none.Set && r.Extractors.Set && !r.Aliases.Set {
-			r.Aliases = none
+		if r := &c.Flows[n]; r.Extractors.Set && !r.Aliases.Set {
+			r.Aliases = rules.Setting[[]string]{Value: []string{}, Set: true, At: r.At}
 			a.edits = append(a.edits, ruleEdit{index: n, noAliases: true})
 		}
 	}
+}
+
+// emptyRule takes from a rule of the file what init writes into one, in c and in a. The other rules with
+// an ID keep the empty aliases that they have had from it.
+func (a *Addition) emptyRule(c *config.Config, index int) {
+	if c.Flows[index].Aliases.Set {
+		a.keepPresetOut(c)
+	}
+	unset := []string{"extractors", "json_pointers", "key_headers", "aliases", "window", "window_clock", "purge_after"}
+	a.edits = append(a.edits, ruleEdit{index: index, unset: unset}) // last, because it can delete the rule
 
 	var empty rules.Rule
 	r := &c.Flows[index]

@@ -19,6 +19,7 @@ import (
 // its topics.raw as soon as those exist, and judges the backlog by the rules that are active then.
 type starts struct {
 	existing []string // all topics, before init created any
+	named    []string
 	now      []string
 	waiting  []string // for an activation
 	skipped  []string // those, and the ones that are not named
@@ -37,7 +38,14 @@ func (i *Init) chooseStarts(ctx context.Context, admin *kadm.Client, plan *topic
 		return err
 	}
 	named := plan.Raw
-	isUnwanted := func(topic string) bool { return i.setsUpOnlyNamed() && !slices.Contains(named, topic) }
+	s.named = named
+	var withoutID []string
+	if !i.setsUpOnlyNamed() && (!i.active.Empty || plan.HasID != nil) { // a first setup only warns
+		withoutID = i.ReadLatest.withoutID(ctx, i.cfg, plan, s.existing)
+	}
+	isUnwanted := func(topic string) bool {
+		return i.setsUpOnlyNamed() && !slices.Contains(named, topic) || slices.Contains(withoutID, topic)
+	}
 	lacking := unstarted(plan.Router, s.existing, named)
 	s.unnamed = slices.DeleteFunc(slices.Clone(s.existing), func(topic string) bool {
 		return !plan.Router.IsRaw(topic) || !isUnwanted(topic) || slices.Contains(lacking, topic)

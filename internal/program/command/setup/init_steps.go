@@ -267,7 +267,11 @@ func (i *Init) save() error {
 		if err != nil {
 			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.added, ", "), i.Path, err)
 		}
-		i.Progress("added %s to %s; the old file is %s", strings.Join(i.added, ", "), i.Path, backup)
+		done := "added %s to %s"
+		if i.keying.changesID {
+			done = "set the ID of %s in %s"
+		}
+		i.Progress(done+"; the old file is %s", strings.Join(i.added, ", "), i.Path, backup)
 		if slices.Contains(i.addition.Removed, rawPattern) {
 			i.Note("warning: the filter will now read every topic that matches %s; narrow topics.raw if another installation filters some of them", i.cfg.Topics.Names.Raw)
 		}
@@ -306,6 +310,9 @@ func (i *Init) finish(ctx context.Context) error {
 			i.Note("warning: %s\n  repair: %s", f.Text, f.Repair)
 			i.keyInDoubt = true
 		}
+		if i.isOfOtherRecords(&found[n]) {
+			found[n].Level = doctor.Warn
+		}
 		found[n].Repair = i.withFile(found[n].Repair)
 	}
 	steps := i.activationSteps(inactive >= 0)
@@ -321,12 +328,20 @@ func (i *Init) finish(ctx context.Context) error {
 	return i.describeNextStep()
 }
 
+// isOfOtherRecords reports whether a failure is about the dead letters of a topic that was not named.
+func (i *Init) isOfOtherRecords(f *doctor.Finding) bool {
+	topic, _, _ := strings.Cut(f.Text, ":")
+	return f.Level == doctor.Fail && f.Area == "records" && len(i.starts.named) > 0 && !slices.Contains(i.starts.named, topic)
+}
+
 // describeNextStep fails if a topic of --id is left without outputs. Scripts with --key or --only expect success.
 func (i *Init) describeNextStep() error {
 	waiting := i.starts.waiting
 	switch {
 	case len(waiting) > 0 && i.byID():
 		return fmt.Errorf("%s is not filtered yet; run the commands above", strings.Join(waiting, ", "))
+	case len(i.starts.named) == 0 && len(i.starts.skipped) > len(waiting):
+		return errNotAll
 	case i.needsRestart():
 		i.Note("running filters do not read %s; restart them with: dedup run%s", strings.Join(i.newInput, ", "), i.option)
 	case len(waiting) > 0 || len(i.starts.ids.Pending) > 0:
@@ -344,6 +359,8 @@ func (i *Init) needsRestart() bool { return len(i.newInput) > 0 && i.unsaved == 
 // unfinished says why the setup cannot be called ready, or returns "".
 func (i *Init) unfinished(steps string) string {
 	switch {
+	case i.keyInDoubt && !i.active.Empty:
+		return "Check the ID; see the warning above."
 	case i.keyInDoubt:
 		return "Check the ID before you start the filter; see the warning above."
 	case steps != "":

@@ -39,6 +39,7 @@ type keying struct {
 	inRecords []string // the topics whose records name their scopes
 
 	wrongKeys  []string // the topics whose present keys hold equal payloads with different IDs
+	changesID  bool     // of a topic that had one, or has been filtered
 	addsWindow bool     // a rule for the window or the clock of flows
 }
 

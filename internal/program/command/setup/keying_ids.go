@@ -89,11 +89,12 @@ func (k *keying) list(ctx context.Context, topic string) error {
 		return nil
 	}
 
-	if found.filtered {
+	if found.records > 0 {
 		if err := k.refuseDeadLetters(ctx, topic, id); err != nil {
 			return err
 		}
 	}
+	k.changesID = k.changesID || wasListed || found.filtered
 	if found.heldApart {
 		k.wrongKeys = append(k.wrongKeys, topic)
 	}
@@ -101,17 +102,24 @@ func (k *keying) list(ctx context.Context, topic string) error {
 	return nil
 }
 
-// refuseDeadLetters fails if records that get a key today lack the ID.
+// refuseDeadLetters fails if no record of a new topic has the ID, or if records that get a key today lack it.
 func (k *keying) refuseDeadLetters(ctx context.Context, topic string, id rules.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	changed := *k.today
+	changed.Topics = k.c.Topics // whose topics.raw has the topic
 	changed.Topics.IDs = with(changed.Topics.IDs, topic, id.String())
-
-	// Records that arrive in between can only add to the second count, which then accepts more.
 	after, err := k.readLatest(ctx, &changed, topic)
 	if err != nil || after.Invalid == 0 {
 		return err
+	}
+
+	if !k.samples[topic].filtered {
+		if after.Invalid < after.Records {
+			return nil
+		}
+		return refuse("none of the latest %d records of %s has the ID %s, so all would become dead letters. `dedup try %[2]s` suggests an ID.\n"+
+			"To accept the dead letters, add %[4]q under topics.ids yourself, and run `dedup topics ensure %[2]s`", after.Records, topic, id, topic+": "+id.String())
 	}
 	before, err := k.readLatest(ctx, k.today, topic)
 	if err != nil || after.Invalid <= before.Invalid {
