@@ -71,6 +71,11 @@ func TestItemsThatAnActivationLeavesOpen(t *testing.T) {
 		require.Contains(t, open, p.String(), why)
 	}
 	require.Len(t, open, len(want))
+
+	back := want["a change back"]
+	require.Empty(t, o.adviceOn(t, back).Settled)
+	o.refused(t, "change back", "release", back.String())
+	require.Contains(t, o.openItems(t), back.String(), "the refusal leaves it to a person")
 	require.NotContains(t, o.activate(t, "--dry-run"), "open review item", "they are not read again")
 }
 
@@ -134,6 +139,22 @@ func TestAMistakenIgnoreIsUndone(t *testing.T) {
 	o.refused(t, "--again", "release", at[0].String())
 	o.resent(t, "release", at[2].String())
 	require.Len(t, o.committed(t, o.clean[0]), 3)
+}
+
+//suite:full
+func TestTheResendOfAWronglyClosedChangeGetsAnItem(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:orders", ` + ignoresTime + `}`}), true)
+	o.f = o.start(t, 0)
+	o.feed(t, stampedOrder("a", 1, 1), stampedOrder("a", 2, 2))
+	o.edit(t, "/sentAt]", "/sentAt, /quantity]")
+	o.activate(t)
+	o.awaitSQL(t, `select not exists (select from dedup_comparison)`)
+
+	o.edit(t, ", /quantity]", "]")
+	o.activate(t)
+	resend := o.feed(t, stampedOrder("a", 2, 3))
+	require.Equal(t, addresses(resend...), o.openItems(t))
 }
 
 //suite:full

@@ -63,7 +63,7 @@ func TestReleaseComparesPayloadsAfterAChangeOfHash(t *testing.T) {
 				}
 				require.Nil(t, results[4].Problem, "a changed payload")
 			}
-			require.Equal(t, []string{at[0].String()}, o.openItems(t), "a doubt closes no item")
+			require.ElementsMatch(t, addresses(at[0], at[2]), o.openItems(t), "neither a doubt nor a change back closes an item")
 			o.refused(t, "--again", "release", at[0].String())
 			o.refused(t, "--again", "release", at[2].String())
 			require.Len(t, o.committed(t, o.clean[0]), 4)

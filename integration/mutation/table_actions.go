@@ -83,4 +83,16 @@ var actionsControls = []control{
 		changes: []change{{`{p.activated.Decoder, p.cfg.Decoder}`, `{p.activated.Decoder}`}},
 		in:      integration, test: "TestAnEditByRestartClosesNoItem", says: `Not equal`,
 	},
+	{
+		name:    "a wrongly closed item holds the resend of its change",
+		file:    "migrations/current/operator/dedup_items_compared_1.sql",
+		changes: []change{{`s.reason <> 'hash.not_comparable'`, `false`}},
+		in:      integration, test: "TestTheResendOfAWronglyClosedChangeGetsAnItem", says: `Not equal`,
+	},
+	{
+		name:    "a refused release closes the item of a change back",
+		file:    "migrations/current/operator/dedup_resend_1.sql",
+		changes: []change{{`if v_earlier.payload is not null and `, `if false and `}},
+		in:      integration, test: "TestItemsThatAnActivationLeavesOpen", says: `Should be empty`,
+	},
 }

@@ -155,6 +155,9 @@ type Held struct {
 	Compare      *Delivery     `json:"compare"` // if set, there is no answer until it is in Document.Compared
 	VersionOf    uuid.UUID     `json:"-"`       // only at StepSend
 	Caution      string        `json:"caution"` // see dedup_caution_1
+
+	// ChangeBack says that another version has followed the equal delivery.
+	ChangeBack bool `json:"changeBack"`
 }
 
 // RawTopic is a raw topic in which the filter has decided an address.

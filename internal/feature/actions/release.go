@@ -145,6 +145,9 @@ func heed(r *state.Resend, held *state.Held) (deliveredAt time.Time, err error) 
 		"followed":   "a later version went to clean at %s, which this rejected one may undo" + anyway,
 		"ended":      "the key's window ended at %s, so the partner's resend passes too, or has passed" + anyway,
 	}[held.How]
+	if held.ChangeBack {
+		text = "this may be a change back, because another version has followed: " + text
+	}
 	return held.DeliveredAt, &RefusedError{client.CodeActionConflict, fmt.Sprintf(text, held.DeliveredAt.UTC().Format(time.RFC3339))}
 }
 

@@ -52,6 +52,12 @@ begin
         if v_last->>'name' = x.equals then
             perform dedup_close_item_1(v_item.place, x."seenAt", v_last->>'raw');
             v_closed := v_closed + 1;
+
+            -- Nobody has reviewed it under the rules that called it different. Should those come back, a resend must
+            -- get an item of its own, so forget the hash by which it would find this one.
+            update dedup_sighting s set hash_mode = 'raw', canonical_sha256 = null
+            where (s.origin_topic, s.origin_partition, s.origin_offset) = (x."topicId", x.partition, x."offset")
+              and (s.seen_at = x."seenAt") is true and s.state is not null and s.reason <> 'hash.not_comparable';
         end if;
     end loop;
 

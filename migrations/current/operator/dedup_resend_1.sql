@@ -156,6 +156,16 @@ begin
                 split_part(v_earlier.raw, '/', 1))));
     end if;
     if v_earlier.equal then
+        -- Only the payloads have shown that it is equal, and another version had been delivered when the copy came.
+        -- Its item stays open, because a person must say whether the sender has gone back.
+        if v_earlier.payload is not null and v_earlier.payload <> (
+            select v.payload from dedup_versions_1(v_scope, v_row_key, v_first) v
+            where not v.rejected and not v.other_message and v.at between v_earlier.at and v_event.seen_at
+            order by v.at desc, v."offset" desc limit 1)
+        then
+            return v_held || jsonb_build_object('how', v_earlier.how, 'deliveredAt', v_earlier.at, 'changeBack', true);
+        end if;
+
         if p_step <> 'look' and not v_earlier.queued and v_event.state = 'open' then
             perform dedup_close_item_1(v_event.place, v_event.seen_at, v_earlier.raw);
         end if;

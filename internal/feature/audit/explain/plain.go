@@ -189,6 +189,9 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 	if mayDiffer && review.IsChangedPaymentFile(x) {
 		return NextStep{Advice: "A file with the same ID was delivered on " + on + ". " + review.ChangedPayments}
 	}
+	if held.ChangeBack {
+		return NextStep{Advice: "The same content was delivered on " + on + ", but another version has followed. " + review.Advise(ledger.ReasonReverted).Action}
+	}
 	switch held.How {
 	case "":
 		if x.Reason == ledger.ReasonNotComparable {
