@@ -81,6 +81,11 @@ func TestATopicSaysWhereItsIDIs(t *testing.T) {
 
 	o.requireOneKeyOnEveryWay(t)
 	o.requireWrongKeysByTopic(t)
+
+	// An idle filter has not noticed the activation yet.
+	o.edit(t, ": /messageId\n", ": /at\n")
+	o.command(t, nil, "config", "activate")
+	require.Contains(t, o.command(t, o.f.server(), "redrive", "--reason-code", "json.pointer_not_found", "--reason", "test"), "NEW")
 	o.f.term(t)
 }
 

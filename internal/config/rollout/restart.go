@@ -55,6 +55,11 @@ func (a *Activation) printRollout(w io.Writer) {
 		_, _ = fmt.Fprintf(w, "The filters will compare %d open review item(s) under these rules, and close those that equal "+
 			"their message's last delivery. dedup status shows what is left.\n", a.ItemsToCompare)
 	}
+	changesHash := slices.ContainsFunc(a.OtherDifferences, func(d string) bool { return strings.Contains(d, " hash") })
+	if a.ItemsToCompare > 0 || changesHash {
+		_, _ = fmt.Fprintln(w, "A closed item stays closed, even if you take a hash_ignore back. "+
+			"dedup actions --kind close --limit 0 lists them,\nand dedup release PLACE --again sends one.")
+	}
 	if a.UnactivatedFlows > 0 {
 		_, _ = fmt.Fprintf(w, "Processes have run with %d other set(s) of flows and types that nobody activated. "+
 			"This file replaces them, also after a restart.\n", a.UnactivatedFlows)

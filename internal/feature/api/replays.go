@@ -123,6 +123,10 @@ func (s *server) runReplay(ctx context.Context, q *actions.ReplayRequest) (*outp
 	})
 	defer cancel()
 	out, err := s.withReplay(ctx, func() (*client.Replay, error) {
+		if err := s.followRules(ctx); err != nil {
+			return nil, err
+		}
+
 		r, err := s.cfg.Actions.StartReplay(ctx, q)
 		switch {
 		case err != nil:

@@ -142,6 +142,14 @@ func (s *server) redriveOpen(ctx context.Context, q *actions.Request, open *ledg
 	return s.resend(ctx, q, cursor)
 }
 
+// followRules lets an action that comes straight after an activation judge records by the new rules.
+func (s *server) followRules(ctx context.Context) error {
+	if s.cfg.FollowRules == nil {
+		return nil
+	}
+	return s.cfg.FollowRules(ctx)
+}
+
 func noKafka() *Problem {
 	return newProblem(client.CodeActionUnavailable, "This server cannot read Kafka: kafka.brokers is not set.")
 }
@@ -150,6 +158,10 @@ func (s *server) resend(ctx context.Context, q *actions.Request, cursor string) 
 	if s.cfg.Actions == nil {
 		return nil, s.acted(ctx, q.Kind, q.Operator, ledger.Key{}, "", noKafka())
 	}
+	if err := s.followRules(ctx); err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+
 	q.Tenants, q.Wait = clientOf(ctx), commitWait
 	items, err := s.cfg.Actions.Resend(ctx, q)
 	if err == nil && q.Kind == state.KindRelease && !q.AsIs {

@@ -29,26 +29,28 @@ import (
 
 // Config holds the API's dependencies and limits. Zero values select the defaults.
 type Config struct {
-	Auth     Authenticator
-	Rules    explain.Rules
-	Ledger   ledger.Caller
-	Decode   Decoder
-	Withdraw ledger.Withdrawer
-	Lookup   func(ctx context.Context, keys []ledger.LiveKey, fresh bool) ([]ledger.LiveRow, error)
-	Ask      ledger.Querier
-	Archive  Archive                                        // nil: only Ask is queried
-	Purged   func(context.Context) ([]ledger.Purged, error) // optional
-	Dismiss  ledger.Dismisser
-	Record   ledger.Recorder
-	Records  Records                        // nil without Kafka
-	Kind     func(topic string) topics.Kind // classifies a topic; optional
-	Intake   func(raw string) string        // names a raw topic's intake topic; optional
-	Judge    explain.Evaluator
-	Previous ledger.PayloadFinder                             // for Judge; optional
-	Avro     func(ctx context.Context, payload []byte) []byte // see diff.Avro; optional
-	Flows    explain.Flows
-	Console  Console
-	LedgerID uuid.UUID // namespace of the ids of API registrations
+	Auth   Authenticator
+	Rules  explain.Rules
+	Ledger ledger.Caller
+	Decode Decoder
+	// FollowRules takes up an activation that the process has not noticed yet. It may be nil.
+	FollowRules func(ctx context.Context) error
+	Withdraw    ledger.Withdrawer
+	Lookup      func(ctx context.Context, keys []ledger.LiveKey, fresh bool) ([]ledger.LiveRow, error)
+	Ask         ledger.Querier
+	Archive     Archive                                        // nil: only Ask is queried
+	Purged      func(context.Context) ([]ledger.Purged, error) // optional
+	Dismiss     ledger.Dismisser
+	Record      ledger.Recorder
+	Records     Records                        // nil without Kafka
+	Kind        func(topic string) topics.Kind // classifies a topic; optional
+	Intake      func(raw string) string        // names a raw topic's intake topic; optional
+	Judge       explain.Evaluator
+	Previous    ledger.PayloadFinder                             // for Judge; optional
+	Avro        func(ctx context.Context, payload []byte) []byte // see diff.Avro; optional
+	Flows       explain.Flows
+	Console     Console
+	LedgerID    uuid.UUID // namespace of the ids of API registrations
 	// Installation holds the settings that a request can ask for with InstallationHeader.
 	Installation url.Values
 

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -141,5 +144,13 @@ func (p *program) warnOfUnusedRules(ctx context.Context, server *apiClient) {
 	if expected.Set(app.SettingFlows, app.FlowsDigest(cfg)); differs() {
 		p.note("warning: the rules in ./%s are not in force, unless you have activated them: "+
 			"the server was started without that file, or before it changed; %s", localFile, useLocalFile)
+		p.noteTopicsToRestartFor(cfg)
+	}
+}
+
+// noteTopicsToRestartFor names the topics that an activation does not add to a running filter.
+func (p *program) noteTopicsToRestartFor(cfg *config.Config) {
+	if fixed := slices.Sorted(maps.Keys(cfg.Topics.Scopes)); len(fixed) > 0 {
+		p.note("Even after an activation, running filters need a restart to read a new topic of topics.scopes: %s", strings.Join(fixed, ", "))
 	}
 }
