@@ -13,6 +13,9 @@ import (
 	"dedupledger/ledger"
 )
 
+// retireGC keeps the comparison of a mirror below 150 MB resident.
+func retireGC() gcPolicy { return gcPolicy{percent: 100, minLimit: 80 << 20, headroom: 1.25} }
+
 func newTopicsRetire(p *program) *cobra.Command {
 	s := &adminCommand{p: p}
 	var assume string
@@ -48,6 +51,9 @@ func newTopicsRetire(p *program) *cobra.Command {
 				}
 			}
 			return s.run(c, func(ctx context.Context, st *admin.Stores, o admin.Order) (*admin.Report, error) {
+				ctx, stop := context.WithCancel(ctx)
+				defer stop()
+				go paceCollector(ctx, retireGC())
 				return retire(st, ctx, o, r)
 			})
 		},
