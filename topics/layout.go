@@ -228,7 +228,8 @@ type MissingError struct {
 }
 
 func (e *MissingError) Error() string {
-	return fmt.Sprintf("raw topic %q: output topic missing: %s; create with: dedup topics ensure %s%s",
+	return fmt.Sprintf("raw topic %q: output topic missing: %s. To add a new topic whose records have an ID, use dedup init with --id. "+
+		"Otherwise create with: dedup topics ensure %s%s",
 		e.Raw, strings.Join(e.Missing, ", "), e.Raw, scopeFlags(e.Scopes))
 }
 
