@@ -5,7 +5,6 @@ package integration
 import (
 	"fmt"
 	"os"
-	"regexp"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -156,7 +155,7 @@ func existingTopic(term *terminal) {
 
 	term.stop()
 	term.sendPlain(t, "orders", orderWithID(1))
-	term.write("dedup.yaml", regexp.MustCompile(`(?m)^ +orders: .*\n`).ReplaceAllString(term.read("dedup.yaml"), ""))
+	term.write("dedup.yaml", term.read("dedup.yaml"), "orders: 'default:orders', ", "")
 	term.says("this configuration will not filter orders", "dedup config activate")
 	term.await("exit 0", "dedup doctor | grep 'orders is no longer filtered' ; echo exit $?")
 	term.run("kafka-consumer-groups.sh --bootstrap-server kafka:9092 --group dedup-ledger --topic orders --delete-offsets")
