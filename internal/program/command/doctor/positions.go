@@ -146,6 +146,9 @@ func (p *Partition) repairs(reason string) string {
 		}
 		return fmt.Sprintf("dedup repair %s --assume committed|aborted --reason ...", p)
 	case "topics":
+		if p.Row == nil || p.Row.Seq == 0 { // topics ensure would start it, perhaps without its ID
+			return fmt.Sprintf("if its records have an ID: dedup init %s --id X; for EDI files: dedup topics ensure %[1]s", p.Topic)
+		}
 		return "dedup topics ensure " + p.Topic
 	case "rights":
 		return "dedup doctor --acls"

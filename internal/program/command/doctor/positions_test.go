@@ -113,6 +113,13 @@ func TestJudgeAHoldOfBefore(t *testing.T) {
 		"warn positions raw-ingest.as2/3 blocked: no duplicates.acme (reported by a filter that has since stopped)", "dedup topics ensure raw-ingest.as2")
 }
 
+func TestATopicThatWasNeverFilteredMayNeedAnID(t *testing.T) {
+	t.Parallel()
+	p := exact()
+	p.Row = nil
+	require.Contains(t, p.repairs("topics"), "dedup init raw-ingest.as2 --id")
+}
+
 func TestJudgeWhatIsLeft(t *testing.T) {
 	t.Parallel()
 	now := time.UnixMilli(10_000_000)
