@@ -78,7 +78,12 @@ func (s *Stores) retireBy(ctx context.Context, o Order, r Retirement, buildPlan 
 	if recovered, err = s.recoverAll(ctx, behind); err != nil {
 		return nil, err
 	}
-	return s.apply(ctx, "retire", o, build)
+
+	report, err = s.apply(ctx, "retire", o, build)
+	if err != nil {
+		return report, fmt.Errorf("%w\n%d records were recovered and stay in the ledger, but nothing was retired", err, recovered.records)
+	}
+	return report, nil
 }
 
 // noteChoices adds the operator's flags to the audit event.

@@ -136,7 +136,7 @@ func requireNoneExpired(all []*behindError) error {
 func previewRecovery(all []*behindError) *Report {
 	report := &Report{DryRun: true, Done: true}
 	for _, behind := range all {
-		text := fmt.Sprintf("would recover %d records from the outputs, and then be retired", behind.outputs)
+		text := fmt.Sprintf("would recover %d records from the outputs. Its starts are checked only then, which can still refuse", behind.outputs)
 		report.Acts = append(report.Acts, Act{Partition: behind.topic, Text: text})
 	}
 	return report

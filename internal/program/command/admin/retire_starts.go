@@ -96,7 +96,7 @@ func (c *copies) requireNoneAgain(restamped bool) error {
 		}
 		return refuse(c.state(), "a record from offset %d on has no output here, and cannot be passed: %s. "+
 			"Starting there would judge %d delivered records again, and %s. "+
-			"To give up what has no output instead, run this next, before any filter starts: dedup skip %s --to %d --reason ...",
+			"To give up what has no output, stop all filters, retire with that flag too, and then run: dedup skip %s --to %d --reason ...",
 			c.start, cmp.Or(c.barrier, why), c.delivered, effect, partitionName(c.state()), c.afterAgain)
 	case restamped && c.judged > 0 && len(c.traces.all) > 0:
 		return refuse(c.state(), "a topic has message.timestamp.type=LogAppendTime, so the records cannot be matched with their outputs. "+
