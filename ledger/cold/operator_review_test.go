@@ -64,11 +64,16 @@ func TestReviewCountsListsAndDismisses(t *testing.T) {
 	all, err := s.Counts(ctx, &review.Filter{Tenants: tenants{"*"}}, true)
 	require.NoError(t, err)
 	require.Equal(t, []int64{1210, 5, 4}, []int64{all.Drifts, all.DeadLetters, all.PartnerCount})
-	require.Equal(t, []review.Group{{Reason: "changed", Count: 1203}, {Reason: "alias", Count: 7}, {Reason: "edifact.no_unz", Count: 5}}, all.Reasons)
-	require.Equal(t, review.Group{Tenant: "acme", Partner: "flow/edi", Reason: "edifact.no_unz", Count: 5}, all.Partners[2])
+	documents := review.Kinds{Documents: true}
+	require.Equal(t, []review.Group{
+		{Reason: "changed", Count: 1203, Kinds: documents},
+		{Reason: "alias", Count: 7, Kinds: documents},
+		{Reason: "edifact.no_unz", Count: 5, Kinds: documents},
+	}, all.Reasons)
+	require.Equal(t, review.Group{Tenant: "acme", Partner: "flow/edi", Reason: "edifact.no_unz", Count: 5, Kinds: documents}, all.Partners[2])
 	beta, err := s.Counts(ctx, &review.Filter{Tenants: tenants{"beta", "other"}}, true)
 	require.NoError(t, err)
-	require.Equal(t, []review.Group{{Tenant: "beta", Partner: "A:14", Reason: "changed", Count: 3}}, beta.Partners)
+	require.Equal(t, []review.Group{{Tenant: "beta", Partner: "A:14", Reason: "changed", Count: 3, Kinds: documents}}, beta.Partners)
 
 	for _, newest := range []bool{false, true} {
 		q := &review.ItemsQuery{Filter: review.Filter{Tenants: tenants{"*"}, Span: ledger.Span{Until: reviewDay().Add(5 * time.Minute)}}, Page: ledger.Page{Limit: 3}, Newest: newest}

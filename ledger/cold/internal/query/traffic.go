@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"slices"
+	"time"
 
 	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
@@ -13,11 +14,11 @@ import (
 var trafficSQL = `
 with sample as (
     (select d.key, d.feed, ` + PartnerSQL + ` as partner
-     from (select * from dedup_sighting where seen_at > now() - interval '31 days' order by seen_at desc limit 500) d
+     from (select * from dedup_sighting where seen_at > $3 order by seen_at desc limit 500) d
      where ` + ofTenants("$1") + `)
     union all
     (select d.key, d.feed, ` + PartnerSQL + `
-     from ` + Queue("$1") + ` d where d.state = 'open' and ` + ofTenants("$1") + ` limit 500))
+     from ` + Queue("$1") + ` d where d.state = 'open' and d.seen_at >= $2 and ` + ofTenants("$1") + ` limit 500))
 select coalesce((select array_agg(distinct split_part(d.key, ':', 1)) from sample d where d.key is not null), '{}'),
        exists (select from dedup_scope d where d.max_window > 0 and ` + ofTenants("$1") + `
                and split_part(d.scope, ':', 2) in ('` + ledger.SharedNamespace + `', '` + ledger.ObservedNamespace + `')),
@@ -31,8 +32,18 @@ select coalesce((select array_agg(distinct split_part(d.key, ':', 1)) from sampl
 
 // trafficOf covers some tenants, or all for nil.
 func trafficOf(ctx context.Context, s snapshot, tenants []string) (t review.Traffic, err error) {
+	// With both times as parameters, the planner leaves out the earlier months.
+	now := time.Now()
+	recently := now.AddDate(0, 0, -31)
+	var oldestItem time.Time
+	if tenants != nil {
+		if err := s.tx.QueryRow(ctx, oldestItemSQL, time.Time{}, now, tenants).Scan(&oldestItem); err != nil {
+			return t, err
+		}
+	}
+
 	var schemes []string
-	err = s.tx.QueryRow(ctx, trafficSQL, tenants).Scan(&schemes, &t.Documents, &t.Senders, &t.Feeds)
+	err = s.tx.QueryRow(ctx, trafficSQL, tenants, oldestItem, recently).Scan(&schemes, &t.Documents, &t.Senders, &t.Feeds)
 
 	t.Senders = t.Senders || t.Documents
 	t.Documents = t.Documents || slices.ContainsFunc(schemes, func(scheme string) bool {
