@@ -54,5 +54,5 @@ test("an item links to the remedy for retries", async () => {
 test("the page Flows has a line for each topic", async () => {
   await page.getByLabel("Pages").getByRole("link", { name: "Flows" }).click();
   await settled(page);
-  assert.match(await page.getByLabel("Topics").first().innerText(), /raw-ingest\S+\s+dedup-key.*tenant:flow.*clean\./s);
+  assert.match(await page.getByLabel("Topics").first().innerText(), /raw-ingest\S+\t.*dedup-key.*\t.*tenant:flow.*\tclean\./);
 });
