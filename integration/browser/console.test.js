@@ -167,12 +167,15 @@ test("a second tenant sees nothing", async (t) => {
   t.after(backToOperator);
   await signOut();
   await signIn("beta");
-  for (const name of ["Overview", "Review", "Partners", "Actions", "Flows", "Health"]) {
+  for (const name of ["Overview", "Review", "Actions", "Flows", "Health"]) {
     assert.doesNotMatch(await click(name, "link"), /acme|77001|raw-ingest/);
     assert.equal(await page.getByRole("alert").count(), 0);
   }
+  assert.equal(await page.getByRole("link", { name: "Partners", exact: true }).count(), 0, "only acme has a sender");
   assert.equal(await page.locator("aside .count").isHidden(), true);
   assert.match(await drop(fixture.corrected), /Nothing found/);
+  assert.doesNotMatch(await open("/partners"), /acme|77001|raw-ingest/);
+  assert.equal(await page.getByRole("alert").count(), 0);
   assert.match(await open(`/review?place=${fixture.drift}`), /can see no record/);
   assert.match(await open("/m?scope=acme:edifact&key=77001"), /no access/);
 });
