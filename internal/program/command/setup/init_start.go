@@ -172,11 +172,11 @@ func (i *Init) startCommands() (lines []string) {
 // activationSteps returns what the changed file needs, or "". A window for a flow needs an activation
 // although it alters no key, or running filters would go on without it.
 func (i *Init) activationSteps(refused bool) string {
-	activation := "dedup config activate"
+	words := []string{"dedup config activate"}
 	for _, topic := range i.keying.wrongKeys {
-		activation += " --wrong-keys " + topic
+		words = append(words, "--wrong-keys", topic)
 	}
-	activation += i.option
+	activation := strings.Join(words, " ") + i.option
 
 	s := &i.starts
 	changesWindows := !i.active.Empty && (i.keying.addsWindow || len(i.addition.edits) > 0)
