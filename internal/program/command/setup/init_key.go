@@ -65,15 +65,16 @@ func (i *Init) saveInput() error {
 			delete(i.unsaved, path)
 		}
 	}
-	return errors.Join(i.saveEntries("topics.scopes", i.addition.Scopes), i.saveEntries("topics.ids", i.addition.IDs))
+	return errors.Join(
+		i.saveEntries("topics.scopes", "DEDUP_TOPICS_SCOPES", i.addition.Scopes),
+		i.saveEntries("topics.ids", "DEDUP_TOPICS_IDS", i.addition.IDs))
 }
 
-func (i *Init) saveEntries(path string, entries map[string]string) error {
+func (i *Init) saveEntries(path, variable string, entries map[string]string) error {
 	if len(entries) == 0 {
 		return nil
 	}
 	if _, is := i.overridden[path]; is {
-		variable := "DEDUP_" + strings.ToUpper(strings.ReplaceAll(path, ".", "_"))
 		return fmt.Errorf("%s is set by a variable or flag, which would override the file: add the topic to %s or the flag too", path, variable)
 	}
 	if i.unsaved == nil {
