@@ -85,6 +85,12 @@ func addRawTopics(term *terminal) {
 	term.drained()
 	term.delivered("clean.shop", 1)
 	term.run("dedup try raw-ingest.shop && dedup topics ensure raw-ingest.shop")
+	term.run("dedup init raw-ingest.late --key /id && dedup init raw-ingest.late --only")
+	term.run("dedup search 'unkeyed:*' && dedup actions --kind close --since 2d --limit 0")
+
+	term.run(produce, `"m-1"`, `"m-1","total":2`)
+	term.drained()
+	term.says("exit 1", "dedup dismiss --kind drift --until 30d --reason old ; echo exit $?") // the item is newer
 	term.run("dedup topics check")
 }
 
