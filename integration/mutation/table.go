@@ -32,6 +32,7 @@ const (
 var controls = slices.Concat(
 	keysControls,
 	adviceControls,
+	topicsControls,
 	registerControls,
 	startControls,
 	apiControls,
