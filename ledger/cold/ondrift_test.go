@@ -130,6 +130,26 @@ func TestCorrectionInAGapIsReportedWithItsCopies(t *testing.T) {
 	require.Equal(t, []ledger.Origin{other.registration(rec{offset: 1}).Origin}, all[0].Copies)
 }
 
+// An item whose record lies in a gap cannot be released, so a person gets only the next equal copy to review.
+func TestItemInAGapMovesToTheNextEqualCopy(t *testing.T) {
+	t.Parallel()
+	for _, copies := range []string{"b1 b1", "b2 b1"} {
+		b := setup(t)
+		s := b.session(1, 0)
+		mirror := b.session(2, 1)
+		s.run(copiesOf(ledger.DriftReview, 0, "a1 b1 c1 d1")...)
+		s.gap(ledger.GapRetired, 1, 3)
+
+		for range 2 { // the second round is a redelivery
+			mirror.run(copiesOf(ledger.DriftReview, 0, copies+" d1")...)
+			require.Equal(t, "0/2 0/3 1/0", b.eventsWhere("state = 'open'"), "c has no other copy, and d is not in the gap")
+			require.Equal(t, "null", b.eventsWhere("state <> 'open'"), "nobody has decided anything")
+			require.Equal(t, "1", b.one(`select count(*) from dedup_action where kind = 'close' and place like '%/0/1'`))
+			mirror = mirror.take()
+		}
+	}
+}
+
 // BenchmarkCorrections passes new payloads of one key. Its cost must not grow with their number.
 func BenchmarkCorrections(b *testing.B) {
 	bb := setup(b)

@@ -57,11 +57,11 @@ func TestIdenticalDriftsOpenOneItem(t *testing.T) {
 	require.Equal(t, []string{"DRIFT"}, s.run(rec{offset: 5, key: "k", payload: "y"}))
 	require.Equal(t, "4", b.one(open))
 
-	// A record in a gap has no copy that could be released.
+	// A record in a gap has no copy that could be released, so the next one takes its item.
 	b.exec(`insert into dedup_gap (found_at, topic_id, partition, from_epoch, from_offset, to_epoch, to_offset, kind)
 		select now(), origin_topic, 0, origin_epoch, 4, origin_epoch, 5, 'epoch' from dedup_sighting where origin_offset = 4`)
 	s.run(rec{offset: 6, key: "k", payload: "z"})
-	require.Equal(t, "4 6", b.one(open))
+	require.Equal(t, "6", b.one(open))
 }
 
 func TestReopenClosesAliases(t *testing.T) {

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 4611da2f99a55a98
+-- functions: e81d707ecb088483
 
 -- The open items that are held only because their payload's hash differs. dedup_item_changed keeps the rows.
 -- plan: nothing

@@ -10,7 +10,7 @@ create or replace function dedup_early_duplicates_1(
 language plpgsql volatile
 as $$
 declare
-    -- It skips the months before the rows; see dedup_equal_drifts_2, also for the OR.
+    -- It skips the months before the rows; see dedup_equal_events_1, also for the OR.
     v_since constant timestamptz := least((select min(t) from unnest(l_first) t), now()) - interval '31 days';
     v       record;
 begin

@@ -62,7 +62,7 @@ begin
              lateral (select s.ctid, s.* from dedup_sighting s
                       where coalesce(s.canonical_sha256, s.payload_sha256) = h.hash
                         and s.state like 'open' and s.status = 'DRIFT'
-                        and (s.seen_at > v_from or s.seen_at = v_from) -- see dedup_equal_drifts_2
+                        and (s.seen_at > v_from or s.seen_at = v_from) -- see dedup_equal_events_1
                       offset 0) s
         where split_part(s.scope, ':', 1) = split_part(l.scope, ':', 1)
           and (s.payload_sha256 = l.payload or s.hash_mode = l.mode)

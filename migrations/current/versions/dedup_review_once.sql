@@ -4,7 +4,7 @@
 -- the scope lock.
 --
 -- An item that cannot be released does not stand in for a Kafka record: one from the API, an observed one,
--- or one whose record lies in a gap.
+-- or one whose record lies in a gap. The new item replaces the last kind.
 create or replace function dedup_review_once() returns trigger
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
@@ -24,6 +24,10 @@ begin
               (new.seen_at, new.origin_topic, new.origin_partition, new.origin_epoch, new.origin_offset, 'UPDATE')))
     then
         new.state := null;
+    elsif tg_op = 'INSERT' and new.origin_gate = dedup_gate_kafka_1() and not dedup_own_item_1(new.reason)
+        and exists (select from dedup_gap)
+    then
+        perform dedup_replace_items_1(new);
     end if;
     return new;
 end
