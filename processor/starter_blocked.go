@@ -37,7 +37,7 @@ func (s *starter) guardStarts(ctx context.Context, ready []*part, offsets map[*p
 			s.assigned.blockUnfenced(p, blockedOtherLedger, otherLedgerMessage(otherLedger))
 		case mirrored != "":
 			s.assigned.blockUnfenced(p, blockedPredecessor, "the topic and its clean topic were replaced, as on a mirror, "+
-				"so its records may have been filtered already: run dedup topics retire "+mirrored)
+				"so its records may have been filtered already: run dedup topics retire "+mirrored+" (after a failover: --all)")
 		case old != "":
 			s.assigned.blockUnfenced(p, blockedPredecessor, "the topic's predecessor has registered records that may never have been committed, "+
 				"and their copies here would be dropped as duplicates: run dedup topics retire "+old)

@@ -66,7 +66,8 @@ func (p *Positions) judgeStray(fs *Findings, s Stray) {
 	case s.Open > 0 && hasSuccessor:
 		level, text = Fail, text+"; its successor is blocked until it is retired"
 	case s.Moved:
-		level, text = Fail, text+"; its clean topic was replaced too, so mirrored records wait until it is retired"
+		level = Fail
+		text += "; its clean topic was replaced too, so mirrored records wait until it is retired (after a failover: with --all)"
 	case s.Split:
 		level, text = Fail, text+"; retiring it shows whether files vanished with it"
 	}
