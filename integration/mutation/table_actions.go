@@ -95,4 +95,16 @@ var actionsControls = []control{
 		changes: []change{{`if v_earlier.payload is not null and `, `if false and `}},
 		in:      integration, test: "TestItemsThatAnActivationLeavesOpen", says: `Should be empty`,
 	},
+	{
+		name:    "a new review item closes another payload's item in a gap",
+		file:    "migrations/current/history/dedup_equal_events_1.sql",
+		changes: []change{{"and substr(s.canonical_sha256, 1, 8) = substr(p_canonical, 1, 8)\n            and (s.canonical_sha256 = p_canonical) is true", ``}},
+		in:      cold, test: "TestItemInAGapMovesToTheNextEqualCopy", says: `Not equal`,
+	},
+	{
+		name:    "a repeated erasure hides the archived rows that it was to keep",
+		file:    "internal/feature/archive/tenant_erase.go",
+		changes: []change{{`case p.repeated:`, `case false:`}},
+		in:      "./internal/feature/archive", test: "TestRepeatedErasureKeepsArchivedRowsSearchable", says: `Not equal`,
+	},
 }

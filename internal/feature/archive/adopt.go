@@ -168,8 +168,8 @@ func (a *Archive) settleErasures(ctx context.Context) ([]UndoneErasure, error) {
 	return undone, a.exec(ctx, "update dedup_tenant set erasing = false where erasing and tenant <> all($1)", names)
 }
 
-// detachMissingRows makes the rows searchable that a restore took from months which are still
-// online. Searches read a month's export only once the month is dropped.
+// detachMissingRows makes the rows searchable that a restore or a repeated erasure took from months
+// which are still online. Searches read a month's export only once the month is dropped.
 func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, untrimmed error) {
 	for _, month := range v.chain.parts("", stateExported).months() {
 		sources := monthSources(month)

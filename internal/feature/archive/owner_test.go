@@ -304,6 +304,27 @@ func TestRepeatedErasureArchivesOnlyNewRows(t *testing.T) {
 	require.Empty(t, restored.problems())
 }
 
+// The first erasure found the rows in the archive alone. The restore has put their month online again.
+func TestRepeatedErasureKeepsArchivedRowsSearchable(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(march, 12)
+	restored := f.copy()
+	f.run(RunOptions{})
+	_, err := f.erase(true)
+	require.NoError(t, err)
+
+	restored.adopt()
+	for range 2 {
+		_, err = restored.erase(true)
+		require.NoError(t, err)
+		requireLookUp(t, restored.searcher(), "hdr:6", 1, "")
+	}
+
+	restored.run(RunOptions{})
+	requireLookUp(t, restored.searcher(), "hdr:6", 1, "")
+	require.Empty(t, restored.problems())
+}
+
 func TestLostDatabaseAdoptsItsArchive(t *testing.T) {
 	t.Parallel()
 	lost := newFixture(t).fill(april, 12)

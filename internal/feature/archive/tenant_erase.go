@@ -93,10 +93,17 @@ func (a *Archive) erase(ctx context.Context, o *EraseOptions, p *erasurePlan) (e
 	if err != nil || v == nil {
 		return err
 	}
-	if err := v.writeCustody(ctx, nil); err != nil || o.KeepArchive {
+	if err := v.writeCustody(ctx, nil); err != nil {
 		return err
 	}
-	return v.eraseFiles(ctx, o.Tenant, p.files)
+
+	switch {
+	case !o.KeepArchive:
+		return v.eraseFiles(ctx, o.Tenant, p.files)
+	case p.repeated: // a restore may have put months online whose exports alone have the rows now
+		_, err = v.detachMissingRows(ctx)
+	}
+	return err
 }
 
 // The rows that are unchanged since before the export are certainly in it.

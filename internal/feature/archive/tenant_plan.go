@@ -20,6 +20,7 @@ type erasurePlan struct {
 	inventory *inventory      // nil without an archive
 	files     []store.Version // to delete
 	months    []Month         // to archive first
+	repeated  bool            // the tenant has been erased before
 }
 
 func (a *Archive) planErasure(ctx context.Context, o *EraseOptions) (*erasurePlan, error) {
@@ -56,8 +57,13 @@ func (a *Archive) planErasure(ctx context.Context, o *EraseOptions) (*erasurePla
 	if e.LegalHold {
 		return p, nil
 	}
+	if err := a.Conn.QueryRow(ctx, erasedBeforeSQL, o.Tenant).Scan(&p.repeated); err != nil {
+		return nil, err
+	}
 	return p, a.planArchiving(ctx, o, p)
 }
+
+const erasedBeforeSQL = `select exists (select from dedup_tenant where tenant = $1 and erased_at is not null)`
 
 // Release 0.2.0 noted an erasure only as an audit event.
 const erasableSQL = `select exists (select from dedup_tenant where tenant = $1) or exists (select from dedup_archive_file where tenant = $1)
