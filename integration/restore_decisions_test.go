@@ -113,6 +113,27 @@ func TestRestoreKeepsAnActivation(t *testing.T) {
 	})
 }
 
+// On an empty ledger a filter stores its own rules before it repeats the activations.
+//
+//suite:full
+func TestRestoreToAnEmptyLedgerKeepsAnActivation(t *testing.T) {
+	t.Parallel()
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Flows: readsEDIFACT, Unprepared: true})
+	o := operate(t, b, true)
+	backup := o.copyData(t, pg)
+	require.Zero(t, o.sumOf(t, `select count(fingerprint) from dedup_meta`))
+
+	o.f = o.start(t, 0, oneSession)
+	invoice := in0(order("acme:strict", "1", 5))
+	require.Equal(t, []string{"NEW"}, o.verdictsOf(t, invoice))
+	o.changeRules(t, readsEDIFACT, readsX12)
+
+	o.f.term(t)
+	o.putBack(t, pg, backup)
+	o.f = o.start(t, 0, oneSession)
+	require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
+}
+
 // Without the lost activation, nothing would say that the invoice has a key under other rules.
 //
 //suite:full

@@ -107,4 +107,10 @@ var actionsControls = []control{
 		changes: []change{{`case p.repeated:`, `case false:`}},
 		in:      "./internal/feature/archive", test: "TestRepeatedErasureKeepsArchivedRowsSearchable", says: `Not equal`,
 	},
+	{
+		name:    "a filter keeps its own rules after the restore of an empty ledger",
+		file:    "migrations/current/recover/dedup_decisions_1.sql",
+		changes: []change{{`greatest(v_at, rules_at + interval '1 microsecond')`, `v_at`}},
+		in:      integration, test: "TestRestoreToAnEmptyLedgerKeepsAnActivation", says: `Not equal`,
+	},
 }

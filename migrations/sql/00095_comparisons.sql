@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: e81d707ecb088483
+-- functions: cf81126c8ecb8631
 
 -- The open items that are held only because their payload's hash differs. dedup_item_changed keeps the rows.
 -- plan: nothing

@@ -41,7 +41,11 @@ begin
         v_repeated := v_repeated + 1;
 
         if v_doc->>'kind' = 'config.activate' then
-            update dedup_meta set fingerprint = v_doc->>'place', rules = v_doc->'rules', rules_at = v_at
+            -- On a restored ledger that is empty, the first process has just stored its own rules. It would
+            -- take an earlier time for a further restore, and keep them.
+            update dedup_meta
+            set fingerprint = v_doc->>'place', rules = v_doc->'rules',
+                rules_at = greatest(v_at, rules_at + interval '1 microsecond')
             where not exists (select from dedup_decision d where d.kind = 'config.activate' and (d.doc->>'at')::timestamptz > v_at);
         elsif v_doc->>'kind' = 'reopen' then
             -- A row that is yet to be recovered is closed by dedup_learn_7.
