@@ -78,11 +78,11 @@ generate: ## rewrite the references, the OpenAPI document, the functions' checks
 	@$(CHECK) ./internal/feature/api ./internal/program/cli -run '^Test(OpenAPIFile|Reference)$$' -update
 	@$(CHECK) ./internal/dev/repocheck -run 'Page$$|HelmSchema|FormatVersions|Checksum' -rewrite
 
-# These tests of repocheck list or build the whole module several times. make test runs them.
-SLOW_CHECKS := TestCIRunsNoTestTwice|TestLongReleasesRunsWhatCILeavesOut|TestMakeTestHasATestOfEachInvariant|TestNodemoLeavesOutTheFakeServices
+# These tests of repocheck list or build the whole module several times, or test the hook. CI runs them.
+SLOW_CHECKS := TestTheHookChecksWhatIsCommitted|TestCIRunsNoTestTwice|TestLongReleasesRunsWhatCILeavesOut|TestMakeTestHasATestOfEachInvariant|TestNodemoLeavesOutTheFakeServices
 .PHONY: check
-check: check-statements ## check generated files, links, layers, mutants and SQL callers; needs Git history, but no servers
-	@$(CHECK) ./internal/dev/repocheck ./integration/mutation -skip '^($(SLOW_CHECKS))$$'
+check: check-statements ## check generated files, released migrations, links, layers, mutants and SQL callers; needs Git history, but no servers
+	@$(CHECK) -tags tools ./internal/dev/repocheck ./integration/mutation -skip '^($(SLOW_CHECKS))$$'
 	@$(CHECK) ./internal/feature/api ./internal/program/cli -run '^Test(OpenAPIFile|Reference)$$'
 
 .PHONY: check-statements

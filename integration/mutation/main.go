@@ -159,7 +159,7 @@ func (c *control) overlay(root, dir string) (note string, err error) {
 func (c *control) apply(text string) (string, error) {
 	for _, ch := range c.changes {
 		if n := strings.Count(text, ch.old); n != 1 {
-			return "", fmt.Errorf("%s has %d times: %q", c.file, n, ch.old)
+			return "", fmt.Errorf("%s has %q %d times, and not once: update this mutant in integration/mutation/table_*.go", c.file, ch.old, n)
 		}
 		text = strings.Replace(text, ch.old, ch.new, 1)
 	}

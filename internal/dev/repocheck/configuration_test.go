@@ -94,7 +94,9 @@ func requireMade(t *testing.T, name, want string) {
 	}
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.Equal(t, want, string(text), "%s is not what its source says; write it anew with: %s", name, rewriteCommand)
+	if string(text) != want { // git diff shows the difference better
+		t.Fatalf("%s is not what its source says; write it anew with: %s", name, rewriteCommand)
+	}
 }
 
 // settingsSections are the headings of the reference, each with the first parts of its keys.

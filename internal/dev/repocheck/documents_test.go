@@ -117,9 +117,10 @@ func TestLinks(t *testing.T) {
 					target = path.Join(path.Dir(d.name), file)
 				}
 				text, err := os.ReadFile(filepath.Join(root, target))
-				require.NoErrorf(t, err, "%s:%d", d.name, l.no)
-				if heading != "" {
-					require.Containsf(t, headings(string(text)), heading, "%s:%d: %s has no such heading", d.name, l.no, target)
+				if err != nil {
+					t.Errorf("%s:%d: broken link: %v", d.name, l.no, err)
+				} else if heading != "" && !slices.Contains(headings(string(text)), heading) {
+					t.Errorf("%s:%d: broken link: %s has no heading #%s", d.name, l.no, target, heading)
 				}
 			}
 		}

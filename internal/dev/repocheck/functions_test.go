@@ -91,7 +91,7 @@ func TestEveryFunctionHasACaller(t *testing.T) {
 
 	functions := sqlFunctions(t)
 	require.Greater(t, len(functions), 200)
-	require.Empty(t, unreachable(functions, called), "nothing calls these: delete their files, and list them in migrations/retired.txt")
+	require.Empty(t, unreachable(functions, called), "nothing calls these: call them, or delete their files and list the released ones in migrations/retired.txt")
 }
 
 func TestFunctionsThatOnlyCallEachOtherHaveNoCaller(t *testing.T) {

@@ -55,6 +55,7 @@ func TestTheHookChecksWhatIsCommitted(t *testing.T) {
 			if c.refused {
 				require.Error(t, err, "%s", said)
 				require.Contains(t, string(said), "a.txt:broken")
+				require.Contains(t, string(said), "git add")
 			} else {
 				require.NoError(t, err, "%s", said)
 			}

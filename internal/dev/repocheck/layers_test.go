@@ -53,7 +53,7 @@ func layerFaults(packages []goPackage) []string {
 		for _, imported := range p.Imports {
 			allowed := p.ImportPath == demo && imported == demoServers
 			if layerOf(imported) > own && !allowed {
-				faults = append(faults, fmt.Sprintf("%s imports %s, which is in a higher layer", p.ImportPath, imported))
+				faults = append(faults, fmt.Sprintf("%s imports %s, which is in a higher layer (ARCHITECTURE.md#the-layers)", p.ImportPath, imported))
 			}
 		}
 	}

@@ -67,7 +67,7 @@ func (l lines) has(line int) bool { return l == nil || l[line] }
 func changedLines(ctx context.Context, base string) (map[string]lines, error) {
 	diff, err := git(ctx, "diff", "--no-ext-diff", "--no-color", "--no-prefix", "--find-renames", "--unified=0", base, "--", "*.go")
 	if err != nil {
-		return nil, fmt.Errorf("comparing with the last release needs the project's Git history: %w", err)
+		return nil, fmt.Errorf("comparing with the last release needs the project's Git history; in a shallow clone, run git fetch --unshallow: %w", err)
 	}
 	changed := addedLines(diff)
 
