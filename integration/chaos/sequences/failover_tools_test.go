@@ -17,6 +17,7 @@ var failoverFaults = []struct{ name, kind, steps string }{
 	{"a partition that the mirror lacks", "withheld", "start; lag 0 raw; lag 0 clean; send acme/keyed1 0; failover"},
 	{"a second raw topic", "doubled", "start; backup; send acme/keyed1 4; failover backup early"},
 	{"a delivery of a second raw topic", "withheld", "start; lag 0 spare; lag 0 clean; send acme/keyed1 4; failover early"},
+	{"traffic after an erasure", "wrong report", "start; backup; send beta/keyed1 0; erase beta; send beta/invoice1 0; failover backup"},
 	{
 		"a changed copy among missing deliveries", "listed twice",
 		"send acme/keyed1 0; lag 0 clean; lag 0 duplicates; send acme/keyed2 0; correct acme/keyed1 0; traffic; failover",

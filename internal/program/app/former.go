@@ -63,6 +63,11 @@ func repeatReceipts(ctx context.Context, cfg *config.Config, l *cold.Ledger, hom
 	if err := journal.CatchUp(ctx); err != nil {
 		return nil, fmt.Errorf("reading the operator receipts: %w", err)
 	}
+	// An erasure removes the counts of its whole hour, and would take along those that are recovered.
+	if err := journal.FinishErasures(ctx); err != nil {
+		return nil, fmt.Errorf("repeating an erasure: %w", err)
+	}
+
 	set, err := rulesOfLedger(ctx, cfg, l)
 	if err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ func (j *Journal) Restore(ctx context.Context) error {
 }
 
 // CatchUp gives a restored database its lost decisions if no filter has done so yet. Otherwise
-// an activation would not know the rules that it replaces. Erasures are left to the filter.
+// an activation would not know the rules that it replaces. Erasures are only scheduled.
 func (j *Journal) CatchUp(ctx context.Context) error {
 	if j.client == nil {
 		return nil
@@ -90,13 +90,21 @@ func (j *Journal) repeat(ctx context.Context, until time.Time) error {
 			return err
 		}
 	}
+	return cmp.Or(j.erase(ctx, until), unusable)
+}
+
+// FinishErasures carries out the erasures that CatchUp has left.
+func (j *Journal) FinishErasures(ctx context.Context) error { return j.erase(ctx, time.Time{}) }
+
+// erase repeats the lost erasures, except those under a legal hold. until is as in repeat.
+func (j *Journal) erase(ctx context.Context, until time.Time) error {
 	for logged := ""; ; {
 		table, err := j.cfg.Store.ContinueErasure(ctx)
 		switch {
 		case err != nil:
 			return err
 		case table == "":
-			return cmp.Or(j.reportHeld(ctx), unusable)
+			return j.reportHeld(ctx)
 		case table != logged:
 			logged = table
 			j.cfg.Log.Info("repeating the erasure of a tenant", "table", table)
