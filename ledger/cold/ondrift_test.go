@@ -130,7 +130,7 @@ func TestCorrectionInAGapIsReportedWithItsCopies(t *testing.T) {
 	require.Equal(t, []ledger.Origin{other.registration(rec{offset: 1}).Origin}, all[0].Copies)
 }
 
-// An item whose record lies in a gap cannot be released, so a person gets only the next equal copy to review.
+// A record in a gap may have no output to release, so a person gets only the next equal copy to review.
 func TestItemInAGapMovesToTheNextEqualCopy(t *testing.T) {
 	t.Parallel()
 	for _, copies := range []string{"b1 b1", "b2 b1"} {

@@ -110,7 +110,10 @@ func (m *model) outputsGone(p partition) {
 // gap notes a range that the product reports as having no outputs.
 func (m *model) gap(kind string, from address, to int64) error {
 	inside := func(r *record) bool {
-		if m.mirrored[r.at.topic] && !r.is(statusNew) && r.out != nil && !r.outGone {
+		// docs/operator/fail-over-to-a-mirror.md: a retirement records one gap for the deliveries that
+		// a mirror lacks, or that are newer than the backup and have expired.
+		coarse := m.mirrored[r.at.topic] || m.deleted[r.at.topic] && (r.lost || r.excused)
+		if coarse && !r.is(statusNew) && r.out != nil && !r.outGone {
 			return false // it lies among missing deliveries, and has no key to free
 		}
 		return r.at.partition == from.partition && from.offset <= r.at.offset && r.at.offset < to

@@ -1,5 +1,5 @@
 -- Closes the open review items that a new one replaces, and audits that. They have its row and payload, but their
--- records lie in a gap, so nobody can release them. Their events remain as held copies.
+-- records lie in a gap, so they may have no output to release. Their events remain as held copies.
 --
 --   p_new  the event that is about to open an item
 create or replace function dedup_replace_items_1(p_new dedup_sighting) returns void
