@@ -28,6 +28,8 @@ type failover struct {
 	unknown   map[string]bool // raw topics that are newer than the database
 	restored  bool            // the database lacks verdicts
 	confirmed bool            // the operator has agreed that delivered records are judged again
+	// stopsAtFile means that the split stage must start at a file, although a later one is delivered.
+	stopsAtFile bool
 }
 
 // failOver moves the raw partitions to a mirror, and returns the copies of their records. moved
@@ -128,7 +130,7 @@ func (m *model) mayAsk(flag string) bool {
 	case askRecover:
 		return m.failover.restored || m.last(func(r *record) bool { return r.excused }) != nil
 	case askJudgeAgain:
-		return slices.ContainsFunc(m.failover.copies, m.stopsBeforeDelivery)
+		return m.failover.stopsAtFile || slices.ContainsFunc(m.failover.copies, m.stopsBeforeDelivery)
 	default:
 		return lacksOutput
 	}
@@ -223,6 +225,11 @@ func (m *model) lastDeliveries() []*record {
 // mirrorHas reports whether the mirror has a record of the message, in raw or as an output.
 func (m *model) mirrorHas(msg message) bool {
 	return m.last(func(r *record) bool { return r.message == msg && (!r.rawGone || r.out != nil && !r.outGone) }) != nil
+}
+
+// rawHas reports whether the mirror has a record of the message in raw.
+func (m *model) rawHas(msg message) bool {
+	return m.last(func(r *record) bool { return r.message == msg && !r.rawGone }) != nil
 }
 
 // reachedClean reports whether the message has a delivery that no mirror has missed.

@@ -80,12 +80,9 @@ func (f *files) failOver(m *model, copied []*mirrored) {
 	f.again = map[message]bool{}
 
 	doubtful := slices.Contains(slices.Collect(maps.Values(m.failover.unknown)), true)
-	for _, file := range copied {
-		if file.role != intake {
-			continue
-		}
-		first := -tagOf(file.Record)
-		parts := []message{{probeTenant, batch, first}, {probeTenant, batch, first + 1}}
+	all := mirroredParts(copied)
+	m.failover.stopsAtFile = stopsAtFile(m, all)
+	for _, parts := range all {
 		doubtful = doubtful || !m.mirrorHas(parts[0]) || !m.mirrorHas(parts[1])
 
 		for _, part := range parts {
@@ -95,6 +92,35 @@ func (f *files) failOver(m *model, copied []*mirrored) {
 			}
 		}
 	}
+}
+
+// mirroredParts returns the two messages of each file that the mirror has.
+func mirroredParts(copied []*mirrored) (all [][2]message) {
+	for _, file := range copied {
+		if file.role == intake {
+			first := -tagOf(file.Record)
+			all = append(all, [2]message{{probeTenant, batch, first}, {probeTenant, batch, first + 1}})
+		}
+	}
+	return all
+}
+
+// stopsAtFile follows docs/operator/fail-over-to-a-mirror.md: a file without an output
+// stays out only if raw has a later file's part.
+func stopsAtFile(m *model, all [][2]message) (beforeDelivery bool) {
+	inDoubt := false
+	for _, parts := range all {
+		switch {
+		case !m.mirrorHas(parts[0]) || !m.mirrorHas(parts[1]):
+			inDoubt = true
+		case m.rawHas(parts[0]) || m.rawHas(parts[1]):
+			inDoubt = false
+			beforeDelivery = false
+		case inDoubt:
+			beforeDelivery = true
+		}
+	}
+	return beforeDelivery
 }
 
 // addIntake creates the intake topic before the first start.
