@@ -26,7 +26,10 @@ const transcript = `dedup {version} demo. Everything runs on this machine, in a 
   health    http://{addr}/readyz and /metrics
 
 1. What it does                                   scope         outcome     went to
-   invoice RE77001                                acme:edifact  delivered   clean.demo/0/0
+   JSON with the header dedup-key: order-1        acme:orders   delivered   clean.demo/0/0
+   the same key and payload again                 acme:orders   resend      duplicates/0/{n}  duplicate 1 of {time}
+   the same key, but total 100 is now 120         acme:orders   review      duplicates/0/{n}  {hash} -> {hash}
+   EDIFACT invoice RE77001, without a header      acme:edifact  delivered   clean.demo/0/{n}
    the same bytes again (partner got no receipt)  acme:edifact  resend      duplicates/0/{n}  duplicate 1 of {time}
    the same invoice under a new control number    acme:edifact  resend      duplicates/0/{n}  duplicate 2 of {time}
    RE77001 again, but quantity 5 is now 6         acme:edifact  review      duplicates/0/{n}  {hash} -> {hash}
