@@ -62,7 +62,7 @@ var registerControls = []control{
 		changes: []change{{
 			`v != ledger.New && reason != topics.CodeRecordTooLarge && reason != topics.CodeOutputRejected`, `v != ledger.New && reason != topics.CodeRecordTooLarge`,
 		}},
-		in: unit, test: "TestObservedThatCleanRefuses", says: `outputs did not come`,
+		in: unit, test: "TestObserveModeRedirectsOnlyWhatCleanAccepts", says: `output\.rejected`,
 	},
 	{
 		name: "a correction under another hash mode taken as SEEN",
