@@ -1,8 +1,8 @@
 #!/bin/bash
 # Runs docker-compose.yml with the sample, restarts it and checks that nothing is
-# emitted twice. Then takes a tenant live with the folder profile, by the commands of
-# docs/start/go-live.md. Needs Docker Compose and bin/dedup (or DEDUP_TARGET=minimal). Uses its
-# own project, volumes and ports, and removes them.
+# emitted twice. Then takes a tenant live with the folder profile, and adds a topic with
+# an ID, by the commands of deploy/README.md. Needs Docker Compose and bin/dedup (or
+# DEDUP_TARGET=minimal). Uses its own project, volumes and ports, and removes them.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -74,6 +74,16 @@ expect() { # WHAT WANT GOT
 	fi
 }
 
+counts() { # SCOPE_PATTERN: the ledger's verdicts
+	compose exec -T postgres psql -U postgres -d dedup -Atc "select string_agg(status || ' ' || n, ' ' order by status)
+		from (select status::text, sum(count) n from dedup_hour where scope like '$1' group by 1) s"
+}
+
+# Read first, so that the check ends at once if the commands have left that page.
+documented() { grep -o "$1" deploy/README.md || { echo "compose-check: deploy/README.md lacks $1" >&2 && return 1; }; }
+go_live=$(documented '^docker compose .* folder.*')
+add_topic=$(documented 'docker compose run [^`]* topics ensure raw-ingest.orders')
+
 docker compose version
 echo "1. up with the sample"
 compose up -d
@@ -103,9 +113,7 @@ await "4 records in clean" holds clean NEW 4
 expect "clean" 4 "$(count clean NEW)"
 expect "duplicates, SEEN" 8 "$(count duplicates SEEN)"
 expect "duplicates, DRIFT" 2 "$(count duplicates DRIFT)"
-accounts=$(compose exec -T postgres psql -U postgres -d dedup -Atc \
-	"select string_agg(status || ' ' || n, ' ' order by status) from (select status::text, sum(count) n from dedup_hour group by 1) s")
-echo "   ledger counts: $accounts"
+echo "   ledger counts: $(counts %)"
 
 echo "4. the tenant gamma goes live with the folder profile"
 started() { docker inspect -f '{{.State.StartedAt}}' "$(compose ps -q dedup)"; }
@@ -119,11 +127,20 @@ for number in 51 52 53; do
 done
 before=$(started)
 FOLDER_USER=$(id -u) FOLDER_SCOPE=gamma:sftp COMPOSE_PROJECT_NAME=$project \
-	bash -exc "$(grep '^docker compose ' docs/start/go-live.md)" </dev/null
+	bash -exc "$go_live" </dev/null
 await "the two imported invoices in duplicates" holds duplicates SEEN 10
 await "the new invoice in clean" holds clean NEW 5
 await "the files in done/sent" all_sent
 expect "clean" 5 "$(count clean NEW)"
 expect "INV-53 in clean" 1 "$(compose logs --no-color clean | grep -c ' dedup-key: .*/INV-53/')"
+expect "the filter's start, before and after" "$before" "$(started)"
+
+echo "5. a topic with its ID is added while the filter runs"
+TOPIC_IDS=raw-ingest.orders=/id COMPOSE_PROJECT_NAME=$project bash -exc "$add_topic" </dev/null
+printf 'delta:orders\t%s\n' '{"id":"a"}' '{"id":"a"}' '{"total":1}' |
+	compose exec -T kafka /opt/kafka/bin/kafka-console-producer.sh --bootstrap-server kafka:9092 \
+		--topic raw-ingest.orders --reader-property parse.key=true
+judged() { [ "$(counts delta:orders)" = "INVALID 1 NEW 1 SEEN 1" ]; }
+await "an order, its resend and a dead letter without the ID" judged
 expect "the filter's start, before and after" "$before" "$(started)"
 echo "compose-check: passed in $SECONDS s"
