@@ -25,6 +25,7 @@ type mirrorState struct {
 // failover is the last one.
 type failover struct {
 	copies    []*record
+	missing   []*record       // those whose outputs this mirror had yet to copy
 	unknown   map[string]bool // raw topics that are newer than the database
 	restored  bool            // the database lacks verdicts
 	confirmed bool            // the operator has agreed that delivered records are judged again
@@ -71,6 +72,9 @@ func (m *model) moveOutputs(moved map[address]address) {
 		r.out.at = at
 		r.missing = !copied
 		r.outGone = !copied
+		if !copied {
+			m.failover.missing = append(m.failover.missing, r)
+		}
 	}
 }
 
@@ -172,9 +176,12 @@ func (m *model) answer(flag, topic string, committed bool) string {
 	return flag
 }
 
-// keepMissing lets the missing deliveries that the database knows hold their keys again.
+// keepMissing lets the missing deliveries that the database knows hold their keys again. Those of
+// an earlier failover are settled.
 func (m *model) keepMissing(topic string) {
-	kept := m.where(func(r *record) bool { return r.missing && !r.lost && (topic == "" || r.at.topic == topic) })
+	kept := m.where(func(r *record) bool {
+		return slices.Contains(m.failover.missing, r) && !r.lost && (topic == "" || r.at.topic == topic)
+	})
 	for _, r := range kept {
 		if r.freed != nil && r.freed.live == nil {
 			r.freed.live = r
