@@ -60,6 +60,11 @@ func (r *run) asWriter(ctx context.Context, args ...string) (reply, error) {
 	if !r.restored {
 		return said, violated("refused", "without a restore, dedup %s: %s", strings.Join(args, " "), said.text)
 	}
+	// docs/operator/restore-and-fail-over.md: that command exits with 1, but the hold is in force.
+	if strings.Contains(said.text, "PostgreSQL has the hold") {
+		r.model.custody.held[args[2]] = true
+	}
+
 	if err := r.adopt(ctx, step{}); err != nil {
 		return said, err
 	}
