@@ -51,7 +51,7 @@ func TestDoctorKnowsAListedTopic(t *testing.T) {
 
 	said := doctor()
 	require.Regexp(t, `ok +ids +`+topic+`: ID from /messageId; .*`+b.clean[0], said)
-	require.NotRegexp(t, "bank account|180d|has gone to|not obeyed", said)
+	require.NotRegexp(t, `bank account|\b180d|has gone to|not obeyed`, said)
 
 	require.Regexp(t, `warn +topics +`+topic+` has gone to `+b.clean[0]+`.* moved\.`, doctor("DEDUP_TOPICS_CLEAN=moved.$1"))
 
