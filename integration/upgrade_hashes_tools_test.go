@@ -39,7 +39,8 @@ func TestUpgradeDoublesNoRestampedResend(t *testing.T) {
 	o.deleteRecords(t, o.clean[0], 0, 1)
 
 	require.NotContains(t, o.printed(t, "review", "--by", "reason")+o.printed(t, "review"), "different content")
-	for i, advice := range []string{"Ask the receiver", "Dismiss it", "Dismiss it", "Dismiss it", "Release a correction"} {
+	const changeBack = ".*another version has followed" // the amount 10, after the correction to 20
+	for i, advice := range []string{"Ask the receiver", changeBack, "Dismiss it", "Dismiss it", "Release a correction"} {
 		require.Regexp(t, "^"+advice, o.adviceOn(t, at[i]).Advice)
 	}
 	results := o.releaseAll(t, false, at...)
@@ -47,7 +48,7 @@ func TestUpgradeDoublesNoRestampedResend(t *testing.T) {
 		requireNeedsAgain(t, &results[i], why)
 	}
 	require.Nil(t, results[4].Problem, "a changed amount")
-	require.Equal(t, []string{at[0].String()}, o.openItems(t))
+	require.ElementsMatch(t, []string{at[0].String(), at[1].String()}, o.openItems(t))
 	o.refused(t, "--again", "release", at[1].String())
 	o.resent(t, "release", repair.String()) // SEEN by the stored hash, but the consumer lacks it
 	require.Len(t, o.committed(t, o.clean[0]), 6)
