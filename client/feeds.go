@@ -76,7 +76,7 @@ type Feed struct {
 
 // AnswerRequest is the body of POST /v1/feeds/answer.
 type AnswerRequest struct {
-	Place  string `json:"place" minLength:"1" maxLength:"300" example:"raw-ingest.edi/0/17" doc:"the address of one of the feed's equal or empty files"`
+	Place  string `json:"place" minLength:"1" maxLength:"300" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"raw-ingest.edi/0/17" doc:"the address of one of the feed's equal or empty files"`
 	Answer string `json:"answer" enum:"counts,repeats" doc:"counts: later equal or empty files are delivered. repeats: they are held without an item"`
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"daily stock list" doc:"why you are doing this, for the audit log"`
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`

@@ -10,6 +10,9 @@ from schemathesis.openapi.checks import RejectedPositiveData
 BEYOND_A_SCHEMA = [
     # Parameters that exclude or need each other.
     r"one of q, key|must have either places|needs place, sha256, or|cannot be combined with (scope|status|format|q, key)|required unless scope|requires (place|groupBy)",
+    r"query\.topic: needs scope",
+    # The configuration says which topics there are.
+    r"\.topic: names no topic that this hub filters",
     # The attempt comes in the body or in a header, and format=json needs a header.
     r"send the attempt that registered|differs from attempt in the body|header\.x-dedup-pointers",
     # The limit depends on since, until and by together.

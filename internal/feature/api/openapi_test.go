@@ -37,6 +37,15 @@ func TestOpenAPIIsServed(t *testing.T) {
 	require.Equal(t, "3.1.0", served.body["openapi"])
 }
 
+// A validating client would otherwise refuse the null that the type allows.
+func TestNullableEnumsListNull(t *testing.T) {
+	t.Parallel()
+	schemas := newServer(Config{}).api.OpenAPI().Components.Schemas.Map()
+	require.Contains(t, schemas["ReleaseRequest"].Properties["expectState"].Enum, nil)
+	require.Contains(t, schemas["CheckRequest"].Properties["durability"].Enum, nil)
+	require.NotContains(t, schemas["AnswerRequest"].Properties["answer"].Enum, nil)
+}
+
 // TestDocumentOfPlaces checks that the dismiss schema forbids what the handler rejects.
 func TestDocumentOfPlaces(t *testing.T) {
 	t.Parallel()

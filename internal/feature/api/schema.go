@@ -51,6 +51,17 @@ var releasedSchemaNames = map[string]string{
 	"Withdrawal":        "Withdrawn",
 }
 
+// listNullInEnums completes huma's nullable fields. In JSON Schema, an enum without null forbids it whatever the type says.
+func listNullInEnums(schemas map[string]*huma.Schema) {
+	for _, schema := range schemas {
+		for _, field := range schema.Properties {
+			if field.Nullable && len(field.Enum) > 0 {
+				field.Enum = append(field.Enum, nil)
+			}
+		}
+	}
+}
+
 type batchResultSchema struct{}
 
 func (batchResultSchema) Schema(r huma.Registry) *huma.Schema {

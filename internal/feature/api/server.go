@@ -163,6 +163,7 @@ func newServer(cfg Config) *server {
 	schemas := s.api.OpenAPI().Components.Schemas.Map()
 	delete(schemas, "ErrorModel")
 	delete(schemas, "ErrorDetail")
+	listNullInEnums(schemas)
 	return s
 }
 
