@@ -221,6 +221,8 @@ func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
 			unsure = append(unsure, old)
 		case released != nil, old.live != nil && (isDocument || old.live.revision == r.revision):
 			return append([]*entry{old}, unsure...), false
+		case m.awaitsRedelivery(old):
+			unsure = append(unsure, old)
 		}
 	}
 	return append(entries, unsure...), invalid

@@ -119,6 +119,12 @@ func (m *model) free(r *record) {
 	}
 }
 
+// awaitsRedelivery reports whether a key is free because the mirror lacks its delivery. The next
+// copy may take it, even if only replaced rules give that key.
+func (m *model) awaitsRedelivery(e *entry) bool {
+	return e.live == nil && m.last(func(r *record) bool { return r.freed == e }) != nil
+}
+
 // The flags that a retirement can ask for.
 const (
 	askRecover    = "--recover"
