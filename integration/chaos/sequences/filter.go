@@ -12,11 +12,7 @@ import (
 func (r *run) start() (err error) {
 	if r.filter == nil {
 		r.inSync = false
-		program := r.dedup().With("GOMAXPROCS=2")
-		if r.split {
-			program = program.With("DEDUP_TOPICS_INTAKE={raw}.intake")
-		}
-		r.filter, err = program.Start(r.logFile(), "run")
+		r.filter, err = r.dedup().With("GOMAXPROCS=2").Start(r.logFile(), "run")
 	}
 	return err
 }

@@ -162,6 +162,9 @@ func (r *run) config() rig.Config {
 		},
 	}
 	r.addTopics(c.Settings)
+	if r.split {
+		c.Settings["topics.intake"] = "'{raw}.intake'"
+	}
 	if r.model.preset {
 		r.addPreset(&c)
 	}
