@@ -75,7 +75,7 @@ func (r *run) slowCommits(ctx context.Context, _ step) (err error) {
 	if err := r.awaitSharing(ctx, pair); err != nil {
 		return err
 	}
-	if r.model.preset { // then the pair runs the split stage
+	if r.split { // then the pair runs the split stage
 		if err := until(ctx, func() (bool, error) { return r.takeParts(ctx) }); err != nil {
 			return err
 		}
