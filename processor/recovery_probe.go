@@ -17,6 +17,32 @@ type probe struct {
 	first    *ledger.Position // the earliest raw record from which on the outputs are complete, if any
 }
 
+// probeOutputs looks where the outputs go now, and after a reset also in the rest of clean. Otherwise:
+//
+//	raw gets a partition, whose outputs go by key because clean has fewer
+//	clean grows too, the group is reset, and PostgreSQL is restored from before all that
+//	the partition looks new, so it starts at the group's offset and without its keys
+//
+// Without a reset that would read all of clean for each partition that is added.
+func (w *recovery) probeOutputs(ctx context.Context) (*probe, error) {
+	found, err := w.probe(ctx)
+	if err != nil || found.filtered || !w.l.reset {
+		return found, err
+	}
+
+	all := recoveryPartitions(w.p.topicPartition, w.counts, ledger.Outputs{w.clean: found.starts[w.clean]})
+	if len(all) == len(w.partitions) {
+		return found, nil
+	}
+	w.partitions = all
+	w.raw = nil
+	elsewhere, err := w.probe(ctx)
+	if err != nil || elsewhere.filtered {
+		return elsewhere, err
+	}
+	return found, nil
+}
+
 // probe reads the outputs until one in clean names the partition's topic ID. Duplicates
 // and dead letters are enough only if they skip no raw record: they may be left from an
 // installation whose ledger and clean topics were deleted to start afresh.

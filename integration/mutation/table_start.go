@@ -199,4 +199,10 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		changes: []change{{`was := p.server.Swap(&server);`, `was := p.server.Load();`}},
 		in:      integration, test: "TestCallsWhilePostgresIsBehind", says: `waited too long`,
 	},
+	{
+		name:    "after a reset, outputs that went by key are not looked for",
+		file:    "processor/recovery_probe.go",
+		changes: []change{{`|| !w.l.reset {`, `|| true {`}},
+		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: `,
+	},
 }

@@ -44,6 +44,7 @@ func TestShortSequences(t *testing.T) {
 		written(t, "another ID", "start; backup; init /id; send acme/orders1 0; id header:ref; send acme/orders1 1; send acme/orders2 0; restore; id none; redrive acme"),
 		// The backup is older than the raw partition's position.
 		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
+		written(t, "outputs sent by key, and a reset", "start; backup; extend raw; send acme/keyed1 2; extend clean; reset latest; restore"),
 		written(t, "only clean has the record", "preset; backup; send acme/keyed1 0; expire raw; restore"),
 	}
 	jobs = append(jobs, &job{name: "seed-0", sequence: withPreset(0, draw(0, 10))}) // make sequences draws more
