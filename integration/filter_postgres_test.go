@@ -109,6 +109,9 @@ func TestConnectionsKilled(t *testing.T) {
 	l.end(t)
 	b.check(t)
 	f.awaitReady(t)
+
+	// A session may still meet a killed connection, and a stop saves nothing of partitions that are starting again.
+	b.awaitSQL(t, `select bool_and(w_offset = d_offset) from dedup_position`)
 	f.term(t)
 	b.checkStopped(t)
 }
