@@ -39,10 +39,16 @@ func TestRedisFull(t *testing.T) {
 	require.Len(t, b.factsOf(t, c), 50, "none was taken")
 
 	require.NoError(t, c.ConfigSet(t.Context(), "maxmemory", "0").Err())
-	b.produce(t, orders("acme:edifact", 100, 50)...)
-	b.awaitFacts(t, c, 51)
+	seen := 200
+	until(t, "facts of the resends", func(ctx context.Context) (bool, error) {
+		b.produce(t, fresh...) // a batch that meets the open circuit is not cached
+		b.awaitOutputs(t)
+		seen += len(fresh)
+		facts, err := b.facts(ctx, c)
+		return len(facts) > 50, err
+	})
 	b.check(t)
-	require.Equal(t, map[string]int{"NEW": 100, "SEEN": 300}, b.statuses(t))
+	require.Equal(t, map[string]int{"NEW": 100, "SEEN": seen}, b.statuses(t))
 	f.term(t)
 	b.checkStopped(t)
 }
