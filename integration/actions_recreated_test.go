@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
@@ -60,4 +61,37 @@ func TestActionsReachTheListedRecordOfARecreatedTopic(t *testing.T) {
 	require.Equal(t, "NEW", o.resent(t, "redrive", "--reason-code", "key.not_found").Verdict)
 	require.Equal(t, acme[1:2], listed("acme"))
 	require.Equal(t, []string{beta[0], beta[2]}, listed("beta"))
+}
+
+// A mirror can have a record at its old address. Both dead letters then have one ID, so one redrive serves both.
+//
+//suite:full
+func TestOneRedriveClosesTheItemsOfARecordAndItsMirroredCopy(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: readsX12}), true)
+	o.f = o.start(t, 0)
+	o.feed(t, order("acme:strict", "1", 5), order("acme:strict", "2", 5))
+	o.awaitDrained(t)
+	o.f.term(t)
+
+	old := ask[string](t, o.bundle, `select topic_id::text from dedup_position`)
+	originals := o.committed(t, o.raw[0])
+	o.deleteTopic(t, o.raw[0])
+	o.ensureTopics(t)
+	o.connect(t)
+	o.command(t, nil, "topics", "retire", o.raw[0]+"@"+old, "--reason", "mirrored")
+	for _, r := range originals {
+		copied := &kgo.Record{Topic: r.Topic, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp}
+		require.NoError(t, o.client.ProduceSync(t.Context(), copied).FirstErr())
+	}
+	o.f = o.start(t, 0)
+	o.awaitOutputCount(t, 4)
+	require.Len(t, o.openItems(t), 4)
+	o.changeRules(t, readsX12, readsEDIFACT)
+
+	o.resent(t, "redrive", old+"/0/0")
+	require.Len(t, o.openItems(t), 3)
+	actDone[client.ResendResponse](t, o, "redrive", "--reason-code", "key.not_found")
+	require.Empty(t, o.openItems(t))
+	require.Len(t, o.committed(t, o.raw[0]), 4)
 }

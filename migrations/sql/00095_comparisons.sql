@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: cf81126c8ecb8631
+-- functions: 9447fb1767166b2d
 
 -- The open items that are held only because their payload's hash differs. dedup_item_changed keeps the rows.
 -- plan: nothing

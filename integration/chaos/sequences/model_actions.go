@@ -132,6 +132,10 @@ func (m *model) redrive(tenant string, succeeded bool, appended []*record) error
 		m.records = append(m.records, c)
 		m.counts["redriven"]++
 	}
+	for _, r := range m.where(func(r *record) bool { return r.message.tenant == tenant && r.is(statusInvalid) }) {
+		r.redriven = r.redriven || m.redrivenAtSameAddress(r)
+	}
+
 	left := m.last(func(r *record) bool { return r.message.tenant == tenant && r.is(statusInvalid) && m.needsReview(r) })
 	if succeeded && left != nil {
 		return violated("not redriven", "the redrive succeeded without %s", left)
@@ -139,6 +143,13 @@ func (m *model) redrive(tenant string, succeeded bool, appended []*record) error
 		m.counts["excused: its redrive failed"]++
 	}
 	return nil
+}
+
+// redrivenAtSameAddress reports whether a redrive has sent the record from the same offset of another cluster.
+func (m *model) redrivenAtSameAddress(r *record) bool {
+	return m.last(func(x *record) bool {
+		return x.redriven && x.tag == r.tag && x.at.number == r.at.number && x.at.offset == r.at.offset
+	}) != nil
 }
 
 // replay checks a replay of a whole raw topic: what was NEW or released, in order, with its dedup-id.

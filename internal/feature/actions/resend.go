@@ -94,7 +94,24 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 	if err := s.await(ctx, items, time.Now().Add(q.Wait)); err != nil {
 		return nil, err
 	}
+	if err := s.closeMirrored(ctx, items); err != nil {
+		return nil, err
+	}
 	return items, s.cfg.Store.CloseReviews(ctx)
+}
+
+// closeMirrored closes the items of records that were sent as the same record of another topic ID.
+func (s *Service) closeMirrored(ctx context.Context, items []Item) error {
+	for i := range items {
+		it := &items[i]
+		if it.State != state.Sent || it.RawTopicID == it.asked.RawTopicID {
+			continue
+		}
+		if _, err := s.lookUp(ctx, &it.asked, state.StepAsk); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // await updates the items until each has its outcome, or until end. They are usually committed

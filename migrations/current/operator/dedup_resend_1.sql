@@ -51,6 +51,15 @@ begin
     v_held := jsonb_build_object('state', v_event.state, 'by', (
         select jsonb_build_object('actor', a.actor, 'reason', a.reason, 'at', a.at)
         from dedup_action a where a.id = v_event.action));
+    -- A mirror can have a record at its old address. Both have one ID, and dedup_close_sent_1 closes only one item.
+    if p_step = 'ask' and v_event.state = 'open' then
+        update dedup_sighting s
+        set state = case when v_release then 'released' else 'redriven' end, action = sent.action
+        from dedup_resend sent
+        where s.ctid = v_event.place and s.seen_at = v_event.seen_at and s.state = 'open'
+          and sent.id = (p_doc->>'id')::uuid and sent.state = 'sent' and sent.doc->>'kind' = p_doc->>'kind'
+          and sent.doc->>'rawTopicId' <> p_doc->>'rawTopicId';
+    end if;
     if not v_release then
         return v_held;
     end if;
