@@ -2,10 +2,12 @@ package integration
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
@@ -134,6 +136,34 @@ func TestRestoreToAnEmptyLedgerKeepsAnActivation(t *testing.T) {
 	require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
 }
 
+// The backup has no rules, so only the receipt of the first start knows the rules that made the invoice's key.
+//
+//suite:full
+func TestRestoreToAnEmptyLedgerKeepsTheFirstRules(t *testing.T) {
+	t.Parallel()
+	for name, activates := range map[string]bool{"an activation": true, "an edit": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Flows: readsEDIFACT, Unprepared: true})
+			o := operate(t, b, true)
+			backup := o.copyData(t, pg)
+
+			o.f = o.start(t, 0, oneSession)
+			invoice := in0(order("acme:strict", "1", 5))
+			require.Equal(t, []string{"NEW"}, o.verdictsOf(t, invoice))
+			o.f.term(t)
+
+			o.putBack(t, pg, backup)
+			o.edit(t, readsEDIFACT, readsX12)
+			if activates {
+				o.command(t, nil, "config", "activate", "--reason", "test")
+			}
+			o.f = o.start(t, 0, oneSession)
+			require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
+		})
+	}
+}
+
 // Without the lost activation, nothing would say that the invoice has a key under other rules.
 //
 //suite:full
@@ -202,7 +232,7 @@ func TestOnlyTheFilteredDatabaseWritesReceipts(t *testing.T) {
 	o.putBack(t, pg, backup) // for the command, a copy: no filter has seen it
 	require.Contains(t, o.erase(t, "beta").stderr, "restore")
 	require.Contains(t, o.try(t, nil, "doctor").stdout, "tenant.erase")
-	require.Len(t, o.committed(t, o.topic), 1)
+	require.Len(t, o.committed(t, o.topic), 2, "the first rules, and the erasure of acme")
 
 	o.putBack(t, pg, backup)
 	o.start(t, 0, oneSession)
@@ -221,8 +251,9 @@ func TestDecisionsWithoutTheOperatorTopic(t *testing.T) {
 
 	awaitReceipt := func() {
 		until(t, "the receipt", func(context.Context) (bool, error) {
-			all := o.committed(t, o.topic)
-			return len(all) > 0 && strings.Contains(string(all[0].Value), "hdr:a"), nil
+			return slices.ContainsFunc(o.committed(t, o.topic), func(r *kgo.Record) bool {
+				return strings.Contains(string(r.Value), "hdr:a")
+			}), nil
 		})
 	}
 	o.grant(t)

@@ -87,6 +87,7 @@ func TestUndeclaredCopyIsRefused(t *testing.T) {
 	o, _ := production(t)
 	s := o.stagingOn(t, o.copyDatabase(t, "staging"))
 	const declare = "dedup copy declare"
+	receipts := len(o.committed(t, o.topic))
 
 	s.launch(t, 0, oneSession, "DEDUP_KAFKA_GROUP="+o.group).requireRefused(t, declare)
 	s.launch(t, 0, oneSession).requireRefused(t, declare)
@@ -106,7 +107,7 @@ func TestUndeclaredCopyIsRefused(t *testing.T) {
 	s.edit(t, readsX12, readsEDIFACT)
 	r := s.try(t, []string{"DEDUP_KAFKA_GROUP=" + o.group}, "config", "activate")
 	require.Contains(t, r.stderr, declare)
-	require.Empty(t, o.committed(t, o.topic))
+	require.Len(t, o.committed(t, o.topic), receipts)
 }
 
 // The recipe of docs/operator/restore-and-fail-over.md, but with production's Redis prefix and operator topic.

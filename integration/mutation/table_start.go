@@ -205,4 +205,10 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		changes: []change{{`|| !w.l.reset {`, `|| true {`}},
 		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: `,
 	},
+	{
+		name:    "the first rules get no receipt",
+		file:    "internal/feature/actions/decisions/repeat.go",
+		changes: []change{{`return j.cfg.Store.ProtectFirstRules(ctx, topic, stored)`, `return nil`}},
+		in:      integration, test: "TestRestoreToAnEmptyLedgerKeepsTheFirstRules", says: `INVALID`,
+	},
 }

@@ -34,6 +34,26 @@ func (s ActionStore) RepeatDecisions(ctx context.Context, d *state.Decisions) (n
 	return n, err
 }
 
+// The offset guards against a restore since the receipts were read: the rules may then be another file's.
+const firstRulesDecisionSQL = `
+insert into dedup_decision (id, kind, doc)
+select (receipt->>'id')::uuid, 'config.activate', receipt
+from dedup_meta m,
+     jsonb_populate_record(null::dedup_action, jsonb_build_object(
+         'kind', 'config.activate', 'at', m.rules_at, 'place', m.fingerprint, 'actor', 'dedup run', 'reason', 'the first start')) a,
+     dedup_decision_of_1(a) receipt
+where m.rules is not null and m.rules_at is not null
+  and not exists (select from dedup_decision where kind = 'config.activate')
+  and ($1::jsonb->>'offset')::bigint = (
+      select coalesce(max(decision_offset), 0) from dedup_journal where topic_id = ($1::jsonb->>'topic')::uuid)
+on conflict do nothing`
+
+// ProtectFirstRules stores the rules of the first start as a decision, unless the ledger has an activation.
+// The caller has repeated all receipts of the operator topic, which ended at offset.
+func (s ActionStore) ProtectFirstRules(ctx context.Context, topic uuid.UUID, offset int64) error {
+	return s.run(ctx, "storing the first rules as a decision", firstRulesDecisionSQL, map[string]any{"topic": topic, "offset": offset})
+}
+
 // ContinueErasure does one step of a repeated erasure and returns the table, or "" if none is left.
 func (s ActionStore) ContinueErasure(ctx context.Context) (table string, err error) {
 	err = s.ask(ctx, "repeating an erasure", &table, `select coalesce(dedup_erase_1(), '')`)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -149,7 +148,7 @@ func (r *run) replay(ctx context.Context, s step) error {
 // activate switches to the other rules, or keeps them. Both move the ledger to the latest key version.
 func (r *run) activate(ctx context.Context, s step) error {
 	if s.variant == "rules" {
-		if err := cmp.Or(r.readyIfEmptied(ctx), r.stop(ctx)); err != nil {
+		if err := r.stop(ctx); err != nil {
 			return err
 		}
 		r.model.rules = 1 - r.model.rules
@@ -173,14 +172,4 @@ func (r *run) activate(ctx context.Context, s step) error {
 	}
 	r.model.version1 = false
 	return r.protect(ctx, said)
-}
-
-// readyIfEmptied follows docs/operator/restore-and-fail-over.md: "Let a filter become ready before you run
-// dedup config activate". Only a backup from before the first start needs that, because it has no rules.
-func (r *run) readyIfEmptied(ctx context.Context) error {
-	lostAll := len(r.model.positions) == 0 && r.model.last(func(x *record) bool { return x.lost }) != nil
-	if !lostAll {
-		return nil
-	}
-	return r.settle(ctx)
 }

@@ -171,7 +171,9 @@ func (j *Journal) copyReceipts(ctx context.Context, topic uuid.UUID, until time.
 		}
 		stored = batch.To
 	}
-	return nil
+
+	// Not earlier: after a restore from before the first start, the stored rules only look like the first.
+	return j.cfg.Store.ProtectFirstRules(ctx, topic, stored)
 }
 
 func (j *Journal) bounds(ctx context.Context) (kafkarange.Range, error) {
