@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"dedupledger/internal/core/kafkarange"
 	"dedupledger/ledger"
 )
 
@@ -13,34 +14,102 @@ import (
 // to before the topic's creation loses the row, and a reset then erases the group's marker.
 type probe struct {
 	filtered bool
+	doubtful bool             // it looks new, but clean may have lost its outputs
 	starts   ledger.Outputs   // where recovery reads the outputs from
 	first    *ledger.Position // the earliest raw record from which on the outputs are complete, if any
 }
 
-// probeOutputs looks where the outputs go now, and after a reset also in the rest of clean. Otherwise:
+// probeOutputs looks where the outputs go now, and then in the rest of clean. Otherwise:
 //
 //	raw gets a partition, whose outputs go by key because clean has fewer
-//	clean grows too, the group is reset, and PostgreSQL is restored from before all that
-//	the partition looks new, so it starts at the group's offset and without its keys
-//
-// Without a reset that would read all of clean for each partition that is added.
+//	clean grows too, the group is reset or deleted, and PostgreSQL is restored from before all that
+//	the partition looks new, so it skips or repeats records, and lacks its keys
 func (w *recovery) probeOutputs(ctx context.Context) (*probe, error) {
 	found, err := w.probe(ctx)
-	if err != nil || found.filtered || !w.l.reset {
-		return found, err
+	if err != nil {
+		return nil, err
 	}
 
-	all := recoveryPartitions(w.p.topicPartition, w.counts, ledger.Outputs{w.clean: found.starts[w.clean]})
-	if len(all) == len(w.partitions) {
-		return found, nil
+	if !found.filtered {
+		elsewhere, err := w.hasOutputElsewhere(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if elsewhere {
+			w.partitions = recoveryPartitions(w.p.topicPartition, w.counts, ledger.Outputs{w.clean: found.starts[w.clean]})
+			w.raw = nil
+			return w.probe(ctx)
+		}
 	}
-	w.partitions = all
-	w.raw = nil
-	elsewhere, err := w.probe(ctx)
-	if err != nil || elsewhere.filtered {
-		return elsewhere, err
+	if found.doubtful {
+		w.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
+			"topic", w.p.topic, "partition", w.p.partition)
 	}
 	return found, nil
+}
+
+// hasOutputElsewhere reports whether one of clean's other partitions has an output of the raw partition.
+func (w *recovery) hasOutputElsewhere(ctx context.Context) (bool, error) {
+	ranges, err := w.rangesElsewhere(ctx)
+	if err != nil || len(ranges) == 0 {
+		return false, err
+	}
+	r, err := w.proc.openRanges(ranges...)
+	if err != nil {
+		return false, fmt.Errorf("opening the reader of outputs: %w", err)
+	}
+	defer r.Close()
+
+	keep := w.keepWithProgress(ctx)
+	for !r.Done() {
+		records, err := r.Poll(ctx)
+		if err != nil {
+			return false, err
+		}
+		for _, rec := range records {
+			if _, ours := keep(rec); ours {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
+// rangesElsewhere bounds that search, which every new partition makes. An output has its record's timestamp,
+// so a partition that was just added needs only the end of clean. What the other partitions of a new topic
+// have written since this one was assigned is left out too.
+func (w *recovery) rangesElsewhere(ctx context.Context) (ranges []kafkarange.Range, err error) {
+	var since int64
+	if w.logStart == 0 {
+		firsts, err := w.kafka.adm.ListOffsetsAfterMilli(ctx, 0, w.p.topic)
+		if err := errors.Join(err, firsts.Error()); err != nil {
+			return nil, fmt.Errorf("listing the time of the first record: %w", err)
+		}
+		since = max(firsts[w.p.topic][w.p.partition].Timestamp, 0)
+	}
+	starts, err := w.kafka.adm.ListOffsetsAfterMilli(ctx, since, w.clean)
+	if err := errors.Join(err, starts.Error()); err != nil {
+		return nil, fmt.Errorf("listing the offsets of %s by time: %w", w.clean, err)
+	}
+
+	for n, end := range w.cleanEnds[w.clean] {
+		out := topicPartition{w.clean, n}
+		from := starts[w.clean][n].Offset
+		if from < end.Offset && !slices.Contains(w.partitions, out) {
+			ranges = append(ranges, out.span(from, end.Offset))
+		}
+	}
+	return ranges, nil
+}
+
+// noteCleanEnds runs before a probe waits for its turn.
+func (w *recovery) noteCleanEnds(ctx context.Context) error {
+	ends, err := w.kafka.adm.ListEndOffsets(ctx, w.clean)
+	if err := errors.Join(err, ends.Error()); err != nil {
+		return fmt.Errorf("listing the ends of %s: %w", w.clean, err)
+	}
+	w.cleanEnds = ends
+	return nil
 }
 
 // probe reads the outputs until one in clean names the partition's topic ID. Duplicates
@@ -93,10 +162,7 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 			return nil, err
 		case !ok:
 			mayHaveExpired := !found.filtered && !cleanIsWhole
-			if skipped || mayHaveExpired {
-				w.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
-					"topic", w.p.topic, "partition", w.p.partition)
-			}
+			found.doubtful = skipped || mayHaveExpired
 			needsAllOfClean(w.logStart)
 			return found, nil
 		case t.clean:

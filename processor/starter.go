@@ -224,7 +224,7 @@ func (s *starter) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 	mayHaveExpired := st.kind == openRecover && logStart.Offset > 0
 	switch p.probed = nil; {
 	case probed == nil && (mayHaveOutputs || mayHaveExpired):
-		s.startRecovery(p, recoveryRange{probe: true, verify: true, reset: st.kind == openAt})
+		s.startRecovery(p, recoveryRange{probe: true, verify: true})
 		return nil
 	case st.kind == openRecover:
 		outs = ledger.Outputs{} // read the outputs from offset 0

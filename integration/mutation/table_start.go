@@ -202,8 +202,8 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	{
 		name:    "after a reset, outputs that went by key are not looked for",
 		file:    "processor/recovery_probe.go",
-		changes: []change{{`|| !w.l.reset {`, `|| true {`}},
-		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: `,
+		changes: []change{{`if elsewhere {`, `if elsewhere && false {`}},
+		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: |second output: `,
 	},
 	{
 		name:    "the first rules get no receipt",
