@@ -325,6 +325,32 @@ func TestRepeatedErasureKeepsArchivedRowsSearchable(t *testing.T) {
 	require.Empty(t, restored.problems())
 }
 
+// The filter repeats an erasure without the archive, so the rows that it was to keep are only in a month's export.
+func TestSearchNamesTheMonthFromWhichAFilterHasErasedKeptRows(t *testing.T) {
+	t.Parallel()
+	for _, adoptFirst := range []bool{false, true} {
+		f := newFixture(t).fill(march, 12)
+		f.run(RunOptions{KeepOnline: true})
+		restored := f.copy()
+		f.run(RunOptions{})
+		_, err := f.erase(true)
+		require.NoError(t, err)
+		requireLookUp(t, f.searcher(), "hdr:6", 1, "")
+
+		if adoptFirst {
+			restored.adopt()
+		}
+		restored.sql(`select dedup_decisions_1(jsonb_build_object('topicId', $1::text, 'from', 0, 'to', 1, 'writtenTo', 'x', 'decisions', $2::text::jsonb))`,
+			topicID, f.value("select jsonb_agg(doc) from dedup_decision"))
+		requireLookUp(t, restored.searcher(), "hdr:6", 1, "")
+		restored.sql("do $$ begin while dedup_erase_1() is not null loop end loop; end $$")
+		requireLookUp(t, restored.searcher(), "hdr:6", 0, string(march)+" unavailable")
+
+		restored.adopt()
+		requireLookUp(t, restored.searcher(), "hdr:6", 1, "")
+	}
+}
+
 func TestLostDatabaseAdoptsItsArchive(t *testing.T) {
 	t.Parallel()
 	lost := newFixture(t).fill(april, 12)

@@ -48,6 +48,10 @@ func (v *view) skipUnknown(ctx context.Context, q *search) error {
 	if v.include {
 		reason = client.SkippedUnavailable
 	}
+	if err := v.skipErasedOnline(ctx, q, reason); err != nil {
+		return err
+	}
+
 	var lost map[Month][]string
 	if v.include {
 		if lost, err = v.searcher.forgottenTenants(ctx); err != nil {
@@ -72,6 +76,33 @@ func (v *view) skipUnknown(ctx context.Context, q *search) error {
 		}
 	}
 	return nil
+}
+
+// Searches read no export of a month that is online. An erasure therefore moves the rows that it keeps to a
+// later part, but a filter that repeats it after a restore cannot. $1 to $3 are as in monthsSQL.
+const erasedOnlineSQL = `select distinct a.month
+from dedup_decision erasure
+join dedup_archive_file f on f.tenant = erasure.doc->>'place' and f.kind in ('ledger', 'sighting')
+join dedup_archive a on a.sequence = f.sequence and a.state = 'exported' and a.created_at < (erasure.doc->>'at')::timestamptz
+where erasure.kind = 'tenant.erase' and erasure.erase_table is null
+  and ` + inMonthsSQL + `($3::text[] is null or f.tenant = any($3))
+  and not exists (select from dedup_archive later join dedup_archive_file moved on moved.sequence = later.sequence
+                  where later.month = a.month and later.state = 'archived' and later.sequence > a.sequence and moved.tenant = f.tenant)`
+
+// skipErasedOnline reports the online months whose export alone has rows of a tenant of q.
+func (v *view) skipErasedOnline(ctx context.Context, q *search, reason string) error {
+	bounds, err := v.searcher.bounds(ctx, q)
+	if err != nil {
+		return err
+	}
+	months, err := query(ctx, v.searcher.ledger, pgx.RowTo[Month], erasedOnlineSQL, bounds...)
+	if len(months) > 0 && v.include {
+		v.searcher.log.WarnContext(ctx, "an erasure was repeated after a restore, and searches lack the rows that it has kept: run `dedup archive adopt`", "months", len(months))
+	}
+	for _, month := range months {
+		v.reasons[month] = reason
+	}
+	return err
 }
 
 // unknownExports makes one request if nothing is unknown. Unless needed, it accepts an
