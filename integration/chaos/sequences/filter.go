@@ -29,7 +29,9 @@ func (r *run) stop(ctx context.Context) error {
 		_, err = r.takeParts(ctx)
 		err = errors.Join(err, r.sendFile(ctx))
 	}
-	return errors.Join(err, r.observe(ctx))
+	err = errors.Join(err, r.observe(ctx))
+	r.model.stopped = r.model.tick()
+	return err
 }
 
 // get returns the body of a response, or nothing if the filter does not answer.

@@ -66,6 +66,8 @@ type record struct {
 	unmarked         bool // a reset erased the marker of its commit
 	forgotten        bool // nothing shows any more that its partition was filtered
 	saved            bool // the backup knows its verdict
+	savedInFlight    bool // the backup may not know that its output was committed
+	inFlight         bool // nor may the restored database, until a filter has started
 	lost             bool // a restore removed its verdict, and no filter has recovered it yet
 	excused          bool // a report or a documented limit says that the ledger may not know it
 	erased           bool
@@ -112,6 +114,7 @@ type model struct {
 	mirrored map[string]bool // IDs of the raw topics that a mirror has replaced
 
 	clock   int
+	stopped int             // when the filter last stopped, and so saved its committed offsets
 	renewed map[message]int // when it was last reopened or erased
 }
 

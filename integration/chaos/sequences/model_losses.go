@@ -25,11 +25,13 @@ func (e *entry) restsOn(r *record) bool {
 	return e.live == r || e.live != nil && r.rejected && e.live.message == r.message
 }
 
-func (m *model) backUp() {
+// backUp notes what a backup has. A busy filter has not saved its last commits.
+func (m *model) backUp(busy bool) {
 	m.savedPositions = maps.Clone(m.positions)
 	m.custody.backUp()
 	for _, r := range m.records {
 		r.saved = r.out != nil && !r.lost || r.unwanted
+		r.savedInFlight = r.inFlight || busy && r.judged > m.stopped
 	}
 }
 
@@ -38,6 +40,7 @@ func (m *model) restore() {
 	m.custody.restore()
 	for _, r := range m.records {
 		r.lost = r.out != nil && !r.saved
+		r.inFlight = r.saved && r.savedInFlight
 		r.unwanted = r.unwanted && r.saved // a skip has no receipt
 	}
 }
@@ -70,6 +73,11 @@ func (m *model) starting() {
 	m.excuse("its topic was deleted after the backup", func(r *record) bool {
 		return r.lost && (m.deleted[r.at.topic] || m.deleted[r.out.at.topic])
 	})
+	// ARCHITECTURE.md, "Where a partition starts": after a reset, a partition starts after its last
+	// committed output. A recreated topic has none.
+	m.excuse("its commit is newer than the backup, and its marker and output were deleted", func(r *record) bool {
+		return r.inFlight && r.unmarked && m.deleted[r.out.at.topic]
+	})
 	// ARCHITECTURE.md, "Where a partition starts": without a row, a marker or outputs, a partition
 	// starts at the group's offset or the log start. That can skip records, or filter them again.
 	for _, r := range m.records {
@@ -96,6 +104,7 @@ func (m *model) started(partitions map[partition]string) {
 	}
 	for _, r := range m.records {
 		r.lost = false
+		r.inFlight = false
 	}
 }
 

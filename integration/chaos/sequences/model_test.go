@@ -44,7 +44,7 @@ func TestABlockedPartitionExcusesOnlyItsLostRecords(t *testing.T) {
 		return err
 	}
 	require.NoError(t, accept(1, 0))
-	m.backUp()
+	m.backUp(false)
 	require.NoError(t, accept(2, 0))
 	require.NoError(t, accept(3, 1))
 	m.expire(clean)
@@ -58,6 +58,33 @@ func TestABlockedPartitionExcusesOnlyItsLostRecords(t *testing.T) {
 	requireViolation(t, "doubled", accept(4, 0)) // still in clean
 	require.NoError(t, accept(2, 0))
 	requireViolation(t, "doubled", accept(2, 0)) // the excuse holds once
+}
+
+func TestOnlyACommitThatLeftNoTraceMayBeRepeated(t *testing.T) {
+	t.Parallel()
+	for _, missing := range []string{"", "a busy backup", "a reset", "a recreated topic"} {
+		m := newModel()
+		m.started(map[partition]string{{raw, 0}: raw})
+		first, err := filtered(m, 1, 0, statusNew, nil)
+		require.NoError(t, err)
+
+		m.backUp(missing != "a busy backup")
+		m.restore()
+		if missing != "a reset" {
+			m.reset(false)
+		}
+		if missing != "a recreated topic" {
+			m.deleteTopic(clean)
+		}
+		m.starting()
+
+		err = judgeAlone(m, first.out)
+		if missing == "" {
+			require.NoError(t, err)
+		} else {
+			requireViolation(t, "second output", err)
+		}
+	}
 }
 
 func TestModelFindsLossesAndFalseReports(t *testing.T) {

@@ -48,7 +48,7 @@ func (r *run) backUp(ctx context.Context, s step) (err error) {
 	if err := os.RemoveAll(r.backup); err != nil {
 		return err
 	}
-	r.model.backUp()
+	r.model.backUp(r.filter != nil && s.variant == "busy")
 	r.backupTimeline = r.timeline
 	r.backup, err = r.copyData(ctx)
 	return err
