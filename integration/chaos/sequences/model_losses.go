@@ -78,6 +78,11 @@ func (m *model) starting() {
 	m.excuse("its commit is newer than the backup, and its marker and output were deleted", func(r *record) bool {
 		return r.inFlight && r.unmarked && m.deleted[r.out.at.topic]
 	})
+	// There too: a partition whose position is lost is recovered "from the earliest output". It must
+	// block if that leaves out a delivery.
+	m.excuse("it was held, and expired before the earliest output", func(r *record) bool {
+		return r.lost && !m.positions[r.at.partition] && r.rawGone && !r.is(statusNew) && !m.hasOutputUpTo(r)
+	})
 	// ARCHITECTURE.md, "Where a partition starts": without a row, a marker or outputs, a partition
 	// starts at the group's offset or the log start. That can skip records, or filter them again.
 	for _, r := range m.records {
@@ -87,6 +92,13 @@ func (m *model) starting() {
 	m.excuse("it lies before the start of a new partition", func(r *record) bool {
 		return r.out == nil && (r.rawGone || r.skipped) && m.looksNew(r.at.partition)
 	})
+}
+
+// hasOutputUpTo reports whether Kafka still has an output of the record, or of an earlier one of its partition.
+func (m *model) hasOutputUpTo(r *record) bool {
+	return m.last(func(x *record) bool {
+		return x.at.partition == r.at.partition && x.at.offset <= r.at.offset && x.out != nil && !x.outGone
+	}) != nil
 }
 
 // looksNew reports whether nothing is left to show how far a partition was filtered.
