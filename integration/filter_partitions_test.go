@@ -3,6 +3,7 @@ package integration
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -140,6 +141,33 @@ func TestPartitionsGrowRawFirst(t *testing.T) {
 	b.inTheirPartitions(t, already)
 	require.NotContains(t, f.text(t), "different partition counts")
 	f.term(t)
+}
+
+// Only outputs that went by key show that the new partitions were filtered, and none of them is in clean.
+//
+//suite:full
+func TestHeldOutputsSentByKeyAreNotRepeatedAfterARestoreWithoutTheGroup(t *testing.T) {
+	t.Parallel()
+	o, pg := operateOnOwnPostgres(t, setup{Partitions: 1})
+	require.Equal(t, []string{"NEW"}, o.verdictsOf(t, in0(order("acme:edifact", "1", 5))))
+	backup := o.copyData(t, pg)
+	o.f.term(t)
+
+	o.grow(t, 3, o.raw...)
+	o.partitions = 3
+	o.f = o.start(t, 0, oneSession)
+	held := slices.Concat(in(1, order("acme:edifact", "1", 5)), in(2, cutOrder("acme:edifact", "2")))
+	require.Equal(t, []string{"SEEN", "INVALID"}, o.verdictsOf(t, held...))
+	o.leave(t, o.f)
+	o.f.term(t)
+
+	o.grow(t, 3, o.outputs()...)
+	o.deleteOffsets(t)
+	o.putBack(t, pg, backup)
+	o.f = o.start(t, 0, oneSession)
+	o.verdictsOf(t, slices.Concat(in(1, order("acme:edifact", "3", 5)), in(2, order("acme:edifact", "4", 5)))...)
+	require.Len(t, o.committed(t, o.duplicates), 1)
+	require.Len(t, o.committed(t, o.deadLetter), 1)
 }
 
 // TestPartitionsGrowOutputsFirst: the order of docs/operator/manage-topics.md. The filter runs

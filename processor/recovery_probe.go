@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"dedupledger/internal/core/kafkarange"
 	"dedupledger/ledger"
 )
@@ -19,28 +21,20 @@ type probe struct {
 	first    *ledger.Position // the earliest raw record from which on the outputs are complete, if any
 }
 
-// probeOutputs looks where the outputs go now, and then in the rest of clean. Otherwise:
+// probeOutputs looks where the outputs go now, and then in the rest of the output topics. Otherwise:
 //
 //	raw gets a partition, whose outputs go by key because clean has fewer
 //	clean grows too, the group is reset or deleted, and PostgreSQL is restored from before all that
 //	the partition looks new, so it skips or repeats records, and lacks its keys
 func (w *recovery) probeOutputs(ctx context.Context) (*probe, error) {
 	found, err := w.probe(ctx)
+	if err == nil && !found.filtered {
+		found, err = w.probeElsewhere(ctx, found)
+	}
 	if err != nil {
 		return nil, err
 	}
 
-	if !found.filtered {
-		elsewhere, err := w.hasOutputElsewhere(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if elsewhere {
-			w.partitions = recoveryPartitions(w.p.topicPartition, w.counts, ledger.Outputs{w.clean: found.starts[w.clean]})
-			w.raw = nil
-			return w.probe(ctx)
-		}
-	}
 	if found.doubtful {
 		w.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
 			"topic", w.p.topic, "partition", w.p.partition)
@@ -48,7 +42,19 @@ func (w *recovery) probeOutputs(ctx context.Context) (*probe, error) {
 	return found, nil
 }
 
-// hasOutputElsewhere reports whether one of clean's other partitions has an output of the raw partition.
+// probeElsewhere returns first, unless the probe must be repeated in all partitions of the output topics.
+func (w *recovery) probeElsewhere(ctx context.Context, first *probe) (*probe, error) {
+	elsewhere, err := w.hasOutputElsewhere(ctx)
+	if err != nil || !elsewhere {
+		return first, err
+	}
+
+	w.partitions = recoveryPartitions(w.p.topicPartition, w.counts, first.starts)
+	w.raw = nil
+	return w.probe(ctx)
+}
+
+// hasOutputElsewhere reports whether a partition that the probe has not read has an output of the raw partition.
 func (w *recovery) hasOutputElsewhere(ctx context.Context) (bool, error) {
 	ranges, err := w.rangesElsewhere(ctx)
 	if err != nil || len(ranges) == 0 {
@@ -76,7 +82,7 @@ func (w *recovery) hasOutputElsewhere(ctx context.Context) (bool, error) {
 }
 
 // rangesElsewhere bounds that search, which every new partition makes. An output has its record's timestamp,
-// so a partition that was just added needs only the end of clean. What the other partitions of a new topic
+// so a partition that was just added needs only the end of each topic. What the other partitions of a new topic
 // have written since this one was assigned is left out too.
 func (w *recovery) rangesElsewhere(ctx context.Context) (ranges []kafkarange.Range, err error) {
 	var since int64
@@ -87,28 +93,28 @@ func (w *recovery) rangesElsewhere(ctx context.Context) (ranges []kafkarange.Ran
 		}
 		since = max(firsts[w.p.topic][w.p.partition].Timestamp, 0)
 	}
-	starts, err := w.kafka.adm.ListOffsetsAfterMilli(ctx, since, w.clean)
+	starts, err := w.kafka.adm.ListOffsetsAfterMilli(ctx, since, topicsOf(w.partitions)...)
 	if err := errors.Join(err, starts.Error()); err != nil {
-		return nil, fmt.Errorf("listing the offsets of %s by time: %w", w.clean, err)
+		return nil, fmt.Errorf("listing output offsets by time: %w", err)
 	}
 
-	for n, end := range w.cleanEnds[w.clean] {
-		out := topicPartition{w.clean, n}
-		from := starts[w.clean][n].Offset
+	w.endsAtAssignment.Each(func(end kadm.ListedOffset) {
+		out := topicPartition{end.Topic, end.Partition}
+		from := starts[end.Topic][end.Partition].Offset
 		if from < end.Offset && !slices.Contains(w.partitions, out) {
 			ranges = append(ranges, out.span(from, end.Offset))
 		}
-	}
+	})
 	return ranges, nil
 }
 
-// noteCleanEnds runs before a probe waits for its turn.
-func (w *recovery) noteCleanEnds(ctx context.Context) error {
-	ends, err := w.kafka.adm.ListEndOffsets(ctx, w.clean)
+// noteOutputEnds runs before a probe waits for its turn.
+func (w *recovery) noteOutputEnds(ctx context.Context) error {
+	ends, err := w.kafka.adm.ListEndOffsets(ctx, topicsOf(w.partitions)...)
 	if err := errors.Join(err, ends.Error()); err != nil {
-		return fmt.Errorf("listing the ends of %s: %w", w.clean, err)
+		return fmt.Errorf("listing output ends: %w", err)
 	}
-	w.cleanEnds = ends
+	w.endsAtAssignment = ends
 	return nil
 }
 

@@ -10,7 +10,7 @@ import (
 	"dedupledger/internal/core/kafkarange"
 )
 
-func TestANewPartitionSearchesOnlyPartOfClean(t *testing.T) {
+func TestANewPartitionSearchesOnlyPartOfTheOutputs(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	write := func(topic string, partition int32, minute int64) {
@@ -33,12 +33,12 @@ func TestANewPartitionSearchesOnlyPartOfClean(t *testing.T) {
 	write(rawTopic, 1, 20)
 	write(cleanTopic, 0, 10)
 	write(cleanTopic, 1, 30)
-	require.NoError(t, w.noteCleanEnds(t.Context()))
+	require.NoError(t, w.noteOutputEnds(t.Context()))
 	requireRanges()
 
 	write(cleanTopic, 0, 20)
 	write(cleanTopic, 0, 15)
-	require.NoError(t, w.noteCleanEnds(t.Context()))
+	require.NoError(t, w.noteOutputEnds(t.Context()))
 	write(cleanTopic, 0, 30) // by another partition's session, meanwhile
 	requireRanges(kafkarange.Range{Topic: cleanTopic, From: 1, To: 3})
 

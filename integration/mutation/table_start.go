@@ -202,7 +202,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	{
 		name:    "after a reset, outputs that went by key are not looked for",
 		file:    "processor/recovery_probe.go",
-		changes: []change{{`if elsewhere {`, `if elsewhere && false {`}},
+		changes: []change{{`if err != nil || !elsewhere {`, `if err != nil || !elsewhere || true {`}},
 		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: |second output: `,
 	},
 	{
