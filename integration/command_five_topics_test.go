@@ -181,6 +181,7 @@ func (h *growingHub) add(t *testing.T, kind string) {
 	h.follow(t, said)
 	h.awaitEachTopic(t, len(h.fed)-1) // or the restart would hide that they were not picked up
 	h.startFilters(t)
+	h.awaitEachTopic(t, len(h.fed)) // the next activation may stop the filters
 }
 
 // awaitEachTopic waits until the first n topics have been started.
