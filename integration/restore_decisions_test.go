@@ -141,7 +141,7 @@ func TestRestoreToAnEmptyLedgerKeepsAnActivation(t *testing.T) {
 //suite:full
 func TestRestoreToAnEmptyLedgerKeepsTheFirstRules(t *testing.T) {
 	t.Parallel()
-	for name, activates := range map[string]bool{"an activation": true, "an edit": false} {
+	for name, activatesFirst := range map[string]bool{"an activation": true, "a start": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Flows: readsEDIFACT, Unprepared: true})
@@ -155,9 +155,12 @@ func TestRestoreToAnEmptyLedgerKeepsTheFirstRules(t *testing.T) {
 
 			o.putBack(t, pg, backup)
 			o.edit(t, readsEDIFACT, readsX12)
-			if activates {
-				o.command(t, nil, "config", "activate", "--reason", "test")
+			if !activatesFirst {
+				waiting := o.launch(t, 0, oneSession)
+				waiting.awaitReason(t, "not the active ones")
+				waiting.term(t)
 			}
+			o.command(t, nil, "config", "activate", "--reason", "test")
 			o.f = o.start(t, 0, oneSession)
 			require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
 		})

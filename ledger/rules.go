@@ -19,6 +19,8 @@ type Usage struct {
 	Flows  []string  // the digests of the flows and types that processes have run with, newest first
 	// Incomplete is set while a recovery may still bring the keys of further scopes.
 	Incomplete bool
+	// Emptied is set if a restore has lost all positions, and receipts have brought the rules back.
+	Emptied bool
 }
 
 // LiveKeys counts live rows, without aliases, by ledger scope, flow, key scheme and raw topic.

@@ -200,7 +200,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		in:      integration, test: "TestCallsWhilePostgresIsBehind", says: `waited too long`,
 	},
 	{
-		name:    "after a reset, outputs that went by key are not looked for",
+		name:    "outputs that went by key are not looked for",
 		file:    "processor/recovery_probe.go",
 		changes: []change{{`if err != nil || !elsewhere {`, `if err != nil || !elsewhere || true {`}},
 		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: |second output: `,
@@ -209,6 +209,12 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		name:    "the first rules get no receipt",
 		file:    "internal/feature/actions/decisions/repeat.go",
 		changes: []change{{`return j.cfg.Store.ProtectFirstRules(ctx, topic, stored)`, `return nil`}},
-		in:      integration, test: "TestRestoreToAnEmptyLedgerKeepsTheFirstRules", says: `INVALID`,
+		in:      integration, test: "TestRestoreToAnEmptyLedgerKeepsTheFirstRules/an_activation", says: `INVALID`,
+	},
+	{
+		name:    "a topic's first ID on an emptied ledger counts as that of a new topic",
+		file:    "internal/config/rollout/history.go",
+		changes: []change{{` || c.usage.Emptied {`, ` {`}},
+		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: `,
 	},
 }

@@ -12,7 +12,8 @@ import (
 const usageSQL = `
 select array(select distinct topic::text from dedup_position where retired_at is null and not intake), array(select scope::text from dedup_scope where max_window > 0),
        (select bool_and(known_by is not distinct from (select dedup_server_1())) is not true from dedup_filtered_positions_1()),
-       array(select digest::text from dedup_flows order by noted_at desc)`
+       array(select digest::text from dedup_flows order by noted_at desc),
+       not exists (select from dedup_position) and exists (select from dedup_action where kind = 'config.activate' and detail ? 'fromReceipt')`
 
 // Usage returns the topics, scopes and flows in use.
 func (l *Ledger) Usage(ctx context.Context) (*ledger.Usage, error) {
@@ -29,7 +30,7 @@ func QueryUsage(ctx context.Context, from Querier) (u *ledger.Usage, err error) 
 	if u.At, u.Expiry, err = latestExpiry(ctx, from); err != nil {
 		return nil, err
 	}
-	return u, from.QueryRow(ctx, usageSQL).Scan(&u.Topics, &u.Scopes, &u.Incomplete, &u.Flows)
+	return u, from.QueryRow(ctx, usageSQL).Scan(&u.Topics, &u.Scopes, &u.Incomplete, &u.Flows, &u.Emptied)
 }
 
 const usedSQL = `

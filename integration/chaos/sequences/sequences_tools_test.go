@@ -43,6 +43,7 @@ func TestShortSequences(t *testing.T) {
 		written(t, "delivered while held", "preset; send acme/keyed1 0; correct acme/keyed1 0; reopen acme/keyed1; resend acme/keyed1 0; release acme/keyed1 raw"),
 		written(t, "another ID", "start; backup; init /id; send acme/orders1 0; id header:ref; send acme/orders1 1; send acme/orders2 0; restore; id none; redrive acme"),
 		// The backup is older than the raw partition's position.
+		written(t, "a first ID on an emptied ledger", "backup; send acme/orders1 0; restore; id /id"),
 		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
 		written(t, "outputs sent by key, and a reset", "start; backup; extend raw; send acme/keyed1 2; extend clean; reset latest; restore"),
 		written(t, "outputs sent by key, and no offsets", "start; backup; extend raw; send acme/keyed1 2; extend clean; reset delete; restore"),

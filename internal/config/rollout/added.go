@@ -75,6 +75,10 @@ func (m *KeyRules) reads(topic string) bool {
 
 // inUse returns the topics and patterns of a whose keys it could alter.
 func inUse(a rules.Additions, was rules.KeyRules, u *ledger.Usage) []string {
+	if u.Emptied { // a recovery may bring back keys of any
+		return slices.Concat(a.TopicNames(), a.ListedTopics(), a.Patterns())
+	}
+
 	used := slices.DeleteFunc(a.TopicNames(), func(topic string) bool { return !slices.Contains(u.Topics, topic) })
 	listed := slices.DeleteFunc(a.ListedTopics(), func(topic string) bool { return !wasFiltered(topic, u) })
 	return slices.Concat(used, listed, was.WithKeys(a.Patterns(), u.Scopes))

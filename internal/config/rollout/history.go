@@ -217,7 +217,7 @@ func (c *change) history() []rules.Replaced {
 
 // listsNewTopic reports whether r is replaced by the first entry of a topic that was never filtered.
 func (c *change) listsNewTopic(r *rules.Replaced) bool {
-	if r.Topic == "" || r.ID != "" || wasFiltered(r.Topic, c.usage) {
+	if r.Topic == "" || r.ID != "" || wasFiltered(r.Topic, c.usage) || c.usage.Emptied {
 		return false
 	}
 	restored := c.usage.Incomplete && len(c.usage.Topics) > 0 // the topic's position may be lost

@@ -161,9 +161,7 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 	for {
 		var active status
 		err := w.Retry(ctx, func(ctx context.Context) (err error) {
-			active, err = w.poll(ctx, func(ctx context.Context) (ledger.Rules, error) {
-				return w.Store.FirstRules(ctx, w.Rules.followed.Load().Rules, false)
-			})
+			active, err = w.poll(ctx, w.activeOrFirst)
 			return err
 		})
 		if err == nil && added(ctx, &active.Rules) {
@@ -176,6 +174,22 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 			return ctx.Err()
 		}
 	}
+}
+
+// activeOrFirst stores this process's rules on an empty ledger. That may be a backup from before the first
+// start, so a receipt can replace them at once. The process must not have followed them by then, or it
+// would take that for an activation, and go on although its own rules were never active.
+func (w *Watcher) activeOrFirst(ctx context.Context) (ledger.Rules, error) {
+	active, err := w.Store.ActiveRules(ctx)
+	if err != nil || !active.Empty {
+		return active, err
+	}
+
+	active, err = w.Store.FirstRules(ctx, w.Rules.followed.Load().Rules, false)
+	if err == nil && w.Restore != nil && w.Restore(ctx) == nil {
+		return w.Store.ActiveRules(ctx)
+	}
+	return active, err
 }
 
 // adder returns a function that adds this process's new topics and rules to the active rules, and reports

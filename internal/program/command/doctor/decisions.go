@@ -7,8 +7,10 @@ import (
 	"dedupledger/internal/core/installation"
 )
 
+// A filter writes the receipt of its own rules with its first partition, and no key depends on them before that.
 const unwrittenSQL = `
-select count(*), coalesce(string_agg(distinct kind, ', '), '') from dedup_decision where written_to = '' and doc is not null`
+select count(*), coalesce(string_agg(distinct kind, ', '), '') from dedup_decision
+where written_to = '' and doc is not null and (doc->>'actor' <> 'dedup run' or exists (select from dedup_position))`
 
 // checkDecisions reports activations, reopens and erasures that have no receipt in Kafka,
 // and what else a restore or copy has left to do.
