@@ -178,3 +178,41 @@ func TestARestoreKeysOutputsByTheirTopicAndTime(t *testing.T) {
 	require.Equal(t, "SEEN", o.verdictsOn(t, onFiles, edi()))
 	o.f.term(t)
 }
+
+// The backup is older than the topic, so the topic looks new when it gets its first entry.
+//
+//suite:full
+func TestAFirstEntryAfterARestoreKeepsTheReplacedKeys(t *testing.T) {
+	t.Parallel()
+	filterAnotherTopic := func(t *testing.T, o *operated) {
+		onlyFiles := fmt.Sprintf(`DEDUP_TOPICS_RAW=^raw-ingest\.(%s\.files)$`, o.id)
+		o.f = o.start(t, 0, oneSession, onlyFiles)
+		require.Equal(t, "NEW", o.verdictsOn(t, onFiles, event("acme:files", "a file")))
+		o.f.term(t)
+	}
+	activate := func(t *testing.T, o *operated) { o.command(t, nil, "config", "activate") }
+	resent := func() *kgo.Record { return event("acme:orders", `{"id":"m-1"}`, "dedup-key=k-1") }
+
+	for name, beforeBackup := range map[string]func(*testing.T, *operated){"another topic": filterAnotherTopic, "only rules": activate} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := listedSetup("")
+			s.Unprepared = true
+			b, pg := bundleOnOwnPostgres(t, s)
+			o := operate(t, b, true)
+			o.edit(t, "topics:\n", "preset: hub\ntopics:\n")
+			beforeBackup(t, o)
+			backup := o.copyData(t, pg)
+
+			o.f = o.start(t, 0, oneSession)
+			require.Equal(t, "NEW", o.verdictsOn(t, onShop, resent()))
+			o.f.term(t)
+
+			o.putBack(t, pg, backup)
+			o.edit(t, "topics:\n", fmt.Sprintf("topics:\n  ids:\n    %s: /id\n", o.raw[onShop]))
+			o.f = o.start(t, 0, oneSession)
+			require.Equal(t, "SEEN", o.verdictsOn(t, onShop, resent()))
+			o.f.term(t)
+		})
+	}
+}

@@ -212,9 +212,9 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		in:      integration, test: "TestRestoreToAnEmptyLedgerKeepsTheFirstRules/an_activation", says: `INVALID`,
 	},
 	{
-		name:    "a topic's first ID on an emptied ledger counts as that of a new topic",
+		name:    "a topic's first ID on a restored ledger counts as that of a new topic",
 		file:    "internal/config/rollout/history.go",
-		changes: []change{{` || c.usage.Emptied {`, ` {`}},
-		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: `,
+		changes: []change{{`if c.usage.Incomplete { // a restore`, `if false { // a restore`}},
+		in:      integration, test: "TestAFirstEntryAfterARestoreKeepsTheReplacedKeys", says: `"NEW"`,
 	},
 }

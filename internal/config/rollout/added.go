@@ -110,7 +110,6 @@ func add(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules, act
 		return added, err
 	}
 
-	c.onlyAdds = true
 	c.next = c.next.ObeyingAs(was) // nobody has seen a preview
 
 	if c.usage, err = l.Usage(ctx); err != nil {

@@ -38,7 +38,6 @@ type change struct {
 	longestWindow time.Duration // that a key from before may have
 
 	keepsFlows bool // only the history changes, so no flows are replaced
-	onlyAdds   bool // its new topics were never filtered
 
 	usage   *ledger.Usage
 	wrong   []string // globs of the scopes whose old keys are wrong
@@ -217,11 +216,10 @@ func (c *change) history() []rules.Replaced {
 
 // listsNewTopic reports whether r is replaced by the first entry of a topic that was never filtered.
 func (c *change) listsNewTopic(r *rules.Replaced) bool {
-	if r.Topic == "" || r.ID != "" || wasFiltered(r.Topic, c.usage) || c.usage.Emptied {
+	if c.usage.Incomplete { // a restore may have lost the topic's position
 		return false
 	}
-	restored := c.usage.Incomplete && len(c.usage.Topics) > 0 // the topic's position may be lost
-	return c.onlyAdds || !restored
+	return r.Topic != "" && r.ID == "" && !wasFiltered(r.Topic, c.usage)
 }
 
 // limits lists what the look-up of replaced keys does not cover in this change.
