@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +27,7 @@ var recoverySeeds = flag.Uint64("recovery-seeds", 2, "the histories that TestRec
 // Release 0.9.0 recovered one output at a time. Its functions are the reference for those that take a batch at once.
 func TestRecoveryEqualsTheOneOutputAtATime(t *testing.T) {
 	t.Parallel()
-	reference := recoveryOfRelease(t, released.V090)
+	reference := withReopenedEarlierRows(t, recoveryOfRelease(t, released.V090))
 	for seed := range *recoverySeeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			compareRecoveries(t, seed, reference)
@@ -49,6 +50,19 @@ func recoveryOfRelease(t *testing.T, release released.Release) (functions []stri
 			functions = append(functions, string(text))
 		}
 	}
+	return functions
+}
+
+// withReopenedEarlierRows corrects the release, which left an earlier row of a reopened key open.
+func withReopenedEarlierRows(t *testing.T, functions []string) []string {
+	t.Helper()
+	const (
+		sameRow    = `(a.detail->>'firstSeenAt')::timestamptz = o.first_seen_at`
+		earlierRow = `(a.detail->>'firstSeenAt')::timestamptz > o.first_seen_at and a.at < o.expires_at`
+	)
+	i := slices.IndexFunc(functions, func(text string) bool { return strings.Contains(text, sameRow) })
+	require.GreaterOrEqual(t, i, 0)
+	functions[i] = strings.Replace(functions[i], sameRow, "("+sameRow+" or "+earlierRow+")", 1)
 	return functions
 }
 

@@ -105,6 +105,25 @@ func TestLearnedNewIsAFact(t *testing.T) {
 	require.Equal(t, "1", b.one(`select count(*) from dedup_ledger where closed_at is null and expires_at > now()`))
 }
 
+// The ledger had lost the first delivery, so the operator has reopened the row of a second one.
+func TestAReopenCoversAnEarlierDeliveryThatIsRecoveredLater(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	other := b.session(1, 1)
+	require.Equal(t, []string{"NEW"}, other.run(rec{offset: 0, key: "k", payload: "a"}))
+	b.exec(`update dedup_position set w_epoch = d_epoch, w_offset = d_offset`)
+	_, err := b.l.Reopen(t.Context(), &ledger.Reopening{Key: ledger.Key{Scope: "t1:as2", Key: "k"}, Actor: "ops", Reason: "INC-90"})
+	require.NoError(t, err)
+
+	s.learn(2, 0,
+		s.learned(ledger.New, rec{offset: 0, key: "k", payload: "a"}, ago(2*time.Hour)),
+		s.learned(ledger.New, rec{offset: 1, key: "k", payload: "a"}, ago(time.Minute)))
+	require.Equal(t, []string{"NEW"}, other.run(rec{offset: 1, key: "k", payload: "a"}))
+	require.Equal(t, "1", b.one(`select string_agg(origin_offset::text, ' ') from dedup_ledger where origin_partition = 0 and closed_by = 'reopened'`),
+		"a row that had expired by then was not reopened")
+}
+
 func TestLearnBelowDCountsNothing(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

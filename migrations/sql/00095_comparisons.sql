@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 9447fb1767166b2d
+-- functions: 9d1bfba652b024a9
 
 -- The open items that are held only because their payload's hash differs. dedup_item_changed keeps the rows.
 -- plan: nothing

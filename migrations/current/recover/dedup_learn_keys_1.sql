@@ -1,4 +1,6 @@
 -- A step of dedup_learn_rows_3: lists the keys of the NEW outputs, in line order. A Kafka tombstone has none.
+--
+-- A reopen also ends an earlier row that the ledger lacked then. Otherwise that row would hold the next copy.
 create or replace function dedup_learn_keys_1(p_outputs dedup_output_2[]) returns dedup_output_key_1[]
 language plpgsql volatile
 as $$
@@ -7,9 +9,11 @@ begin
         with firsts as materialized (
             select o.line, o.aliases || o.key as keys, o.alias_h || o.h as digests, w.start,
                    o.window_end is not null and not dedup_untimed_1(o.scope, w.start) as by_window,
-                   (select a.at from dedup_action a
+                   (select a.at
+                    from dedup_action a, cast(a.detail->>'firstSeenAt' as timestamptz) reopened (first_seen_at)
                     where a.scope = o.scope and a.key = o.key and a.kind = 'reopen' and a.detail->>'outcome' = 'done'
-                      and (a.detail->>'firstSeenAt')::timestamptz = o.first_seen_at
+                      and (reopened.first_seen_at = o.first_seen_at
+                           or reopened.first_seen_at > o.first_seen_at and a.at < o.expires_at)
                     order by a.at limit 1) as reopened_at
             from unnest(p_outputs) o,
                  lateral (select dedup_window_start_1(o.record_time, o.first_seen_at) as start) w
