@@ -51,6 +51,18 @@ var startControls = []control{
 		in:      "./internal/program/command/admin", test: "TestOnlyTheNewestTracesAreKept", says: `is not less than`,
 	},
 	{
+		name:    "mirror: the first of several retirements lets it start",
+		file:    "internal/program/command/admin/retire.go",
+		changes: []change{{`awaited != "" {`, `false {`}},
+		in:      "./integration/chaos/sequences", test: "TestRetiringARecreatedTopic", says: `judged again: `,
+	},
+	{
+		name:    "mirror: a retirement hides that a successor has lost its position",
+		file:    "internal/program/command/admin/retire_starts.go",
+		changes: []change{{`|| moved || filtered`, `|| moved || filtered && false`}},
+		in:      "./integration/chaos/sequences", test: "TestRetiringARecreatedTopic", says: `doubled: `,
+	},
+	{
 		name:    "mirror: a partition waits only for its own topic",
 		file:    "processor/starter_replaced.go",
 		changes: []change{{` || r.withCluster && sharesTenant {`, ` && sharesTenant {`}},
@@ -101,6 +113,12 @@ var startControls = []control{
 		file:    "processor/position.go",
 		changes: []change{{`return start{kind: startVerify, from: row.W}`, `return start{kind: startAt, at: g.at}`}},
 		in:      integration, test: "TestResetAfterStop/beyond", says: `law 1: .* has 0 outputs`,
+	},
+	{
+		name:    "an earlier delivery comes back open after a reopen",
+		file:    "migrations/current/recover/dedup_learn_keys_1.sql",
+		changes: []change{{`reopened.first_seen_at > o.first_seen_at and`, `false and`}},
+		in:      cold, test: "TestAReopenCoversAnEarlierDeliveryThatIsRecoveredLater", says: `"SEEN"`,
 	},
 	{
 		name:    "a recovered row lacks the duplicates that were recovered before it",

@@ -37,6 +37,16 @@ func TestFailoversLoseAndDoubleNothing(t *testing.T) {
 	require.NoError(t, hired(t, campaign{}, 2).conduct(t.Context(), failoverJobs(t)))
 }
 
+// A raw topic that was recreated has several topic IDs to retire, or a successor that was filtered already.
+func TestRetiringARecreatedTopic(t *testing.T) {
+	t.Parallel()
+	require.NoError(t, hired(t, campaign{}, 2).conduct(t.Context(), []*job{
+		written(t, "its outputs have expired", "start; backup; recreate raw; recreate clean; send acme/keyed1 0; expire raw; expire clean; restore"),
+		written(t, "a partition after the backup", "start; recreate raw; start; backup; extend raw; send acme/keyed1 2; failover backup"),
+		written(t, "a filter that starts early", "start; recreate raw; start; backup; extend raw; send acme/keyed1 2; failover backup early"),
+	}))
+}
+
 // Release 0.10.0 judges everything behind a record without an output again, holds the resends of
 // deliveries that the mirror lacks, and filters one raw topic while the keys of another are missing.
 func TestTheOracleFindsTheFailoverFaultsOfRelease0100(t *testing.T) {

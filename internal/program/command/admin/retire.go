@@ -198,6 +198,12 @@ func (s *Stores) retireRaw(ctx context.Context, p *plan, found *findings, in *in
 	}
 	p.detail = orphansDetail(orphans)
 
+	if awaited := s.awaitedBy(found.mirror, r.ID, in); awaited != "" {
+		found.mirror = nil
+		if !r.failover { // which retires that one next
+			p.acts = append(p.acts, Act{Partition: r.Topic, Text: "its successor starts after: dedup topics retire " + awaited + " --reason ..."})
+		}
+	}
 	refusals = append(refusals, s.planStarts(ctx, p, found, r))
 	if err := errors.Join(refusals...); err != nil {
 		return err

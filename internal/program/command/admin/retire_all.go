@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -137,5 +138,10 @@ func (s *Stores) replacedTopics(ctx context.Context, p *plan, in *inventory) ([]
 			leave("no topic of this cluster replaces it")
 		}
 	}
+
+	// If a topic has had several IDs, the last one's retirement decides where the mirror starts.
+	slices.SortStableFunc(raw, func(a, b ledger.PartitionState) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), a.UpdatedAt.Compare(b.UpdatedAt))
+	})
 	return append(raw, intake...), nil
 }

@@ -19,8 +19,10 @@ import (
 // maxArrivals is how many offsets of a mirrored partition are looked up in the ledger.
 const maxArrivals = 10_000
 
-// leaveChosenStarts respects a planned move: the old partition is drained, its outputs were not
-// mirrored, and the operator has set the group's offset to where the old filter stopped.
+// leaveChosenStarts finds the partitions whose group offset says where they start:
+//   - A filter has committed it, and a restore has lost the position. A new position would hide that keys are lost.
+//   - In a planned move, the old partition is drained, its outputs were not mirrored, and the operator has set the
+//     offset to where the old filter stopped.
 func (s *Stores) leaveChosenStarts(ctx context.Context, f *findings) error {
 	names := map[ledger.Partition]string{}
 	for _, c := range f.mirror.raw {
@@ -33,9 +35,9 @@ func (s *Stores) leaveChosenStarts(ctx context.Context, f *findings) error {
 	for id, offset := range offsets {
 		c, old := f.mirror.raw[id.Partition], f.outcomes[id.Partition]
 		setByHand := offset.At >= 0 && !topics.Marked(offset.Metadata)
-		if setByHand && len(c.traces.all) == 0 && old != nil && old.state.W == old.state.D {
-			c.started = true
-		}
+		moved := setByHand && len(c.traces.all) == 0 && old != nil && old.state.W == old.state.D
+		_, filtered := topics.Exact(s.Ledger.ID(), id.Topic, offset.At, offset.LeaderEpoch, offset.Metadata)
+		c.started = c.started || moved || filtered
 	}
 	return nil
 }
@@ -48,6 +50,20 @@ func (s *Stores) firstInDoubt(ctx context.Context, c *copies) (arrivals []ledger
 		arrivals = append(arrivals, ledger.Arrival{PayloadSHA256: sha256.Sum256(rec.Value), RecordTime: topics.RecordTime(rec)})
 	})
 	return arrivals, err
+}
+
+// awaitedBy returns NAME@ID of a further unretired topic that the mirror replaces, or "". Only the last
+// retirement may let the mirror start, because each topic's keys and outputs have to be checked first.
+func (s *Stores) awaitedBy(m *mirror, retired ledger.TopicID, in *inventory) string {
+	if m == nil {
+		return ""
+	}
+	for _, old := range in.states {
+		if old.Partition.Topic != retired && old.Group == s.Group && m.layout.Mirrors(&old, m.route.Raw, m.route.Clean) {
+			return old.Topic + "@" + old.Partition.Topic.String()
+		}
+	}
+	return ""
 }
 
 // planStarts gives the partitions of a mirror their positions. From then on, the filter and the
