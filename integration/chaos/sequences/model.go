@@ -71,6 +71,8 @@ type record struct {
 	lost             bool // a restore removed its verdict, and no filter has recovered it yet
 	excused          bool // a report or a documented limit says that the ledger may not know it
 	erased           bool
+	erasureSaved     bool // the backup has carried out that erasure
+	erasureUndone    bool // a restore has undone it, and a filter may not have repeated it yet
 	unwanted         bool // the operator has skipped it
 	rejected         bool // by the consumer
 
@@ -258,7 +260,8 @@ func (e *entry) take(o *output) bool {
 	if first == nil {
 		first, e.accepted = o.of, append(e.accepted, o.of)
 	}
-	e.live, e.unsure = first, false
+	e.live = first
+	e.unsure = first.erasureUndone // the erasure can be repeated at any time
 	return true
 }
 

@@ -43,7 +43,9 @@ func (m *model) erase(tenant string) {
 		}
 	}
 	for _, r := range m.where(func(r *record) bool { return r.message.tenant == tenant && r.out != nil }) {
-		r.erased, m.renewed[r.message] = true, m.tick()
+		r.erased = true
+		r.erasureUndone = false
+		m.renewed[r.message] = m.tick()
 	}
 }
 
@@ -188,7 +190,7 @@ func (m *model) review(listed []*record) error {
 		if j := slices.IndexFunc(listed[:i], func(x *record) bool { return x == r || identical(x, r) }); j >= 0 {
 			return violated("listed twice", "%s and %s are both open", listed[j], r)
 		}
-		if r.erased {
+		if r.erased && !r.erasureUndone {
 			return violated("not erased", "%s is on the review list", r)
 		}
 	}

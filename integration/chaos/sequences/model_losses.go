@@ -32,6 +32,7 @@ func (m *model) backUp(busy bool) {
 	for _, r := range m.records {
 		r.saved = r.out != nil && !r.lost || r.unwanted
 		r.savedInFlight = r.inFlight || busy && r.judged > m.stopped
+		r.erasureSaved = r.erased && !r.erasureUndone
 	}
 }
 
@@ -42,6 +43,7 @@ func (m *model) restore() {
 		r.lost = r.out != nil && !r.saved
 		r.inFlight = r.saved && r.savedInFlight
 		r.unwanted = r.unwanted && r.saved // a skip has no receipt
+		r.erasureUndone = r.erased && !r.erasureSaved
 	}
 }
 
@@ -68,6 +70,8 @@ func (m *model) reset(toEnd bool) {
 
 // starting applies the documented limits of the recovery that a filter is about to do.
 func (m *model) starting() {
+	m.repeatErasures()
+
 	// docs/operator/runbook.md, "Restoring PostgreSQL from a backup": keys from topics deleted since
 	// the backup are not recovered.
 	m.excuse("its topic was deleted after the backup", func(r *record) bool {
@@ -92,6 +96,17 @@ func (m *model) starting() {
 	m.excuse("it lies before the start of a new partition", func(r *record) bool {
 		return r.out == nil && (r.rawGone || r.skipped) && m.looksNew(r.at.partition)
 	})
+}
+
+// repeatErasures follows docs/operator/restore-and-fail-over.md: "A tenant under a legal hold keeps its data,
+// and is erased within 15 seconds after the last hold is lifted."
+func (m *model) repeatErasures() {
+	for _, r := range m.records {
+		r.erasureUndone = r.erasureUndone && m.custody.held[r.message.tenant]
+	}
+	for _, e := range m.entries {
+		e.unsure = e.unsure || slices.ContainsFunc(e.accepted, func(r *record) bool { return r.erasureUndone })
+	}
 }
 
 // hasOutputUpTo reports whether Kafka still has an output of the record, or of an earlier one of its partition.

@@ -36,6 +36,27 @@ func requireViolation(t *testing.T, kind string, err error) {
 	require.Equal(t, kind, v.kind)
 }
 
+func TestOnlyAHoldKeepsTheKeysOfAnUndoneErasure(t *testing.T) {
+	t.Parallel()
+	for _, held := range []bool{false, true} {
+		m := newModel()
+		first, err := filtered(m, 1, 0, statusNew, nil)
+		require.NoError(t, err)
+		m.backUp(false)
+		m.erase("acme")
+		m.custody.held["acme"] = held
+		m.restore()
+		m.starting()
+
+		_, err = filtered(m, 1, 0, statusSeen, first)
+		if held {
+			require.NoError(t, err)
+		} else {
+			requireViolation(t, "withheld", err)
+		}
+	}
+}
+
 func TestABlockedPartitionExcusesOnlyItsLostRecords(t *testing.T) {
 	t.Parallel()
 	m := newModel()
