@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 )
@@ -38,6 +39,17 @@ func (r *run) stop(ctx context.Context) error {
 func (r *run) get(ctx context.Context, route string) []byte {
 	_, body, _ := r.filter.Get(ctx, route) // callers ask again
 	return []byte(body)
+}
+
+// getRetrying repeats a request that got 503, as a client must. After a restore, the pool can have closed connections.
+func (r *run) getRetrying(ctx context.Context, route string) []byte {
+	var last string
+	_ = until(ctx, func() (bool, error) { // the caller reports the last body
+		code, body, err := r.filter.Get(ctx, route)
+		last = body
+		return code != http.StatusServiceUnavailable, err
+	})
+	return []byte(last)
 }
 
 // readiness is the body of /readyz.
