@@ -193,7 +193,7 @@ func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, untrimme
 var errNotTrimmed = errors.New("the archive is adopted, but this month's export still repeats rows of a later part")
 
 // trimExports rewrites a month's export without the rows of a part that was detached after it.
-// If another restore takes the month, both become archived, and searches would list those twice.
+// If a restore takes the month, both become archived, and searches would list those twice.
 func (v *inventory) trimExports(ctx context.Context, month Month) error {
 	exported, archived := v.chain.parts(month, stateExported), v.chain.parts(month, stateArchived)
 	if len(exported) == 0 || len(archived) == 0 || archived[len(archived)-1].Sequence < exported[len(exported)-1].Sequence {

@@ -134,6 +134,13 @@ func (a *Archive) archiveTenant(ctx context.Context, o *EraseOptions, p *erasure
 		if m != nil {
 			p.result.ArchivedRows += m.Rows[kindLedger]
 		}
+
+		// An export that cannot be read must not stop an erasure. The month's next run reports it.
+		err = p.inventory.trimExports(ctx, month)
+		unreadable := errors.Is(err, errNotTrimmed) || errors.Is(err, errChanged) || errors.Is(err, store.ErrFrozen)
+		if err != nil && !unreadable {
+			return "", fmt.Errorf("rewriting the export of %s: %w", month, err)
+		}
 	}
 	return o.where() + " and exists (select from pg_temp.dedup_unchanged u where u.relation = d.tableoid and u.place = d.ctid and u.version = d.xmin)", nil
 }
