@@ -121,6 +121,12 @@ var startControls = []control{
 		in:      cold, test: "TestAReopenCoversAnEarlierDeliveryThatIsRecoveredLater", says: `"SEEN"`,
 	},
 	{
+		name:    "an earlier delivery on another partition closes an item",
+		file:    "migrations/current/versions/dedup_close_items_1.sql",
+		changes: []change{{`d.first_seen_at < s.row_first_seen_at and`, `false and`}},
+		in:      cold, test: "TestARecoveredDeliveryClosesOnlyEarlierItems", says: `delivered 5h`,
+	},
+	{
 		name:    "a recovered row lacks the duplicates that were recovered before it",
 		file:    "migrations/current/recover/dedup_learn_7.sql",
 		changes: []change{{`(v_now, v_outputs, v_retries, v_drifts)`, `(v_now, v_outputs, array_fill(0::bigint, '{500}'), array_fill(0::bigint, '{500}'))`}},

@@ -124,6 +124,23 @@ func TestAReopenCoversAnEarlierDeliveryThatIsRecoveredLater(t *testing.T) {
 		"a row that had expired by then was not reopened")
 }
 
+// Version a was delivered, then b in a later window, and then a was held. Partitions are recovered in any order.
+func TestARecoveredDeliveryClosesOnlyEarlierItems(t *testing.T) {
+	t.Parallel()
+	for delivered, open := range map[time.Duration]string{5 * time.Hour: "1", time.Minute: "0"} {
+		b := setup(t)
+		s := b.session(1, 0)
+		other := b.session(1, 1)
+		second := ago(3 * time.Hour)
+		s.learn(2, 0,
+			s.learned(ledger.New, rec{offset: 0, key: "k", payload: "b"}, second),
+			s.learned(ledger.Drift, rec{offset: 1, key: "k", payload: "a"}, second))
+
+		other.learn(1, 0, other.learned(ledger.New, rec{offset: 0, key: "k", payload: "a"}, ago(delivered)))
+		require.Equal(t, open, b.one(`select count(*) from dedup_sighting where state = 'open'`), "delivered %s ago", delivered)
+	}
+}
+
 func TestLearnBelowDCountsNothing(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

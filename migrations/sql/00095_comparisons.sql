@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 9d1bfba652b024a9
+-- functions: 01b8a699fd5f750b
 
 -- The open items that are held only because their payload's hash differs. dedup_item_changed keeps the rows.
 -- plan: nothing

@@ -71,6 +71,15 @@ begin
           and ((s.origin_topic, s.origin_partition) = (l.topic, l.partition)
                and s.origin_offset > l."offset") is not true
 
+          -- On another partition, such a delivery has an older row than the item.
+          and not exists (
+              select from dedup_ledger d
+              where d.h = dedup_digest_1(l.scope, l.key)
+                and (d.origin_topic, d.origin_partition, d.origin_offset)
+                    is not distinct from (l.topic, l.partition, l."offset")
+                and (d.first_seen_at < s.row_first_seen_at and l.topic is not null) is true
+              offset 0)
+
           -- An observed channel decides nothing for another; see dedup_only_observed_1.
           and (not l.observed or s.document_kind is null or s.flow = split_part(l.account, ':', 2))
 
