@@ -311,6 +311,7 @@ func (m *model) take(o *output) error {
 	}
 	entries, invalid := m.entriesFor(r)
 	explained := invalid && o.status == statusInvalid || r.revision == tombstone && o.status == statusNew
+	explained = explained || m.heldByRelease(o, entries)
 	if explained || slices.ContainsFunc(entries, func(e *entry) bool { return e.take(o) }) {
 		if r.out != nil && r.out.status == statusNew && o.status != statusNew {
 			o.id = r.out.id // earlier duplicates name it

@@ -63,6 +63,17 @@ func (m *model) released(r *record) bool {
 	return m.last(func(x *record) bool { return len(x.releases) > 0 && (x == r || identical(x, r)) }) != nil
 }
 
+// heldByRelease reports whether o is a duplicate of the row that a release has made for a lost key.
+// Such a row has no dedup-id.
+func (m *model) heldByRelease(o *output, entries []*entry) bool {
+	if o.role != duplicates || o.firstID != "" || !slices.ContainsFunc(entries, func(e *entry) bool { return e.unsure }) {
+		return false
+	}
+	return m.last(func(x *record) bool {
+		return x.message == o.of.message && len(x.releases) > 0 && o.status == verdict(x, o.of)
+	}) != nil
+}
+
 // deliveredSince returns a record that brought the payload of r to clean after a time, or nil.
 func (m *model) deliveredSince(r *record, since int) *record {
 	return m.last(func(x *record) bool { return x.message == r.message && x.revision == r.revision && x.delivered > since })
