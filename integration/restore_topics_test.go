@@ -86,6 +86,29 @@ func TestRestoreToBeforeTheRawTopicReportsExpiredOutputs(t *testing.T) {
 	b.requireClean(t, 2)
 }
 
+// Retention has deleted all outputs, and two records that no filter had read.
+//
+//suite:full
+func TestRestoreToBeforeTheRawTopicReportsUnreadRecords(t *testing.T) {
+	t.Parallel()
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1})
+	backup := b.copyData(t, pg)
+	b.produce(t, distinctOrders("a", 3)...)
+	f := b.start(t, 0, oneSession)
+	b.awaitDrained(t)
+	f.term(t)
+	b.produce(t, distinctOrders("unread", 2)...)
+	b.deleteRecords(t, b.clean[0], 0, -1)
+	b.deleteRecords(t, b.raw[0], 0, 5)
+	b.putBack(t, pg, backup)
+
+	b.launch(t, 0, oneSession).awaitHeld(t, b.raw[0]+"/0", "outputs_gone")
+	b.awaitSQL(t, `select held_claim = claim from dedup_position`)
+	b.act(t, 0, "resumes at 3", nil, "repair", b.raw[0], "--accept-gap")
+	b.awaitSQL(t, `select w_offset = 5 from dedup_position`)
+	require.EqualValues(t, 1, b.sumOf(t, `select count(*) from dedup_gap where kind = 'log_start' and from_offset = 3 and to_offset = 5`))
+}
+
 // A new ledger, group and clean topic start afresh: duplicates alone do not show that the
 // records between them have outputs.
 //

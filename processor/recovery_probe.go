@@ -28,18 +28,10 @@ type probe struct {
 //	the partition looks new, so it skips or repeats records, and lacks its keys
 func (w *recovery) probeOutputs(ctx context.Context) (*probe, error) {
 	found, err := w.probe(ctx)
-	if err == nil && !found.filtered {
-		found, err = w.probeElsewhere(ctx, found)
+	if err != nil || found.filtered {
+		return found, err
 	}
-	if err != nil {
-		return nil, err
-	}
-
-	if found.doubtful {
-		w.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
-			"topic", w.p.topic, "partition", w.p.partition)
-	}
-	return found, nil
+	return w.probeElsewhere(ctx, found)
 }
 
 // probeElsewhere returns first, unless the probe must be repeated in all partitions of the output topics.

@@ -231,6 +231,9 @@ func (s *starter) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 	case probed == nil: // it has never had a record
 	case probed.filtered:
 		st, outs = start{kind: startVerify}, probed.starts
+	case probed.doubtful:
+		s.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
+			"topic", p.topic, "partition", p.partition)
 	}
 	offset := logStart.Offset
 	if st.kind == openAt {
@@ -243,6 +246,9 @@ func (s *starter) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 	}
 	if probed != nil && probed.filtered && probed.first != nil && probed.first.Offset < at.Offset {
 		at = *probed.first // the outputs outlive raw, and their keys are still live
+	}
+	if st.kind == openRecover && st.at.Less(at) {
+		at = st.at // the records after it have expired unread, which is a gap
 	}
 	made, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, p.token, at, outs)
 	if err != nil {

@@ -230,6 +230,12 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: |second output: `,
 	},
 	{
+		name:    "a restored partition starts after expired records without a gap",
+		file:    "processor/starter.go",
+		changes: []change{{`if st.kind == openRecover && st.at.Less(at) {`, `if false {`}},
+		in:      integration, test: "TestRestoreToBeforeTheRawTopicReportsUnreadRecords", says: `Not equal`,
+	},
+	{
 		name:    "the first rules get no receipt",
 		file:    "internal/feature/actions/decisions/repeat.go",
 		changes: []change{{`return j.cfg.Store.ProtectFirstRules(ctx, topic, stored)`, `return nil`}},
