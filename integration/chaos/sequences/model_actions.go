@@ -87,8 +87,9 @@ func (m *model) delivery(r *record) *record { return m.deliveredSince(r, m.renew
 // again, no payload reaches clean twice unless its message was reopened or erased in between.
 func (m *model) release(r *record, again, succeeded bool, sent []*output) error {
 	for i, o := range sent {
+		substitute := r.outGone && identical(o.of, r)
 		switch first := m.delivery(r); {
-		case o.of != r || o.status != statusReleased || o.role != clean:
+		case o.of != r && !substitute || o.status != statusReleased || o.role != clean:
 			return violated("wrong release", "releasing %s sent %s as %s to %s", r, o.of, o.status, o.role)
 		case i > 0, !again && m.released(r):
 			return violated("released twice", "the payload of %s had been released before", r)
