@@ -166,6 +166,12 @@ func (c *cluster) reset(ctx context.Context, to string) (err error) {
 }
 
 func (c *cluster) resetGroup(ctx context.Context, to, group string, roles ...string) error {
+	// A new broker creates its offsets topic at the first such request.
+	err := until(ctx, func() (bool, error) { return c.admin.FindGroupCoordinators(ctx, group).Ok(), nil })
+	if err != nil {
+		return fmt.Errorf("waiting for the group's coordinator: %w", err)
+	}
+
 	if to == "delete" {
 		_, err := c.admin.DeleteGroup(ctx, group)
 		if errors.Is(err, kerr.GroupIDNotFound) {
