@@ -168,17 +168,19 @@ func (m *model) redrivenAtSameAddress(r *record) bool {
 
 // replay checks a replay of a whole raw topic: what was NEW or released, in order, with its dedup-id.
 func (m *model) replay(topic string, succeeded bool, sent []*output) error {
-	next := map[partition]int64{}
-	for _, o := range sent {
+	latest := map[partition]int64{}
+	for i, o := range sent {
 		r := o.of
 		same := func(x *output) bool { return x.id == o.id && x.status == o.status }
 		switch {
 		case r.at.topic != topic || o.role != clean || r.out == nil || !same(r.out) && !slices.ContainsFunc(r.releases, same):
 			return violated("wrong replay", "%s was never in clean as %s with that dedup-id", r, o.status)
-		case r.at.offset < next[r.at.partition] && o.at.number == r.at.number:
-			return violated("wrong replay", "%s was sent twice or out of order", r)
+		case slices.ContainsFunc(sent[:i], func(x *output) bool { return x.of == r && same(x) }):
+			return violated("wrong replay", "%s was sent twice with one dedup-id", r)
+		case r.at.offset < latest[r.at.partition] && o.at.number == r.at.number:
+			return violated("wrong replay", "%s was sent out of order", r)
 		case o.at.number == r.at.number:
-			next[r.at.partition] = r.at.offset + 1
+			latest[r.at.partition] = r.at.offset
 		}
 		if r.message.tenant != probeTenant || r.message.flow != keyed { // a late receipt adds probes
 			m.counts["replayed"]++
