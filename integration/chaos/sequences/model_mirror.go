@@ -171,6 +171,8 @@ func (r *record) repeatsDelivery() bool {
 func (m *model) answer(flag, topic string, committed bool) string {
 	m.counts["retire asked for "+flag]++
 	switch {
+	case flag == askRecover:
+		m.recoverExcused()
 	case flag == askJudgeAgain:
 		m.failover.confirmed = true
 	case flag == askAssume && committed:
@@ -180,6 +182,14 @@ func (m *model) answer(flag, topic string, committed bool) string {
 		return flag + "=aborted"
 	}
 	return flag
+}
+
+// recoverExcused lets a delivery that the ledger had lost take its key back from a second one.
+func (m *model) recoverExcused() {
+	for _, e := range m.entries {
+		recovered := func(r *record) bool { return r != e.live && r.excused && !r.outGone && m.deleted[r.at.topic] }
+		e.unsure = e.unsure || e.live != nil && slices.ContainsFunc(e.accepted, recovered)
+	}
 }
 
 // keepMissing lets the missing deliveries that the database knows hold their keys again. Those of
