@@ -62,7 +62,7 @@ func (r *run) asWriter(ctx context.Context, args ...string) (reply, error) {
 	}
 	// docs/operator/restore-and-fail-over.md: that command exits with 1, but the hold is in force.
 	if strings.Contains(said.text, "PostgreSQL has the hold") {
-		r.model.custody.held[args[2]] = true
+		r.model.custody.hold(args[2])
 	}
 
 	if err := r.adopt(ctx, step{}); err != nil {
@@ -81,6 +81,7 @@ func (r *run) adopt(ctx context.Context, _ step) error {
 		return violated("refused", "dedup archive adopt: %s", said.text)
 	}
 	r.restored = false
+	r.model.custody.adopt()
 	r.model.counts["adopted"]++
 	for _, tenant := range tenants {
 		if strings.Contains(said.text, "but the tenant "+tenant) {
@@ -145,9 +146,9 @@ func (r *run) hold(ctx context.Context, s step) error {
 	case !said.succeeded && (held[tenant] || !release):
 		return violated("refused", "dedup tenant hold: %s", said.text)
 	case release:
-		delete(held, tenant)
+		r.model.custody.release(tenant)
 	default:
-		held[tenant] = true
+		r.model.custody.hold(tenant)
 	}
 	return nil
 }
