@@ -28,8 +28,14 @@ type probe struct {
 //	the partition looks new, so it skips or repeats records, and lacks its keys
 func (w *recovery) probeOutputs(ctx context.Context) (*probe, error) {
 	found, err := w.probe(ctx)
-	if err != nil || found.filtered {
-		return found, err
+	if err != nil {
+		return nil, err
+	}
+
+	// Recovery notices a record without an output only if raw still has it, or it follows the first output.
+	hasFirst := w.logStart == 0 || found.first != nil && found.first.Offset == 0
+	if found.filtered && hasFirst {
+		return found, nil
 	}
 	return w.probeElsewhere(ctx, found)
 }

@@ -236,6 +236,12 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		in:      integration, test: "TestRestoreToBeforeTheRawTopicReportsUnreadRecords", says: `Not equal`,
 	},
 	{
+		name:    "a later output hides those that went by key",
+		file:    "processor/recovery_probe.go",
+		changes: []change{{`if found.filtered && hasFirst {`, `if found.filtered || hasFirst && false {`}},
+		in:      "./integration/chaos/sequences", test: "TestShortSequences", says: `doubled: `,
+	},
+	{
 		name:    "the first rules get no receipt",
 		file:    "internal/feature/actions/decisions/repeat.go",
 		changes: []change{{`return j.cfg.Store.ProtectFirstRules(ctx, topic, stored)`, `return nil`}},

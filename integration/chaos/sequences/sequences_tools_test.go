@@ -48,6 +48,7 @@ func TestShortSequences(t *testing.T) {
 		written(t, "outputs sent by key, and a reset", "start; backup; extend raw; send acme/keyed1 2; extend clean; reset latest; restore"),
 		written(t, "outputs sent by key, and no offsets", "start; backup; extend raw; send acme/keyed1 2; extend clean; reset delete; restore"),
 		written(t, "outputs sent by key outlive raw", "start; backup; extend raw; send acme/keyed1 2; extend clean; expire raw; reset delete; restore"),
+		written(t, "only the first output went by key", "start; backup; extend raw; send acme/keyed1 2; extend clean; send acme/keyed2 2; expire raw; restore"),
 		written(t, "only clean has the record", "preset; backup; send acme/keyed1 0; expire raw; restore"),
 	}
 	jobs = append(jobs, &job{name: "seed-0", sequence: withPreset(0, draw(0, 10))}) // make sequences draws more
