@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -42,6 +43,9 @@ func (r *run) observe(ctx context.Context) error {
 		} else {
 			filtered = append(filtered, o)
 		}
+	}
+	if len(filtered) > 0 {
+		r.excuseGaps(ctx)
 	}
 	return r.model.judge(filtered)
 }
@@ -88,19 +92,34 @@ type gap struct {
 	From, To    int64
 }
 
-func (r *run) observeGaps(ctx context.Context) error {
+// newGaps returns the gaps that observeGaps has yet to check.
+func (r *run) newGaps(ctx context.Context) ([]gap, error) {
 	if err := r.connect(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	rows, _ := r.db.Query(ctx, `select kind, topic_id::text, partition, from_offset, to_offset from dedup_gap`) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[gap])
 	if err != nil {
-		return fmt.Errorf("reading the gaps: %w", err)
+		return nil, fmt.Errorf("reading the gaps: %w", err)
 	}
-	for _, g := range all {
-		if r.gaps[g] {
-			continue
-		}
+	return slices.DeleteFunc(all, func(g gap) bool { return r.gaps[g] }), nil
+}
+
+// excuseGaps comes before outputs are judged, because a gap can have freed the key of one.
+// observeGaps meets the same errors later, and reports them.
+func (r *run) excuseGaps(ctx context.Context) {
+	gaps, _ := r.newGaps(ctx)
+	for _, g := range gaps {
+		_ = r.model.gap(g.Kind, address{partition{g.Topic, g.Partition}, g.From}, g.To)
+	}
+}
+
+func (r *run) observeGaps(ctx context.Context) error {
+	gaps, err := r.newGaps(ctx)
+	if err != nil {
+		return err
+	}
+	for _, g := range gaps {
 		r.gaps[g] = true
 		r.note("gap %v", g)
 		if err := r.model.gap(g.Kind, address{partition{g.Topic, g.Partition}, g.From}, g.To); err != nil {
