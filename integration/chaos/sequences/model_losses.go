@@ -99,7 +99,7 @@ func (m *model) starting() {
 }
 
 // repeatErasures follows docs/operator/restore-and-fail-over.md: "A tenant under a legal hold keeps its data,
-// and is erased within 15 seconds after the last hold is lifted."
+// and is erased within 15 seconds after the last hold is lifted".
 func (m *model) repeatErasures() {
 	for _, r := range m.records {
 		r.erasureUndone = r.erasureUndone && m.custody.held[r.message.tenant]

@@ -21,7 +21,6 @@ var keyVariants = map[string]int{noEntry: 0, "dedup-key": 0, "header:" + refHead
 
 // setID adds, changes or removes the entry of orders. A running filter must follow the activation.
 func (r *run) setID(ctx context.Context, s step) error {
-
 	r.model.id = s.variant
 	if err := r.configure(); err != nil {
 		return err
