@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -221,35 +219,6 @@ func TestTwoRestoresListARowOnce(t *testing.T) {
 		requireLookUp(t, older.searcher(), key, 1, "")
 	}
 	require.Empty(t, older.problems())
-}
-
-// The trial export and the erasure's part both have acme's rows, and the backup lacks their month.
-func TestARestoreListsAKeptRowOnce(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	f.run(RunOptions{})
-	older := f.copy()
-	f.fill(march, 12).run(RunOptions{KeepOnline: true})
-	_, err := f.erase(true)
-	require.NoError(t, err)
-
-	older.adopt()
-	requireLookUp(t, older.searcher(), "hdr:6", 1, "")
-	require.Empty(t, older.problems())
-}
-
-func TestAnExportThatCannotBeRewrittenStopsNoErasure(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t).fill(march, 12)
-	f.run(RunOptions{KeepOnline: true})
-	others, err := filepath.Glob(filepath.Join(f.dir, "tenant=*", "month=2019-03", "ledger-*"))
-	require.NoError(t, err)
-	others = slices.DeleteFunc(others, func(name string) bool { return strings.Contains(name, "tenant=acme/") })
-	require.NoError(t, os.Remove(others[0]))
-
-	_, err = f.erase(true)
-	require.NoError(t, err)
-	requireLookUp(t, f.searcher(), "hdr:6", 1, "")
 }
 
 func TestAdoptionNamesAnExportThatItCannotRewrite(t *testing.T) {

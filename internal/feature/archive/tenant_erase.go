@@ -135,7 +135,8 @@ func (a *Archive) archiveTenant(ctx context.Context, o *EraseOptions, p *erasure
 			p.result.ArchivedRows += m.Rows[kindLedger]
 		}
 
-		// An export that cannot be read must not stop an erasure. The month's next run reports it.
+		// An export that cannot be read must not stop an erasure. `archive verify` names a lost file, and
+		// the month's next run exports it again.
 		err = p.inventory.trimExports(ctx, month)
 		unreadable := errors.Is(err, errNotTrimmed) || errors.Is(err, errChanged) || errors.Is(err, store.ErrFrozen)
 		if err != nil && !unreadable {

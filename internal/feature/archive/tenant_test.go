@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -119,4 +120,38 @@ func TestEraseTenant(t *testing.T) {
 	require.Equal(t, []string{"", others}, []string{stored("="), stored("<>")})
 	require.Equal(t, "{begun,begun,done,begun,done}", f.value("select array_agg(detail->>'state' order by id) from dedup_action where kind = 'tenant.erase'"))
 	require.Equal(t, "{begun,begun,begun}", f.value("select array_agg(detail->>'state') from dedup_action where detail->>'outcome' = 'started'"))
+}
+
+// The trial export and the erasure's part both have acme's rows, and the backup lacks their month.
+func TestARestoreListsAKeptRowOnce(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.run(RunOptions{})
+	older := f.copy()
+	f.fill(march, 12).run(RunOptions{KeepOnline: true})
+	_, err := f.erase(true)
+	require.NoError(t, err)
+
+	older.adopt()
+	requireLookUp(t, older.searcher(), "hdr:6", 1, "")
+	require.Empty(t, older.problems())
+}
+
+func TestAnExportThatCannotBeRewrittenStopsNoErasure(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(march, 12)
+	f.run(RunOptions{KeepOnline: true})
+	others, err := filepath.Glob(filepath.Join(f.dir, "tenant=*", "month=2019-03", "ledger-*"))
+	require.NoError(t, err)
+	others = slices.DeleteFunc(others, func(name string) bool { return strings.Contains(name, "tenant=acme/") })
+	require.NoError(t, os.Remove(others[0]))
+
+	_, err = f.erase(true)
+	require.NoError(t, err)
+	requireLookUp(t, f.searcher(), "hdr:6", 1, "")
+	require.Contains(t, f.problems(), filepath.Base(others[0]))
+
+	f.run(RunOptions{})
+	require.Empty(t, f.problems())
+	requireLookUp(t, f.searcher(), "hdr:6", 1, "")
 }
