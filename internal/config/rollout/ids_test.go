@@ -93,6 +93,21 @@ func TestAFilterActivatesOnlyTheEntryOfANewTopic(t *testing.T) {
 	require.True(t, l.process(t, withIDs("", "shop: /a", "new: /a")).filters(t))
 }
 
+func TestAFilterOnARestoredLedgerKeepsASetForEachNewEntry(t *testing.T) {
+	t.Parallel()
+	l, _ := runningForA(t, withIDs("", "shop: /a"))
+	l.restored = true
+	entries := []string{"shop: /a"}
+	for n := range 3 * maxReplaced {
+		entries = append(entries, fmt.Sprintf("new%d: /a", n))
+	}
+
+	p := l.process(t, withIDs("", entries...))
+	require.True(t, p.filters(t), "the limit of sets applies to each topic")
+	require.Len(t, p.keysOn(t, "new0"), 2)
+	require.Len(t, p.keysOn(t, "shop"), 1)
+}
+
 func TestAChangedEntryLeavesASetForItsTopicAlone(t *testing.T) {
 	t.Parallel()
 	l, p := runningForA(t, withIDs("", "shop: /a", "web: /a"))
