@@ -42,14 +42,14 @@ func (r *run) get(ctx context.Context, route string) []byte {
 }
 
 // getRetrying repeats a request that got 503, as a client must. After a restore, the pool can have closed connections.
-func (r *run) getRetrying(ctx context.Context, route string) []byte {
+func (r *run) getRetrying(ctx context.Context, route string) ([]byte, error) {
 	var last string
-	_ = until(ctx, func() (bool, error) { // the caller reports the last body
+	err := until(ctx, func() (bool, error) {
 		code, body, err := r.filter.Get(ctx, route)
 		last = body
 		return code != http.StatusServiceUnavailable, err
 	})
-	return []byte(last)
+	return []byte(last), err
 }
 
 // readiness is the body of /readyz.

@@ -45,7 +45,9 @@ func (r *run) observe(ctx context.Context) error {
 		}
 	}
 	if len(filtered) > 0 {
-		r.excuseGaps(ctx)
+		if err := r.excuseGaps(ctx); err != nil {
+			return err
+		}
 	}
 	return r.model.judge(filtered)
 }
@@ -92,6 +94,8 @@ type gap struct {
 	From, To    int64
 }
 
+func (g gap) start() address { return address{partition{g.Topic, g.Partition}, g.From} }
+
 // newGaps returns the gaps that observeGaps has yet to check.
 func (r *run) newGaps(ctx context.Context) ([]gap, error) {
 	if err := r.connect(ctx); err != nil {
@@ -106,12 +110,18 @@ func (r *run) newGaps(ctx context.Context) ([]gap, error) {
 }
 
 // excuseGaps comes before outputs are judged, because a gap can have freed the key of one.
-// observeGaps meets the same errors later, and reports them.
-func (r *run) excuseGaps(ctx context.Context) {
-	gaps, _ := r.newGaps(ctx)
-	for _, g := range gaps {
-		_ = r.model.gap(g.Kind, address{partition{g.Topic, g.Partition}, g.From}, g.To)
+// The gaps stay new, because observeGaps must still check them against those outputs.
+func (r *run) excuseGaps(ctx context.Context) error {
+	gaps, err := r.newGaps(ctx)
+	if err != nil {
+		return err
 	}
+	for _, g := range gaps {
+		if err := r.model.gap(g.Kind, g.start(), g.To); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (r *run) observeGaps(ctx context.Context) error {
@@ -122,7 +132,7 @@ func (r *run) observeGaps(ctx context.Context) error {
 	for _, g := range gaps {
 		r.gaps[g] = true
 		r.note("gap %v", g)
-		if err := r.model.gap(g.Kind, address{partition{g.Topic, g.Partition}, g.From}, g.To); err != nil {
+		if err := r.model.gap(g.Kind, g.start(), g.To); err != nil {
 			return err
 		}
 	}

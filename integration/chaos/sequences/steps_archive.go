@@ -202,8 +202,11 @@ func (r *run) search(ctx context.Context) (complete bool, err error) {
 			Next     *string
 			Searched struct{ NotCovered, SkippedMonths []json.RawMessage }
 		}
-		body := r.getRetrying(ctx, "/v1/registrations?archive=true&since=2019-01-01&until=2020-01-01&keyPrefix=hdr:&scope="+tenant+":old")
+		body, err := r.getRetrying(ctx, "/v1/registrations?archive=true&since=2019-01-01&until=2020-01-01&keyPrefix=hdr:&scope="+tenant+":old")
 		r.note("search: %s", body)
+		if err != nil {
+			return false, fmt.Errorf("searching the old rows: %w", err)
+		}
 		if err := json.Unmarshal(body, &page); err != nil || page.Items == nil {
 			return false, fmt.Errorf("searching the old rows: %s", body)
 		}
