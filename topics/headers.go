@@ -27,8 +27,8 @@ const (
 	HeaderFirstSeenAt = "dedup-first-seen-at"        // clean, duplicates: the start of the window, in RFC 3339 and UTC
 	HeaderExpiresAt   = "dedup-expires-at"           // clean, duplicates: the end of the window, in the same form
 	HeaderWindow      = "dedup-record-window"        // NEW records under window_clock record: start/end of the window by the records' timestamps
-	HeaderFirstOrigin = "dedup-first-origin"         // duplicates of a raw record: the dedup-origin of the first copy
-	HeaderFirstID     = "dedup-first-id"             // duplicates of a raw record: the dedup-id of the first copy
+	HeaderFirstOrigin = "dedup-first-origin"         // duplicates, if the first copy was a raw record: the dedup-origin of the first copy
+	HeaderFirstID     = "dedup-first-id"             // duplicates, if the first copy was a raw record: the dedup-id of the first copy
 	HeaderFirstSHA256 = "dedup-first-payload-sha256" // duplicates: the dedup-payload-sha256 of the first copy
 	HeaderSHA256      = "dedup-payload-sha256"       // all outputs: SHA-256 of the raw value, in lower-case hex
 	HeaderRetryCount  = "dedup-retry-count"          // duplicates; DRIFT in clean, if it fits: the number of duplicates so far, including this one
