@@ -107,6 +107,15 @@ func (m *model) release(r *record, again, succeeded bool, sent []*output) error 
 	return nil
 }
 
+// heldSince returns when the first identical copy was judged. Such copies share one review item.
+func (m *model) heldSince(r *record) int {
+	since := r.judged
+	for _, x := range m.where(func(x *record) bool { return identical(x, r) && !x.excused && !x.erased }) {
+		since = min(since, x.judged)
+	}
+	return since
+}
+
 // needsReview reports whether the record, or an identical copy, must be on the review list.
 func (m *model) needsReview(r *record) bool {
 	if r.rejected {
@@ -115,7 +124,7 @@ func (m *model) needsReview(r *record) bool {
 	if r.is(statusInvalid) {
 		return !r.redriven && !r.excused && !r.erased
 	}
-	closed := m.released(r) || m.deliveredSince(r, min(r.judged, m.renewed[r.message])) != nil
+	closed := m.released(r) || m.deliveredSince(r, min(m.heldSince(r), m.renewed[r.message])) != nil
 	return r.is(statusDrift) && !closed && !r.excused && !r.erased
 }
 

@@ -144,3 +144,22 @@ func TestOnlyThePresetKnowsAChangedCopyUnderReplacedRules(t *testing.T) {
 		require.Equal(t, !preset, invalid)
 	}
 }
+
+func TestAnIdenticalCopySharesAnItemThatADeliveryHasClosed(t *testing.T) {
+	t.Parallel()
+	for firstID, needsReview := range map[string]bool{"the same window": false, "a later window": true} {
+		m := newModel()
+		add := func(o *output) *record {
+			o.of = &record{message: message{"acme", dated, 1}, revision: 1, out: o, judged: m.tick()}
+			m.records = append(m.records, o.of)
+			return o.of
+		}
+		add(&output{status: statusDrift, firstID: "the same window"})
+		underAnotherKey := add(&output{status: statusNew})
+		underAnotherKey.delivered = underAnotherKey.judged
+		m.reopen(underAnotherKey.out)
+
+		resend := add(&output{status: statusDrift, firstID: firstID})
+		require.Equal(t, needsReview, m.needsReview(resend), firstID)
+	}
+}
