@@ -245,6 +245,11 @@ func verdict(first, r *record) string {
 	}
 }
 
+// isNamedBy reports whether the output has the key with which the entry has accepted a record.
+func (e *entry) isNamedBy(o *output) bool {
+	return slices.ContainsFunc(e.accepted, func(r *record) bool { return r.out.key == o.key })
+}
+
 // take applies the output if the entry explains it.
 func (e *entry) take(o *output) bool {
 	first := e.live
@@ -310,6 +315,9 @@ func (m *model) take(o *output) error {
 		return violated("wrong topic", "%s is %s in %s", r, o.status, o.role)
 	}
 	entries, invalid := m.entriesFor(r)
+	if i := slices.IndexFunc(entries, func(e *entry) bool { return e.isNamedBy(o) }); i > 0 && o.status == statusNew {
+		entries[0], entries[i] = entries[i], entries[0] // it has taken an orphan's key of replaced rules
+	}
 	explained := invalid && o.status == statusInvalid || r.revision == tombstone && o.status == statusNew
 	explained = explained || m.heldByRelease(o, entries)
 	if explained || slices.ContainsFunc(entries, func(e *entry) bool { return e.take(o) }) {

@@ -11,7 +11,7 @@ import (
 func (m *model) reopen(o *output) {
 	m.renewed[o.of.message] = m.tick()
 	for k, e := range m.entries {
-		if k.message == o.of.message && slices.ContainsFunc(e.accepted, func(r *record) bool { return r.out.key == o.key }) {
+		if k.message == o.of.message && e.isNamedBy(o) {
 			e.live, e.unsure = nil, false
 		}
 	}

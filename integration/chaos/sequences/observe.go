@@ -36,7 +36,7 @@ func (r *run) observe(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		r.note("%s: %s %s %s", o.of, o.status, o.role, o.replayID)
+		r.note("%s: %s %s %s %s", o.of, o.status, o.role, o.key, o.replayID)
 		r.consume(o)
 		if isAction(rec) {
 			r.sent = append(r.sent, o)

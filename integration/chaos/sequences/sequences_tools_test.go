@@ -43,6 +43,7 @@ func TestShortSequences(t *testing.T) {
 		written(t, "delivered while held", "preset; send acme/keyed1 0; correct acme/keyed1 0; reopen acme/keyed1; resend acme/keyed1 0; release acme/keyed1 raw"),
 		written(t, "delivered and reopened under another key",
 			"send acme/dated1 0; correct acme/dated1 0; activate rules; resend acme/dated1 0; reopen acme/dated1; activate rules"),
+		written(t, "an orphan of replaced rules", "send acme/dated1 1; backup busy; recreate clean; correct acme/dated1 0; correct acme/dated1 1; activate rules; restore"),
 		written(t, "another ID", "start; backup; init /id; send acme/orders1 0; id header:ref; send acme/orders1 1; send acme/orders2 0; restore; id none; redrive acme"),
 		// The backup is older than the raw partition's position.
 		written(t, "a first ID on an emptied ledger", "backup; send acme/orders1 0; restore; id /id"),
