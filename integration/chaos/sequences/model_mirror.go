@@ -184,11 +184,13 @@ func (m *model) answer(flag, topic string, committed bool) string {
 	return flag
 }
 
-// recoverExcused lets a delivery that the ledger had lost take its key back from a second one.
+// recoverExcused lets a delivery that the ledger had lost take its key back from a second one,
+// even if the mirror lacks that.
 func (m *model) recoverExcused() {
 	for _, e := range m.entries {
 		recovered := func(r *record) bool { return r != e.live && r.excused && !r.outGone && m.deleted[r.at.topic] }
-		e.unsure = e.unsure || e.live != nil && slices.ContainsFunc(e.accepted, recovered)
+		wasTaken := e.live != nil || m.awaitsRedelivery(e)
+		e.unsure = e.unsure || wasTaken && slices.ContainsFunc(e.accepted, recovered)
 	}
 }
 
