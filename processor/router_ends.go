@@ -97,10 +97,14 @@ func (rt *router) keepPartition(p *part, outs []*kgo.Record) {
 	}
 }
 
-// carryKept keeps the row's choice of the clean partition in outs, which will replace the row's.
+func (p *part) deliveries(clean string) resume.Deliveries {
+	return resume.Deliveries{Raw: p.topic, Clean: clean, Partition: p.partition}
+}
+
+// carryKept keeps what the row knows of its clean partitions in outs, which will replace the row's.
 func (p *part) carryKept(outs ledger.Outputs, clean string) {
 	if p.row != nil {
-		topics.CarryKept(p.row.Outputs, outs, p.topic, clean)
+		p.deliveries(clean).Carry(p.row, outs)
 	}
 }
 

@@ -63,6 +63,18 @@ var startControls = []control{
 		in:      "./integration/chaos/sequences", test: "TestRetiringARecreatedTopic", says: `doubled: `,
 	},
 	{
+		name:    "mirror: a later delivery hides a missing one that went by key",
+		file:    "internal/program/command/admin/retire_outcome.go",
+		changes: []change{{` && !c.wasByKey`, ``}},
+		in:      "./integration/chaos/sequences", test: "TestAMirrorLacksADeliveryThatWentByKey", says: `lost in the failover: `,
+	},
+	{
+		name:    "mirror: a recovery forgets which deliveries went by key",
+		file:    "processor/recovery.go",
+		changes: []change{{`if t.byKey {`, `if false {`}},
+		in:      "./integration/chaos/sequences", test: "TestAMirrorLacksADeliveryThatWentByKey", says: `lost in the failover: `,
+	},
+	{
 		name:    "mirror: a partition waits only for its own topic",
 		file:    "processor/starter_replaced.go",
 		changes: []change{{` || r.withCluster && sharesTenant {`, ` && sharesTenant {`}},

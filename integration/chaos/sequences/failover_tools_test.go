@@ -43,8 +43,26 @@ func TestRetiringARecreatedTopic(t *testing.T) {
 	require.NoError(t, hired(t, campaign{}, 2).conduct(t.Context(), []*job{
 		written(t, "its outputs have expired", "start; backup; recreate raw; recreate clean; send acme/keyed1 0; expire raw; expire clean; restore"),
 		written(t, "a partition after the backup", "start; recreate raw; start; backup; extend raw; send acme/keyed1 2; failover backup"),
+		written(t, "a second delivery that the mirror lacks",
+			"start; backup; send acme/keyed1 0; recreate raw; restore; lag 1 raw; lag 1 clean; correct acme/keyed1 1; failover early"),
 		written(t, "a filter that starts early", "start; recreate raw; start; backup; extend raw; send acme/keyed1 2; failover backup early"),
 	}))
+}
+
+// Clean gets a further partition after raw, and the mirror lacks a delivery that went by key in between.
+func TestAMirrorLacksADeliveryThatWentByKey(t *testing.T) {
+	t.Parallel()
+	const byKey = "lag 0 clean; send beta/orders1 1; extend clean; traffic; "
+	onlyHeld := written(t, "only a duplicate went by key",
+		"send acme/keyed1 0; extend raw; resend acme/keyed1 2; extend clean; send acme/keyed2 2; expire duplicates; failover")
+
+	require.NoError(t, hired(t, campaign{}, 2).conduct(t.Context(), []*job{
+		written(t, "no restore", "extend raw; "+byKey+"failover"),
+		written(t, "a backup without the position", "backup; extend raw; "+byKey+"restore; traffic; failover"),
+		written(t, "a backup with the old counts", "extend raw; send beta/orders2 0; backup; "+byKey+"restore; traffic; failover"),
+		onlyHeld,
+	}))
+	require.Zero(t, onlyHeld.counts["retire asked for "+askJudgeAgain])
 }
 
 // Release 0.10.0 judges everything behind a record without an output again, holds the resends of

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -22,6 +23,7 @@ type outcome struct {
 	hasNoRow bool              // the partition may have been added after the backup
 	clean    string            // its clean topic, or "" if the configuration no longer routes it
 	moved    bool              // that topic is gone too
+	wasByKey bool              // it should still have deliveries from before the partition counts were equal
 	rows     []ledger.Orphan   // the live rows that may lack an output
 	found    []ledger.Position // of the outputs, as far as gaps needs them
 	epoch    int32             // the latest that an output in clean has shown
@@ -146,9 +148,13 @@ func (c *outcome) complete() bool {
 
 func (c *outcome) hasDelivery() bool { return c.cleanEnd != ledger.Position{} }
 
+func (c *outcome) deliveries() resume.Deliveries {
+	return resume.Deliveries{Raw: c.state.Topic, Clean: c.clean, Partition: c.state.Partition.Partition}
+}
+
 // onePartition reports whether all clean outputs went to the raw partition's number.
 func (c *outcome) onePartition() bool {
-	return topics.KeepsPartition(c.state.Outputs, c.state.Topic, c.clean)
+	return c.deliveries().KeepNumber(c.state.Outputs) && !c.wasByKey
 }
 
 // reachesBack reports whether all clean outputs went to one partition, and the search

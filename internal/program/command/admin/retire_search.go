@@ -78,6 +78,9 @@ func (s *Stores) searchOnce(ctx context.Context, own []ledger.PartitionState, in
 	if err != nil {
 		return nil, err
 	}
+	if err := s.noteSpread(ctx, f); err != nil {
+		return nil, err
+	}
 	if err := s.searchOutputs(ctx, f); err != nil {
 		return nil, err
 	}
@@ -111,11 +114,42 @@ func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, i
 			state.Group = own[0].Group
 			add(state).hasNoRow = true
 		}
-		if !outcomes[n].onePartition() {
-			m.raw[n].spreadByKey()
-		}
 	}
 	return outcomes, nil
+}
+
+// noteSpread finds the raw partitions whose deliveries lie in several partitions of clean.
+func (s *Stores) noteSpread(ctx context.Context, f *findings) (err error) {
+	for _, c := range f.inOrder() {
+		c.wasByKey, err = s.wasByKey(ctx, c, f.logs)
+		if err != nil {
+			return fmt.Errorf("%s: %w", partitionName(c.state), err)
+		}
+	}
+	for n := range f.mirror.partitions() {
+		if !f.outcomes[n].onePartition() {
+			f.mirror.raw[n].spreadByKey()
+		}
+	}
+	return nil
+}
+
+// wasByKey reports whether clean should still have a delivery that went by key:
+//
+//	raw gets a third partition, whose first delivery goes by key to clean/0
+//	clean gets one too, so the next delivery goes to clean/2
+//	the mirror lacks the end of clean/0, and clean/2 shows nothing of that
+func (s *Stores) wasByKey(ctx context.Context, c *outcome, logs outputLogs) (bool, error) {
+	until := c.deliveries().ByKeyUntil(c.state.Outputs)
+	if until == 0 || !c.onePartition() {
+		return false, nil
+	}
+	since, err := s.keptSince(ctx, c.clean, logs)
+	if err != nil {
+		return false, err
+	}
+	first, found, err := s.Ledger.FirstDeliverySince(ctx, c.state.Partition, since)
+	return found && first.Offset < until, err
 }
 
 // searchOutputs finds the outputs of a deleted topic by their headers, because stored
