@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/core/kafkarange/resume"
+	"dedupledger/ledger"
 )
 
 // grow adds partitions to topics, as kafka-topics.sh --alter does, and returns
@@ -140,6 +142,34 @@ func TestPartitionsGrowRawFirst(t *testing.T) {
 	b.judgeUnordered(t)
 	b.inTheirPartitions(t, already)
 	require.NotContains(t, f.text(t), "different partition counts")
+	f.term(t)
+}
+
+// After a failover, retire must know which deliveries went by key. Here the filter never stops.
+//
+//suite:full
+func TestARunningFilterNotesWhichDeliveriesWentByKey(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 1})
+	f := b.start(t, 0, oneSession)
+	f.awaitPartitions(t, 1)
+	b.grow(t, 2, b.raw...)
+	f.awaitPartitions(t, 2)
+	b.produce(t, in(1, order("acme:edifact", "1", 5), order("acme:edifact", "2", 5))...)
+	b.awaitOutputs(t)
+	b.goneByKey(t, 1)
+
+	// The filter reads the counts again when it is assigned a further partition.
+	b.grow(t, 3, b.outputs()...)
+	b.grow(t, 3, b.raw...)
+	f.awaitPartitions(t, 3)
+	deliveries := resume.Deliveries{Raw: b.raw[0], Clean: b.clean[0], Partition: 1}
+	var stored ledger.Outputs
+	until(t, "the position has equal partition counts", func(context.Context) (bool, error) {
+		stored = ask[ledger.Outputs](t, b, `select outputs from dedup_position where partition = 1`)
+		return deliveries.KeepNumber(stored), nil
+	})
+	require.EqualValues(t, 2, deliveries.ByKeyUntil(stored))
 	f.term(t)
 }
 

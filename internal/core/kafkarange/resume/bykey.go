@@ -9,13 +9,13 @@ import (
 const outputByKeyUntil int32 = -6
 
 // Deliveries are the records that one raw partition sends to clean. They go to the partition of
-// the same number, or by key while the topics' partition counts have never been equal.
+// the same number. They go by key if clean lacks that one, or the partition counts were never equal.
 type Deliveries struct {
 	Raw, Clean string
 	Partition  int32
 }
 
-// KeepNumber reports whether they go to the same number at the time of the stored outputs.
+// KeepNumber reports whether they went to the same number when the outputs were stored.
 func (d Deliveries) KeepNumber(stored ledger.Outputs) bool {
 	cleanHasIt := int64(d.Partition) < stored[d.Clean][ledger.OutputCount]
 	return cleanHasIt && topics.KeepsPartition(stored, d.Raw, d.Clean)
