@@ -1,5 +1,6 @@
 // TestAHubWithoutEDIHasPlainWords in ../actions_plain_console_tools_test.go starts a filter and runs this file. The tests run in order.
 import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
 import { after, afterEach, test } from "node:test";
 import { violations } from "./axe.js";
 import { fixture, HUNG_MS, launch, settled } from "./chromium.js";
@@ -55,4 +56,43 @@ test("the page Flows has a line for each topic", async () => {
   await page.getByLabel("Pages").getByRole("link", { name: "Flows" }).click();
   await settled(page);
   assert.match(await page.getByLabel("Topics").first().innerText(), /raw-ingest\S+\t.*dedup-key.*\t.*tenant:flow.*\tclean\./);
+});
+
+const NAMES = "**/v1/names";
+
+/** @param {string | RegExp} name */
+const pageLink = (name) => page.getByLabel("Pages").getByRole("link", { name });
+
+test("a failed answer about the hub hides nothing, but only until one succeeds", async () => {
+  await page.route(NAMES, (route) => route.abort());
+  await page.goto("/review");
+  assert.match(await text(), /Documents to decide/);
+  await pageLink("Partners").waitFor();
+
+  await page.unroute(NAMES);
+  await pageLink("Actions").click();
+  await pageLink("Partners").waitFor({ state: "hidden" });
+
+  await page.route(NAMES, (route) => route.abort());
+  await Promise.all([page.waitForEvent("requestfailed", (request) => request.url().endsWith("/v1/names")), pageLink("Flows").click()]);
+  await pageLink(/^Review/).click();
+  assert.doesNotMatch(await text(), EDI_WORDS);
+  await page.unroute(NAMES);
+});
+
+test("a late answer about the hub changes no word, and the filter's state shows without it", async () => {
+  const server = new EventEmitter();
+  const answered = once(server, "answer");
+  await page.route(NAMES, (route) => answered.then(() => route.continue()));
+  await page.clock.install();
+  await Promise.all([page.waitForRequest(NAMES), page.goto("/")]);
+  await page.clock.fastForward("01:00");
+  await page.locator(".banner").waitFor();
+  await pageLink(/^Review/).click();
+
+  server.emit("answer");
+  assert.match(await text(), /Messages to decide/);
+  assert.doesNotMatch(await text(), EDI_WORDS);
+  await pageLink("Overview").click();
+  assert.doesNotMatch(await text(), EDI_WORDS);
 });

@@ -1,22 +1,30 @@
 import { get } from "./api.js";
-
-const WAIT_MS = 2000;
+import { shared } from "./live.js";
 
 /** The kinds of message that the hub is known to have. A hub of plain messages gets neither the words nor the pages of EDI. */
 export const hub = { documents: false, senders: false, feeds: false };
 
-/** Adds what the hub has got since. If the server does not tell in time, nothing stays hidden. */
-export async function learnHub() {
-  if (hub.documents && hub.senders && hub.feeds) return;
-  const unknown = { documents: true, senders: true, feeds: true };
-  /** @type {Promise<typeof unknown>} */
-  const late = new Promise((resolve) => setTimeout(resolve, WAIT_MS, unknown));
-  const known = await Promise.race([get("/v1/names").catch(() => unknown), late]);
+/** Every kind that the server has reported, once it has answered. @type {typeof hub | undefined} */
+let reported;
 
-  hub.documents ||= known.documents;
-  hub.senders ||= known.senders;
-  hub.feeds ||= known.feeds;
-}
+/** Adds what the hub has got since. If every request has failed, nothing stays hidden. */
+export const learnHub = shared(async () => {
+  if (reported?.documents && reported.senders && reported.feeds) return;
+  const names = await get("/v1/names").catch(() => undefined);
+  if (names) {
+    reported ??= { documents: false, senders: false, feeds: false };
+    reported.documents ||= names.documents;
+    reported.senders ||= names.senders;
+    reported.feeds ||= names.feeds;
+  }
+  Object.assign(hub, reported ?? { documents: true, senders: true, feeds: true });
+});
+
+/** @type {Promise<void> | undefined} */
+let first;
+
+/** Await this before reading `hub`. Only the first call waits for the server. */
+export const hubLearned = () => (first ??= learnHub());
 
 /** What the queue calls its items. */
 export const itemsName = () => (hub.documents ? "Documents" : "Messages");

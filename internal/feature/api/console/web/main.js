@@ -109,7 +109,6 @@ function dragFile(event) {
 
 async function start() {
   const response = await request("/v1/whoami");
-  await learnHub();
   const show = frame(await response.json(), response.headers.has("X-Dedup-Console"));
   history.scrollRestoration = "manual"; // pages load after the browser would scroll
   addEventListener("popstate", show);

@@ -1,9 +1,9 @@
 import { get } from "../api.js";
 import { barChart, countsOf, outcomesIn, outcomesOf, periodsOf, rangeOf, sparkline, swatch, totalOf } from "../chart.js";
-import { h } from "../dom.js";
+import { fill, h } from "../dom.js";
 import { askAboutLoop } from "../feeds.js";
 import { atLeast, bytes, counted, duration, hoursAgo, messageName, number, percent, scopeName } from "../format.js";
-import { hub } from "../hub.js";
+import { hub, hubLearned } from "../hub.js";
 import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
@@ -23,7 +23,7 @@ export async function overview(view) {
     "div",
     "pair",
     card("Waiting for review", live(SECONDS, newest, openItems), link(url("/review", { tenant, flow }), "Open the queue")),
-    card("Retry loops", loops(view.me, tenant), hub.senders && link(url("/partners", { tenant, flow, sort: "loops" }), "By partner")),
+    card("Retry loops", loops(view.me, tenant), partnersLink(tenant, flow)),
   );
   return [
     heading("Overview", `Outcomes of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow" }), range.tabs),
@@ -32,6 +32,13 @@ export async function overview(view) {
     lists,
     card("Flows", live(SECONDS, totals, (t) => flowTable(t, false))),
   ];
+}
+
+/** The page does not wait for this link, because it must show the filter's state while PostgreSQL hangs. @param {string} [tenant] @param {string} [flow] */
+function partnersLink(tenant, flow) {
+  const slot = h("div", "slot");
+  hubLearned().then(() => fill(slot, hub.senders && link(url("/partners", { tenant, flow, sort: "loops" }), "By partner")));
+  return slot;
 }
 
 /** @param {Api["Totals"]} totals @param {number} hours per period */

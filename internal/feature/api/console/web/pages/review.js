@@ -3,7 +3,7 @@ import { changeOf, readsPayloads } from "../change.js";
 import { fill, h } from "../dom.js";
 import { askAboutFeed, feedUrl } from "../feeds.js";
 import { atLeast, counted, decoded, isOtherDocument, number, partnerName, scopeName, tenantName } from "../format.js";
-import { hub, itemsName } from "../hub.js";
+import { hub, hubLearned, itemsName } from "../hub.js";
 import { live } from "../live.js";
 import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, operate, redriveAll } from "../operations.js";
@@ -20,6 +20,7 @@ const fromStart = { at: "", row: "" };
 export async function review(view) {
   const { place, queue } = view.query;
   if (place) return record(view, place);
+  await hubLearned();
   const showsGaps = queue === "gaps" && view.me.allTenants;
   const fields = { tenant: "Tenant", flow: "Flow", ...((hub.senders || view.query.partner) && { partner: "Partner" }), reason: "Reason" };
   const filter = filterOf(view.query);
