@@ -33,6 +33,7 @@ async function confirm() {
 
 test("the link of a mail shows a phone the first item, and the title counts", async () => {
   await open("/review?queue=drift&tenant=acme");
+  await page.getByText("Not every bank account has been checked").waitFor({ state: "hidden" }); // shown if the server is slow
   const [change, bar] = [await page.locator("tr.current .change").boundingBox(), await page.locator(".actionbar").boundingBox()];
   assert.ok(change && bar && change.y + change.height <= bar.y);
   await page.waitForFunction(() => document.title.startsWith("(50) Review"));
