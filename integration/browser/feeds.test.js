@@ -1,5 +1,6 @@
 // TestAClerkAnswersOnce in ../actions_feeds_console_tools_test.go runs this file. The tests run in order.
 import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
 import { after, afterEach, test } from "node:test";
 import { violations } from "./axe.js";
 import { fixture, HUNG_MS, launch, settled } from "./chromium.js";
@@ -136,8 +137,14 @@ test("a loop that a wide answer delivers is shown, and its copies can be held", 
   await open("/");
   await page.getByText("Each copy is delivered").scrollIntoViewIfNeeded();
   assert.deepEqual([...(await photograph(page, "feed-loop")), ...(await violations(page))], []);
+  const server = new EventEmitter();
+  const answered = once(server, "answer");
+  await page.route("**/v1/feeds/preview*", (route) => answered.then(() => route.continue()), { times: 1 });
   await page.getByRole("button", { name: "Hold its copies…" }).click();
   await dialog.getByLabel("Hold the copies").check();
+  const spinners = await dialog.locator("[aria-busy]").count();
+  server.emit("answer");
+  assert.equal(spinners, 1, "the dialog cannot save before it shows the file, and says that it is loading");
   assert.match(await confirm(), /Saved: Hold the copies/);
 });
 

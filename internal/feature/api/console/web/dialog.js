@@ -46,6 +46,7 @@ export function confirm(action) {
   let checked = !action.check;
 
   async function check() {
+    report(loading());
     try {
       const warned = await action.check?.(report);
       checked = true;

@@ -6,7 +6,7 @@ import { coverage, firstLines, readPreview, recentFiles } from "./feedfiles.js";
 import { counted, messageName, number } from "./format.js";
 import { url } from "./navigation.js";
 import { sendAll, summary } from "./requests.js";
-import { choice, field, loading, notice } from "./ui.js";
+import { choice, field, notice } from "./ui.js";
 
 /** @typedef {import("./operations.js").Item} Item */
 /** @typedef {import("./dialog.js").Attempt} Attempt */
@@ -29,9 +29,7 @@ export function askAboutFeed(item) {
   const [seen, questions] = [h("div", "seen"), h("div", "questions")];
   let until = "";
 
-  /** @param {Attempt["report"]} report */
-  async function check(report) {
-    report(loading());
+  async function check() {
     const [feed, counts, outdated, wide, own] = await Promise.all([
       get("/v1/feeds/files", { feed: item.feed }),
       get("/v1/review/counts", { feed: item.feed }),
