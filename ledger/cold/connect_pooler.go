@@ -49,10 +49,17 @@ func (s *Slots) requireOwnProcess(ctx context.Context, t *slotLock) error {
 }
 
 // probe is one round. It has its own timeout: the rounds add up on a slow link.
+//
+// Each transaction begins right after a statement of ours. A pooler that lends the backend that
+// was freed last then gives it ours, and one that takes turns gives our next statement another.
 func (s *Slots) probe(ctx context.Context, t *slotLock, others []*pgx.Conn) error {
 	ctx, cancel := answerWithin(ctx)
 	defer cancel()
 	for _, c := range others {
+		if err := t.confirm(ctx); err != nil {
+			return err
+		}
+
 		tx, err := c.Begin(ctx)
 		if err != nil {
 			return s.failed("beginning a transaction to detect a pooler", err)
@@ -66,7 +73,7 @@ func (s *Slots) probe(ctx context.Context, t *slotLock, others []*pgx.Conn) erro
 			return pooled(t.pid, pid)
 		}
 	}
-	return t.confirm(ctx)
+	return nil
 }
 
 func pooled(ours, other int) error {
