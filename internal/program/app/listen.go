@@ -12,15 +12,12 @@ import (
 	"time"
 
 	"dedupledger/internal/feature/api/console"
+	"dedupledger/internal/program/httpserver"
 )
 
-const (
-	headerTimeout = 5 * time.Second
-	// stallTimeout ends a request whose body or response has stalled. The API sets its own
-	// deadlines for authenticated clients.
-	stallTimeout = 35 * time.Second
-	idleTimeout  = 2 * time.Minute
-)
+// stallTimeout ends a request whose body or response has stalled. The API sets its own
+// deadlines for authenticated clients.
+const stallTimeout = 35 * time.Second
 
 // listeners are the bound addresses, empty where disabled.
 type listeners struct{ http, ops string }
@@ -92,12 +89,13 @@ func (a *app) serve(ctx context.Context, key, listen string, h http.Handler, sec
 	if err != nil {
 		return "", fmt.Errorf("%s %q: %w", key, listen, err)
 	}
-	srv := &http.Server{
-		Handler: h, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, TLSConfig: secure,
-		ReadTimeout: stallTimeout, WriteTimeout: stallTimeout,
-		// Disconnects and failed handshakes are the client's problem.
-		ErrorLog: slog.NewLogLogger(a.Log.Handler(), slog.LevelDebug),
-	}
+	srv := httpserver.New(h)
+	srv.TLSConfig = secure
+	srv.ReadTimeout = stallTimeout
+	srv.WriteTimeout = stallTimeout
+	// Disconnects and failed handshakes are the client's problem.
+	srv.ErrorLog = slog.NewLogLogger(a.Log.Handler(), slog.LevelDebug)
+
 	done := make(chan error, 1)
 	go func() {
 		if secure != nil {

@@ -10,13 +10,13 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/program/httpserver"
 	"dedupledger/outbox"
 )
 
@@ -189,7 +189,7 @@ func serveMetrics(address string, registry *prometheus.Registry, pingOutbox func
 		}
 		fmt.Fprintln(w, "ok")
 	})
-	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
+	server := httpserver.New(mux)
 	go func() { _ = server.Serve(listener) }() // ends with Close
 	return server, nil
 }

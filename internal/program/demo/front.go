@@ -11,9 +11,9 @@ import (
 	"os"
 	"strconv"
 	"sync/atomic"
-	"time"
 
 	"dedupledger/internal/feature/api/console"
+	"dedupledger/internal/program/httpserver"
 )
 
 const usualPort = 8080
@@ -41,7 +41,7 @@ func openFront(ctx context.Context) (*front, error) {
 		return nil, fmt.Errorf("listening on loopback: %w", err)
 	}
 	f := &front{addr: l.Addr().String(), done: make(chan error, 1)}
-	f.server = &http.Server{Handler: f.proxy(), ReadHeaderTimeout: 5 * time.Second}
+	f.server = httpserver.New(f.proxy())
 	if dir := os.Getenv(envConsole); dir != "" {
 		f.server.Handler = console.Pages(os.DirFS(dir), f.server.Handler)
 	}
