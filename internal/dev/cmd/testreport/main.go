@@ -1,6 +1,6 @@
 // Command testreport reads the events of go test -json. It prints progress, each failure at once,
-// and last the slowest tests and the numbers of tests that passed and failed. It appends
-// "PACKAGE TEST" for each passed test to the file that DEDUP_TEST_PASSED names.
+// and last the slowest tests, the start of each failure again and the numbers of tests that passed and
+// failed. It appends "PACKAGE TEST" for each passed test to the file that DEDUP_TEST_PASSED names.
 package main
 
 import (
@@ -20,6 +20,7 @@ import (
 const (
 	progressEvery = 15 * time.Second
 	slowestShown  = 20
+	repeatedLines = 60
 )
 
 type event struct {
@@ -36,6 +37,7 @@ type report struct {
 	running              map[string]map[string][]byte // output by package and test; "" is the package's own
 	explained            map[string]bool              // packages with a failed test
 	seconds              map[string]float64           // by "PACKAGE TEST"
+	failures             strings.Builder              // repeated for whoever sees only the end of a log
 	done, passed, failed int
 	shown                time.Time
 }
@@ -67,6 +69,7 @@ func (r *report) read(in io.Reader) error {
 		r.take(e)
 	}
 	r.printSlowest()
+	fmt.Fprint(r.out, r.failures.String())
 	fmt.Fprintf(r.out, "%d passed, %d failed\n", r.passed, r.failed)
 	if r.passed+r.failed == 0 {
 		return errors.New("no test ran")
@@ -108,9 +111,17 @@ func (r *report) endTest(e event) {
 	} else {
 		r.failed++
 		r.explained[e.Package] = true
-		fmt.Fprintf(r.out, "%s", r.running[e.Package][e.Test])
+		r.printFailure(e.Package+" "+e.Test, r.running[e.Package][e.Test])
 	}
 	delete(r.running[e.Package], e.Test)
+}
+
+func (r *report) printFailure(name string, output []byte) {
+	fmt.Fprintf(r.out, "%s", output)
+
+	lines := slices.Collect(strings.Lines(string(output)))
+	start := lines[:min(len(lines), repeatedLines)]
+	fmt.Fprintf(&r.failures, "failed %s:\n%s", name, strings.Join(start, ""))
 }
 
 func (r *report) endPackage(e event) {

@@ -58,6 +58,22 @@ func TestTheSlowestTestsAreListed(t *testing.T) {
 	require.Regexp(t, `:\n +99.0s p TestParent\n +29.0s p Test29\n(.*\n){17} +11.0s p Test11\n31 passed`, out.String())
 }
 
+func TestFailuresAreRepeatedAtTheEnd(t *testing.T) {
+	t.Parallel()
+	var events, out bytes.Buffer
+	for line := range 2 * repeatedLines {
+		fmt.Fprintf(&events, `{"Action": "output", "Package": "p", "Test": "TestBad", "Output": "line %d\n"}`, line)
+	}
+	started := strings.NewReader(`{"Action": "start", "Package": "p"}`)
+	failed := strings.NewReader(`{"Action": "fail", "Package": "p", "Test": "TestBad"}`)
+
+	r := report{out: &out, names: io.Discard}
+	require.NoError(t, r.read(io.MultiReader(started, &events, failed)))
+	_, end, _ := strings.Cut(out.String(), "slowest tests:")
+	require.Contains(t, end, "p TestBad:\nline 0\n")
+	require.Contains(t, end, fmt.Sprintf("line %d\n0 passed, 1 failed", repeatedLines-1))
+}
+
 func TestARunWithoutTestsFails(t *testing.T) {
 	t.Parallel()
 	r := report{out: io.Discard}
