@@ -44,7 +44,7 @@ func connect(t *testing.T) net.Conn {
 func TestAClientThatPausesBeforeItsRequestIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := connect(t)
-		time.Sleep(25 * time.Second)
+		time.Sleep(25 * time.Second) //nolint:forbidigo // moves the clock of synctest, and takes no time
 		_, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
 		require.NoError(t, err)
 
