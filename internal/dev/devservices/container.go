@@ -182,7 +182,7 @@ const kafkaPort = 9092
 
 // kafkaContainer sets the image up by KAFKA_*, each a property of
 // kafkaProperties.
-func kafkaContainer(advertised string) ContainerSpec {
+func kafkaContainer(advertised, sessionMillis string) ContainerSpec {
 	return ContainerSpec{Image: KafkaImage, Port: kafkaPort, Env: map[string]string{
 		"KAFKA_HEAP_OPTS": kafkaHeap,
 		// Three virtual machines start, and none lives for long: the optimising
@@ -198,6 +198,7 @@ func kafkaContainer(advertised string) ContainerSpec {
 		"KAFKA_INTER_BROKER_LISTENER_NAME":     "BROKER",
 		"KAFKA_LOG_DIRS":                       "/var/lib/kafka/data",
 		"KAFKA_AUTO_CREATE_TOPICS_ENABLE":      "false",
+		"KAFKA_BROKER_SESSION_TIMEOUT_MS":      sessionMillis,
 
 		"KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR":                 "1",
 		"KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS":                     "4",
@@ -214,7 +215,7 @@ func containKafka(ctx context.Context, engine Engine, folder string, o KafkaOpti
 	k := &Kafka{Server: Server{name: "kafka", folder: folder, host: engine.Host()}}
 	_, k.version, _ = strings.Cut(KafkaImage, ":")
 	k.arrange = func([]int) (unit, error) {
-		return k.contain(ctx, engine, kafkaContainer(cmp.Or(o.Advertised, k.Addr())))
+		return k.contain(ctx, engine, kafkaContainer(cmp.Or(o.Advertised, k.Addr()), o.sessionMillis()))
 	}
 	k.ready = k.answers
 	return k, k.launch(ctx, 1)

@@ -41,9 +41,22 @@ type KafkaOptions struct {
 	Restricted bool
 
 	secure *KafkaSecurity // a third port, SASL_SSL; see StartSecureKafka
+
+	// neverRestarted lengthens the broker's session. With Kafka's nine seconds, a machine that
+	// stalls fences the broker, and every test that uses it fails. A killed broker would have to
+	// wait that long before it could register again.
+	neverRestarted bool
 }
 
 const kafkaHeap = "-Xmx1g"
+
+// sessionMillis is the value of broker.session.timeout.ms.
+func (o KafkaOptions) sessionMillis() string {
+	if o.neverRestarted {
+		return "180000"
+	}
+	return "9000"
+}
 
 // newKafka is a native broker that has neither settings nor data yet.
 func newKafka(folder, root string, jvmOptions ...string) (*Kafka, error) {
@@ -141,6 +154,7 @@ func kafkaProperties(folder string, ports []int, o KafkaOptions) (string, error)
 	text := strings.NewReplacer(
 		"{addr}", address(ports[0]), "{controller}", address(ports[1]),
 		"{advertised}", o.Advertised, "{logs}", filepath.Join(folder, "log"),
+		"{session}", o.sessionMillis(),
 	).Replace(`process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@{controller}
@@ -149,6 +163,7 @@ advertised.listeners=PLAINTEXT://{advertised}
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 log.dirs={logs}
+broker.session.timeout.ms={session}
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1

@@ -88,7 +88,7 @@ func (s *Services) find(ctx context.Context, to *endpoint, service, variable str
 
 func (s *Services) ownKafka(ctx context.Context) (address, version string, err error) {
 	s.opts.say("starting Kafka")
-	k, err := s.StartKafka(ctx, KafkaOptions{Restricted: s.engine == nil})
+	k, err := s.StartKafka(ctx, KafkaOptions{Restricted: s.engine == nil, neverRestarted: true})
 	if err != nil {
 		return "", "", err
 	}
