@@ -135,7 +135,8 @@ func (b *bundle) killArchiver(t *testing.T, env []string, visited map[string]boo
 	owner.Host, owner.RawQuery = p.Addr(), "sslmode=disable"
 	var out bytes.Buffer
 	cmd := exec.CommandContext(ctx, binary, "archive", "run", "-c", b.config)
-	cmd.Env, cmd.Stderr = environment(append(env, "DEDUP_ARCHIVE_POSTGRES_URL="+owner.String())), &out
+	cmd.Env = environment(append(env, patientConnect, "DEDUP_ARCHIVE_POSTGRES_URL="+owner.String()))
+	cmd.Stderr = &out
 	err = cmd.Run()
 	p.Close()
 	require.True(t, killed || err == nil, "%v\n%s", err, &out)

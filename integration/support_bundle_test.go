@@ -181,12 +181,15 @@ func (b *bundle) writeConfig(t *testing.T, s setup) {
 	require.NoError(t, c.Write(b.config))
 }
 
+// patientConnect is for a command, which unlike a filter ends when a busy machine delays its connection.
+const patientConnect = "DEDUP_POSTGRES_POOL_CONNECT_TIMEOUT=1m"
+
 // program is this checkout's dedup with the bundle's configuration.
 func (b *bundle) program(t *testing.T, env ...string) rig.Program {
 	t.Helper()
 	binary, err := shared.binary()
 	require.NoError(t, err)
-	return rig.Program{Path: binary, Config: b.config, Env: env}
+	return rig.Program{Path: binary, Config: b.config, Env: []string{patientConnect}}.With(env...)
 }
 
 // migrate runs `dedup migrate up` as the database's owner.
