@@ -128,8 +128,8 @@ func (r *report) endPackage(e event) {
 	result := "ok"
 	if e.Action == "fail" {
 		result = "FAIL"
-		for _, output := range r.running[e.Package] {
-			fmt.Fprintf(r.out, "%s", output)
+		for test, output := range r.running[e.Package] {
+			r.printFailure(strings.TrimSpace(e.Package+" "+test), output)
 		}
 		if !r.explained[e.Package] { // a build error, a timeout or a leak
 			r.failed++

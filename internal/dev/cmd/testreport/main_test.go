@@ -36,6 +36,9 @@ func TestEveryKindOfFailureIsShownAndCounted(t *testing.T) {
 	for _, shown := range []string{"wrong verdict", "undeclared", "in a goroutine", "[3/3] FAIL"} {
 		require.Contains(t, out.String(), shown)
 	}
+	_, end, _ := strings.Cut(out.String(), "slowest tests:")
+	require.Contains(t, end, "wrong verdict")
+	require.Contains(t, end, "in a goroutine")
 	require.NotContains(t, out.String(), "chatter")
 	require.Regexp(t, "\n1 passed, 3 failed\n$", out.String())
 	require.Equal(t, "m/mixed TestGood\n", names.String())
