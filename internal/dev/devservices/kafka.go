@@ -42,9 +42,9 @@ type KafkaOptions struct {
 
 	secure *KafkaSecurity // a third port, SASL_SSL; see StartSecureKafka
 
-	// neverRestarted lengthens the broker's session. With Kafka's nine seconds, a machine that
-	// stalls fences the broker, and every test that uses it fails. A killed broker would have to
-	// wait that long before it could register again.
+	// neverRestarted raises broker.session.timeout.ms, so that the controller does not fence the
+	// broker when the machine stalls. Other brokers keep Kafka's default, because a killed one
+	// cannot register again until its old session has expired.
 	neverRestarted bool
 }
 
