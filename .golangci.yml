@@ -53,12 +53,12 @@ linters:
             - {pkg: "log$", desc: "log/slog is the only logger"}
             - {pkg: gopkg.in/yaml.v3, desc: "use go.yaml.in/yaml/v3"}
         product:
-          files: ["!$test", "!**/ledger/ledgertest/**", "!**/integration/**"]
+          files: ["!$test", "!**/internal/dev/ledgertest/**", "!**/integration/**"]
           deny:
             - {pkg: testing, desc: "the product carries no test code"}
             - {pkg: github.com/stretchr/testify, desc: "the product carries no test code"}
             - {pkg: go.uber.org/goleak, desc: "the product carries no test code"}
-            - {pkg: dedupledger/ledger/ledgertest, desc: "for tests only"}
+            - {pkg: dedupledger/internal/dev/ledgertest, desc: "for tests only"}
             - {pkg: dedupledger/integration, desc: "for tests only"}
 
     errcheck:
@@ -171,7 +171,7 @@ linters:
     warn-unused: false
     rules:
       # The product has back-offs, which a context ends; a test awaits events.
-      - path-except: _test\.go$|^integration/|^ledger/ledgertest/
+      - path-except: _test\.go$|^integration/|^internal/dev/ledgertest/
         linters: [forbidigo]
         text: a test that sleeps
       # What ends a process or prints to a terminal: programs, and TestMain.
@@ -183,13 +183,13 @@ linters:
         text: net\.Listen
       # Tests and what starts services for them: fixed inputs, child processes
       # that outlive a context, files of their own, seeded randomness.
-      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/dev/devservices/|^bench/
+      - path: _test\.go$|^integration/|^internal/dev/ledgertest/|^internal/dev/devservices/|^bench/
         linters: [gosec]
         text: G101|G115|G122|G204|G301|G302|G304|G306|G402|G404|G702|G703
-      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/dev/devservices/|^bench/
+      - path: _test\.go$|^integration/|^internal/dev/ledgertest/|^internal/dev/devservices/|^bench/
         linters: [noctx]
         text: exec\.Command
-      - path: _test\.go$|^integration/|^ledger/ledgertest/|^internal/dev/devservices/|^bench/
+      - path: _test\.go$|^integration/|^internal/dev/ledgertest/|^internal/dev/devservices/|^bench/
         linters: [errcheck]
         text: \.Close|os\.Remove
       # A test's helper may have a parameter that all its callers agree on.

@@ -163,9 +163,9 @@ long-controls-program: ## the mutants that tests of the built program catch
 long-controls-packages: ## all other mutants
 	@$(NATIVE) controls ARGS='-kind package'
 long-fuzz-keys: ## the fuzz tests of key extraction
-	@$(NATIVE) fuzz PACKAGES=./topics/msgkey
+	@$(NATIVE) fuzz PACKAGES=./internal/core/msgkey
 long-fuzz-rest: ## all other fuzz tests
-	@$(NATIVE) fuzz PACKAGES='$(call all_but,topics/msgkey)'
+	@$(NATIVE) fuzz PACKAGES='$(call all_but,internal/core/msgkey)'
 long-schemathesis: ## generated API requests, with fuzzing
 	@$(NATIVE) schemathesis
 long-docker: ## docker-slice and compose-check
@@ -245,7 +245,7 @@ COUNT ?= 6
 .PHONY: bench-keys
 bench-keys: ## measure keys and hashes per core, and the look-up of a rule, COUNT (6) times
 	@out=$$(mktemp); trap 'rm -f "$$out"' EXIT; \
-	$(GO) test -run '^$$' -bench . -benchmem -count $(COUNT) ./topics/msgkey ./internal/keys/rules | tee "$$out" >&2; \
+	$(GO) test -run '^$$' -bench . -benchmem -count $(COUNT) ./internal/core/msgkey ./internal/keys/rules | tee "$$out" >&2; \
 	! grep -q '^FAIL' "$$out" && $(GO) run $(BENCHSTAT) -filter '.unit:(B/s OR sec/op OR allocs/op)' "$$out"
 
 # A test of each kind, where services stop, start, are killed, frozen and put

@@ -18,7 +18,7 @@ tar -cf "$work/linked.tar" examples/README.md examples/*.edi examples/*.sql exam
 	examples/node/*.js examples/node/package.json examples/node/tsconfig.json \
 	clients/typescript/README.md inbox/migrations inbox/example_test.go outbox/example_test.go \
 	client/README.md inbox/README.md outbox/README.md ledger/README.md migrations/README.md processor/README.md \
-	topics/msgkey/README.md internal/feature/archive/README.md internal/keys/diff/README.md internal/feature/avro/README.md \
+	internal/core/msgkey/README.md internal/feature/archive/README.md internal/keys/diff/README.md internal/feature/avro/README.md \
 	internal/feature/actions/README.md internal/feature/api/console/README.md internal/core/installation/README.md internal/feature/intake/README.md \
 	internal/feature/api/README.md internal/keys/container/README.md internal/keys/doctype/README.md bench/README.md examples/camel/Route.java \
 	Dockerfile docker-compose.yml migrations/current integration/testdata/generated_client.py

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/processor"
-	"dedupledger/topics/acl"
 )
 
 // TestLiteralTransactionalIDs: ACLs on exactly the sessions' IDs suffice, although they

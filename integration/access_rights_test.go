@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/ledger/hot"
-	"dedupledger/topics/acl"
 )
 
 // restricted is a bundle whose filter is held to its rights on Kafka whatever

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/topics/acl"
 )
 
 // TestRightOnATenantsTopic: a right on the duplicates topic of one tenant is

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/topics/acl"
 )
 
 // TestRightsOfServe: with READ on a topic and nothing else its records are read, and

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 const (

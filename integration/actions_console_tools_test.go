@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/testtopic"
-	"dedupledger/topics/acl"
 )
 
 // TestConsole runs browser/console.test.js in Chromium against a real filter, and then

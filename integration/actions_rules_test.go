@@ -9,8 +9,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/topics/acl"
 )
 
 //suite:full

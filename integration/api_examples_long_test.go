@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/program"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 func TestTypeScriptRunner(t *testing.T) {

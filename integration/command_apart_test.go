@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/topics/acl"
 )
 
 //suite:full

@@ -17,10 +17,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/inbox"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/outbox"
-	"dedupledger/topics/acl"
 )
 
 // doctor runs `dedup doctor` and requires its exit code.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 func TestSearchFindsWhatPeopleKnow(t *testing.T) {

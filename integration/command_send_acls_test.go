@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/topics/acl"
 )
 
 func TestSendUsesTheConfiguredLogin(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/topics/acl"
 )
 
 // awaitHeld waits until /readyz is 503 and tells of a partition held for the

@@ -22,7 +22,7 @@ import (
 // flow of its format's name.
 func ofEachFormat(t *testing.T) (messages []message) {
 	t.Helper()
-	f, err := os.Open("../topics/msgkey/testdata/message-keys.jsonl")
+	f, err := os.Open("../internal/core/msgkey/testdata/message-keys.jsonl")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, f.Close()) }()
 	formats := map[string]bool{}

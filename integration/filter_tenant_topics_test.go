@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/topics/acl"
 )
 
 // byTenant makes the bundle's duplicates and dead-letters topics per tenant, and

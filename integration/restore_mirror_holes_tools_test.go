@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/topics/acl"
 )
 
 // mirrorWithout replaces the raw topics and their outputs by a mirror that lacks some records.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/ledger/hot"
-	"dedupledger/topics/acl"
 )
 
 // The filter of every test runs with the least rights of docs/operator/permissions.md, taken

@@ -14,8 +14,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/topics/acl"
 )
 
 // operated is a bundle with its own operator topic, and the record of what was asked for.

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/program/command/send"
-	"dedupledger/topics/acl"
 )
 
 // desk is a splitting hub as its clerk maria sees it. Its files come through `dedup send`.

@@ -18,9 +18,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 const (

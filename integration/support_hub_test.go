@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/topics/acl"
 )
 
 // A bundle with setup.Hub has the rules of a new hub: the preset, with splitting. Its tests send

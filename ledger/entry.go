@@ -28,7 +28,7 @@ const HashRaw = "raw"
 // Key is one key of a record in its ledger scope.
 type Key struct {
 	Scope  string        // ledger scope: tenant:flow, or tenant:namespace
-	Key    string        // canonical, at most 200 ASCII characters (topics/msgkey)
+	Key    string        // canonical, at most 200 ASCII characters (internal/core/msgkey)
 	Window time.Duration // whole seconds, 1 s to 400 days
 }
 

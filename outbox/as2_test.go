@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/outbox"
-	"dedupledger/topics/msgkey"
 )
 
 const (

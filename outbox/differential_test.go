@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/outbox"
-	"dedupledger/topics/msgkey"
 )
 
 var (
@@ -132,7 +132,7 @@ func TestPutAndFilterAgreeOnTheFiltersVectors(t *testing.T) {
 	t.Parallel()
 	var inputs []string
 	for _, name := range []string{"message-keys", "more-keys"} {
-		file, err := os.Open("../topics/msgkey/testdata/" + name + ".jsonl")
+		file, err := os.Open("../internal/core/msgkey/testdata/" + name + ".jsonl")
 		require.NoError(t, err)
 		defer file.Close()
 		for vectors := json.NewDecoder(file); vectors.More(); {

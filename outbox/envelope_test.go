@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/outbox"
-	"dedupledger/topics/msgkey"
 )
 
 // CONTROLNO marks where the key belongs.

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/plugin/kprom"
 	"github.com/twmb/franz-go/plugin/kslog"
 
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange/resume"
-	"dedupledger/topics/fetchbudget"
-	"dedupledger/topics/laterequest"
+	"dedupledger/internal/core/laterequest"
 )
 
 // client is a session's Kafka client and the events queued by its callbacks.

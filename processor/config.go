@@ -10,10 +10,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/acl"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
-	"dedupledger/topics/fetchbudget"
 )
 
 // Registrar registers chunks of records in PostgreSQL.

@@ -3,8 +3,8 @@ package processor
 import (
 	"context"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // Again is the former name of [Evaluator].

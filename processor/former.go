@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/fetchbudget"
 )
 
 // RecoverFormer restores the ledger's rows from the outputs after the partition's committed offset,

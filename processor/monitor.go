@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"dedupledger/internal/core/consumergroup"
 	"dedupledger/ledger"
-	"dedupledger/topics/consumergroup"
 )
 
 // groupMonitor looks after the consumer group, mostly in the background: partitions that no filter

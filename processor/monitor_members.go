@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/topics/consumergroup"
+	"dedupledger/internal/core/consumergroup"
 )
 
 // removeSurplus removes the static members that the slot's previous process left behind

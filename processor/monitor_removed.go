@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"dedupledger/internal/core/consumergroup"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/consumergroup"
 )
 
 // RemovalMarker is an optional part of Positions. Without it, a topic that has left the

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/hung"
-	"dedupledger/topics/acl"
 )
 
 // setupRights is setup under an authorizer: the tests' own client may do

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"dedupledger/topics/consumergroup"
+	"dedupledger/internal/core/consumergroup"
 )
 
 // Slots assigns each process of a group a number, guarded by a lock. While

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 // createTopic creates t, or validates it in a dry run, with the settings that the

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 // DeniedError lists the missing ACLs on a raw topic and its outputs.

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/testtopic"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // restricted is a client that may do what these say, by topic.

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func fixedRouter(t *testing.T, change func(*topics.Names), all bool, listed map[string]string) (*topics.Router, error) {

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func header(name, value string) kgo.RecordHeader {

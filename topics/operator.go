@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/topics/acl"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/acl"
+	"dedupledger/internal/core/msgkey"
 )
 
 // A dead letter that has its payload keeps the producer's dedup-key, dedup-scope and

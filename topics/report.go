@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 // Report is the result of Ensure.

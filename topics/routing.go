@@ -7,7 +7,7 @@ import (
 	"regexp/syntax"
 	"strings"
 
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 // Names holds the topic names from the topics block of the configuration.

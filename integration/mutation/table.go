@@ -21,7 +21,7 @@ const (
 	cold        = "./ledger/cold"
 	rulesOf     = "./internal/keys/rules"
 	contract    = "./ledger"
-	bothTiers   = "./ledger/ledgertest"
+	bothTiers   = "./internal/dev/ledgertest"
 	crash       = "./integration/crash"
 	splitStage  = "./internal/feature/intake"
 	verdicts    = "./integration/verdicts"

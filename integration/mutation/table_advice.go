@@ -4,15 +4,15 @@ package main
 var adviceControls = []control{
 	{
 		name:    "keys: a binary number in dedup-key is trimmed",
-		file:    "topics/msgkey/header.go",
+		file:    "internal/core/msgkey/header.go",
 		changes: []change{{`if isTrimmedNumber(value) {`, `if false {`}},
-		in:      "./topics/msgkey", test: "TestBinaryNumbersNeverShareAKey", says: `header.binary_key`,
+		in:      "./internal/core/msgkey", test: "TestBinaryNumbersNeverShareAKey", says: `header.binary_key`,
 	},
 	{
 		name:    "keys: JSON with NaN loses the key of a later extractor",
-		file:    "topics/msgkey/chain.go",
+		file:    "internal/core/msgkey/chain.go",
 		changes: []change{{`c.extract(m, false)`, `c.extract(m, true)`}},
-		in:      "./topics/msgkey", test: "TestAValueWithNaNKeepsTheKeyOfALaterExtractor", says: `hdr:k`,
+		in:      "./internal/core/msgkey", test: "TestAValueWithNaNKeepsTheKeyOfALaterExtractor", says: `hdr:k`,
 	},
 	{
 		name:    "try: an ID is advised although a rival disagrees",

@@ -23,11 +23,11 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/dev/ledgertest"
 	"dedupledger/internal/feature/api"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/ledger/ledgertest"
 	"dedupledger/processor"
 	"dedupledger/topics"
 )

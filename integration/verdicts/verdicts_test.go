@@ -15,8 +15,8 @@ import (
 
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/ledgertest"
 	"dedupledger/ledger/cold"
-	"dedupledger/ledger/ledgertest"
 	"dedupledger/migrations"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"dedupledger/internal/config"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // useVersion1 gives an unused ledger the key rules that release 0.1.0 would have stored.

@@ -18,7 +18,7 @@ import (
 
 	"dedupledger/internal/base/connect"
 	"dedupledger/internal/config"
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 const kafkaDial = 10 * time.Second

@@ -13,9 +13,9 @@ import (
 	"dedupledger/internal/base/table"
 	"dedupledger/internal/base/wait"
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // ActivateOptions are the inputs of `dedup config activate`.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // listedScope returns the scope that topics.scopes gives a topic, or "".

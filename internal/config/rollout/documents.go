@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // noteEnforced finds the tenants that have observed documents, and whose channels leave observe mode.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // running returns a ledger in which acme has documents, and a filter that runs with its rules.

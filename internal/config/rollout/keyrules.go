@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // KeyRules are the settings that determine a message's keys.

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // shownFlows are named in a warning; the rest are counted.

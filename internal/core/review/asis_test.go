@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func TestNoAdviceEndsSplittingOrIsRefused(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"dedupledger/internal/base/visible"
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 var layouts = msgkey.Layouts()

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 func TestPartnerAndDocument(t *testing.T) {

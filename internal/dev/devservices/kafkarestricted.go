@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 // Users of the listener RESTRICTED that a broker of ours has beside PLAINTEXT

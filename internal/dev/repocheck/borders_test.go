@@ -46,7 +46,10 @@ func borders() []border {
 		},
 		{
 			why: "the processor asks ledger's contract, never a driver or a tier",
-			of:  []string{"processor"}, tests: true, except: in("internal/core/docalias", "internal/core/kafkarange", "internal/core/changes", "internal/core/edi", "internal/dev/hung", "internal/dev/testtopic"),
+			of:  []string{"processor"}, tests: true,
+			except: in("internal/core/acl", "internal/core/changes", "internal/core/consumergroup", "internal/core/docalias",
+				"internal/core/edi", "internal/core/fetchbudget", "internal/core/kafkarange", "internal/core/laterequest",
+				"internal/core/msgkey", "internal/dev/hung", "internal/dev/ledgertest", "internal/dev/testtopic"),
 			never: append(in("ledger/cold", "ledger/hot", "migrations", "internal", "cmd"), pgx, redis),
 		},
 		{
@@ -55,7 +58,7 @@ func borders() []border {
 		},
 		{
 			why: "the tiers never import each other",
-			of:  []string{"ledger/cold"}, tests: true, except: in("topics/msgkey"),
+			of:  []string{"ledger/cold"}, tests: true,
 			never: append(in("ledger/hot", "processor", "topics"), redis, kafka),
 		},
 		{
@@ -63,16 +66,17 @@ func borders() []border {
 			of:  []string{"ledger/hot"}, tests: true, never: append(in("ledger/cold", "processor", "topics", "migrations"), pgx, kafka),
 		},
 		{
-			why: "the wire contract knows no ledger tier and no wiring", except: in("internal/core/docalias", "internal/core/edi"),
-			of: []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
+			why:    "the wire contract knows no ledger tier and no wiring",
+			except: in("internal/core/acl", "internal/core/docalias", "internal/core/edi", "internal/core/msgkey"),
+			of:     []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
 		},
 		{
 			why: "msgkey is pure: the standard library and x/text alone", except: append(in("internal/core/docalias", "internal/core/edi"), "golang.org/x/text"),
-			of: []string{"topics/msgkey", "internal/core/edi"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
+			of: []string{"internal/core/msgkey", "internal/core/edi"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
 		},
 		{
 			why: "msgkey is pure: no I/O, no clock, nothing to wait for",
-			of:  []string{"topics/msgkey", "internal/core/edi"}, direct: true, never: []string{"os", "net", "io/fs", "time", "context", "sync", "log"},
+			of:  []string{"internal/core/msgkey", "internal/core/edi"}, direct: true, never: []string{"os", "net", "io/fs", "time", "context", "sync", "log"},
 		},
 		{
 			why:   "rules and settings know neither stores nor the loop",
@@ -82,7 +86,7 @@ func borders() []border {
 		{
 			why:   "outbox and inbox work without the filter",
 			of:    []string{"outbox", "inbox"},
-			never: append(in("ledger", "processor", "topics", "migrations", "internal/config"), redis),
+			never: append(in("ledger", "processor", "topics", "migrations", "internal/config", "internal/core/msgkey"), redis),
 		},
 		{
 			why: "the marks alone make a small program",
@@ -90,7 +94,7 @@ func borders() []border {
 		},
 		{
 			why: "a document's alias is a leaf",
-			of:  []string{"internal/core/docalias"}, never: []string{module + "/ledger", module + "/topics", "github.com", "golang.org/x", "os", "time"},
+			of:  []string{"internal/core/docalias"}, never: append(in("ledger", "topics", "internal/core/msgkey"), "github.com", "golang.org/x", "os", "time"),
 		},
 		{
 			why: "the schema stands alone",
@@ -111,8 +115,8 @@ func borders() []border {
 		},
 		{
 			why: "what is for tests is imported by tests only",
-			of:  []string{"..."}, but: []string{"integration/...", "ledger/ledgertest"}, direct: true,
-			never: append(in("integration", "ledger/ledgertest", "internal/dev/repocheck"), "testing", "github.com/stretchr/testify", "go.uber.org/goleak"),
+			of:  []string{"..."}, but: []string{"integration/...", "internal/dev/ledgertest"}, direct: true,
+			never: append(in("integration", "internal/dev/ledgertest", "internal/dev/repocheck"), "testing", "github.com/stretchr/testify", "go.uber.org/goleak"),
 		},
 		{
 			why: "the demo's servers bring no test code into the program",

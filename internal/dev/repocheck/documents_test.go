@@ -29,7 +29,7 @@ type line struct {
 var manualFolders = strings.Fields(`
 	. docs docs/start docs/engineer docs/clerk docs/operator docs/auditor docs/reference
 	client deploy inbox outbox ledger migrations processor
-	topics/msgkey internal/feature/archive internal/keys/diff internal/feature/avro
+	internal/core/msgkey internal/feature/archive internal/keys/diff internal/feature/avro
 	internal/feature/actions internal/feature/api/console internal/core/installation internal/feature/intake
 	internal/feature/api internal/keys/container internal/keys/doctype examples bench integration`)
 
@@ -271,7 +271,7 @@ func TestComplete(t *testing.T) {
 		{"migrations/README.md", ".sql", "migrations/sql/", regexp.MustCompile(`(?m)^create (?:table|view) (dedup_[a-z0-9_]+)`)},
 		{"migrations/README.md", ".sql", "migrations/current/", regexp.MustCompile(`closed_by = '([a-z._]+)'`)},
 		{codesPage, ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
-		{codesPage, ".go", "topics/msgkey/codes.go", regexp.MustCompile(`Code = "([a-z0-9]+[._][a-z_]+)"`)},
+		{codesPage, ".go", "internal/core/msgkey/codes.go", regexp.MustCompile(`Code = "([a-z0-9]+[._][a-z_]+)"`)},
 		{codesPage, ".go", "client/codes.go", regexp.MustCompile(`= "([a-z0-9_]+\.[a-z_]+)"`)},
 	} {
 		text, err := os.ReadFile(filepath.Join(root, c.page))

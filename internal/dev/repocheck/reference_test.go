@@ -40,7 +40,7 @@ func TestReasonCodesPage(t *testing.T) {
 	for _, section := range []struct{ title, prefix, files string }{
 		{"Valid records", "Reason|Unkeyed", "ledger/verdict.go ledger/tombstone.go ledger/unkeyed.go"},
 		{"Invalid records", "Code", "topics/doc.go internal/keys/split/split.go"},
-		{"Invalid records without a key", "Code", "topics/msgkey/codes.go topics/msgkey/debezium.go"},
+		{"Invalid records without a key", "Code", "internal/core/msgkey/codes.go internal/core/msgkey/debezium.go"},
 		{"API problems", "Code", "client/codes.go client/actions.go"},
 	} {
 		var meanings []string

@@ -20,14 +20,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/acl"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/core/state"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/internal/feature/intake"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
-	"dedupledger/topics/fetchbudget"
 )
 
 // Store is PostgreSQL. cold.ActionStore documents the methods.

@@ -10,9 +10,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/core/state"
-	"dedupledger/topics/acl"
 )
 
 // receipt is a record of the operator topic.

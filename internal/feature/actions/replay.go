@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // ReplayRequest asks for a new replay, or for resuming the one with this ID.

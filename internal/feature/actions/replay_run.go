@@ -12,10 +12,10 @@ import (
 	"golang.org/x/time/rate"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // replayPatience is how long a replay retries without progress before it fails.

@@ -14,10 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/acl"
+	"dedupledger/internal/core/laterequest"
 	"dedupledger/internal/core/state"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
-	"dedupledger/topics/laterequest"
 )
 
 // sender is a transactional producer. After any error the outcome is unknown, so it must

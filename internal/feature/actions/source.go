@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/client"
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 // checkSource refuses a redrive that would harm the other consumers of a topic with a fixed

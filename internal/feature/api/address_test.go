@@ -12,10 +12,10 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 func testRouter(t *testing.T) *topics.Router {

@@ -9,10 +9,10 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 type flowsInput struct {

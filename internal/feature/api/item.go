@@ -11,10 +11,10 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // item is a parsed client.CheckRequest, before the rules are applied.

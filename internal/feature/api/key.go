@@ -11,8 +11,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/explain"
-	"dedupledger/topics/msgkey"
 )
 
 type keyInput struct {

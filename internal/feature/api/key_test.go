@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/topics/msgkey"
 )
 
 const order = "UNB+UNOC:3+4098765000014:14+4012345000023:14+261102:0930+77001'UNH+1+ORDERS:D:96A:UN'UNT+2+1'UNZ+1+77001'"

@@ -8,11 +8,11 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/api/fair"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 // Limits of simultaneous requests. One client gets half of each.

@@ -9,10 +9,10 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // SpanInput holds the time range parameters.

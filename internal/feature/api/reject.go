@@ -14,10 +14,10 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/state"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 func (s *server) rejectRoute() {

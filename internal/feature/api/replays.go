@@ -11,9 +11,9 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/state"
 	"dedupledger/internal/feature/actions"
-	"dedupledger/topics/msgkey"
 )
 
 const (

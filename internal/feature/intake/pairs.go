@@ -8,11 +8,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // keepPairs gives a document the files that key version 7 gave it, if it was delivered in that way:

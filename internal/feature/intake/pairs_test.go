@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // deliveries is a ledger that has delivered these payloads, under whatever key.

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/internal/core/kafkarange/resume"
+	"dedupledger/internal/core/laterequest"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/laterequest"
 )
 
 // errAgain aborts a transaction, whose records are then polled again. Whoever returns it has

@@ -24,9 +24,9 @@ import (
 
 	"dedupledger/internal/base/wait"
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/topics"
-	"dedupledger/topics/fetchbudget"
 )
 
 const (

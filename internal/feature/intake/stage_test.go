@@ -18,10 +18,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/topics/fetchbudget"
 )
 
 // zeroPositions has every partition at offset 0.

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/base/wait"
+	"dedupledger/internal/core/acl"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // target is where the records of an intake topic go, as last seen.

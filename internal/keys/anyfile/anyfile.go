@@ -7,7 +7,7 @@ import (
 	"crypto/sha256"
 	"slices"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // HashMode is the stored name of Sum.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Pair is a changed copy and the first copy of its key. Avro is given as JSON.

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 // An ISO 20022 message may follow its business application header. Each bank or network chooses

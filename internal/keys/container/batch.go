@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"crypto/sha256"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 // This file has the rules of key version 5. Later ones apply them first, so that the parts, keys

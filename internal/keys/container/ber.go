@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 const (

@@ -3,8 +3,8 @@ package container
 import (
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 // Companions is what counts beside a package's only document, from key version 7. Each field is nil

@@ -6,7 +6,7 @@ import (
 	"encoding/asn1"
 	"io"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // zlibAlgorithm is the only one that RFC 3274 defines.

@@ -10,8 +10,8 @@ import (
 	"io"
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 const (

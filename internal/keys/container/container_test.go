@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 const smimeHeader = "MIME-Version: 1.0\nContent-Type: application/pkcs7-mime; smime-type=signed-data\n"

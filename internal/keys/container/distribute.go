@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 // This file places the other files in a package of several documents, from key version 7.

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 // IsDocument reports whether a value has one of the formats of package msgkey, even if it is damaged.

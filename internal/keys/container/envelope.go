@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 // openEnvelope opens a Standard Business Document, or a SOAP envelope such as that of ebMS.

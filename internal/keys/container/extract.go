@@ -3,7 +3,7 @@ package container
 import (
 	"slices"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Since is the first key version that opens containers.

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 // documentFormats is never changed. Its options and names are valid.

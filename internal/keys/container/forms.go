@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/account"
-	"dedupledger/topics/msgkey"
 )
 
 // A seller often sends one invoice in two forms: as XML, and as a PDF that embeds XML. The two may

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 // Finnish banks and operators put an ebXML SOAP envelope, the frame, before each Finvoice, and

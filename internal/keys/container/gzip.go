@@ -5,7 +5,7 @@ import (
 	"compress/gzip"
 	"encoding/binary"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"crypto/sha256"
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 // Kind says what an Item is to its package.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 const table = "item;stock\n4711;12\n"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/account"
-	"dedupledger/topics/msgkey"
 )
 
 // Limits of the search for accounts. Past them, all of the text or all of its accounts count.

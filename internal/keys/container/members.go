@@ -4,7 +4,7 @@ import (
 	"path"
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // appleDouble starts the file ._NAME, in which macOS stores the attributes of NAME.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/smallstep/pkcs7"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Content types of CMS (RFC 5652, RFC 5083, RFC 3274), as encoded with their tag and length.

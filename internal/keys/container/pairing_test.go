@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
-	"dedupledger/topics/msgkey"
 )
 
 func invoiceNamed(number string) string {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/ledongthuc/pdf"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
-	"dedupledger/topics/msgkey"
 )
 
 // embeddedDocument is XML that a PDF has under a name which no standard gives it.

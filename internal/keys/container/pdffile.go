@@ -6,7 +6,7 @@ import (
 
 	"github.com/ledongthuc/pdf"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 const (

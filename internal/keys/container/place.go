@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Place says where a file lies in a record.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"sync"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
-	"dedupledger/topics/msgkey"
 )
 
 // Reader opens files as one flow does. It knows which wrappers the flow's key version opens, and

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strconv"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // The layout of a tar header.

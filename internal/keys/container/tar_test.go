@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
-	"dedupledger/topics/msgkey"
 )
 
 func contentsIn(value string) Contents { return Reader{}.Inspect([]byte(value), nil) }

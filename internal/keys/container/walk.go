@@ -3,8 +3,8 @@ package container
 import (
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 // Limits of all packages in one record.

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"slices"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Signatures of a ZIP's records.

@@ -15,9 +15,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/text/encoding/charmap"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 // maxUnpacked bounds the work for a compressed stream. A cut beyond it goes unnoticed.

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
-	"dedupledger/topics/msgkey"
 )
 
 func TestUnchangedMeansThatTheAccountsWereRead(t *testing.T) {
@@ -62,7 +62,7 @@ func TestTheAccountOfANACHAEntry(t *testing.T) {
 
 func TestEveryInterchangeWithAKeyHasFields(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob("../../../topics/msgkey/testdata/*keys.jsonl")
+	files, err := filepath.Glob("../../../internal/core/msgkey/testdata/*keys.jsonl")
 	require.NoError(t, err)
 	chain, err := msgkey.Options{Version: msgkey.CurrentVersion(), Lenient: true}.NewChain(msgkey.EDIFACT, msgkey.X12)
 	require.NoError(t, err)

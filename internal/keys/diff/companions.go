@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/account"
 	"dedupledger/internal/keys/container"
-	"dedupledger/topics/msgkey"
 )
 
 // This file compares what a package holds beside its main document.

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/doctype"
-	"dedupledger/topics/msgkey"
 )
 
 // Avro returns the JSON form of a payload, or nil if that is not Avro with a known schema.

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"dedupledger/internal/base/setting/yamlfile"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // The classes of docs/engineer/when-a-document-comes-again.md.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Document is a file of a known type.

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"dedupledger/internal/core/docalias"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // IDocInvoice names the type of INVOIC IDocs. It is read in Go, because a flat file has no paths.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // NACHA names the type of US ACH payment files. It is read in Go, because its records have no paths.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
-	"dedupledger/topics/msgkey"
 )
 
 const bankLine = "$$ADD ID=TARN0001 BID='NWFACH12345678'\r\n"

@@ -3,7 +3,7 @@ package doctype
 import (
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Limits of an outline.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Headers looks up a record's header, as in msgkey.Message. It may be nil.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Traffic has the scopes that carry EDI or numbered documents. The value is false if only the

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // checker collects what is wrong with one rule.

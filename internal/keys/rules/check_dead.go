@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // deadSettings warns of each setting of r that none of its flows uses. A default value

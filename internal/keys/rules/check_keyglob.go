@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // explicitScheme is that of a sender's own key. Its text is one encoded part.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Fields that settings add to a key.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // emptied rejects json_pointers: [] if it overrides the pointers of a later rule's json

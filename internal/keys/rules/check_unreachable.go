@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
-	"dedupledger/topics/msgkey"
 )
 
 // Unreachable returns a warning for each configured rule, glob or extractor that can never

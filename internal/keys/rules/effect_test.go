@@ -44,7 +44,7 @@ type optionVector struct {
 func optionVectors(t *testing.T) (all []optionVector) {
 	t.Helper()
 	for _, name := range []string{"more-keys", "more-head-keys", "message-keys"} {
-		f, err := os.Open("../../../topics/msgkey/testdata/" + name + ".jsonl")
+		f, err := os.Open("../../../internal/core/msgkey/testdata/" + name + ".jsonl")
 		require.NoError(t, err)
 		defer func() { require.NoError(t, f.Close()) }()
 		lines := bufio.NewScanner(f)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // Text is one setting of a rule as the configuration writes it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 
 	"dedupledger/internal/base/setting"
 )

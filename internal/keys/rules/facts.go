@@ -8,10 +8,10 @@ import (
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/core/edi"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/xmlspan"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // keyedFormats have an extractor of their name.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // Flow holds the settings of a tenant:flow that do not depend on the key.

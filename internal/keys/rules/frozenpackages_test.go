@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // frozenPackage is a line of testdata/frozen-packages.jsonl. It has the file's bytes, because a

@@ -8,7 +8,7 @@ import (
 // maxAlternatives bounds what {a,b}{c,d}… expands to.
 const maxAlternatives = 64
 
-// Literal characters allowed in globs: those of scopes and of keys (topics/msgkey/README.md).
+// Literal characters allowed in globs: those of scopes and of keys (internal/core/msgkey/README.md).
 // Any other character could never match, so it is an error.
 const (
 	alphanumeric = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // hash rejects an unknown mode, and paths that the rule's mode cannot leave out.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"dedupledger/internal/core/docalias"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // HashRules names the settings by which a tenant:flow compares payloads. That is its hash mode as the

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Replaced are key rules that were active before. The ledger stores them inside the active

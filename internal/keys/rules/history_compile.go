@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // source is what a Set is compiled from.

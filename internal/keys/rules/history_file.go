@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // File has the flows and types of the activated configuration with all their settings, also those

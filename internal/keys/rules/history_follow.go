@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // followed is what a Set takes from the rules stored in a ledger.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // Fate says whether live keys are still found after the key rules change.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // The places of an ID besides JSON pointers.

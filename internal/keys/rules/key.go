@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // FlowUnknown is the reason code for a record that no rule matches.

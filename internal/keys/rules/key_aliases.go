@@ -3,9 +3,9 @@ package rules
 import (
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // aliasKeys returns the distinct alias keys in order: the configured ones, and as far as there

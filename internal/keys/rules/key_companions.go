@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // takeCompanions applies key version 7 to what came with the document m.Enclosed, also if the rules

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func TestContainersOpenFromVersion3(t *testing.T) {

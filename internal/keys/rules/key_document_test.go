@@ -11,10 +11,10 @@ import (
 	"github.com/smallstep/pkcs7"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func frozenText(t testing.TB, name string) string {

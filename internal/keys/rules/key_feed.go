@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/anyfile"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/doctype"
@@ -13,7 +14,6 @@ import (
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // addFeed gives a file without a number its sender and its feed. value is the record as it came.

@@ -10,13 +10,13 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/anyfile"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // A file without a number is keyed by a hash of its contents, which all channels share. Its transport

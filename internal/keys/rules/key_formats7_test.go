@@ -8,10 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 func flatIDocInvoice(docnum, account string) string {

@@ -6,10 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/split"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func TestANACHAFileIsKnownByItsHeader(t *testing.T) {

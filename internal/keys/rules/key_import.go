@@ -4,9 +4,9 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // Imported returns a key with the ledger scope and the window that the filter would give it.

@@ -3,8 +3,8 @@ package rules
 import (
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // The preset keys an unknown file by its contents. A written on_missing_key: invalid makes such a record a

@@ -3,9 +3,9 @@ package rules
 import (
 	"time"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Reason codes for invalid keys in API requests.

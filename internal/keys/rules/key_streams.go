@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"dedupledger/internal/core/changes"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // The values of on_missing_key.

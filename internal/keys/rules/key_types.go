@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
-	"dedupledger/topics/msgkey"
 )
 
 // identifyType completes c if a declared or built-in type reads the unwrapped document. found and

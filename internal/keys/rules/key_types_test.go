@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/base/setting/yamlfile"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func presetWithTypes(t testing.TB, text string) Preset {

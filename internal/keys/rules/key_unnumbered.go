@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // flowField ends a key that counts only within one flow, although it is kept with the tenant's documents.

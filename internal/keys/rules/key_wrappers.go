@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // opensPackages reports whether the flow looks for documents in every wrapper.

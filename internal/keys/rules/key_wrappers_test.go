@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/split"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func splittingSet(tb testing.TB, formats string, flows ...Rule) *Set {

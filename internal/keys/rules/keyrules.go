@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dedupledger/internal/base/setting"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // fingerprintFormat is hashed first. The key version is an entry of the rules.

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Only the full key of this interchange has the end of its sender.

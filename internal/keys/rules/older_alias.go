@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // The stored names of the body hash, and of the body hash of msgkey.Found.Unstamped.

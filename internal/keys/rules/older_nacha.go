@@ -3,10 +3,10 @@ package rules
 import (
 	"crypto/sha256"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // linkWithoutBankLines lets replaced rules find a NACHA file behind lines that they did not skip. was

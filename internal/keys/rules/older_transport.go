@@ -3,9 +3,9 @@ package rules
 import (
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // TransportScopes returns the ledger scopes in which a document may have a row under only its transport

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // lookUpUntyped lets a file find the row that it got before its type was declared. So adding a type

@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // linkUnsplit lets a file join the row that its interchange got before the flow was split,

@@ -3,11 +3,11 @@ package rules
 import (
 	"cmp"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // readWithoutPackages is read without the preset, or before key version 6.

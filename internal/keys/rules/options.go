@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // The values of message_level and scheme.
@@ -19,7 +19,7 @@ const (
 )
 
 // options holds the index of the deciding rule for each extractor option
-// (topics/msgkey/README.md). Only rules without key set them.
+// (internal/core/msgkey/README.md). Only rules without key set them.
 type options struct{ lenient, sellers, scheme, cxmlOrder, level, pointers, pattern, oftp1, paths, headers, recordKey, date int }
 
 func (o *options) take(i int, r *Rule) {

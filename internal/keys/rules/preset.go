@@ -6,10 +6,10 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // The values of preset, and the default of channels.

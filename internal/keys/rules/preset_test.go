@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func presetSet(t *testing.T, flows ...Rule) *Set {

@@ -5,7 +5,7 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/core/docalias"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Bounds of a window (docs/glossary.md), and what applies where no rule sets one.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
-	"dedupledger/topics/msgkey"
 )
 
 // maxRules bounds memory: each cached scope holds one bit per rule.

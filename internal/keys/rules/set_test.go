@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // rule reads "match=acme:* window=7d extractors=[header edifact]" as a rule of

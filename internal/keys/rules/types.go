@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
-	"dedupledger/topics/msgkey"
 )
 
 // scopedType is a declared type with the scopes that it applies to.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // At returns the same rules compiled for a key version up to msgkey.CurrentVersion. Only a set

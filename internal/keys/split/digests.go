@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"iter"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Documents yields the part of each complete message, also of a refused interchange, up to

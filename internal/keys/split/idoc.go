@@ -5,8 +5,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 // The layout of a flat IDoc, in characters.

@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/split"
-	"dedupledger/topics/msgkey"
 )
 
 func TestAPartOfAPacketEqualsTheIDocAlone(t *testing.T) {

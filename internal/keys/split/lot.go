@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 const lotBody = "FatturaElettronicaBody"

@@ -7,10 +7,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/split"
 	"dedupledger/internal/keys/xmlspan"
-	"dedupledger/topics/msgkey"
 )
 
 func lotEndingWith(element string) string {

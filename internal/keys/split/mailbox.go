@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"regexp"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // level is an interchange, a group or a message that is being read.

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 const (

@@ -11,13 +11,13 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/config/rollout"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/core/state"
 	"dedupledger/internal/feature/actions"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
-	"dedupledger/topics/fetchbudget"
 )
 
 // newActions needs a set that is on the ledger's key version.

@@ -16,6 +16,7 @@ import (
 	"dedupledger/internal/config/auth"
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/config/rollout"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/feature/actions"
 	"dedupledger/internal/feature/actions/decisions"
@@ -27,7 +28,6 @@ import (
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 	"dedupledger/processor"
-	"dedupledger/topics/fetchbudget"
 )
 
 // Values of the component label of dedup_build_info.

@@ -9,12 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/avro"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // NewEvaluator returns the filter's own code for keys and verdicts under a configuration.

@@ -11,13 +11,13 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger/cold"
 	"dedupledger/processor"
-	"dedupledger/topics/fetchbudget"
 )
 
 // recoverFormer does for `dedup topics retire --recover` what a filter does after a restore.

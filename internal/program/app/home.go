@@ -18,12 +18,12 @@ import (
 	"dedupledger/internal/base/connect"
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/consumergroup"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/feature/archive"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/topics"
-	"dedupledger/topics/consumergroup"
 )
 
 // newGate returns the gate of a process or command. Only one that writes to Kafka asks it.

@@ -9,9 +9,9 @@ import (
 
 	"dedupledger/internal/base/connect"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/feature/watch/monitor"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // awaitKafka waits for a broker and a raw topic. Missing ACLs fail the start (see

@@ -18,7 +18,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/base/table"
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // Exit codes of `dedup check --exit-code`; scripts rely on them.

@@ -10,11 +10,11 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/base/table"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/app"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func newConfigFlow(p *program) *cobra.Command {

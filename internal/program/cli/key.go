@@ -12,8 +12,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/explain"
-	"dedupledger/topics/msgkey"
 )
 
 // maxMessage limits the input size. It exceeds any Kafka record.

@@ -140,7 +140,7 @@ flows:
 // order, repeats included; pointers of JSON stand in a header of the samples.
 func TestKeyVectors(t *testing.T) {
 	t.Parallel()
-	f, err := os.Open("../../../topics/msgkey/testdata/message-keys.jsonl")
+	f, err := os.Open("../../../internal/core/msgkey/testdata/message-keys.jsonl")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, f.Close()) }()
 	ran := 0

@@ -4,8 +4,8 @@ import (
 	"encoding/hex"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
-	"dedupledger/topics/msgkey"
 )
 
 // keyResult is what `dedup key` prints of a file. The hash is that of --hash.

@@ -24,7 +24,7 @@ type keyVector struct {
 // vectorsByName are those of the specification, as format/name.
 func vectorsByName(t *testing.T) map[string]keyVector {
 	t.Helper()
-	f, err := os.Open("../../../topics/msgkey/testdata/message-keys.jsonl")
+	f, err := os.Open("../../../internal/core/msgkey/testdata/message-keys.jsonl")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, f.Close()) }()
 	all := map[string]keyVector{}

@@ -14,10 +14,10 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/base/table"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // reviewFlags select open items, to list, dismiss or release them.

@@ -19,10 +19,10 @@ import (
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/api"
 	"dedupledger/internal/feature/watch/health"
 	"dedupledger/internal/program/app"
-	"dedupledger/topics/msgkey"
 )
 
 const standardServer = "http://127.0.0.1:8080"

@@ -16,11 +16,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // splitResult is the JSON output of `dedup split`.

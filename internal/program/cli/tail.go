@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/feature/audit/records"
-	"dedupledger/topics/acl"
 )
 
 func newTopicsTail(p *program) *cobra.Command {

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/intake"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/app"
@@ -25,7 +26,6 @@ import (
 	"dedupledger/internal/program/command/try"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/topics/consumergroup"
+	"dedupledger/internal/core/consumergroup"
 )
 
 // ClientIDPrefix and its transactional ID make the client ID of a session.

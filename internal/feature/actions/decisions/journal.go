@@ -19,10 +19,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/base/wait"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/core/state"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // Store is PostgreSQL. cold.ActionStore documents the methods.

@@ -15,10 +15,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/core/kafkarange"
 	"dedupledger/internal/core/state"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // restoreSlice is how long one call of Restore works, so that the filter's watchdog does

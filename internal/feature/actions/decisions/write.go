@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/base/wait"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/core/state"
-	"dedupledger/topics/acl"
 )
 
 // errNotFiltered keeps a command on a copy of the database from writing a receipt, which

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // Names of facts. The first four may also come from the content.

@@ -1,9 +1,9 @@
 package explain
 
 import (
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/split"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Advice says what to do about a payload that no extractor can open, or returns "".

@@ -7,11 +7,11 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Headers looks up a record header, like msgkey.Message.Header.

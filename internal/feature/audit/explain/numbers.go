@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/edi"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
-	"dedupledger/topics/msgkey"
 )
 
 var (

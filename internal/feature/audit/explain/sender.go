@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/edi"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/feed"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Limits of what Sender reads, in bytes.

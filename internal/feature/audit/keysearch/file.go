@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/doctype"
-	"dedupledger/topics/msgkey"
 )
 
 // File returns the hashes and keys that any of the readers finds in a file, and in its first parts.

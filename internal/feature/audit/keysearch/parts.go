@@ -3,8 +3,8 @@ package keysearch
 import (
 	"fmt"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
-	"dedupledger/topics/msgkey"
 )
 
 // Batches says what a search by number can miss.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 const (

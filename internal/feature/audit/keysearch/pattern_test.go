@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
-	"dedupledger/topics/msgkey"
 )
 
 func TestPattern(t *testing.T) {

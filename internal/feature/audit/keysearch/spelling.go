@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 // maxSpellings limits the index probes per scope and month.

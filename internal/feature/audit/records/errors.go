@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // Why is the reason that an address has no record.

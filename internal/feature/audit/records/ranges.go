@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/core/kafkarange"
-	"dedupledger/topics/acl"
 )
 
 // CommittedRanges returns the offsets of a topic's committed records, after checking that who

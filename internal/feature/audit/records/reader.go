@@ -13,9 +13,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // Config configures a Reader. Zero values select the defaults.

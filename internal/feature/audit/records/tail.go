@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/topics/acl"
-	"dedupledger/topics/fetchbudget"
+	"dedupledger/internal/core/acl"
+	"dedupledger/internal/core/fetchbudget"
 )
 
 // Memory limits of Tail.

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/core/kafkarange"
-	"dedupledger/topics/acl"
 )
 
 // newest returns the newest records of all partitions. Reading one at a time bounds

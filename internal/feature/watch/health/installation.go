@@ -15,10 +15,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/consumergroup"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/consumergroup"
 )
 
 const (

@@ -17,9 +17,9 @@ import (
 	"dedupledger/internal/base/wait"
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/consumergroup"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/topics"
-	"dedupledger/topics/consumergroup"
 )
 
 const areaSplit = "Split stage"

@@ -17,9 +17,9 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/acl"
 	"dedupledger/processor"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // ACLChecker finds the Kafka ACLs that the filter needs and lacks.

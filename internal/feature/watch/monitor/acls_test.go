@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 // An ACL missing only on one tenant's topic does not fail the start.

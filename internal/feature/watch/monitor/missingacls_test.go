@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 func TestACLChecksRestWhileNothingIsMissing(t *testing.T) {

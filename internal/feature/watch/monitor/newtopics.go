@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dedupledger/topics/acl"
+	"dedupledger/internal/core/acl"
 )
 
 // NewTopics tells raw topics that were never filtered from those in use. Anyone who may create

@@ -9,8 +9,8 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/acl"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 var errNoRawTopic = errors.New("no raw topic yet")

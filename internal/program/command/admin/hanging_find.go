@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange"
 	"dedupledger/topics"
-	"dedupledger/topics/fetchbudget"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/consumergroup"
 	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/consumergroup"
 )
 
 func (s *Stores) topicNames(ctx context.Context) (map[ledger.TopicID]string, error) {

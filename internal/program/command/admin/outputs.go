@@ -9,10 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/fetchbudget"
 )
 
 // outputScan summarizes a raw partition's outputs after the ledger's committed offset.

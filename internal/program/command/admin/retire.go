@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"dedupledger/internal/core/consumergroup"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/consumergroup"
 )
 
 // Assumption is the outcome that the operator assumes when it cannot be determined.

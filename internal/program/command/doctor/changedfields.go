@@ -9,11 +9,11 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Bounds of the sample of changed copies.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 const areaDiff = "diff"

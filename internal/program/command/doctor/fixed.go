@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/avro"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/topics/msgkey"
 )
 
 // Changelog is a source topic whose key rule may name an entity instead of an event.

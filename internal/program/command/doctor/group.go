@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"dedupledger/topics/consumergroup"
+	"dedupledger/internal/core/consumergroup"
 )
 
 const areaGroup = "group"

@@ -8,10 +8,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 const areaRecords = "records"

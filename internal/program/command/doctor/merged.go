@@ -8,9 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // SeparateTenants is the repair for a topic whose tenants share one scope.

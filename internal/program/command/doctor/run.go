@@ -16,12 +16,12 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/feature/archive/store"
 	"dedupledger/internal/feature/watch/monitor"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // checkTimeout limits each check, so that a hanging service becomes a finding.

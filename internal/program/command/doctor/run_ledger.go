@@ -10,9 +10,9 @@ import (
 	"github.com/google/uuid"
 
 	"dedupledger/internal/config/rollout"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 func (p *checker) checkPostgres(ctx context.Context) {

@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/feature/watch/health"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/fetchbudget"
 )
 
 const areaSplit = "split"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 const areaTopics = "topics"

@@ -3,8 +3,8 @@ package doctor
 import (
 	"context"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 // tryTransaction runs the test transaction on the operator topic, if the filter may write there.

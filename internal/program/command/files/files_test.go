@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/topics/msgkey"
 )
 
 func write(t *testing.T, name, text string) {

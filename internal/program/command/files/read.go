@@ -17,8 +17,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/topics/msgkey"
 )
 
 // ErrTooLarge is the error of a file or line above the limit, which is not read.

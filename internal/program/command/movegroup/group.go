@@ -15,8 +15,8 @@ import (
 
 	"dedupledger/internal/base/wait"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/consumergroup"
 	"dedupledger/topics"
-	"dedupledger/topics/consumergroup"
 )
 
 const filterPoll = 500 * time.Millisecond

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange"
 	"dedupledger/topics"
-	"dedupledger/topics/fetchbudget"
 )
 
 const (

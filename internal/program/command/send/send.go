@@ -17,10 +17,10 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/files"
 	"dedupledger/topics"
-	"dedupledger/topics/acl"
 )
 
 const (

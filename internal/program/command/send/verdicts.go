@@ -11,11 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/consumergroup"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/consumergroup"
-	"dedupledger/topics/fetchbudget"
 )
 
 var errNoFilter = errors.New("no filter runs; the records wait for `dedup run`")

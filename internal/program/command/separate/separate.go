@@ -19,12 +19,12 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/importer"
 	"dedupledger/topics"
-	"dedupledger/topics/fetchbudget"
 )
 
 const recordTimeout = time.Minute

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/topics/msgkey"
 )
 
 // keepAliases repeats in a new file the rules for all tenants that earlier releases of init have written.

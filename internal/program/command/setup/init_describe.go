@@ -13,10 +13,10 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // describeStart says what the filter will do with the records that a topic already has.

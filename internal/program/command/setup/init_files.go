@@ -8,10 +8,10 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // addHubTopics makes a file whose topics.raw lists names filter the named raw-ingest topics too.

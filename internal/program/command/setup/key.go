@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/topics/msgkey"
 )
 
 // The forms of --id besides JSON pointers.

@@ -9,9 +9,9 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // ReadLatest is `dedup try` on the latest records of a topic.

@@ -8,8 +8,8 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/topics/msgkey"
 )
 
 const everyScope = "*:*"

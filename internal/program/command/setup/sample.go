@@ -16,13 +16,13 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/fetchbudget"
-	"dedupledger/topics/msgkey"
 )
 
 // Bounds of a sample.

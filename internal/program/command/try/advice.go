@@ -3,10 +3,10 @@ package try
 import (
 	"strings"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // adviseOnChosenKey replaces the advice to give --id, for a user who has.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // copies compares the sampled duplicates with their originals.

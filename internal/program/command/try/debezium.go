@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // completeKey gives the ith record of the batch the key that depends on earlier records, as the filter does.

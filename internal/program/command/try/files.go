@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/feature/intake"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/files"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // MaxDocuments is the default of FileOptions.MaxDocuments. The report holds every document.

@@ -9,12 +9,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/keys/diff"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/files"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // Payloads are not kept while files are judged. Those of changed documents are read again, in

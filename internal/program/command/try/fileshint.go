@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"dedupledger/topics/msgkey"
+	"dedupledger/internal/core/msgkey"
 )
 
 var (

@@ -10,12 +10,12 @@ import (
 
 	"dedupledger/internal/base/visible"
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/keys/diff"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/program/command/files"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 const (

@@ -13,12 +13,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/diff"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/program/command/files"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // maxLeftOut bounds the changed and unreadable documents that an import lists. All are counted.

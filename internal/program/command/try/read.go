@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange"
-	"dedupledger/topics/fetchbudget"
 )
 
 // portion is what one round reads of a partition.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Limits of the sample in which fields are examined.

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // trial is the state of one run.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/core/acl"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/setup"
-	"dedupledger/topics/acl"
 )
 
 // MaxKeys is the default of Options.MaxKeys. It keeps the process below 512 MB.
