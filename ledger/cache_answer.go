@@ -29,13 +29,6 @@ func plainRequest(c *Request) bool {
 		c.Attempt == "" && c.HashMode == HashRaw
 }
 
-// Answers reports whether a cache entry proves that a request without a named attempt is SEEN.
-//
-// Deprecated: Use HotCaller, which also answers named attempts.
-func Answers(f *CacheEntry, c *Request, now Clock, local time.Time) bool {
-	return MayUseCache(c) && isDuplicate(f, c, now, local)
-}
-
 // isDuplicate reports whether a cache entry proves that a request is SEEN: the row is live,
 // came through the API, and has the same key and payload. now is any reading of
 // PostgreSQL's clock, extrapolated to local.

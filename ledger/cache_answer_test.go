@@ -90,7 +90,6 @@ func TestAnswers(t *testing.T) {
 			c.change(p)
 			h := &HotCaller{attempts: p.attempts}
 			require.Equal(t, c.want, h.mayAsk(&p.c) && isDuplicate(&p.f, &p.c, p.now, p.local))
-			require.Equal(t, c.want && !p.c.Named, Answers(&p.f, &p.c, p.now, p.local), "the deprecated function")
 		})
 	}
 }

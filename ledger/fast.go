@@ -12,7 +12,7 @@ const ClosedDoubled = "fast.doubled"
 // Queued is a row that got NEW from Redis and is not yet in PostgreSQL. Its times are
 // extrapolated from PostgreSQL's clock.
 type Queued struct {
-	Fact
+	CacheEntry
 	Account, Source string
 	// Ticket is its stream entry ID, or zero if the row was read from its key.
 	Ticket StreamEntryID

@@ -69,7 +69,7 @@ func (h *HotCaller) reserve(ctx context.Context, requests []Request, out *Respon
 		a := &results[j]
 		switch {
 		case a.Ticket != StreamEntryID{}:
-			out.Called[i] = newBy(&reservations[j].Row.Fact, false)
+			out.Called[i] = newBy(&reservations[j].Row.CacheEntry, false)
 		case a.Own && !reservations[j].Strict:
 			out.Called[i] = newBy(&a.Fact, requests[i].Named)
 		default:
@@ -109,7 +109,7 @@ func queuedOf(c *Request, now time.Time) Queued {
 	k := &c.Keys[0]
 	return Queued{
 		Account: c.Account, Source: c.SourceService,
-		Fact: CacheEntry{
+		CacheEntry: CacheEntry{
 			Scope: k.Scope, Key: k.Key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: HashRaw,
 			FirstSeenAt: now, ExpiresAt: now.Add(k.Window),
 		},
@@ -141,7 +141,7 @@ func (h *HotCaller) entries(ctx context.Context, keys []Key, found reservedKeys)
 // drainKey writes a key's queued row to PostgreSQL. blind means that Redis failed, so
 // another process may still have one queued.
 func (h *HotCaller) drainKey(ctx context.Context, k Key) (blind bool, err error) {
-	results := h.cfg.Drain.reserve(ctx, []Reservation{{Row: Queued{Fact: CacheEntry{Scope: k.Scope, Key: k.Key}}, Strict: true}})
+	results := h.cfg.Drain.reserve(ctx, []Reservation{{Row: Queued{CacheEntry: CacheEntry{Scope: k.Scope, Key: k.Key}}, Strict: true}})
 	return results[0].Err != nil, h.cfg.Drain.before(ctx, []Key{k}, reservedKeys{scopedKey{k.Scope, k.Key}: &results[0]})
 }
 

@@ -74,7 +74,7 @@ func (d *Drain) hold(row *Queued) bool {
 	return true
 }
 
-func (q *Queued) is(o *Queued) bool { return sameRow(&q.Fact, &o.Fact) }
+func (q *Queued) is(o *Queued) bool { return sameRow(&q.CacheEntry, &o.CacheEntry) }
 
 // all returns a copy of the buffered rows.
 func (d *Drain) all() []Queued {

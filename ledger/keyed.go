@@ -66,8 +66,6 @@ type Keyed struct {
 	Document                         Document
 	// Fallback lets a Previous count only if the record's own key has no row.
 	Fallback bool
-	// Outranks prefers that row even to one with the same payload, because it holds a later version.
-	Outranks bool
 }
 
 // PayloadFinder looks up keys without registering them.

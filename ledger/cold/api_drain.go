@@ -27,7 +27,7 @@ func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.Drain
 	}
 	out := &ledger.DrainAnswer{Now: d.now.UTC(), States: make([]ledger.Drained, len(rows)), Facts: make([]ledger.CacheEntry, len(rows))}
 	for i := range rows {
-		out.States[i], out.Facts[i] = ledger.Drained(d.states[i]), d.cacheEntry(i, rows[i].Fact) //nolint:gosec // 1 to 3
+		out.States[i], out.Facts[i] = ledger.Drained(d.states[i]), d.cacheEntry(i, rows[i].CacheEntry) //nolint:gosec // 1 to 3
 	}
 	return out, nil
 }

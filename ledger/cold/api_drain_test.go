@@ -17,7 +17,7 @@ func (b *bundle) queued(key, attempt string, ago time.Duration) ledger.Queued {
 	now, err := b.l.Clock(b.Context())
 	require.NoError(b, err)
 	c, first := ask{key: key, payload: "a", attempt: attempt}.call(), now.Postgres.Add(-ago)
-	return ledger.Queued{Account: c.Account, Source: c.SourceService, Fact: ledger.CacheEntry{
+	return ledger.Queued{Account: c.Account, Source: c.SourceService, CacheEntry: ledger.CacheEntry{
 		Scope: c.Account, Key: key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: c.HashMode,
 		FirstSeenAt: first, ExpiresAt: first.Add(time.Hour),
 	}}
@@ -42,10 +42,10 @@ func TestDrain(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	row := b.queued("k", "1", time.Minute)
-	require.Equal(t, row.Fact, b.drains(row, ledger.DrainEntered))
+	require.Equal(t, row.CacheEntry, b.drains(row, ledger.DrainEntered))
 	require.Equal(t, "2 3600", b.one(`select gate || ' ' || max_window from dedup_scope`))
-	require.Equal(t, row.Fact, b.drains(b.queued("k", "1", 0), ledger.DrainKnown), "the same attempt, claimed anew")
-	require.Equal(t, row.Fact, b.drains(b.queued("k", "2", 0), ledger.DrainDoubled))
+	require.Equal(t, row.CacheEntry, b.drains(b.queued("k", "1", 0), ledger.DrainKnown), "the same attempt, claimed anew")
+	require.Equal(t, row.CacheEntry, b.drains(b.queued("k", "2", 0), ledger.DrainDoubled))
 	require.Equal(t, "2", b.one(`select origin_attempt from dedup_ledger where closed_by = $1 and closed_at = first_seen_at`, ledger.ClosedDoubled))
 	require.Equal(t, []string{"NEW 0 again", "SEEN 1"}, b.asked(ask{key: "k", payload: "a", attempt: "1"}, ask{key: "k", payload: "a", attempt: "3"}))
 }

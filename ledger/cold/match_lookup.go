@@ -94,15 +94,6 @@ func (l *Ledger) lookUpKeys(ctx context.Context, regs []ledger.Registration) ([]
 		primaries, topics, partitions, epochs, offsets, stamps, anyIssuer, ownKey, anyPayload, observed, observes)
 }
 
-// LatestExpiry returns a time by which all current rows have expired.
-func (l *Ledger) LatestExpiry(ctx context.Context) (time.Time, error) {
-	_, expiry, err := latestExpiry(ctx, l.pool)
-	if err != nil {
-		return expiry, l.failed(ctx, "reading the scopes' windows", err)
-	}
-	return expiry, nil
-}
-
 func latestExpiry(ctx context.Context, from Querier) (now, expiry time.Time, err error) {
 	var seconds int64
 	err = from.QueryRow(ctx, `select clock_timestamp(), coalesce(max(max_window), 0) from dedup_scope`).Scan(&now, &seconds)

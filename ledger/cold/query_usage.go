@@ -3,8 +3,6 @@ package cold
 import (
 	"context"
 
-	"github.com/jackc/pgx/v5"
-
 	"dedupledger/ledger"
 )
 
@@ -31,24 +29,6 @@ func QueryUsage(ctx context.Context, from Querier) (u *ledger.Usage, err error) 
 		return nil, err
 	}
 	return u, from.QueryRow(ctx, usageSQL).Scan(&u.Topics, &u.Scopes, &u.Incomplete, &u.Flows, &u.Emptied)
-}
-
-const usedSQL = `
-select topic::text from dedup_position where topic = any($1::text[]) and retired_at is null
-union
-select scope::text from dedup_scope where scope = any($2::text[]) and max_window > 0
-order by 1`
-
-// Used returns those of the raw topics that a filter has started, and those of the ledger
-// scopes that have ever had a key.
-func (l *Ledger) Used(ctx context.Context, topics, scopes []string) ([]string, error) {
-	return column[string](ctx, l, "checking which topics are in use", usedSQL, topics, scopes)
-}
-
-// QueryUsed is Used over a connection from Connect.
-func QueryUsed(ctx context.Context, conn *pgx.Conn, topics, scopes []string) ([]string, error) {
-	rows, _ := conn.Query(ctx, usedSQL, topics, scopes) // CollectRows returns the error
-	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
 // FilteredTopics returns the raw topics that a filter has started.

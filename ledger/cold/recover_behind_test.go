@@ -117,26 +117,28 @@ func TestVouch(t *testing.T) {
 	require.Equal(t, []string{"SEEN 4"}, call("4"))
 }
 
-func TestSyncedPartitions(t *testing.T) {
+func TestPositionsInSync(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	s, other := b.session(1, 0), b.session(1, 1)
 	this, err := b.l.Server(b.Context())
 	require.NoError(t, err)
-	synced := func() string {
-		server, all, err := b.l.SyncedPartitions(b.Context())
+	inSync := func() bool {
+		server, all, err := b.l.PositionsInSync(b.Context())
 		require.NoError(t, err)
-		require.ElementsMatch(t, []ledger.Partition{s.key.Partition, other.key.Partition}, all)
-		return server
+		require.Equal(t, this, server)
+		require.Len(t, all, 2)
+		require.True(t, all[s.key.Partition])
+		return all[other.key.Partition]
 	}
 	other.doubt()
-	require.Empty(t, synced(), "it recovers")
+	require.False(t, inSync(), "it recovers")
 	require.Empty(t, other.vouch())
-	require.Equal(t, this, synced())
+	require.True(t, inSync())
 	b.exec(`update dedup_position set known_by = 'another server' where partition = 1`)
-	require.Empty(t, synced())
+	require.False(t, inSync())
 	b.exec(`update dedup_position set retired_at = now() where partition = 1`)
-	require.Equal(t, this, synced())
+	require.True(t, inSync())
 
 	a, err := b.l.Register(b.Context(), s.chunk(rec{key: "k", payload: "a"}))
 	require.NoError(t, err)

@@ -55,23 +55,6 @@ func (l *Ledger) PositionsInSync(ctx context.Context) (server string, inSync map
 	return server, inSync, nil
 }
 
-// SyncedPartitions lists the partitions that have a position. server is the server's ID if all
-// are in sync with Kafka, and otherwise "".
-//
-// Deprecated: Use [Ledger.PositionsInSync].
-func (l *Ledger) SyncedPartitions(ctx context.Context) (server string, all []ledger.Partition, err error) {
-	server, inSync, err := l.PositionsInSync(ctx)
-	for id, is := range inSync {
-		if all = append(all, id); !is {
-			server = ""
-		}
-	}
-	if len(all) == 0 {
-		server = ""
-	}
-	return server, all, err
-}
-
 // Fenced like flushSQL.
 const markInSyncSQL = `
 with this as (select dedup_server_1() as server),

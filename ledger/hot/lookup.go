@@ -2,7 +2,6 @@ package hot
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"dedupledger/ledger"
@@ -27,11 +26,4 @@ func (h *Hot) Lookup(ctx context.Context, keys []ledger.Key) (found []ledger.Cac
 		return found, fmt.Errorf("look up %d keys in Redis: %w", len(keys), err)
 	}
 	return found, nil
-}
-
-// NotePartitions returns errors.ErrUnsupported, which tells the caller to look up its keys.
-//
-// Deprecated: Use [Hot.Lookup]. No filter lists its partitions in Redis, so a list would be incomplete.
-func (h *Hot) NotePartitions(context.Context, []ledger.Partition) ([]ledger.Partition, error) {
-	return nil, errors.ErrUnsupported
 }

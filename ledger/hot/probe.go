@@ -66,7 +66,7 @@ func (h *Hot) probeCache(ctx context.Context, now ledger.Clock, entries []ledger
 }
 
 func (h *Hot) probeQueue(ctx context.Context, e *ledger.CacheEntry) error {
-	r := ledger.Reservation{Row: ledger.Queued{Fact: *e, Account: e.Scope}}
+	r := ledger.Reservation{Row: ledger.Queued{CacheEntry: *e, Account: e.Scope}}
 	for _, result := range h.Bid(ctx, []ledger.Reservation{r, r}) {
 		if result.Err != nil {
 			return result.Err

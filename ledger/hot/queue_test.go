@@ -18,7 +18,7 @@ import (
 func bidFor(key, attempt string) ledger.Reservation {
 	f := fact(clock(), key, 0)
 	f.Origin, f.Inserted = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: attempt}, false
-	return ledger.Reservation{Row: ledger.Queued{Fact: f, Account: "tenant42:rest"}}
+	return ledger.Reservation{Row: ledger.Queued{CacheEntry: f, Account: "tenant42:rest"}}
 }
 
 func takeAll(t *testing.T, h *Hot) (rows []ledger.Queued, queued int64) {
@@ -90,7 +90,7 @@ func TestBid(t *testing.T) {
 	strict.Strict = true
 	awards := h.Bid(t.Context(), []ledger.Reservation{strict, bidFor("strict", "2"), first, bidFor("k", "1"), bidFor("k", "2"), bidFor("full", "1"), bidFor("full", "2")})
 	require.NotEmpty(t, awards[2].Ticket.ID)
-	held := stored(first.Row.Fact)
+	held := stored(first.Row.CacheEntry)
 	require.Equal(t, []ledger.ReservationResult{
 		{}, {}, {Ticket: awards[2].Ticket}, {Fact: held, Queued: &first.Row, Own: true}, {Fact: held, Queued: &first.Row}, {Full: true}, {},
 	}, awards)
@@ -98,7 +98,7 @@ func TestBid(t *testing.T) {
 		require.Positive(t, raw.PTTL(t.Context(), key).Val(), "every key has a TTL: %s", key)
 	}
 
-	remember(t, h, clock(), first.Row.Fact)
+	remember(t, h, clock(), first.Row.CacheEntry)
 	require.Equal(t, ledger.ReservationResult{Fact: held}, h.Bid(t.Context(), []ledger.Reservation{bidFor("k", "2")})[0], "the fact has replaced the claim")
 	require.Greater(t, raw.PTTL(t.Context(), h.key(held.Scope, "k")).Val(), time.Minute+linger, "and outlives ttl_cap")
 }

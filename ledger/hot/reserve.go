@@ -84,7 +84,7 @@ const claimTexts = 6
 // encodeClaim encodes a reservation and its stream entry. It returns nil for out-of-range
 // times, which defers to PostgreSQL.
 func encodeClaim(row *ledger.Queued, ledgerID uuid.UUID) []byte {
-	value, err := encode(make([]byte, 0, 3*valueSize), &row.Fact, dedupID(ledgerID, &row.Fact))
+	value, err := encode(make([]byte, 0, 3*valueSize), &row.CacheEntry, dedupID(ledgerID, &row.CacheEntry))
 	if err != nil {
 		return nil
 	}
@@ -106,5 +106,5 @@ func decodeClaim(value string) (ledger.Queued, bool) {
 	}
 	f.Scope, f.Key, f.ID = texts[0], texts[1], uuid.Nil
 	f.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: texts[4], Attempt: texts[5]}
-	return ledger.Queued{Fact: f, Account: texts[2], Source: texts[3]}, true
+	return ledger.Queued{CacheEntry: f, Account: texts[2], Source: texts[3]}, true
 }

@@ -62,11 +62,6 @@ func ModeNames() []string {
 	return names
 }
 
-// LaterModeNames returns nil.
-//
-// Deprecated: no mode names are reserved.
-func LaterModeNames() []string { return nil }
-
 // UnknownModeError refuses the name of a mode that this version does not have.
 type UnknownModeError struct{ Name string }
 

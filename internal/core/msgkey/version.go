@@ -22,16 +22,6 @@ const (
 // for an existing ledger, name its version instead.
 func CurrentVersion() Version { return Version8 }
 
-// Newest stays at version 3, so that programs built with it keep their keys.
-//
-// Deprecated: name the ledger's version, such as Version4.
-const Newest = Version3
-
-// Latest stays at version 2, so that programs built with it keep their keys.
-//
-// Deprecated: name the ledger's version, such as Version3.
-const Latest = Version2
-
 // Sellers returns the version's default order of seller identifiers.
 func (v Version) Sellers() []Seller {
 	if v < Version2 {

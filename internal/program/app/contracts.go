@@ -27,11 +27,3 @@ var (
 	_ ledger.AttemptCache      = (*hot.Hot)(nil)
 	_ ledger.AttemptReader     = (*hot.Hot)(nil)
 )
-
-// These interfaces are deprecated, but released programs may still assert them.
-var (
-	_ processor.VersionedKeyer = rules.Keyer{}
-	_ processor.SyncedLister   = (*cold.Ledger)(nil)
-	_ ledger.PartitionCache    = (*ledger.Tiers)(nil)
-	_ ledger.PartitionCache    = (*hot.Hot)(nil)
-)
