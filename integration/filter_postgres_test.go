@@ -224,7 +224,7 @@ func TestFrozenPostgresFailsCallsOnIdleConnections(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
-	_, err = l.Register(ctx, &ledger.Chunk{Gate: ledger.IngressKafka})
+	_, err = l.Register(ctx, &ledger.Chunk{Ingress: ledger.IngressKafka})
 	require.NoError(t, ctx.Err(), "the call must fail by itself")
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
 }

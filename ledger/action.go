@@ -10,13 +10,13 @@ type PartitionState struct {
 	PositionRow
 	Partition Partition
 	Topic     string // name at the last assignment
-	Claim     FencingToken
-	// Held is the reason code and HeldWhy the explanation if the partition is blocked.
-	Held, HeldWhy string
-	Retired       bool
-	UpdatedAt     time.Time
-	// LastHeld is the latest reason, also while a session checks again or after it went on.
-	LastHeld string
+	Token     FencingToken
+	// Blocked is the reason code and BlockedWhy the explanation if the partition is blocked.
+	Blocked, BlockedWhy string
+	Retired             bool
+	UpdatedAt           time.Time
+	// LastBlocked is the latest reason, also while a session checks again or after it went on.
+	LastBlocked string
 	// Unfiltered is true if no filter is expected to advance or recover the position: its topic
 	// is retired, deleted, replaced or left out of its group's configuration.
 	Unfiltered bool
@@ -25,8 +25,8 @@ type PartitionState struct {
 
 // Action is an operator action to record in dedup_action. Detail is stored as JSON.
 type Action struct {
-	Actor, Kind, Place, Reason string
-	Detail                     any
+	Actor, Kind, Target, Reason string
+	Detail                      any
 }
 
 // Recorder audits read-only actions, such as viewing a payload. The key is optional.
@@ -38,8 +38,8 @@ type Recorder interface {
 // fencing token is always replaced, so a running session must reread the row.
 type Change struct {
 	Partition Partition
-	Claim     FencingToken // token last read; the change fails if it differs
-	Held      bool         // require that the partition is still blocked
+	Token     FencingToken // token last read; the change fails if it differs
+	Blocked   bool         // require that the partition is still blocked
 	To        *Position    // raises the committed and decided offsets
 	Outputs   Outputs      // output end offsets, or nil
 	Group     string       // the new owner, or ""

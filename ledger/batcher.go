@@ -54,12 +54,12 @@ func NewBatcher(cfg BatcherConfig) *Batcher {
 	return &Batcher{cfg: cfg, scopes: map[string][]*waiting{}}
 }
 
-// Call implements Caller. Requests that span scopes bypass batching. If ctx ends first,
+// RegisterRequests implements Caller. Requests that span scopes bypass batching. If ctx ends first,
 // the outcome is unknown.
-func (g *Batcher) Call(ctx context.Context, requests []Request) (*Response, error) {
+func (g *Batcher) RegisterRequests(ctx context.Context, requests []Request) (*Response, error) {
 	scope, one := oneScope(requests)
 	if !one || requests[0].LockWait > 0 {
-		return g.cfg.Next.Call(ctx, requests)
+		return g.cfg.Next.RegisterRequests(ctx, requests)
 	}
 	w := &waiting{requests: requests, done: make(chan struct{})}
 	w.deadline, _ = ctx.Deadline()
@@ -166,7 +166,7 @@ func (g *Batcher) register(ctx context.Context, batch []*waiting) {
 			w.err = err
 		} else {
 			n := len(w.requests)
-			w.answer = &Response{Now: answer.Now, Called: answer.Called[at : at+n : at+n]}
+			w.answer = &Response{Now: answer.Now, Results: answer.Results[at : at+n : at+n]}
 			at += n
 		}
 		close(w.done)
@@ -187,12 +187,12 @@ func (g *Batcher) timeout(batch []*waiting) (longest time.Duration) {
 func (g *Batcher) forward(ctx context.Context, timeout time.Duration, requests []Request) (*Response, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %s", g.cfg.Timeout))
 	defer cancel()
-	answer, err := g.cfg.Next.Call(ctx, requests)
+	answer, err := g.cfg.Next.RegisterRequests(ctx, requests)
 	switch {
 	case err != nil:
 		return nil, err
-	case len(answer.Called) != len(requests):
-		return nil, fmt.Errorf("registering %d requests: %w: got %d results", len(requests), ErrUnavailable, len(answer.Called))
+	case len(answer.Results) != len(requests):
+		return nil, fmt.Errorf("registering %d requests: %w: got %d results", len(requests), ErrUnavailable, len(answer.Results))
 	}
 	return answer, nil
 }

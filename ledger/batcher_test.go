@@ -22,14 +22,14 @@ type gate struct {
 
 func newGate() *gate { return &gate{asked: make(chan []ledger.Request), let: make(chan error)} }
 
-func (g *gate) Call(_ context.Context, calls []ledger.Request) (*ledger.Response, error) {
+func (g *gate) RegisterRequests(_ context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	g.asked <- calls
 	if err := <-g.let; err != nil {
 		return nil, err
 	}
-	a := &ledger.Response{Called: make([]ledger.RequestResult, len(calls))}
+	a := &ledger.Response{Results: make([]ledger.RequestResult, len(calls))}
 	for i := range calls {
-		a.Called[i].Entry.Key = calls[i].Keys[0].Key
+		a.Results[i].Entry.Key = calls[i].Keys[0].Key
 	}
 	return a, nil
 }
@@ -59,12 +59,12 @@ func (c *callers) ask(ctx context.Context, scope string, keys ...string) {
 		calls[i] = call(scope, keys[i])
 	}
 	c.all.Go(func() {
-		a, err := c.g.Call(ctx, calls)
+		a, err := c.g.RegisterRequests(ctx, calls)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		for i, key := range keys {
-			if err == nil && a.Called[i].Entry.Key != key {
-				err = fmt.Errorf("%s has the answer of %s", key, a.Called[i].Entry.Key)
+			if err == nil && a.Results[i].Entry.Key != key {
+				err = fmt.Errorf("%s has the answer of %s", key, a.Results[i].Entry.Key)
 			}
 			c.answers[key] = err
 		}
@@ -117,7 +117,7 @@ func TestGatherKeepsNeighbours(t *testing.T) {
 		c.ask(t.Context(), "t:a", key)
 		require.Eventually(t, func() bool { return c.g.Waiting("t:a") == i+1 }, hung.Limit, time.Millisecond)
 	}
-	_, err := c.g.Call(t.Context(), []ledger.Request{call("t:a", "one too many")})
+	_, err := c.g.RegisterRequests(t.Context(), []ledger.Request{call("t:a", "one too many")})
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
 	g.let <- nil
 	require.Equal(t, []string{"bad", "good", "more"}, keysOf(<-g.asked))
@@ -183,7 +183,7 @@ func TestSeveralScopesGoByThemselves(t *testing.T) {
 	gather := ledger.NewBatcher(ledger.BatcherConfig{Next: g})
 	done := make(chan error)
 	go func() {
-		_, err := gather.Call(t.Context(), []ledger.Request{call("t:a", "1"), call("t:b", "2")})
+		_, err := gather.RegisterRequests(t.Context(), []ledger.Request{call("t:a", "1"), call("t:b", "2")})
 		done <- err
 	}()
 	require.Len(t, <-g.asked, 2)

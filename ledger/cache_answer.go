@@ -20,12 +20,12 @@ const (
 func MayUseCache(c *Request) bool { return !c.Named && plainRequest(c) }
 
 func plainRequest(c *Request) bool {
-	switch c.Entry {
+	switch c.AllowedIngress {
 	case "", "auto", "api":
 	default:
 		return false
 	}
-	return !c.Fresh && !c.Shared && c.Origin.Gate == IngressAPI && len(c.Keys) == 1 && c.Reason == "" &&
+	return !c.Fresh && !c.Shared && c.Origin.Ingress == IngressAPI && len(c.Keys) == 1 && c.Reason == "" &&
 		c.Attempt == "" && c.HashMode == HashRaw
 }
 
@@ -39,7 +39,7 @@ func isDuplicate(f *CacheEntry, c *Request, now Clock, local time.Time) bool {
 	switch {
 	case f.Scope != c.Keys[0].Scope, f.Key != c.Keys[0].Key, f.Closed:
 		return false
-	case f.Origin.Gate != IngressAPI, f.HashMode != HashRaw, f.PayloadSHA256 != c.PayloadSHA256:
+	case f.Origin.Ingress != IngressAPI, f.HashMode != HashRaw, f.PayloadSHA256 != c.PayloadSHA256:
 		return false
 	default:
 		return surelyLive(f.FirstSeenAt, f.ExpiresAt, now, local)

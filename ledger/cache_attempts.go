@@ -21,10 +21,10 @@ type AttemptCache interface {
 
 // AttemptReader is an optional part of an AttemptCache, which saves a single request one round trip.
 type AttemptReader interface {
-	// RecallAttempt is Recall for one named request. If that is a duplicate of the entry, it may also do
+	// GetAttempt is GetEntry for one named request. If that is a duplicate of the entry, it may also do
 	// the work of AddAttempts. An ordinal of 0 means that it has not. known is as in NamedDuplicate,
 	// and is raised to the entry's count.
-	RecallAttempt(ctx context.Context, now Clock, keep int, known int64, c *Request) (f CacheEntry, ordinal int64, err error)
+	GetAttempt(ctx context.Context, now Clock, keep int, known int64, c *Request) (f CacheEntry, ordinal int64, err error)
 }
 
 // recall returns the entries of keys, and the ordinal of a single request that it has listed.
@@ -36,8 +36,8 @@ func (h *HotCaller) recall(ctx context.Context, requests []Request, keys []Key, 
 		return entries, 0, err
 	}
 
-	repeats := h.cfg.Repeats
-	f, ordinal, err := reader.RecallAttempt(ctx, h.clock(), repeats.cfg.Keep, repeats.highest(keys), &requests[0])
+	repeats := h.cfg.Duplicates
+	f, ordinal, err := reader.GetAttempt(ctx, h.clock(), repeats.cfg.Keep, repeats.highest(keys), &requests[0])
 	return []CacheEntry{f}, ordinal, err
 }
 
@@ -46,7 +46,7 @@ func (h *HotCaller) mayAsk(c *Request) bool {
 	if MayUseCache(c) {
 		return true
 	}
-	return h.attempts != nil && !c.Claimed && plainRequest(c)
+	return h.attempts != nil && !c.Reserved && plainRequest(c)
 }
 
 // ordinals returns the result of AddAttempts for each named hit, and 0 for the others.
@@ -60,12 +60,12 @@ func (h *HotCaller) ordinals(ctx context.Context, requests []Request, r cacheLoo
 	var indexes []int
 	for j, i := range r.hot {
 		if f := &r.entries[j]; requests[i].Named {
-			named, indexes = append(named, NamedDuplicate{f, requests[i].Origin, h.cfg.Repeats.count(f)}), append(indexes, j)
+			named, indexes = append(named, NamedDuplicate{f, requests[i].Origin, h.cfg.Duplicates.count(f)}), append(indexes, j)
 		}
 	}
 	// While a tombstone is pending, the attempt may own the row that follows the cached one.
 	if len(named) > 0 && h.PendingTombstones() == 0 {
-		for n, ordinal := range h.attempts.AddAttempts(ctx, h.clock(), h.cfg.Repeats.cfg.Keep, named) {
+		for n, ordinal := range h.attempts.AddAttempts(ctx, h.clock(), h.cfg.Duplicates.cfg.Keep, named) {
 			ordinals[indexes[n]] = ordinal
 		}
 	}
@@ -76,9 +76,9 @@ func (h *HotCaller) ordinals(ctx context.Context, requests []Request, r cacheLoo
 // has answered but not yet flushed. That flush will skip the attempt.
 func markRetries(r cacheLookup, ordinals []int64, out *Response) {
 	for j, i := range r.hot {
-		f, c := &r.entries[j], &out.Called[i]
+		f, c := &r.entries[j], &out.Results[i]
 		if ordinals[j] < 0 && f.Sole && c.Verdict == Seen && c.Entry.FirstSeenAt.Equal(f.FirstSeenAt) {
-			c.SameAttempt, c.Repeat = true, -ordinals[j]
+			c.SameAttempt, c.CountDuplicates = true, -ordinals[j]
 		}
 	}
 }

@@ -11,15 +11,15 @@ import (
 
 // CacheReader returns one cache entry per key, zero for a miss.
 type CacheReader interface {
-	Recall(ctx context.Context, keys []Key) ([]CacheEntry, error)
+	GetEntry(ctx context.Context, keys []Key) ([]CacheEntry, error)
 }
 
 // HotCallerConfig configures a HotCaller.
 type HotCallerConfig struct {
 	Next Caller      // PostgreSQL, through a Batcher
 	Hot  CacheReader // nil disables cache reads
-	// Repeats buffers duplicates answered from the cache. The caller closes it.
-	Repeats *Repeats
+	// Duplicates buffers duplicates answered from the cache. The caller closes it.
+	Duplicates *DuplicateBuffer
 	// Drain writes fast-durability rows; nil makes every request strict. The caller closes it.
 	Drain *Drain
 	// Withdraw closes rows in PostgreSQL. Tombs, if set, receives their tombstones.
@@ -62,12 +62,12 @@ func NewHotCaller(cfg HotCallerConfig) *HotCaller {
 	return h
 }
 
-// Call implements Caller. It may return partial results from Redis together with an error.
+// RegisterRequests implements Caller. It may return partial results from Redis together with an error.
 //
 // Cache hits are counted only after PostgreSQL has answered the rest, so a rejected batch
 // can be bisected and resent without double counting.
-func (h *HotCaller) Call(ctx context.Context, requests []Request) (*Response, error) {
-	if h.cfg.Drain != nil && slices.ContainsFunc(requests, func(c Request) bool { return c.Claimed }) {
+func (h *HotCaller) RegisterRequests(ctx context.Context, requests []Request) (*Response, error) {
+	if h.cfg.Drain != nil && slices.ContainsFunc(requests, func(c Request) bool { return c.Reserved }) {
 		return h.callFast(ctx, requests)
 	}
 	return h.answer(ctx, requests, nil)
@@ -76,7 +76,7 @@ func (h *HotCaller) Call(ctx context.Context, requests []Request) (*Response, er
 // answer handles requests that Redis reservations left unresolved.
 func (h *HotCaller) answer(ctx context.Context, requests []Request, found reservedKeys) (*Response, error) {
 	r := h.lookUp(ctx, requests, found)
-	out := &Response{Called: make([]RequestResult, len(requests))}
+	out := &Response{Results: make([]RequestResult, len(requests))}
 	var err error
 	if len(r.rest) > 0 {
 		err = h.forward(ctx, requests, r.rest, found, out)
@@ -158,7 +158,7 @@ func (h *HotCaller) lookUp(ctx context.Context, requests []Request, found reserv
 // cacheable returns the requests that the cache may answer. It leaves out keys with both named
 // and unnamed requests, whose ordinals come from different counters.
 func (h *HotCaller) cacheable(requests []Request) (may []int, keys []Key) {
-	if h.cfg.Hot == nil || h.cfg.Repeats == nil {
+	if h.cfg.Hot == nil || h.cfg.Duplicates == nil {
 		return nil, nil
 	}
 	mixed := slices.ContainsFunc(requests, func(c Request) bool { return c.Named != requests[0].Named })
@@ -215,8 +215,8 @@ func (h *HotCaller) take(requests []Request, r cacheLookup, ordinals []int64, ou
 		// Nobody can retry an unnamed attempt, because its ID was generated for this request.
 		firstTry := !requests[i].Named || ordinals[j] > 0 && r.entries[j].Sole
 		if firstTry && !cold[at] && isDuplicate(&r.entries[j], &requests[i], clock, local) {
-			if number, ok := h.cfg.Repeats.take(&r.entries[j], &requests[i], now, ordinals[j]); ok {
-				out.Called[i] = seenBy(&r.entries[j], number)
+			if number, ok := h.cfg.Duplicates.take(&r.entries[j], &requests[i], now, ordinals[j]); ok {
+				out.Results[i] = seenBy(&r.entries[j], number)
 				continue
 			}
 		}
@@ -232,7 +232,7 @@ func seenBy(f *CacheEntry, number int64) RequestResult {
 		Scope: f.Scope, Key: f.Key, Origin: f.Origin, PayloadSHA256: f.PayloadSHA256, HashMode: f.HashMode,
 		FirstSeenAt: f.FirstSeenAt, ExpiresAt: f.ExpiresAt, RetryCount: number, FactID: f.ID,
 	}
-	return RequestResult{Result: Result{Entry: e, Repeat: number}, Verdict: Seen, Hot: true}
+	return RequestResult{Result: Result{Entry: e, CountDuplicates: number}, Verdict: Seen, Hot: true}
 }
 
 // forward sends requests to PostgreSQL after flushing pending writes for their keys. A
@@ -250,20 +250,20 @@ func (h *HotCaller) forward(ctx context.Context, requests []Request, which []int
 			return err
 		}
 	}
-	if h.cfg.Repeats != nil {
-		_ = h.cfg.Repeats.Before(ctx, keys)
+	if h.cfg.Duplicates != nil {
+		_ = h.cfg.Duplicates.Before(ctx, keys)
 	}
 	local := time.Now()
-	answer, err := h.cfg.Next.Call(ctx, asked)
+	answer, err := h.cfg.Next.RegisterRequests(ctx, asked)
 	if err != nil {
 		return err
 	}
-	if len(answer.Called) != len(asked) {
-		return fmt.Errorf("registering %d requests: %w: got %d results", len(asked), ErrUnavailable, len(answer.Called))
+	if len(answer.Results) != len(asked) {
+		return fmt.Errorf("registering %d requests: %w: got %d results", len(asked), ErrUnavailable, len(answer.Results))
 	}
 	out.Now = answer.Now
 	for j, i := range which {
-		out.Called[i] = answer.Called[j]
+		out.Results[i] = answer.Results[j]
 	}
 	h.confirm(asked, answer, local)
 	return nil
@@ -276,8 +276,8 @@ func (h *HotCaller) confirm(requests []Request, answer *Response, local time.Tim
 	h.SetClock(now)
 	registrations, results := make([]Registration, 0, len(requests)), make([]Result, 0, len(requests))
 	sole := map[scopedKey]bool{}
-	for i := range answer.Called {
-		if c := &answer.Called[i]; !c.SameAttempt && c.Refused == "" && !requests[i].ByDocument {
+	for i := range answer.Results {
+		if c := &answer.Results[i]; !c.SameAttempt && c.Refused == "" && !requests[i].ByDocument {
 			registrations, results = append(registrations, requests[i].Registration), append(results, c.Result)
 			if c.Sole && h.mayAsk(&requests[i]) {
 				sole[keyOf(&requests[i])] = true
@@ -285,10 +285,10 @@ func (h *HotCaller) confirm(requests []Request, answer *Response, local time.Tim
 		}
 	}
 	entries := CacheEntriesOf(registrations, results)
-	if h.cfg.Repeats != nil {
+	if h.cfg.Duplicates != nil {
 		for i := range entries {
 			entries[i].Sole = sole[scopedKey{entries[i].Scope, entries[i].Key}]
-			h.cfg.Repeats.Know(&entries[i])
+			h.cfg.Duplicates.Know(&entries[i])
 		}
 	}
 	h.cfg.Confirm(entries, now)

@@ -18,10 +18,10 @@ func (h *HotCaller) clock() Clock {
 	h.mu.Lock()
 	now := h.now
 	h.mu.Unlock()
-	if h.cfg.Repeats == nil {
+	if h.cfg.Duplicates == nil {
 		return now
 	}
-	if flushed := h.cfg.Repeats.clock(); flushed.Local.After(now.Local) {
+	if flushed := h.cfg.Duplicates.clock(); flushed.Local.After(now.Local) {
 		return flushed
 	}
 	return now

@@ -10,7 +10,7 @@ import (
 )
 
 func registration(offset int64, key string) ledger.Registration {
-	r := ledger.Registration{Origin: ledger.Origin{Gate: ledger.IngressKafka, Offset: offset}, HashMode: ledger.HashRaw}
+	r := ledger.Registration{Origin: ledger.Origin{Ingress: ledger.IngressKafka, Offset: offset}, HashMode: ledger.HashRaw}
 	if key != "" {
 		r.Keys = []ledger.Key{{Scope: "t:f", Key: key, Window: time.Hour}}
 	}
@@ -21,10 +21,10 @@ func result(owner int64, key string, first time.Time, repeat int64) ledger.Resul
 	return ledger.Result{
 		Entry: ledger.Entry{
 			Scope: "t:f", Key: key, HashMode: ledger.HashRaw,
-			Origin:      ledger.Origin{Gate: ledger.IngressKafka, Offset: owner},
+			Origin:      ledger.Origin{Ingress: ledger.IngressKafka, Offset: owner},
 			FirstSeenAt: first, ExpiresAt: first.Add(time.Hour),
 		},
-		Inserted: repeat == 0, Repeat: repeat,
+		Inserted: repeat == 0, CountDuplicates: repeat,
 	}
 }
 

@@ -32,7 +32,7 @@ type CacheEntry struct {
 // CacheMismatch is a live cache entry for a key that PostgreSQL had no row for, which
 // suggests lost commits. It changes no verdict.
 type CacheMismatch struct {
-	Fact    CacheEntry // the cache entry that was written now
+	Entry   CacheEntry // the cache entry that was written now
 	Was     Origin     // what Redis held
 	WasSeen time.Time
 }

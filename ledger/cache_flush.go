@@ -8,13 +8,13 @@ import (
 
 // batch is a flush and its rows.
 type batch struct {
-	flush RepeatFlush
+	flush DuplicateFlush
 	of    []*bufferedRow
 }
 
 // flush writes the buffered duplicates of keys, which are in the lane's scope. Unconfirmed
 // batches go first, with their original numbers.
-func (r *Repeats) flush(ctx context.Context, l *lane, keys []Key) error {
+func (r *DuplicateBuffer) flush(ctx context.Context, l *lane, keys []Key) error {
 	for left := r.waiting(keys); ; {
 		if err := r.sendPending(ctx, l); err != nil {
 			return err
@@ -32,7 +32,7 @@ func (r *Repeats) flush(ctx context.Context, l *lane, keys []Key) error {
 }
 
 // waiting returns the number of unsent lines for keys.
-func (r *Repeats) waiting(keys []Key) (n int) {
+func (r *DuplicateBuffer) waiting(keys []Key) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.each(keys, func(k *bufferedRow) bool {
@@ -43,7 +43,7 @@ func (r *Repeats) waiting(keys []Key) (n int) {
 }
 
 // each visits the rows of keys (nil means all with unsent lines) until do returns false.
-func (r *Repeats) each(keys []Key, do func(*bufferedRow) bool) {
+func (r *DuplicateBuffer) each(keys []Key, do func(*bufferedRow) bool) {
 	for e := r.unsent.Front(); keys == nil && e != nil; {
 		k, _ := e.Value.(*bufferedRow)
 		if e = e.Next(); !do(k) { // do may unlink k
@@ -61,7 +61,7 @@ func (r *Repeats) each(keys []Key, do func(*bufferedRow) bool) {
 
 // sendPending sends queued batches. A rejected batch wrote nothing; it is bisected and the
 // offending row dropped.
-func (r *Repeats) sendPending(ctx context.Context, l *lane) error {
+func (r *DuplicateBuffer) sendPending(ctx context.Context, l *lane) error {
 	for len(l.stuck) > 0 {
 		b := l.stuck[0]
 		first := b.flush.Number == 0
@@ -70,7 +70,7 @@ func (r *Repeats) sendPending(ctx context.Context, l *lane) error {
 			b.flush.Process, b.flush.Number, b.flush.LockWait = l.process, l.number, l.lockWait
 		}
 		local := time.Now()
-		answer, err := r.cfg.Cold.Repeat(ctx, &b.flush)
+		answer, err := r.cfg.Cold.CountDuplicates(ctx, &b.flush)
 		switch {
 		case err == nil:
 			l.stuck = l.stuck[1:]
@@ -91,7 +91,7 @@ func (r *Repeats) sendPending(ctx context.Context, l *lane) error {
 }
 
 // giveBack lets each scope of a shared batch that wrote nothing flush alone.
-func (r *Repeats) giveBack(ctx context.Context, b *batch) {
+func (r *DuplicateBuffer) giveBack(ctx context.Context, b *batch) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	keys := make([]Key, len(b.of))
@@ -102,18 +102,18 @@ func (r *Repeats) giveBack(ctx context.Context, b *batch) {
 	r.start(ctx, r.due(keys, r.flushing))
 }
 
-func (r *Repeats) failed() {
+func (r *DuplicateBuffer) failed() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.stats.Failed++
 }
 
-func (r *Repeats) halve(ctx context.Context, l *lane, b *batch, why error) {
+func (r *DuplicateBuffer) halve(ctx context.Context, l *lane, b *batch, why error) {
 	n := len(b.of)
 	if n > 1 {
 		l.stuck = append([]*batch{
-			{flush: RepeatFlush{Rows: b.flush.Rows[:n/2]}, of: b.of[:n/2]},
-			{flush: RepeatFlush{Rows: b.flush.Rows[n/2:]}, of: b.of[n/2:]},
+			{flush: DuplicateFlush{Rows: b.flush.Rows[:n/2]}, of: b.of[:n/2]},
+			{flush: DuplicateFlush{Rows: b.flush.Rows[n/2:]}, of: b.of[n/2:]},
 		}, l.stuck...)
 		return
 	}
@@ -125,7 +125,7 @@ func (r *Repeats) halve(ctx context.Context, l *lane, b *batch, why error) {
 }
 
 // release removes a batch from the buffer and returns its number of duplicates.
-func (b *batch) release(r *Repeats) (repeats int64) {
+func (b *batch) release(r *DuplicateBuffer) (repeats int64) {
 	for i, k := range b.of {
 		lines := b.flush.Rows[i].Lines
 		k.pending -= len(lines)
@@ -142,7 +142,7 @@ func (b *batch) release(r *Repeats) (repeats int64) {
 }
 
 // counted releases a written batch and caches the new counts.
-func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
+func (r *DuplicateBuffer) counted(b *batch, answer *DuplicateAnswer, local time.Time) {
 	entries := make([]CacheEntry, 0, len(b.of))
 	now := Clock{Postgres: answer.Now, Local: local}
 	r.mu.Lock()
@@ -168,11 +168,11 @@ func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
 
 // cut takes the next batch from the buffer and returns its line count. A shared batch leaves
 // out the scopes that have a lane by now, because a request may wait there for these lines.
-func (r *Repeats) cut(keys []Key, shared bool) (b *batch, n int) {
+func (r *DuplicateBuffer) cut(keys []Key, shared bool) (b *batch, n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	most := min(len(keys), MaxChunk)
-	b = &batch{of: make([]*bufferedRow, 0, most), flush: RepeatFlush{Rows: make([]RepeatedRow, 0, most)}}
+	b = &batch{of: make([]*bufferedRow, 0, most), flush: DuplicateFlush{Rows: make([]DuplicatedRow, 0, most)}}
 	r.each(keys, func(k *bufferedRow) bool {
 		if len(k.lines) == 0 || shared && r.lanes[k.entry.Scope] != nil {
 			return true
@@ -181,7 +181,7 @@ func (r *Repeats) cut(keys []Key, shared bool) (b *batch, n int) {
 			return false
 		}
 		b.of = append(b.of, k)
-		b.flush.Rows = append(b.flush.Rows, RepeatedRow{
+		b.flush.Rows = append(b.flush.Rows, DuplicatedRow{
 			Key: Key{Scope: k.entry.Scope, Key: k.entry.Key}, FirstSeenAt: k.entry.FirstSeenAt,
 			PayloadSHA256: k.entry.PayloadSHA256, Lines: k.lines,
 		})

@@ -32,7 +32,7 @@ type lane struct {
 }
 
 // enterLane returns the scope's lane. The caller holds r.mu and must call flushLane.
-func (r *Repeats) enterLane(scope string) *lane {
+func (r *DuplicateBuffer) enterLane(scope string) *lane {
 	l := r.lanes[scope]
 	if l == nil {
 		if last := len(r.spare) - 1; last >= 0 {
@@ -50,7 +50,7 @@ func (r *Repeats) enterLane(scope string) *lane {
 }
 
 // flushLane flushes keys in their turn and leaves the lane.
-func (r *Repeats) flushLane(ctx context.Context, scope string, l *lane, keys []Key) (err error) {
+func (r *DuplicateBuffer) flushLane(ctx context.Context, scope string, l *lane, keys []Key) (err error) {
 	select {
 	case l.turn <- struct{}{}:
 		err = r.flush(ctx, l, keys)
@@ -68,7 +68,7 @@ func (r *Repeats) flushLane(ctx context.Context, scope string, l *lane, keys []K
 }
 
 // due groups the pending ones of keys (nil means all) by scope. The caller holds r.mu.
-func (r *Repeats) due(keys []Key, except map[string]bool) map[string][]Key {
+func (r *DuplicateBuffer) due(keys []Key, except map[string]bool) map[string][]Key {
 	scopes := map[string][]Key{}
 	if keys == nil {
 		for scope := range r.lanes {
@@ -85,7 +85,7 @@ func (r *Repeats) due(keys []Key, except map[string]bool) map[string][]Key {
 }
 
 // flushWithin flushes keys (nil means all) and waits no longer than ctx.
-func (r *Repeats) flushWithin(ctx context.Context, keys []Key) error {
+func (r *DuplicateBuffer) flushWithin(ctx context.Context, keys []Key) error {
 	r.mu.Lock()
 	scopes := r.due(keys, nil)
 	r.mu.Unlock()
@@ -126,7 +126,7 @@ func awaitTurn(turn chan struct{}, patience time.Duration, stop <-chan struct{})
 }
 
 // startFlushes flushes in the background. Only a tick retries a scope that has failed.
-func (r *Repeats) startFlushes(ctx context.Context, tick bool) {
+func (r *DuplicateBuffer) startFlushes(ctx context.Context, tick bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.added, r.keys = 0, 0
@@ -144,7 +144,7 @@ func (r *Repeats) startFlushes(ctx context.Context, tick bool) {
 }
 
 // start flushes each scope's keys in its lane. The caller holds r.mu.
-func (r *Repeats) start(ctx context.Context, scopes map[string][]Key) {
+func (r *DuplicateBuffer) start(ctx context.Context, scopes map[string][]Key) {
 	patience := flushPatience
 	if r.held >= r.cfg.Lines/2 {
 		patience = 0
@@ -160,7 +160,7 @@ func (r *Repeats) start(ctx context.Context, scopes map[string][]Key) {
 }
 
 // flushEnded logs when the first scope starts to fail and when the last recovers.
-func (r *Repeats) flushEnded(ctx context.Context, scope string, err error) {
+func (r *DuplicateBuffer) flushEnded(ctx context.Context, scope string, err error) {
 	r.mu.Lock()
 	before := len(r.failing)
 	delete(r.flushing, scope)

@@ -25,12 +25,12 @@ type scopeCounter struct {
 	loseAnswer bool
 }
 
-func (c *scopeCounter) Repeat(_ context.Context, f *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
+func (c *scopeCounter) CountDuplicates(_ context.Context, f *ledger.DuplicateFlush) (*ledger.DuplicateAnswer, error) {
 	<-time.After(time.Millisecond)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.statements++
-	if slices.ContainsFunc(f.Rows, func(r ledger.RepeatedRow) bool { return r.Key.Scope == c.locked }) {
+	if slices.ContainsFunc(f.Rows, func(r ledger.DuplicatedRow) bool { return r.Key.Scope == c.locked }) {
 		return nil, ledger.ErrLocked
 	}
 	if f.Number > c.last[f.Process] {
@@ -43,15 +43,15 @@ func (c *scopeCounter) Repeat(_ context.Context, f *ledger.RepeatFlush) (*ledger
 		c.loseAnswer, c.locked = false, f.Rows[0].Key.Scope
 		return nil, ledger.ErrUnavailable
 	}
-	return &ledger.RepeatAnswer{Now: time.Now()}, nil
+	return &ledger.DuplicateAnswer{Now: time.Now()}, nil
 }
 
 // inManyScopes buffers a duplicate in each of 1,000 scopes. In the end each must be counted once.
-func inManyScopes(t *testing.T, c *scopeCounter, meanwhile func(*testing.T, *ledger.Repeats)) {
+func inManyScopes(t *testing.T, c *scopeCounter, meanwhile func(*testing.T, *ledger.DuplicateBuffer)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c.last, c.counts = map[uuid.UUID]int64{}, map[string]int64{}
-		r, want := ledger.NewRepeats(ledger.RepeatsConfig{Cold: c}), map[string]int64{}
+		r, want := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{Cold: c}), map[string]int64{}
 		for i := range 1000 {
 			f, call := apiFact("k"), apiCall("k")
 			f.Scope = fmt.Sprintf("t%d:api", i)
@@ -69,13 +69,13 @@ func inManyScopes(t *testing.T, c *scopeCounter, meanwhile func(*testing.T, *led
 func TestSmallScopesShareAFlush(t *testing.T) {
 	t.Parallel()
 	c := &scopeCounter{}
-	inManyScopes(t, c, func(*testing.T, *ledger.Repeats) { <-time.After(1500 * time.Millisecond) })
+	inManyScopes(t, c, func(*testing.T, *ledger.DuplicateBuffer) { <-time.After(1500 * time.Millisecond) })
 	require.Equal(t, 1000/ledger.MaxChunk, c.statements)
 }
 
 func TestALockedScopeDelaysNoOtherCount(t *testing.T) {
 	t.Parallel()
-	inManyScopes(t, &scopeCounter{locked: "t7:api"}, func(t *testing.T, r *ledger.Repeats) {
+	inManyScopes(t, &scopeCounter{locked: "t7:api"}, func(t *testing.T, r *ledger.DuplicateBuffer) {
 		<-time.After(1500 * time.Millisecond)
 		require.EqualValues(t, 999, r.Stats().Flushed)
 	})
@@ -83,13 +83,13 @@ func TestALockedScopeDelaysNoOtherCount(t *testing.T) {
 
 func TestASharedFlushOfUnknownOutcomeIsNotSplit(t *testing.T) {
 	t.Parallel()
-	inManyScopes(t, &scopeCounter{loseAnswer: true}, func(*testing.T, *ledger.Repeats) { <-time.After(3500 * time.Millisecond) })
+	inManyScopes(t, &scopeCounter{loseAnswer: true}, func(*testing.T, *ledger.DuplicateBuffer) { <-time.After(3500 * time.Millisecond) })
 }
 
 func TestARequestWaitsForItsCountInASharedFlush(t *testing.T) {
 	t.Parallel()
 	for _, c := range []*scopeCounter{{}, {locked: "t999:api"}} {
-		inManyScopes(t, c, func(t *testing.T, r *ledger.Repeats) {
+		inManyScopes(t, c, func(t *testing.T, r *ledger.DuplicateBuffer) {
 			<-time.After(time.Second + time.Microsecond)
 			counted := make(chan bool)
 			for i := range 50 {

@@ -23,9 +23,9 @@ const (
 	maxRepeatLines = 2000
 )
 
-// RepeatsConfig configures Repeats.
-type RepeatsConfig struct {
-	Cold Repeater
+// DuplicateBufferConfig configures Repeats.
+type DuplicateBufferConfig struct {
+	Cold DuplicateCounter
 	// Confirm, if set, receives updated cache entries after a flush.
 	Confirm func(entries []CacheEntry, now Clock)
 	// Lines limits the buffer; 0 means 10,000. When it is full, PostgreSQL answers.
@@ -42,8 +42,8 @@ type RepeatsConfig struct {
 	Log  *slog.Logger // nil: nothing is logged
 }
 
-// RepeatsStats holds counters since process start, and the buffer size.
-type RepeatsStats struct {
+// DuplicateBufferStats holds counters since process start, and the buffer size.
+type DuplicateBufferStats struct {
 	Answered int64 // duplicates buffered
 	Flushed  int64 // duplicates that PostgreSQL counted
 	Lost     int64 // duplicates rejected by PostgreSQL or left at shutdown
@@ -52,10 +52,10 @@ type RepeatsStats struct {
 	Lines    int   // currently buffered
 }
 
-// Repeats buffers duplicates answered from the cache until PostgreSQL has counted them. It
+// DuplicateBuffer buffers duplicates answered from the cache until PostgreSQL has counted them. It
 // flushes periodically, when filling up, before a key goes to PostgreSQL, and on Close.
-type Repeats struct {
-	cfg  RepeatsConfig
+type DuplicateBuffer struct {
+	cfg  DuplicateBufferConfig
 	wake chan struct{} // requests an early flush
 	turn chan struct{} // held by one background flush
 	stop chan struct{}
@@ -71,7 +71,7 @@ type Repeats struct {
 	tick     int64
 	closed   bool
 	now      Clock // of the latest flush that was counted
-	stats    RepeatsStats
+	stats    DuplicateBufferStats
 
 	added    int              // lines since the last background flush
 	keys     int              // towards EarlyKeys
@@ -82,8 +82,8 @@ type Repeats struct {
 	failing  map[string]bool // scopes whose last background flush failed
 }
 
-// NewRepeats starts the worker. Close ends it.
-func NewRepeats(cfg RepeatsConfig) *Repeats {
+// NewDuplicateBuffer starts the worker. Close ends it.
+func NewDuplicateBuffer(cfg DuplicateBufferConfig) *DuplicateBuffer {
 	if cfg.Lines <= 0 {
 		cfg.Lines = defaultRepeatLines
 	}
@@ -103,7 +103,7 @@ func NewRepeats(cfg RepeatsConfig) *Repeats {
 		cfg.Confirm = func([]CacheEntry, Clock) {}
 	}
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
-	r := &Repeats{
+	r := &DuplicateBuffer{
 		cfg: cfg, rows: map[scopedKey][]*bufferedRow{},
 		lanes: map[string]*lane{}, flushing: map[string]bool{}, failing: map[string]bool{},
 		turn: make(chan struct{}, 1), wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
@@ -114,20 +114,20 @@ func NewRepeats(cfg RepeatsConfig) *Repeats {
 
 // Take buffers a duplicate of f and returns its ordinal: the cached count plus those
 // answered here since. ok is false if the buffer is full or closed.
-func (r *Repeats) Take(f *CacheEntry, c *Request, at time.Time) (number int64, ok bool) {
+func (r *DuplicateBuffer) Take(f *CacheEntry, c *Request, at time.Time) (number int64, ok bool) {
 	return r.take(f, c, at, 0)
 }
 
 // take prefers listed, the ordinal from an AttemptCache, which all processes share.
-func (r *Repeats) take(f *CacheEntry, c *Request, at time.Time, listed int64) (number int64, ok bool) {
+func (r *DuplicateBuffer) take(f *CacheEntry, c *Request, at time.Time, listed int64) (number int64, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	k := r.find(f)
 	if number = listed; listed == 0 || listed > int64(r.cfg.Keep) {
 		number = max(listed, k.count(f)+1)
 	}
-	line := RepeatLine{
-		At: at, Account: c.Account, Client: c.Origin.Client, Attempt: c.Origin.Attempt, Source: c.SourceService,
+	line := DuplicateLine{
+		At: at, TenantFlow: c.TenantFlow, Client: c.Origin.Client, Attempt: c.Origin.Attempt, Source: c.SourceService,
 		Count: 1, Bytes: c.Bytes, Named: c.Named,
 	}
 	if number > int64(r.cfg.Keep) { // counted only, without an event
@@ -165,7 +165,7 @@ func (r *Repeats) take(f *CacheEntry, c *Request, at time.Time, listed int64) (n
 }
 
 // countKey asks for an early flush if EarlyKeys have come within EarlyWithin. The caller holds r.mu.
-func (r *Repeats) countKey(at time.Time) {
+func (r *DuplicateBuffer) countKey(at time.Time) {
 	if r.keys == 0 {
 		r.keysFrom = at
 	}
@@ -181,7 +181,7 @@ func (r *Repeats) countKey(at time.Time) {
 }
 
 // Know records PostgreSQL's count, so the next ordinal exceeds it even if the cache lags.
-func (r *Repeats) Know(f *CacheEntry) {
+func (r *DuplicateBuffer) Know(f *CacheEntry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if f.RetryCount == 0 {
@@ -198,7 +198,7 @@ func (r *Repeats) Know(f *CacheEntry) {
 
 // Before flushes the duplicates of keys, so PostgreSQL's next count includes them. It
 // gives up after Wait or when ctx ends.
-func (r *Repeats) Before(ctx context.Context, keys []Key) error {
+func (r *DuplicateBuffer) Before(ctx context.Context, keys []Key) error {
 	if !r.pending(keys) {
 		return nil
 	}
@@ -207,7 +207,7 @@ func (r *Repeats) Before(ctx context.Context, keys []Key) error {
 	return r.flushWithin(ctx, keys)
 }
 
-func (r *Repeats) pending(keys []Key) (some bool) {
+func (r *DuplicateBuffer) pending(keys []Key) (some bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.each(keys, func(k *bufferedRow) bool {
@@ -217,14 +217,14 @@ func (r *Repeats) pending(keys []Key) (some bool) {
 	return some
 }
 
-func (r *Repeats) clock() Clock {
+func (r *DuplicateBuffer) clock() Clock {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.now
 }
 
 // Stats is a copy of the counts.
-func (r *Repeats) Stats() RepeatsStats {
+func (r *DuplicateBuffer) Stats() DuplicateBufferStats {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.stats
@@ -233,7 +233,7 @@ func (r *Repeats) Stats() RepeatsStats {
 }
 
 // Close stops accepting duplicates and flushes until done or ctx ends.
-func (r *Repeats) Close(ctx context.Context) error {
+func (r *DuplicateBuffer) Close(ctx context.Context) error {
 	r.mu.Lock()
 	already := r.closed
 	r.closed = true
@@ -259,7 +259,7 @@ func (r *Repeats) Close(ctx context.Context) error {
 	}
 }
 
-func (r *Repeats) leave(err error) error {
+func (r *DuplicateBuffer) leave(err error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	left := r.stats.Answered - r.stats.Flushed - r.stats.Lost
@@ -267,7 +267,7 @@ func (r *Repeats) leave(err error) error {
 	return fmt.Errorf("writing buffered duplicate counts to PostgreSQL: %d are left: %w", left, err)
 }
 
-func (r *Repeats) signal() {
+func (r *DuplicateBuffer) signal() {
 	select {
 	case r.wake <- struct{}{}:
 	default:
@@ -275,7 +275,7 @@ func (r *Repeats) signal() {
 }
 
 // work flushes until Close.
-func (r *Repeats) work() {
+func (r *DuplicateBuffer) work() {
 	defer close(r.done)
 	ctx := context.Background()
 	ticker := time.NewTicker(r.cfg.Every)

@@ -20,7 +20,7 @@ import (
 // counter is a PostgreSQL that counts flushes, and answers when it is let.
 type counter struct {
 	mu      sync.Mutex
-	flushes []ledger.RepeatFlush
+	flushes []ledger.DuplicateFlush
 	last    int64
 	counts  map[string]int64
 	lines   int
@@ -28,7 +28,7 @@ type counter struct {
 	hold    chan struct{} // nil: they do not wait
 }
 
-func (c *counter) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
+func (c *counter) CountDuplicates(ctx context.Context, f *ledger.DuplicateFlush) (*ledger.DuplicateAnswer, error) {
 	if c.hold != nil {
 		select {
 		case <-c.hold:
@@ -42,7 +42,7 @@ func (c *counter) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.Re
 	if c.fail != nil {
 		return nil, c.fail
 	}
-	a := &ledger.RepeatAnswer{Now: firstSeen.Add(time.Minute)}
+	a := &ledger.DuplicateAnswer{Now: firstSeen.Add(time.Minute)}
 	if a.Again = f.Number <= c.last; a.Again {
 		return a, nil
 	}
@@ -70,14 +70,14 @@ func (c *counter) count(key string) int64 {
 }
 
 // repeats are ones that flush when they are told to, unless change says otherwise.
-func repeats(t *testing.T, change func(*ledger.RepeatsConfig)) (*ledger.Repeats, *counter) {
+func repeats(t *testing.T, change func(*ledger.DuplicateBufferConfig)) (*ledger.DuplicateBuffer, *counter) {
 	t.Helper()
 	c := &counter{counts: map[string]int64{}}
-	cfg := ledger.RepeatsConfig{Cold: c, Every: time.Hour}
+	cfg := ledger.DuplicateBufferConfig{Cold: c, Every: time.Hour}
 	if change != nil {
 		change(&cfg)
 	}
-	r := ledger.NewRepeats(cfg)
+	r := ledger.NewDuplicateBuffer(cfg)
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Millisecond)
 		defer cancel()
@@ -90,20 +90,20 @@ var firstSeen = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
 func apiFact(key string) ledger.CacheEntry {
 	return ledger.CacheEntry{
-		Scope: "t1:api", Key: key, Origin: ledger.Origin{Gate: ledger.IngressAPI, Attempt: "00"}, HashMode: ledger.HashRaw,
+		Scope: "t1:api", Key: key, Origin: ledger.Origin{Ingress: ledger.IngressAPI, Attempt: "00"}, HashMode: ledger.HashRaw,
 		PayloadSHA256: sha256.Sum256([]byte("a")), FirstSeenAt: firstSeen, ExpiresAt: firstSeen.Add(24 * time.Hour),
 	}
 }
 
 func apiCall(key string) ledger.Request {
 	return ledger.Request{Registration: ledger.Registration{
-		Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "1"}, Account: "t1:api", Bytes: 10,
+		Origin: ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: "1"}, TenantFlow: "t1:api", Bytes: 10,
 		Keys: []ledger.Key{{Scope: "t1:api", Key: key}}, PayloadSHA256: sha256.Sum256([]byte("a")), HashMode: ledger.HashRaw,
 	}}
 }
 
 // take holds one repeat, as its number, 0 where there was no room.
-func take(r *ledger.Repeats, key string, at time.Time) int64 {
+func take(r *ledger.DuplicateBuffer, key string, at time.Time) int64 {
 	f, c := apiFact(key), apiCall(key)
 	n, _ := r.Take(&f, &c, at)
 	return n
@@ -113,7 +113,7 @@ func take(r *ledger.Repeats, key string, at time.Time) int64 {
 // left at the end is told.
 func TestRepeatsBound(t *testing.T) {
 	t.Parallel()
-	r, _ := repeats(t, func(c *ledger.RepeatsConfig) { c.Lines, c.Cold = 4, &counter{fail: ledger.ErrUnavailable} })
+	r, _ := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Lines, c.Cold = 4, &counter{fail: ledger.ErrUnavailable} })
 	for n := range int64(4) {
 		require.Equal(t, n+1, take(r, "k", firstSeen))
 	}
@@ -134,12 +134,12 @@ func TestRepeatsBound(t *testing.T) {
 // Repeats behind the bound of sightings are one line per account and hour.
 func TestRepeatsAreCountedTogether(t *testing.T) {
 	t.Parallel()
-	r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Keep = 3 })
+	r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Keep = 3 })
 	f := apiFact("k")
 	f.RetryCount = 2
 	for i, account := range []string{"t1:api", "t1:api", "t1:other", "t1:api", "t1:api"} {
 		call := apiCall("k")
-		call.Account = account
+		call.TenantFlow = account
 		at := firstSeen.Add(time.Duration(i) * time.Second)
 		if i == 4 {
 			at = firstSeen.Add(time.Hour)
@@ -153,7 +153,7 @@ func TestRepeatsAreCountedTogether(t *testing.T) {
 	require.Len(t, lines, 4)
 	got := make([]string, len(lines))
 	for i, l := range lines {
-		got[i] = fmt.Sprintf("%s %s %d %d %s", l.At.Format(time.TimeOnly), l.Account, l.Count, l.Bytes, l.Attempt)
+		got[i] = fmt.Sprintf("%s %s %d %d %s", l.At.Format(time.TimeOnly), l.TenantFlow, l.Count, l.Bytes, l.Attempt)
 	}
 	require.Equal(t, []string{
 		"12:00:00 t1:api 1 10 1", "12:00:01 t1:api 2 20 ", "12:00:02 t1:other 1 10 ", "13:00:00 t1:api 1 10 ",
@@ -165,7 +165,7 @@ func TestRepeatsAreCountedTogether(t *testing.T) {
 func TestRepeatsNumbers(t *testing.T) {
 	t.Parallel()
 	var told []ledger.CacheEntry
-	r, c := repeats(t, func(c *ledger.RepeatsConfig) {
+	r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) {
 		c.Confirm = func(f []ledger.CacheEntry, _ ledger.Clock) { told = append(told, f...) }
 	})
 	require.Equal(t, int64(1), take(r, "k", firstSeen))
@@ -218,7 +218,7 @@ func TestRepeatsTryAgain(t *testing.T) {
 // A key that is in flight is waited for, and not longer than the caller may.
 func TestRepeatsBeforeWaits(t *testing.T) {
 	t.Parallel()
-	r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Wait = 10 * time.Millisecond })
+	r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Wait = 10 * time.Millisecond })
 	c.hold = make(chan struct{})
 	take(r, "k", firstSeen)
 	require.ErrorIs(t, r.Before(t.Context(), apiCall("k").Keys), ledger.ErrUnavailable)
@@ -230,9 +230,9 @@ func TestRepeatsBeforeWaits(t *testing.T) {
 // The worker flushes by itself: when time has come, and when it is half full.
 func TestRepeatsFlushBy(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*ledger.RepeatsConfig){
-		"time":   func(c *ledger.RepeatsConfig) { c.Every = time.Millisecond },
-		"number": func(c *ledger.RepeatsConfig) { c.Lines = 8 },
+	for name, change := range map[string]func(*ledger.DuplicateBufferConfig){
+		"time":   func(c *ledger.DuplicateBufferConfig) { c.Every = time.Millisecond },
+		"number": func(c *ledger.DuplicateBufferConfig) { c.Lines = 8 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -249,7 +249,7 @@ func TestRepeatsFlushBy(t *testing.T) {
 func TestRepeatsRefused(t *testing.T) {
 	t.Parallel()
 	bad := &picky{counter: &counter{counts: map[string]int64{}}}
-	r, _ := repeats(t, func(c *ledger.RepeatsConfig) { c.Cold = bad })
+	r, _ := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Cold = bad })
 	for i := range 9 {
 		take(r, fmt.Sprint("k", i), firstSeen)
 	}
@@ -263,19 +263,19 @@ func TestRepeatsRefused(t *testing.T) {
 // picky does not take key k3.
 type picky struct{ *counter }
 
-func (p *picky) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
+func (p *picky) CountDuplicates(ctx context.Context, f *ledger.DuplicateFlush) (*ledger.DuplicateAnswer, error) {
 	for i := range f.Rows {
 		if f.Rows[i].Key.Key == "k3" {
 			return nil, fmt.Errorf("no: %w", ledger.ErrRejected)
 		}
 	}
-	return p.counter.Repeat(ctx, f)
+	return p.counter.CountDuplicates(ctx, f)
 }
 
 // Many answer at once while it flushes: each is counted, once.
 func TestRepeatsAtOnce(t *testing.T) {
 	t.Parallel()
-	r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Every, c.Keep, c.Lines = time.Millisecond, 10, 1000 })
+	r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Every, c.Keep, c.Lines = time.Millisecond, 10, 1000 })
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
@@ -306,7 +306,7 @@ type memory struct {
 	err   error
 }
 
-func (m *memory) Recall(_ context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
+func (m *memory) GetEntry(_ context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
 	if m.err != nil {
 		return nil, m.err
 	}
@@ -323,22 +323,22 @@ type answering struct {
 	err   error
 }
 
-func (a *answering) Call(_ context.Context, calls []ledger.Request) (*ledger.Response, error) {
+func (a *answering) RegisterRequests(_ context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	a.asked = append(a.asked, keysOf(calls))
 	if a.err != nil {
 		return nil, a.err
 	}
-	out := &ledger.Response{Now: firstSeen.Add(time.Minute), Called: make([]ledger.RequestResult, len(calls))}
-	for i := range out.Called {
-		out.Called[i].Verdict = ledger.New
+	out := &ledger.Response{Now: firstSeen.Add(time.Minute), Results: make([]ledger.RequestResult, len(calls))}
+	for i := range out.Results {
+		out.Results[i].Verdict = ledger.New
 	}
 	return out, nil
 }
 
 func verdicts(a *ledger.Response) (all []string) {
-	for i := range a.Called {
-		v := a.Called[i].Verdict.String()
-		if a.Called[i].Hot {
+	for i := range a.Results {
+		v := a.Results[i].Verdict.String()
+		if a.Results[i].Hot {
 			v += " hot"
 		}
 		all = append(all, v)
@@ -349,15 +349,15 @@ func verdicts(a *ledger.Response) (all []string) {
 // HotCaller by itself: who is asked, and what is counted, when one of both fails.
 func TestHotCaller(t *testing.T) {
 	t.Parallel()
-	r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Lines = 2 })
+	r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Lines = 2 })
 	redis, postgres := &memory{facts: map[string]ledger.CacheEntry{"k": apiFact("k")}}, &answering{}
-	h := ledger.NewHotCaller(ledger.HotCallerConfig{Next: postgres, Hot: redis, Repeats: r})
+	h := ledger.NewHotCaller(ledger.HotCallerConfig{Next: postgres, Hot: redis, Duplicates: r})
 	ask := func(keys ...string) (*ledger.Response, error) {
 		calls := make([]ledger.Request, len(keys))
 		for i, key := range keys {
 			calls[i] = apiCall(key)
 		}
-		return h.Call(t.Context(), calls)
+		return h.RegisterRequests(t.Context(), calls)
 	}
 
 	a, err := ask("k")
@@ -397,7 +397,7 @@ func TestHotCaller(t *testing.T) {
 func TestRepeatsFlushEarlyOnlyForKeysInQuickSuccession(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r, _ := repeats(t, func(c *ledger.RepeatsConfig) { c.EarlyKeys, c.EarlyWithin = 2, time.Second })
+		r, _ := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.EarlyKeys, c.EarlyWithin = 2, time.Second })
 		flushedAfter := func(key string, at time.Duration) int64 {
 			take(r, key, firstSeen.Add(at))
 			synctest.Wait()
@@ -424,7 +424,7 @@ func TestRepeatsForget(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		// No early flush: one could count "a" and "b" before the outage begins.
-		r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Lines, c.Early, c.Every = 2, math.MaxInt, time.Second })
+		r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Lines, c.Early, c.Every = 2, math.MaxInt, time.Second })
 		for _, key := range []string{"a", "b", "c", "d", "e"} {
 			take(r, key, firstSeen)
 			require.NoError(t, r.Before(t.Context(), apiCall(key).Keys))

@@ -12,7 +12,7 @@ type scopedKey struct{ scope, key string }
 type bufferedRow struct {
 	entry   CacheEntry
 	high    int64 // highest known duplicate ordinal
-	lines   []RepeatLine
+	lines   []DuplicateLine
 	pending int           // lines without an answer, those in flight too
 	shared  bool          // some of them are in the shared lane
 	tick    int64         // of the last use
@@ -20,14 +20,14 @@ type bufferedRow struct {
 }
 
 // count returns the number of duplicates that f's row is known to have.
-func (r *Repeats) count(f *CacheEntry) int64 {
+func (r *DuplicateBuffer) count(f *CacheEntry) int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.find(f).count(f)
 }
 
 // highest returns the most duplicates that any buffered row of keys is known to have.
-func (r *Repeats) highest(keys []Key) (n int64) {
+func (r *DuplicateBuffer) highest(keys []Key) (n int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.each(keys, func(k *bufferedRow) bool {
@@ -45,19 +45,19 @@ func (k *bufferedRow) count(f *CacheEntry) int64 {
 }
 
 // sum returns the total that a count-only line can be added to, or nil.
-func (k *bufferedRow) sum(line *RepeatLine) *RepeatLine {
+func (k *bufferedRow) sum(line *DuplicateLine) *DuplicateLine {
 	if k == nil || line.Attempt != "" {
 		return nil
 	}
 	for i := range k.lines {
-		if l := &k.lines[i]; l.Attempt == "" && l.Account == line.Account && l.At.Truncate(time.Hour).Equal(line.At.Truncate(time.Hour)) {
+		if l := &k.lines[i]; l.Attempt == "" && l.TenantFlow == line.TenantFlow && l.At.Truncate(time.Hour).Equal(line.At.Truncate(time.Hour)) {
 			return l
 		}
 	}
 	return nil
 }
 
-func (r *Repeats) find(f *CacheEntry) *bufferedRow {
+func (r *DuplicateBuffer) find(f *CacheEntry) *bufferedRow {
 	for _, k := range r.rows[scopedKey{f.Scope, f.Key}] {
 		if k.entry.FirstSeenAt.Equal(f.FirstSeenAt) {
 			return k
@@ -67,7 +67,7 @@ func (r *Repeats) find(f *CacheEntry) *bufferedRow {
 }
 
 // move unlinks k and appends it to the list to, unless that is nil.
-func (r *Repeats) move(k *bufferedRow, to *list.List) {
+func (r *DuplicateBuffer) move(k *bufferedRow, to *list.List) {
 	if k.link != nil {
 		r.unsent.Remove(k.link) // no-op if k is in the other list
 		r.idle.Remove(k.link)
@@ -87,7 +87,7 @@ func oldest(l *list.List) *bufferedRow {
 
 // keep adds a row. It evicts an old idle row to spread the cleanup cost, or any idle row
 // at the size limit.
-func (r *Repeats) keep(f *CacheEntry) *bufferedRow {
+func (r *DuplicateBuffer) keep(f *CacheEntry) *bufferedRow {
 	if r.rowCount >= 2*r.cfg.Lines {
 		r.forget(r.tick+1, 1)
 	}
@@ -100,7 +100,7 @@ func (r *Repeats) keep(f *CacheEntry) *bufferedRow {
 }
 
 // forget evicts up to most idle rows last used before a tick. Their counts have reached Redis by then.
-func (r *Repeats) forget(before int64, most int) {
+func (r *DuplicateBuffer) forget(before int64, most int) {
 	for k := oldest(&r.idle); k != nil && k.tick < before && most > 0; k, most = oldest(&r.idle), most-1 {
 		r.move(k, nil)
 		r.rowCount--

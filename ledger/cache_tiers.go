@@ -19,13 +19,13 @@ type Registrar interface {
 
 // MismatchCounter persists the number of cache mismatches.
 type MismatchCounter interface {
-	CountWitnesses(ctx context.Context, mismatches []CacheMismatch) error
+	CountMismatches(ctx context.Context, mismatches []CacheMismatch) error
 }
 
 // CacheWriter writes to the Redis cache.
 type CacheWriter interface {
-	// Remember writes entries and returns mismatches. It returns ErrOver if all had expired.
-	Remember(ctx context.Context, now Clock, entries []CacheEntry) ([]CacheMismatch, error)
+	// PutEntries writes entries and returns mismatches. It returns ErrOver if all had expired.
+	PutEntries(ctx context.Context, now Clock, entries []CacheEntry) ([]CacheMismatch, error)
 }
 
 // The tiers, as labels of metrics.
@@ -46,13 +46,13 @@ const (
 
 // TiersConfig configures Tiers.
 type TiersConfig struct {
-	Cold      Registrar
-	Hot       CacheWriter     // nil disables caching
-	Witnesses MismatchCounter // nil: mismatches appear only in the log and Stats
+	Cold       Registrar
+	Hot        CacheWriter     // nil disables caching
+	Mismatches MismatchCounter // nil: mismatches appear only in the log and Stats
 	// Queue limits the batches waiting for Redis; 0 means 16. Overflow drops the oldest.
 	Queue int
-	// Facts limits the total queued entries; 0 means no limit.
-	Facts int
+	// MaxEntries limits the total queued entries; 0 means no limit.
+	MaxEntries int
 	// Paced writes a few entries at a time unless there is a backlog, so writes do not delay
 	// API lookups in single-threaded Redis.
 	Paced bool
@@ -63,11 +63,11 @@ type TiersConfig struct {
 
 // TiersStats are counts since the start of the process.
 type TiersStats struct {
-	Remembered int64             // entries written
+	Written    int64             // entries written
 	Over       int64             // entries skipped because their whole batch had expired
 	Failed     int64             // entries in failed writes
 	Dropped    int64             // entries dropped on overflow or shutdown
-	Witnesses  map[Ingress]int64 // cache mismatches by the new row's ingress
+	Mismatches map[Ingress]int64 // cache mismatches by the new row's ingress
 }
 
 // Tiers registers in PostgreSQL and fills the Redis cache in the background. Redis never
@@ -101,7 +101,7 @@ func NewTiers(cfg TiersConfig) *Tiers {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	t := &Tiers{cfg: cfg, wake: make(chan struct{}, 1), done: make(chan struct{}), stop: stop}
-	t.stats.Witnesses = map[Ingress]int64{}
+	t.stats.Mismatches = map[Ingress]int64{}
 	go t.work(ctx)
 	return t
 }
@@ -128,7 +128,7 @@ func (t *Tiers) Confirm(entries []CacheEntry, now Clock) {
 		return
 	}
 	t.queue, t.entries = append(t.queue, pendingWrite{now: now, entries: entries}), t.entries+len(entries)
-	for len(t.queue) > t.cfg.Queue || t.cfg.Facts > 0 && t.entries > t.cfg.Facts {
+	for len(t.queue) > t.cfg.Queue || t.cfg.MaxEntries > 0 && t.entries > t.cfg.MaxEntries {
 		t.stats.Dropped += int64(len(t.pop().entries))
 	}
 	t.signal()
@@ -139,7 +139,7 @@ func (t *Tiers) Stats() TiersStats {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := t.stats
-	s.Witnesses = maps.Clone(t.stats.Witnesses)
+	s.Mismatches = maps.Clone(t.stats.Mismatches)
 	return s
 }
 
@@ -233,7 +233,7 @@ func (t *Tiers) dropRest() int64 {
 // writeCache writes one batch. Errors are only counted, because package hot logs outages.
 func (t *Tiers) writeCache(ctx context.Context, b pendingWrite) {
 	start := time.Now()
-	mismatches, err := t.cfg.Hot.Remember(ctx, b.now, b.entries)
+	mismatches, err := t.cfg.Hot.PutEntries(ctx, b.now, b.entries)
 	over := errors.Is(err, ErrOver)
 	if !over {
 		t.cfg.Observe(TierHot, time.Since(start), err)
@@ -244,12 +244,12 @@ func (t *Tiers) writeCache(ctx context.Context, b pendingWrite) {
 	case over:
 		t.stats.Over += n
 	case err == nil:
-		t.stats.Remembered += n
+		t.stats.Written += n
 	default:
 		t.stats.Failed += n
 	}
 	for i := range mismatches {
-		t.stats.Witnesses[mismatches[i].Fact.Origin.Gate]++
+		t.stats.Mismatches[mismatches[i].Entry.Origin.Ingress]++
 	}
 	t.mu.Unlock()
 	t.report(ctx, mismatches)
@@ -263,21 +263,21 @@ func (t *Tiers) report(ctx context.Context, mismatches []CacheMismatch) {
 	last := mismatches[len(mismatches)-1]
 	t.cfg.Log.WarnContext(ctx, "cache mismatch: Redis has live entries for keys missing from PostgreSQL, which may have lost commits; verdicts follow PostgreSQL",
 		"count", len(mismatches),
-		"topic_id", last.Fact.Origin.Topic.String(),
-		"partition", last.Fact.Origin.Partition,
-		"offset", last.Fact.Origin.Offset,
+		"topic_id", last.Entry.Origin.Topic.String(),
+		"partition", last.Entry.Origin.Partition,
+		"offset", last.Entry.Origin.Offset,
 		"remembered_topic_id", last.Was.Topic.String(),
 		"remembered_partition", last.Was.Partition,
 		"remembered_offset", last.Was.Offset,
 		"remembered_first_seen", last.WasSeen)
-	if t.cfg.Witnesses == nil {
+	if t.cfg.Mismatches == nil {
 		return
 	}
 	// Ignore shutdown: this count may be the only evidence of lost commits.
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), mismatchTimeout,
 		errors.New("counting cache mismatches took longer than "+mismatchTimeout.String()))
 	defer cancel()
-	if err := t.cfg.Witnesses.CountWitnesses(ctx, mismatches); err != nil {
+	if err := t.cfg.Mismatches.CountMismatches(ctx, mismatches); err != nil {
 		t.cfg.Log.WarnContext(ctx, "cannot record cache mismatches in PostgreSQL", "count", len(mismatches), "error", err)
 	}
 }

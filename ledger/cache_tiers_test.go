@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// tierStub is both tiers: what it is asked it records, and a Remember waits for
+// tierStub is both tiers: what it is asked it records, and PutEntries waits for
 // a token of gate where there is one.
 type tierStub struct {
 	gate chan struct{}
@@ -34,7 +34,7 @@ func (s *tierStub) Register(context.Context, *ledger.Chunk) (*ledger.Answer, err
 	return &ledger.Answer{Seqs: []int64{7}}, nil
 }
 
-func (s *tierStub) Remember(ctx context.Context, _ ledger.Clock, facts []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
+func (s *tierStub) PutEntries(ctx context.Context, _ ledger.Clock, facts []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
 	if s.gate != nil {
 		select {
 		case <-s.gate:
@@ -48,7 +48,7 @@ func (s *tierStub) Remember(ctx context.Context, _ ledger.Clock, facts []ledger.
 	return s.witnesses, s.err
 }
 
-func (s *tierStub) CountWitnesses(_ context.Context, w []ledger.CacheMismatch) error {
+func (s *tierStub) CountMismatches(_ context.Context, w []ledger.CacheMismatch) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counted = append(s.counted, w...)
@@ -56,7 +56,7 @@ func (s *tierStub) CountWitnesses(_ context.Context, w []ledger.CacheMismatch) e
 }
 
 func batch(n int64) []ledger.CacheEntry {
-	return []ledger.CacheEntry{{Scope: "t:f", Key: "secret-key", Origin: ledger.Origin{Gate: ledger.IngressKafka, Offset: n}}}
+	return []ledger.CacheEntry{{Scope: "t:f", Key: "secret-key", Origin: ledger.Origin{Ingress: ledger.IngressKafka, Offset: n}}}
 }
 
 func (s *tierStub) offsets() (got []int64) {
@@ -92,7 +92,7 @@ func TestTiersCloseDrains(t *testing.T) {
 	}
 	require.NoError(t, tiers.Close(t.Context()))
 	require.Equal(t, []int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}, s.offsets())
-	require.Equal(t, int64(10), tiers.Stats().Remembered)
+	require.Equal(t, int64(10), tiers.Stats().Written)
 	tiers.Confirm(batch(11), ledger.Clock{})
 	require.NoError(t, tiers.Close(t.Context()), "a second Close")
 	require.Equal(t, int64(1), tiers.Stats().Dropped)
@@ -108,7 +108,7 @@ func TestTiersTellWhatIsOver(t *testing.T) {
 	tiers.Confirm(batch(1), ledger.Clock{})
 	require.NoError(t, tiers.Close(t.Context()))
 	stats := tiers.Stats()
-	require.Equal(t, []int64{1, 0, 0}, []int64{stats.Over, stats.Remembered, stats.Failed})
+	require.Equal(t, []int64{1, 0, 0}, []int64{stats.Over, stats.Written, stats.Failed})
 	require.Empty(t, seen, "no call was made")
 }
 
@@ -128,7 +128,7 @@ func TestTiersDropTheOldest(t *testing.T) {
 	require.Equal(t, int64(0), got[0])
 	require.Equal(t, []int64{3, 4, 5}, got[len(got)-3:])
 	stats := tiers.Stats()
-	require.Equal(t, int64(6), stats.Dropped+stats.Remembered)
+	require.Equal(t, int64(6), stats.Dropped+stats.Written)
 	require.GreaterOrEqual(t, stats.Dropped, int64(1))
 }
 
@@ -159,15 +159,15 @@ func TestTiersReportWitnesses(t *testing.T) {
 	t.Parallel()
 	f := batch(8804)[0]
 	f.Origin.Topic, f.Origin.Partition = ledger.TopicID{1}, 3
-	s := &tierStub{witnesses: []ledger.CacheMismatch{{Fact: f}, {Fact: f}}}
+	s := &tierStub{witnesses: []ledger.CacheMismatch{{Entry: f}, {Entry: f}}}
 	var out bytes.Buffer
 	tiers := ledger.NewTiers(ledger.TiersConfig{
-		Cold: s, Hot: s, Witnesses: s, Log: slog.New(slog.NewJSONHandler(&out, nil)),
+		Cold: s, Hot: s, Mismatches: s, Log: slog.New(slog.NewJSONHandler(&out, nil)),
 	})
 	tiers.Confirm(batch(1), ledger.Clock{})
 	require.NoError(t, tiers.Close(t.Context()))
 	require.Len(t, s.counted, 2)
-	require.Equal(t, map[ledger.Ingress]int64{ledger.IngressKafka: 2}, tiers.Stats().Witnesses)
+	require.Equal(t, map[ledger.Ingress]int64{ledger.IngressKafka: 2}, tiers.Stats().Mismatches)
 	require.Contains(t, out.String(), `"count":2`)
 	require.Contains(t, out.String(), `"partition":3,"offset":8804`)
 	require.NotContains(t, out.String(), "secret-key")
@@ -194,12 +194,12 @@ func TestTiersPaced(t *testing.T) {
 func TestTiersBoundByFacts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		tiers := ledger.NewTiers(ledger.TiersConfig{Hot: &tierStub{}, Paced: true, Facts: 100})
+		tiers := ledger.NewTiers(ledger.TiersConfig{Hot: &tierStub{}, Paced: true, MaxEntries: 100})
 		for _, n := range []int{20, 40, 30, 30, 50} {
 			tiers.Confirm(make([]ledger.CacheEntry, n), ledger.Clock{})
 			synctest.Wait() // the worker pauses within the first
 		}
 		require.NoError(t, tiers.Close(t.Context()))
-		require.Equal(t, []int64{40 + 30, 20 + 30 + 50}, []int64{tiers.Stats().Dropped, tiers.Stats().Remembered})
+		require.Equal(t, []int64{40 + 30, 20 + 30 + 50}, []int64{tiers.Stats().Dropped, tiers.Stats().Written})
 	})
 }

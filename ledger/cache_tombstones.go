@@ -37,14 +37,14 @@ type tombstoneQueue struct {
 // stops answering SEEN. A failed write gives ErrStaleCache and is retried every second.
 func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) {
 	blind := false
-	if h.cfg.Drain != nil && w.Claimed {
+	if h.cfg.Drain != nil && w.Reserved {
 		var err error
 		if blind, err = h.drainKey(ctx, w.Key); err != nil {
 			return nil, err
 		}
 	}
-	if h.cfg.Repeats != nil {
-		_ = h.cfg.Repeats.Before(ctx, []Key{w.Key}) // after closing, duplicates reach only the hourly counts
+	if h.cfg.Duplicates != nil {
+		_ = h.cfg.Duplicates.Before(ctx, []Key{w.Key}) // after closing, duplicates reach only the hourly counts
 	}
 	e, err := h.cfg.Withdraw.Withdraw(ctx, w)
 	if blind && errors.Is(err, ErrNotFound) {
@@ -82,7 +82,7 @@ func (h *HotCaller) writeTombstone(ctx context.Context, f *CacheEntry) bool {
 		// No clock reading yet. An earlier time only lengthens the tombstone's TTL.
 		now = Clock{Postgres: f.FirstSeenAt, Local: time.Now()}
 	}
-	_, err := h.cfg.Tombs.Remember(ctx, now, []CacheEntry{*f})
+	_, err := h.cfg.Tombs.PutEntries(ctx, now, []CacheEntry{*f})
 	return err == nil || errors.Is(err, ErrOver)
 }
 

@@ -15,7 +15,7 @@ import (
 // busyCache misses its timeout until a time.
 type busyCache struct{ until time.Time }
 
-func (c busyCache) Remember(context.Context, ledger.Clock, []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
+func (c busyCache) PutEntries(context.Context, ledger.Clock, []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
 	if time.Now().Before(c.until) {
 		return nil, os.ErrDeadlineExceeded
 	}

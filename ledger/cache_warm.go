@@ -10,8 +10,8 @@ type PageRange struct {
 
 // CacheBatch holds the cache entries of a PageRange.
 type CacheBatch struct {
-	Facts []CacheEntry // of live rows; none is Inserted
-	Now   Clock
+	Entries []CacheEntry // of live rows; none is Inserted
+	Now     Clock
 	// Uncommitted counts live rows skipped because their output is not known to be committed.
 	Uncommitted int
 }

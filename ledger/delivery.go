@@ -2,7 +2,7 @@ package ledger
 
 import "time"
 
-// Values of Sighting.DeliveredAs.
+// Values of RecordEvent.DeliveredAs.
 const (
 	DeliveredObserved = "observed" // observe mode sent the copy to clean
 	DeliveredEqual    = "equal"    // its review item was closed, because an equal payload went to clean
@@ -13,7 +13,7 @@ const (
 const ReleaseClient = "release"
 
 // Outcome says what became of the copy, as the values of client.Sighting.Outcome.
-func (x *Sighting) Outcome() string {
+func (x *RecordEvent) Outcome() string {
 	switch {
 	case x.Forwarded == ForwardedNever:
 		return "lost"
@@ -40,7 +40,7 @@ func (x *Sighting) Outcome() string {
 }
 
 // DeliveredAt returns when this very copy went to clean, or zero.
-func (x *Sighting) DeliveredAt() time.Time {
+func (x *RecordEvent) DeliveredAt() time.Time {
 	if x.Forwarded != ForwardedNever && (IsCorrection(x.Verdict, x.Reason) || x.DeliveredAs == DeliveredObserved) {
 		return x.SeenAt
 	}

@@ -22,7 +22,7 @@ type Dismissal struct {
 	Tenants       Tenants
 	Actor, Reason string
 	DryRun        bool // return the result without writing
-	Place         RecordAddress
+	Address       RecordAddress
 	Attribute     bool // set Dismissed.By
 }
 

@@ -12,21 +12,4 @@
 // Redis cache. They never import each other, and this package imports no driver. Files named
 // query_* define audit queries, cache_* combine the two tiers, and fast* implement
 // durability: fast.
-//
-// # Field and method names
-//
-// Some fields and interface methods keep older names for compatibility:
-//
-//   - D, W: decided offset, committed offset
-//   - Claim: fencing token
-//   - Held: blocked
-//   - Gate, Entry (as a setting): ingress, which is Kafka, the API or an import
-//   - Account: the tenant:flow under which a record is counted
-//   - Repeat, Sighting: a duplicate, a stored duplicate or invalid event
-//   - Fact, Witness: cache entry, cache mismatch
-//   - Remember, Recall: cache put, cache get
-//   - Bid, Ticket, Settle: reserve a key, stream entry ID, acknowledge
-//   - Call, Called: register requests, their results
-//   - Learn, Vouch, Doubt: recover from outputs, mark in sync, mark stale
-//   - Act, Place: audit event, record address
 package ledger

@@ -55,7 +55,7 @@ type Registration struct {
 	// Where the record comes from.
 
 	Origin        Origin
-	Account       string    // tenant:flow the record is counted under, or UnreadableScope
+	TenantFlow    string    // tenant:flow the record is counted under, or UnreadableScope
 	SourceService string    // at most 40 characters of valid UTF-8 without NUL, or ""
 	Attempt       string    // "client/attempt" of the API registration this record takes over, or ""
 	RecordTime    time.Time // timestamp of the Kafka record, or zero
@@ -132,11 +132,11 @@ type Entry struct {
 // Advance moves a raw partition's position together with a chunk.
 type Advance struct {
 	Partition Partition
-	Claim     FencingToken
+	Token     FencingToken
 	Seq       int64    // what the session last wrote or read; a lower one in the row is refused
-	D         Position // decided offset, checked like Seq
+	Decided   Position // decided offset, checked like Seq
 	NewD      Position // decided offset after this chunk
-	W         Position // committed offset
+	Committed Position // committed offset
 	Outputs   Outputs  // output end offsets at W
 }
 
@@ -144,7 +144,7 @@ type Advance struct {
 // poll order, and one Advance per raw partition among them. A ledger may call
 // [Registration.TakeCopyKey] on the files in it.
 type Chunk struct {
-	Gate          Ingress
+	Ingress       Ingress
 	Advances      []Advance
 	Registrations []Registration
 	// LockWait, if positive, replaces the retries after lock contention with one wait of
@@ -161,15 +161,15 @@ type Result struct {
 	// row, which holds the counters.
 	Entry Entry
 	// Matched is the shared key if an alias was involved, or "" if the primary keys matched.
-	Matched  string
-	Inserted bool  // made by this record in this call
-	Orphan   bool  // this call closed an orphaned row of the key
-	Repeat   int64 // number of duplicates including this one; 0 for the first and its redelivery
+	Matched         string
+	Inserted        bool  // made by this record in this call
+	Orphan          bool  // this call closed an orphaned row of the key
+	CountDuplicates int64 // number of duplicates including this one; 0 for the first and its redelivery
 	// Succeeds marks a row on the records' clock that may have been inserted while an earlier
 	// row of its key is cached as live.
 	Succeeds bool
 	// Copy is the record's ordinal among the row's duplicates with the same verdict. Like
-	// Repeat, it is stable on redelivery if its event is stored (sightings.keep_per_key).
+	// CountDuplicates, it is stable on redelivery if its event is stored (sightings.keep_per_key).
 	Copy int64
 	// Refused is a reason code, such as "scope.fed_by_api", if the ledger refused the record.
 	// Entry is then empty and the record is INVALID.

@@ -13,9 +13,9 @@ const ClosedDoubled = "fast.doubled"
 // extrapolated from PostgreSQL's clock.
 type Queued struct {
 	CacheEntry
-	Account, Source string
-	// Ticket is its stream entry ID, or zero if the row was read from its key.
-	Ticket StreamEntryID
+	TenantFlow, Source string
+	// StreamID is its stream entry ID, or zero if the row was read from its key.
+	StreamID StreamEntryID
 }
 
 // StreamEntryID identifies an entry of a Redis stream.
@@ -31,24 +31,24 @@ type Reservation struct {
 
 // ReservationResult is Redis's reply to a Reservation. The zero value defers to PostgreSQL.
 type ReservationResult struct {
-	Ticket StreamEntryID // set if the key was acquired and the row queued
-	Full   bool          // the key was free and is reserved, because the queue is full
-	Fact   CacheEntry    // the key's current holder, or zero if unknown
-	Own    bool          // the holder has the same origin
-	Queued *Queued       // the holder's row, where PostgreSQL may not have it yet
-	Err    error         // the outcome is unknown
+	StreamID StreamEntryID // set if the key was acquired and the row queued
+	Full     bool          // the key was free and is reserved, because the queue is full
+	Entry    CacheEntry    // the key's current holder, or zero if unknown
+	Own      bool          // the holder has the same origin
+	Queued   *Queued       // the holder's row, where PostgreSQL may not have it yet
+	Err      error         // the outcome is unknown
 }
 
 // Queue is the Redis side of durability: fast.
 type Queue interface {
-	// Bid atomically reserves each free key and queues its row. Reservations of one key are
+	// Reserve atomically reserves each free key and queues its row. Reservations of one key are
 	// handled in order.
-	Bid(ctx context.Context, reservations []Reservation) []ReservationResult
+	Reserve(ctx context.Context, reservations []Reservation) []ReservationResult
 	// Take returns up to most undelivered or abandoned rows, and the queue length. It may
 	// return rows together with an error.
 	Take(ctx context.Context, most int) (rows []Queued, queued int64, err error)
-	// Settle acknowledges and removes rows. It is idempotent.
-	Settle(ctx context.Context, tickets []StreamEntryID) error
+	// Acknowledge acknowledges and removes rows. It is idempotent.
+	Acknowledge(ctx context.Context, tickets []StreamEntryID) error
 }
 
 // Drained is the outcome of writing a queued row.
@@ -65,8 +65,8 @@ const (
 type DrainAnswer struct {
 	Now    time.Time // PostgreSQL's clock after the locks
 	States []Drained
-	// Facts replace the reservations in Redis: each key's live row, or a tombstone.
-	Facts []CacheEntry
+	// Entries replace the reservations in Redis: each key's live row, or a tombstone.
+	Entries []CacheEntry
 }
 
 // Drainer idempotently writes up to MaxChunk queued rows with distinct keys. Errors are as

@@ -12,8 +12,8 @@ import (
 
 // Defaults of DrainConfig.
 const (
-	defaultDrainEvery = 100 * time.Millisecond
-	defaultDrainHeld  = 10_000
+	defaultDrainEvery    = 100 * time.Millisecond
+	defaultDrainBuffered = 10_000
 	// sweepsApart is the number of ticks between sweeps of the Redis queue.
 	sweepsApart = 10
 )
@@ -25,14 +25,14 @@ type DrainConfig struct {
 	// Confirm receives the cache entries that replace reservations; see Tiers.Confirm.
 	Confirm func(entries []CacheEntry, now Clock)
 	Every   time.Duration // write interval; 0 means 100 ms
-	// Held limits the rows buffered in memory; 0 means 10,000. Further rows exist only in Redis.
-	Held int
-	Log  *slog.Logger // nil: nothing is logged
+	// Buffered limits the rows buffered in memory; 0 means 10,000. Further rows exist only in Redis.
+	Buffered int
+	Log      *slog.Logger // nil: nothing is logged
 }
 
 // DrainStats holds counters since process start, and the queue length.
 type DrainStats struct {
-	Claimed  int64 // NEW by Redis
+	Reserved int64 // NEW by Redis
 	Full     int64 // requests sent to PostgreSQL because the queue was full
 	Failed   int64 // requests sent to PostgreSQL because Redis failed
 	Entered  int64 // rows that this process put into PostgreSQL
@@ -62,7 +62,7 @@ type Drain struct {
 
 // NewDrain starts the worker. Close ends it.
 func NewDrain(cfg DrainConfig) *Drain {
-	cfg.Every, cfg.Held = cmp.Or(cfg.Every, defaultDrainEvery), cmp.Or(cfg.Held, defaultDrainHeld)
+	cfg.Every, cfg.Buffered = cmp.Or(cfg.Every, defaultDrainEvery), cmp.Or(cfg.Buffered, defaultDrainBuffered)
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	ctx, stop := context.WithCancel(context.Background())
 	d := &Drain{cfg: cfg, wake: make(chan struct{}, 1), stop: stop, done: make(chan struct{}), held: map[scopedKey][]*Queued{}}
@@ -91,16 +91,16 @@ func (d *Drain) Close(ctx context.Context) {
 }
 
 // Ahead wraps next so that buffered rows are written before their duplicates are counted.
-func (d *Drain) Ahead(next Repeater) Repeater { return drainedFirst{d, next} }
+func (d *Drain) Ahead(next DuplicateCounter) DuplicateCounter { return drainedFirst{d, next} }
 
-// drainedFirst is a Repeater that first drains its keys: it writes their buffered rows to PostgreSQL.
+// drainedFirst is a DuplicateCounter that first drains its keys: it writes their buffered rows to PostgreSQL.
 type drainedFirst struct {
 	drain *Drain
-	next  Repeater
+	next  DuplicateCounter
 }
 
-// Repeat implements Repeater.
-func (r drainedFirst) Repeat(ctx context.Context, f *RepeatFlush) (*RepeatAnswer, error) {
+// CountDuplicates implements DuplicateCounter.
+func (r drainedFirst) CountDuplicates(ctx context.Context, f *DuplicateFlush) (*DuplicateAnswer, error) {
 	keys := make([]Key, len(f.Rows))
 	for i := range f.Rows {
 		keys[i] = f.Rows[i].Key
@@ -108,7 +108,7 @@ func (r drainedFirst) Repeat(ctx context.Context, f *RepeatFlush) (*RepeatAnswer
 	if err := r.drain.before(ctx, keys, nil); err != nil {
 		return nil, err
 	}
-	return r.next.Repeat(ctx, f)
+	return r.next.CountDuplicates(ctx, f)
 }
 
 // before writes the pending rows of keys, so that PostgreSQL can decide on them. It

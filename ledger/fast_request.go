@@ -18,18 +18,18 @@ type reservedKeys map[scopedKey]*ReservationResult
 //	a strict request gets NEW from PostgreSQL and is not yet cached
 //	a fast request finds the key free in Redis and gets NEW
 func (h *HotCaller) callFast(ctx context.Context, requests []Request) (*Response, error) {
-	out := &Response{Called: make([]RequestResult, len(requests))}
+	out := &Response{Results: make([]RequestResult, len(requests))}
 	found := h.reserve(ctx, requests, out)
 	var rest []Request
 	var indexes []int
 	for i := range requests {
-		if out.Called[i].Verdict != 0 {
+		if out.Results[i].Verdict != 0 {
 			continue
 		}
 		c := requests[i]
 		// If Redis's reply was lost, another process may already have written the row, so treat
 		// this as a retried attempt.
-		if c.Claimed && !c.Named {
+		if c.Reserved && !c.Named {
 			reservation := found[keyOf(&c)]
 			c.Named = reservation.Err != nil || reservation.Own
 		}
@@ -44,9 +44,9 @@ func (h *HotCaller) callFast(ctx context.Context, requests []Request) (*Response
 	}
 	out.Now = answer.Now
 	for j, i := range indexes {
-		out.Called[i] = answer.Called[j]
-		out.Called[i].SameAttempt = out.Called[i].SameAttempt && requests[i].Named
-		h.admit(&requests[i], &out.Called[i])
+		out.Results[i] = answer.Results[j]
+		out.Results[i].SameAttempt = out.Results[i].SameAttempt && requests[i].Named
+		h.admit(&requests[i], &out.Results[i])
 	}
 	return out, err
 }
@@ -57,7 +57,7 @@ func (h *HotCaller) reserve(ctx context.Context, requests []Request, out *Respon
 	var reservations []Reservation
 	var indexes []int
 	for i := range requests {
-		if c := &requests[i]; c.Claimed {
+		if c := &requests[i]; c.Reserved {
 			strict := !c.Fast || c.Fresh || out.Now.IsZero() || !h.isAdmitted(c.Keys[0].Scope)
 			reservations, indexes = append(reservations, Reservation{Row: queuedOf(c, out.Now), Strict: strict}), append(indexes, i)
 		}
@@ -68,10 +68,10 @@ func (h *HotCaller) reserve(ctx context.Context, requests []Request, out *Respon
 	for j, i := range indexes {
 		a := &results[j]
 		switch {
-		case a.Ticket != StreamEntryID{}:
-			out.Called[i] = newBy(&reservations[j].Row.CacheEntry, false)
+		case a.StreamID != StreamEntryID{}:
+			out.Results[i] = newBy(&reservations[j].Row.CacheEntry, false)
 		case a.Own && !reservations[j].Strict:
-			out.Called[i] = newBy(&a.Fact, requests[i].Named)
+			out.Results[i] = newBy(&a.Entry, requests[i].Named)
 		default:
 			found.note(keyOf(&requests[i]), a)
 			continue
@@ -108,7 +108,7 @@ func (m reservedKeys) queued(keys []Key) (rows []Queued) {
 func queuedOf(c *Request, now time.Time) Queued {
 	k := &c.Keys[0]
 	return Queued{
-		Account: c.Account, Source: c.SourceService,
+		TenantFlow: c.TenantFlow, Source: c.SourceService,
 		CacheEntry: CacheEntry{
 			Scope: k.Scope, Key: k.Key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: HashRaw,
 			FirstSeenAt: now, ExpiresAt: now.Add(k.Window),
@@ -127,12 +127,12 @@ func newBy(f *CacheEntry, again bool) RequestResult {
 func (h *HotCaller) entries(ctx context.Context, keys []Key, found reservedKeys) (entries []CacheEntry, err error) {
 	if found.hasAll(keys) {
 		entries = make([]CacheEntry, len(keys))
-	} else if entries, err = h.cfg.Hot.Recall(ctx, keys); err != nil {
+	} else if entries, err = h.cfg.Hot.GetEntry(ctx, keys); err != nil {
 		return nil, err
 	}
 	for i := range keys {
 		if a := found[scopedKey{keys[i].Scope, keys[i].Key}]; a != nil {
-			entries[i] = a.Fact
+			entries[i] = a.Entry
 		}
 	}
 	return entries, nil
@@ -148,7 +148,7 @@ func (h *HotCaller) drainKey(ctx context.Context, k Key) (blind bool, err error)
 // admit marks a scope as API-fed once a request gets a verdict. Until then PostgreSQL must
 // answer, because Redis does not know a scope's ingress.
 func (h *HotCaller) admit(c *Request, called *RequestResult) {
-	if c.Claimed && called.Verdict != 0 {
+	if c.Reserved && called.Verdict != 0 {
 		h.Admit(c.Keys[0].Scope)
 	}
 }

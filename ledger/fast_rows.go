@@ -10,19 +10,19 @@ import (
 // reserve reserves keys in Redis and buffers the queued rows. It also buffers rows queued
 // by others, which must be written before their duplicates are counted.
 func (d *Drain) reserve(ctx context.Context, reservations []Reservation) []ReservationResult {
-	results := d.cfg.Queue.Bid(ctx, reservations)
+	results := d.cfg.Queue.Reserve(ctx, reservations)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i := range reservations {
 		switch a := &results[i]; {
-		case a.Ticket != StreamEntryID{}:
+		case a.StreamID != StreamEntryID{}:
 			row := reservations[i].Row
-			row.Ticket = a.Ticket
+			row.StreamID = a.StreamID
 			d.hold(&row)
-			d.stats.Claimed++
+			d.stats.Reserved++
 		case a.Queued != nil:
 			if !d.hold(a.Queued) && !a.Own {
-				a.Fact = CacheEntry{}
+				a.Entry = CacheEntry{}
 			}
 		case a.Full:
 			d.stats.Full++
@@ -38,7 +38,7 @@ func (d *Drain) miss(b Reservation) {
 	if !b.Strict {
 		d.stats.Failed++
 	}
-	if b.Strict = true; len(d.missed) < d.cfg.Held {
+	if b.Strict = true; len(d.missed) < d.cfg.Buffered {
 		d.missed = append(d.missed, b)
 	}
 }
@@ -61,7 +61,7 @@ func (d *Drain) hold(row *Queued) bool {
 	if slices.ContainsFunc(d.held[at], row.is) {
 		return true
 	}
-	if d.count >= d.cfg.Held {
+	if d.count >= d.cfg.Buffered {
 		return false
 	}
 	d.held[at] = append(d.held[at], row)
@@ -110,7 +110,7 @@ func (d *Drain) persistScope(ctx context.Context, rows []Queued) error {
 			return err
 		}
 		// A lost ack is harmless: a sweep redelivers the rows and the insert is idempotent.
-		_ = d.cfg.Queue.Settle(ctx, d.release(chunk))
+		_ = d.cfg.Queue.Acknowledge(ctx, d.release(chunk))
 	}
 	return nil
 }
@@ -129,8 +129,8 @@ func cutChunk(rows []Queued) (chunk, rest []Queued) {
 			chunk = append(chunk, *row)
 		case !row.is(&chunk[j]):
 			rest = append(rest, *row)
-		case row.Ticket != StreamEntryID{}:
-			chunk[j].Ticket = row.Ticket
+		case row.StreamID != StreamEntryID{}:
+			chunk[j].StreamID = row.StreamID
 		}
 	}
 	return chunk, rest
@@ -143,7 +143,7 @@ func (d *Drain) persistChunk(ctx context.Context, rows []Queued) error {
 	switch {
 	case err == nil:
 		d.entered(ctx, rows, answer.States)
-		d.cfg.Confirm(answer.Facts, Clock{Postgres: answer.Now, Local: local})
+		d.cfg.Confirm(answer.Entries, Clock{Postgres: answer.Now, Local: local})
 		return nil
 	case !errors.Is(err, ErrRejected):
 		return err
@@ -151,7 +151,7 @@ func (d *Drain) persistChunk(ctx context.Context, rows []Queued) error {
 		return errors.Join(d.persistChunk(ctx, rows[:len(rows)/2]), d.persistChunk(ctx, rows[len(rows)/2:]))
 	}
 	d.note(func(s *DrainStats) { s.Rejected++ })
-	d.cfg.Log.ErrorContext(ctx, "PostgreSQL rejected a fast-durability row; the row is dropped", "scope", rows[0].Account, "error", err)
+	d.cfg.Log.ErrorContext(ctx, "PostgreSQL rejected a fast-durability row; the row is dropped", "scope", rows[0].TenantFlow, "error", err)
 	return nil
 }
 
@@ -163,7 +163,7 @@ func (d *Drain) entered(ctx context.Context, rows []Queued, states []Drained) {
 	d.note(func(s *DrainStats) { s.Entered, s.Doubled = s.Entered+n[DrainEntered], s.Doubled+n[DrainDoubled] })
 	if i := slices.Index(states, DrainDoubled); i >= 0 {
 		d.cfg.Log.WarnContext(ctx, "Redis lost keys, so fast-durability requests got NEW twice: run `dedup warm`",
-			"count", n[DrainDoubled], "scope", rows[i].Account)
+			"count", n[DrainDoubled], "scope", rows[i].TenantFlow)
 	}
 }
 
@@ -178,8 +178,8 @@ func (d *Drain) release(rows []Queued) (tickets []StreamEntryID) {
 		if d.held[at] = left; len(left) == 0 {
 			delete(d.held, at)
 		}
-		if rows[i].Ticket != (StreamEntryID{}) {
-			tickets = append(tickets, rows[i].Ticket)
+		if rows[i].StreamID != (StreamEntryID{}) {
+			tickets = append(tickets, rows[i].StreamID)
 		}
 	}
 	return tickets

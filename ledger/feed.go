@@ -28,11 +28,11 @@ func (r *Registration) CopyKey() string {
 		return ""
 	}
 
-	_, flow, _ := strings.Cut(r.Account, ":")
+	_, flow, _ := strings.Cut(r.TenantFlow, ":")
 	contents := r.Keys[0].Key
 	switch {
 	case d.Kind == docalias.OnceFile:
-		return CopyKeyOf(contents, "", docalias.SenderOn(r.Account, d.Sender, d.Envelope).ID())
+		return CopyKeyOf(contents, "", docalias.SenderOn(r.TenantFlow, d.Sender, d.Envelope).ID())
 	case d.Envelope != "":
 		return CopyKeyOf(contents, flow, d.Envelope)
 	case r.Origin.Attempt != "":

@@ -9,7 +9,7 @@ func (e *Entry) ID(ledgerID uuid.UUID) uuid.UUID {
 	if e.FactID != uuid.Nil {
 		return e.FactID
 	}
-	if o := e.Origin; o.Gate != IngressKafka {
+	if o := e.Origin; o.Ingress != IngressKafka {
 		return uuid.NewSHA1(ledgerID, []byte(o.Client+"/"+o.Attempt+"/"+e.Scope+"/"+e.Key))
 	}
 	return e.Origin.ID()

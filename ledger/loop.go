@@ -22,7 +22,7 @@ type Resent struct {
 	Flow           string
 	Sender         string    // of most copies, if the key names none
 	First          time.Time // when the row was made
-	Sightings      int64     // stored duplicate events in the last hour
+	Events         int64     // stored duplicate events in the last hour
 	Oldest, Newest time.Time // the first and the last of these
 	Count          int64     // all duplicates of the row, kept or only counted
 	Last           time.Time // time of the latest duplicate
@@ -49,9 +49,9 @@ type Watched struct {
 // Looping is a key in a retry loop.
 type Looping struct {
 	Watched
-	Repeats  int64         // within the hour, give or take five minutes
-	Interval time.Duration // between two copies, on average
-	Fresh    bool          // newly detected
+	Duplicates int64         // within the hour, give or take five minutes
+	Interval   time.Duration // between two copies, on average
+	Fresh      bool          // newly detected
 }
 
 // JudgeLoops finds retry loops. A loop starts at threshold duplicates per hour and ends
@@ -77,7 +77,7 @@ func JudgeLoops(now time.Time, threshold int64, watched []Watched, seen []Resent
 			if fresh {
 				w.Since = now
 			}
-			loops = append(loops, Looping{Watched: w, Repeats: n, Interval: interval, Fresh: fresh})
+			loops = append(loops, Looping{Watched: w, Duplicates: n, Interval: interval, Fresh: fresh})
 		case now.Sub(r.Last) > loopHour:
 			continue // idle for over an hour
 		default:
@@ -95,7 +95,7 @@ func JudgeLoops(now time.Time, threshold int64, watched []Watched, seen []Resent
 
 // within returns the last hour's duplicate count and mean interval.
 func (r *Resent) within(now time.Time, marks []Mark) (n int64, interval time.Duration) {
-	n = r.Sightings
+	n = r.Events
 	if n > 1 {
 		interval = r.Newest.Sub(r.Oldest) / time.Duration(n-1)
 	}
@@ -128,25 +128,25 @@ func marked(marks []Mark, m Mark) []Mark {
 
 // FlowHours holds a flow's counts for the last hour and the previous 7 days.
 type FlowHours struct {
-	Account          string  // tenant:flow
-	Repeats, All     float64 // of the last hour; INVALID is in neither
-	WasRepeats, Were int64   // of the week before
+	TenantFlow              string  // tenant:flow
+	Duplicates, All         float64 // of the last hour; INVALID is in neither
+	EarlierDuplicates, Were int64   // of the week before
 }
 
 // storms reports whether the duplicate ratio is factor times last week's. It is false without history.
 func (h *FlowHours) storms(least, factor float64) bool {
-	return h.Repeats >= least && h.Were > 0 && h.Repeats*float64(h.Were) >= factor*float64(h.WasRepeats)*h.All
+	return h.Duplicates >= least && h.Were > 0 && h.Duplicates*float64(h.Were) >= factor*float64(h.EarlierDuplicates)*h.All
 }
 
 // JudgeStorms returns the flows with an unusual duplicate ratio, and which of them are
 // new. A reported storm lasts until it falls below half the threshold.
 func JudgeStorms(reported []string, hours []FlowHours) (storms []FlowHours, fresh []string) {
 	for _, h := range hours {
-		was := slices.Contains(reported, h.Account)
+		was := slices.Contains(reported, h.TenantFlow)
 		if h.storms(StormLeast, stormFactor) || was && h.storms(StormLeast/2, stormFactor/2.0) {
 			storms = append(storms, h)
 			if !was {
-				fresh = append(fresh, h.Account)
+				fresh = append(fresh, h.TenantFlow)
 			}
 		}
 	}

@@ -42,18 +42,18 @@ func TestJudgeLoops(t *testing.T) {
 		fresh    bool
 		watched  bool
 	}{
-		{"one sighting short", nil, resent(func(r *ledger.Resent) { r.Sightings = 19 }), false, 0, 0, false, true},
+		{"one sighting short", nil, resent(func(r *ledger.Resent) { r.Events = 19 }), false, 0, 0, false, true},
 		{
-			"enough sightings", nil, resent(func(r *ledger.Resent) { r.Sightings, r.Oldest, r.Newest = 20, minutes(-38), noon }),
+			"enough sightings", nil, resent(func(r *ledger.Resent) { r.Events, r.Oldest, r.Newest = 20, minutes(-38), noon }),
 			true, 20, 2 * time.Minute, true, true,
 		},
 		{
-			"told before", told(), resent(func(r *ledger.Resent) { r.Sightings, r.Oldest, r.Newest = 20, minutes(-38), noon }),
+			"told before", told(), resent(func(r *ledger.Resent) { r.Events, r.Oldest, r.Newest = 20, minutes(-38), noon }),
 			true, 20, 2 * time.Minute, false, true,
 		},
-		{"half as often is told on", told(), resent(func(r *ledger.Resent) { r.Sightings, r.Oldest, r.Newest = 10, minutes(-54), noon }), true, 10, 6 * time.Minute, false, true},
-		{"half as often was no loop", nil, resent(func(r *ledger.Resent) { r.Sightings = 10 }), false, 0, 0, false, true},
-		{"less than half ends it", told(), resent(func(r *ledger.Resent) { r.Sightings = 9 }), false, 0, 0, false, true},
+		{"half as often is told on", told(), resent(func(r *ledger.Resent) { r.Events, r.Oldest, r.Newest = 10, minutes(-54), noon }), true, 10, 6 * time.Minute, false, true},
+		{"half as often was no loop", nil, resent(func(r *ledger.Resent) { r.Events = 10 }), false, 0, 0, false, true},
+		{"less than half ends it", told(), resent(func(r *ledger.Resent) { r.Events = 9 }), false, 0, 0, false, true},
 		{"a row of this hour counts whole", nil, resent(func(r *ledger.Resent) { r.First, r.Count = minutes(-40), 20 }), true, 20, 2 * time.Minute, true, true},
 		{"many repeats, all of long ago", nil, resent(func(r *ledger.Resent) { r.Last = minutes(-61) }), false, 0, 0, false, false},
 		{"only counted, by a count of an hour ago", untold(ledger.Mark{At: minutes(-60), Count: 460}), resent(func(*ledger.Resent) {}), true, 40, 90 * time.Second, true, true},
@@ -74,7 +74,7 @@ func TestJudgeLoops(t *testing.T) {
 			if !c.loop {
 				return
 			}
-			require.Equal(t, c.repeats, loops[0].Repeats)
+			require.Equal(t, c.repeats, loops[0].Duplicates)
 			require.Equal(t, c.interval, loops[0].Interval)
 			require.Equal(t, c.fresh, loops[0].Fresh)
 			since := noon
@@ -98,7 +98,7 @@ func TestALoopThatOutlivesItsSightings(t *testing.T) {
 			r.First, r.Count, r.Last = minutes(-10), int64(min(minute, 360)/2), minutes(min(minute, 360)/2*2)
 		})
 		kept := min(r.Count, 100)
-		r.Sightings = max(0, kept-int64(max(0, minute-60)/2))
+		r.Events = max(0, kept-int64(max(0, minute-60)/2))
 		r.Oldest, r.Newest = now.Add(-time.Hour), now
 		loops, after := ledger.JudgeLoops(now, 20, watch, []ledger.Resent{r})
 		watch = after
@@ -124,7 +124,7 @@ func TestWatchedAreBounded(t *testing.T) {
 	var seen []ledger.Resent
 	for i := range 3 * ledger.MaxWatched {
 		seen = append(seen, resent(func(r *ledger.Resent) {
-			r.Key, r.Sightings, r.Oldest, r.Newest = minutes(i).Format(time.RFC3339), int64(19+i%3), noon, noon
+			r.Key, r.Events, r.Oldest, r.Newest = minutes(i).Format(time.RFC3339), int64(19+i%3), noon, noon
 		}))
 	}
 	loops, watch := ledger.JudgeLoops(noon, 20, nil, seen)
@@ -144,19 +144,19 @@ func TestJudgeStorms(t *testing.T) {
 		told  bool
 		storm bool
 	}{
-		{"five times", ledger.FlowHours{Repeats: 100, All: 1000, WasRepeats: 2000, Were: 100_000}, false, true},
-		{"just below", ledger.FlowHours{Repeats: 100, All: 1001, WasRepeats: 2000, Were: 100_000}, false, false},
-		{"few repeats", ledger.FlowHours{Repeats: 99, All: 99, WasRepeats: 0, Were: 100_000}, false, false},
-		{"none before", ledger.FlowHours{Repeats: 100, All: 100_000, WasRepeats: 0, Were: 100_000}, false, true},
-		{"no week before", ledger.FlowHours{Repeats: 5000, All: 5000}, false, false},
-		{"many repeats are usual", ledger.FlowHours{Repeats: 900, All: 1000, WasRepeats: 90_000, Were: 100_000}, false, false},
-		{"half of it, told before", ledger.FlowHours{Repeats: 50, All: 1000, WasRepeats: 2000, Were: 100_000}, true, true},
-		{"half of it", ledger.FlowHours{Repeats: 50, All: 1000, WasRepeats: 2000, Were: 100_000}, false, false},
-		{"less than half of it, told before", ledger.FlowHours{Repeats: 49, All: 1000, WasRepeats: 2000, Were: 100_000}, true, false},
+		{"five times", ledger.FlowHours{Duplicates: 100, All: 1000, EarlierDuplicates: 2000, Were: 100_000}, false, true},
+		{"just below", ledger.FlowHours{Duplicates: 100, All: 1001, EarlierDuplicates: 2000, Were: 100_000}, false, false},
+		{"few repeats", ledger.FlowHours{Duplicates: 99, All: 99, EarlierDuplicates: 0, Were: 100_000}, false, false},
+		{"none before", ledger.FlowHours{Duplicates: 100, All: 100_000, EarlierDuplicates: 0, Were: 100_000}, false, true},
+		{"no week before", ledger.FlowHours{Duplicates: 5000, All: 5000}, false, false},
+		{"many repeats are usual", ledger.FlowHours{Duplicates: 900, All: 1000, EarlierDuplicates: 90_000, Were: 100_000}, false, false},
+		{"half of it, told before", ledger.FlowHours{Duplicates: 50, All: 1000, EarlierDuplicates: 2000, Were: 100_000}, true, true},
+		{"half of it", ledger.FlowHours{Duplicates: 50, All: 1000, EarlierDuplicates: 2000, Were: 100_000}, false, false},
+		{"less than half of it, told before", ledger.FlowHours{Duplicates: 49, All: 1000, EarlierDuplicates: 2000, Were: 100_000}, true, false},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			t.Parallel()
-			c.h.Account = "acme:as2"
+			c.h.TenantFlow = "acme:as2"
 			var told []string
 			if c.told {
 				told = []string{"acme:as2"}

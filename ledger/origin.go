@@ -58,7 +58,7 @@ const (
 // Origin identifies who registered a key first: a Kafka record by topic ID, partition,
 // leader epoch and offset, or an API request by client and attempt. It never changes.
 type Origin struct {
-	Gate            Ingress
+	Ingress         Ingress
 	Topic           TopicID
 	Partition       int32
 	Epoch           int32

@@ -18,7 +18,7 @@ func TestOriginIDIsUUIDv5(t *testing.T) {
 	topic := ledger.TopicID(uuid.MustParse("5f1fe6b4-3a3f-4d0c-9a53-ef2b0b0f7b11"))
 	for _, o := range []ledger.Origin{
 		{},
-		{Gate: ledger.IngressKafka, Topic: topic, Partition: 7, Epoch: 3, Offset: 4711},
+		{Ingress: ledger.IngressKafka, Topic: topic, Partition: 7, Epoch: 3, Offset: 4711},
 		{Topic: topic, Partition: math.MaxInt32, Epoch: math.MaxInt32, Offset: math.MaxInt64},
 		{Topic: topic, Partition: math.MinInt32, Epoch: math.MinInt32, Offset: math.MinInt64},
 	} {
@@ -28,7 +28,7 @@ func TestOriginIDIsUUIDv5(t *testing.T) {
 }
 
 func BenchmarkOriginID(b *testing.B) {
-	o := ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1, 2, 3}, Partition: 7, Epoch: 3, Offset: 1_234_567}
+	o := ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1, 2, 3}, Partition: 7, Epoch: 3, Offset: 1_234_567}
 	b.ReportAllocs()
 	for b.Loop() {
 		o.ID()

@@ -60,11 +60,11 @@ func storedID(id TopicID) int64 { return int64(binary.BigEndian.Uint64(id[:]) >>
 
 // PositionRow is dedup_position of one raw partition.
 type PositionRow struct {
-	Group   string // consumer group that owns the partition
-	Seq     int64
-	D       Position // decided offset: set with each chunk, before its outputs
-	W       Position // committed offset: W ≤ Kafka's committed offset ≤ D
-	Outputs Outputs  // output end offsets at W
+	Group     string // consumer group that owns the partition
+	Seq       int64
+	Decided   Position // decided offset: set with each chunk, before its outputs
+	Committed Position // committed offset: W ≤ Kafka's committed offset ≤ D
+	Outputs   Outputs  // output end offsets at W
 }
 
 // PositionKey identifies a partition and its consumer.
@@ -78,24 +78,24 @@ type PositionKey struct {
 // RecoveredOutput is a committed output read back after PostgreSQL lost commits. NEW
 // restores a row; other verdicts restore an event and a count.
 type RecoveredOutput struct {
-	Verdict       Verdict
-	Origin        Origin
-	Account       string
-	Key           Key      // Window unused; empty for an INVALID without a key
-	Aliases       []string // further keys, in Key's scope
-	Matched       string   // as Result.Matched
-	Observed      bool     // observe mode sent it to clean
-	Reason        string
-	Sender        string // as in Registration
-	Repeat        int64  // as in Result; 0 if unknown
-	Bytes         int64
-	PayloadSHA256 [32]byte
-	SourceService string
-	FirstSeenAt   time.Time // of the row; zero for INVALID
-	ExpiresAt     time.Time
-	WindowEnd     time.Time // as in Entry
-	Timestamp     time.Time // of the output record
-	RecordTime    time.Time // of the raw record; zero if unknown
+	Verdict         Verdict
+	Origin          Origin
+	TenantFlow      string
+	Key             Key      // Window unused; empty for an INVALID without a key
+	Aliases         []string // further keys, in Key's scope
+	Matched         string   // as Result.Matched
+	Observed        bool     // observe mode sent it to clean
+	Reason          string
+	Sender          string // as in Registration
+	CountDuplicates int64  // as in Result; 0 if unknown
+	Bytes           int64
+	PayloadSHA256   [32]byte
+	SourceService   string
+	FirstSeenAt     time.Time // of the row; zero for INVALID
+	ExpiresAt       time.Time
+	WindowEnd       time.Time // as in Entry
+	Timestamp       time.Time // of the output record
+	RecordTime      time.Time // of the raw record; zero if unknown
 
 	// Of a NEW or DRIFT, as in Registration. An empty mode means HashRaw.
 	HashMode        string
@@ -108,8 +108,8 @@ type RecoveredOutput struct {
 // are not counted again.
 type RecoveryBatch struct {
 	Partition Partition
-	Claim     FencingToken
-	Learned   []RecoveredOutput
+	Token     FencingToken
+	Recovered []RecoveredOutput
 	To        Position
 	Seq       int64    // from the group offset's marker in the last batch, else 0
 	KnownSeq  int64    // of the row, as the session last wrote or read; a lower one is refused

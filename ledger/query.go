@@ -125,7 +125,7 @@ type Registrations struct {
 type Querier interface {
 	Registrations(ctx context.Context, q *RegistrationsQuery) (*Registrations, error)
 	History(ctx context.Context, q *HistoryQuery) (*History, error)
-	Sightings(ctx context.Context, q *SightingsQuery) (*Sightings, error)
+	RecordEvents(ctx context.Context, q *RecordEventsQuery) (*RecordEvents, error)
 	Loops(ctx context.Context, q *LoopsQuery) (*Loops, error)
 	Hours(ctx context.Context, q *HoursQuery) (*Hours, error)
 	Gaps(ctx context.Context, q *GapsQuery) (*Gaps, error)

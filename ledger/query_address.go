@@ -6,7 +6,7 @@ package ledger
 // without keys, by scanning Span until the timeout.
 type AtQuery struct {
 	Tenants Tenants
-	Place   RecordAddress // Text is ignored
+	Address RecordAddress // Text is ignored
 	// Keys are the record's keys, if known.
 	Keys []Key
 	// Span bounds the scan for a record without Keys.
@@ -15,8 +15,8 @@ type AtQuery struct {
 
 // At is what was recorded for an address, oldest first.
 type At struct {
-	Rows      []Found    // rows the record registered
-	Sightings []Sighting // its duplicate or invalid events
+	Rows   []Found       // rows the record registered
+	Events []RecordEvent // its duplicate or invalid events
 	// Searched is the scanned range, or zero without a scan. Unfinished means that the scan
 	// timed out and results may be missing.
 	Searched   Span

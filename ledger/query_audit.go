@@ -19,10 +19,10 @@ type HistoryQuery struct {
 // Event is one item of a key's history. Exactly one pointer is set. A row is dated by its
 // first acceptance.
 type Event struct {
-	At       time.Time
-	Row      *Found
-	Sighting *Sighting
-	Act      *AuditEvent
+	At     time.Time
+	Row    *Found
+	Record *RecordEvent
+	Audit  *AuditEvent
 }
 
 // History is a page of events, oldest first.
@@ -32,9 +32,9 @@ type History struct {
 	Nearby bool // other windows were left out; see HistoryQuery.Near
 }
 
-// Sighting is a duplicate or invalid event in dedup_sighting. The first
+// RecordEvent is a duplicate or invalid event in dedup_sighting. The first
 // sightings.keep_per_key of a row are stored; later ones are only counted.
-type Sighting struct {
+type RecordEvent struct {
 	SeenAt         time.Time
 	Scope          string // ledger scope; without a key, the record's scope or UnreadableScope
 	Key            string // "" where an INVALID had none
@@ -80,8 +80,8 @@ type Sighting struct {
 	AfterPause bool
 }
 
-// SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.
-type SightingsQuery struct {
+// RecordEventsQuery selects duplicate and invalid events, newest first. Zero fields match all.
+type RecordEventsQuery struct {
 	Tenants Tenants
 	Scope   string
 	Flow    string
@@ -99,9 +99,9 @@ type SightingsQuery struct {
 	Page
 }
 
-// Sightings is a page of duplicate and invalid events.
-type Sightings struct {
-	Items    []Sighting
+// RecordEvents is a page of duplicate and invalid events.
+type RecordEvents struct {
+	Items    []RecordEvent
 	Next     string
 	Searched Span
 }
@@ -110,9 +110,9 @@ type Sightings struct {
 // (capped by sightings.keep_per_key) in the span. It misses rows whose stored events all
 // precede the span.
 type LoopsQuery struct {
-	Tenants    Tenants
-	Scope      string
-	MinRepeats int64
+	Tenants       Tenants
+	Scope         string
+	MinDuplicates int64
 	Span
 	Page
 }
@@ -124,7 +124,7 @@ type Loop struct {
 	SourceService string // of the latest sighting kept
 	Sender        string // of most copies, if the key names none
 	SourceName    string // of the latest sighting kept, as in Document.Name
-	Repeats       int64  // of the row since FirstSeenAt, without new versions
+	Duplicates    int64  // of the row since FirstSeenAt, without new versions
 	Drifts        int64  // duplicates with a different payload
 	FirstSeenAt   time.Time
 	LastSeenAt    time.Time
@@ -141,10 +141,10 @@ func (l *Loop) Interval() time.Duration {
 	if l.ReceivedEvery > 0 {
 		return l.ReceivedEvery
 	}
-	if l.Repeats <= 0 {
+	if l.Duplicates <= 0 {
 		return 0
 	}
-	return l.LastSeenAt.Sub(l.FirstSeenAt) / time.Duration(l.Repeats)
+	return l.LastSeenAt.Sub(l.FirstSeenAt) / time.Duration(l.Duplicates)
 }
 
 // Loops are ordered by FirstSeenAt, newest first.
@@ -184,7 +184,7 @@ type Hour struct {
 	New, Seen, Drift, Invalid Tally
 
 	// Parts of Drift: new versions, resends, and those that an older release counted. The rest went to review.
-	Versions, Repeats, Unknown int64
+	Versions, Duplicates, Unknown int64
 
 	// Totals leaves the following zero.
 	Incomplete bool                                             // an older release counted some records, so the figures below may be too low

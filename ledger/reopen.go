@@ -11,7 +11,7 @@ type Reopening struct {
 	Key           Key
 	Actor, Reason string
 	DryRun        bool
-	Claimed       bool // as in Withdrawal
+	Reserved      bool // as in Withdrawal
 }
 
 // Reopened is the result of a Reopening. Repeating it returns the same result.
@@ -37,7 +37,7 @@ type Reopener interface {
 // Reopen reopens a key in store and invalidates its cache entries. It fails if the cache
 // may still answer SEEN; a retry then repeats the invalidation.
 func (h *HotCaller) Reopen(ctx context.Context, store Reopener, r *Reopening) (*Reopened, error) {
-	if h.cfg.Drain != nil && r.Claimed {
+	if h.cfg.Drain != nil && r.Reserved {
 		blind, err := h.drainKey(ctx, r.Key)
 		if err != nil {
 			return nil, err
@@ -46,8 +46,8 @@ func (h *HotCaller) Reopen(ctx context.Context, store Reopener, r *Reopening) (*
 			return nil, fmt.Errorf("reopening: %w: Redis did not respond, and the row may be queued there", ErrUnavailable)
 		}
 	}
-	if h.cfg.Repeats != nil {
-		_ = h.cfg.Repeats.Before(ctx, []Key{r.Key}) // as in Withdraw
+	if h.cfg.Duplicates != nil {
+		_ = h.cfg.Duplicates.Before(ctx, []Key{r.Key}) // as in Withdraw
 	}
 	done, err := store.Reopen(ctx, r)
 	if err != nil || r.DryRun {
@@ -64,7 +64,7 @@ func (h *HotCaller) Reopen(ctx context.Context, store Reopener, r *Reopening) (*
 // Invalidate writes a row's tombstone. It fails if the cache may still answer SEEN.
 func (h *HotCaller) Invalidate(ctx context.Context, row *Entry) error {
 	// Only API entries decide verdicts. Others mislead a lookup until the retry succeeds.
-	if err := h.invalidate(ctx, row); row.Origin.Gate == IngressAPI || h.cfg.Tombs == nil {
+	if err := h.invalidate(ctx, row); row.Origin.Ingress == IngressAPI || h.cfg.Tombs == nil {
 		return err
 	}
 	return nil

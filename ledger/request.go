@@ -12,8 +12,8 @@ type Request struct {
 	// Named means that the client chose the attempt ID and may retry with it. Otherwise the ID
 	// was generated for this request.
 	Named bool
-	// Entry is the rule's ingress setting: "auto" (also ""), "kafka", "api" or "both".
-	Entry string
+	// AllowedIngress is the rule's ingress setting: "auto" (also ""), "kafka", "api" or "both".
+	AllowedIngress string
 	// Shared means that another flow of the ledger scope has entry: both, so Kafka may feed it.
 	Shared bool
 	// ByDocument means that the filter's decoder made the Registration. The request can then be a
@@ -21,9 +21,9 @@ type Request struct {
 	ByDocument bool
 	// Fresh bypasses the cache.
 	Fresh bool
-	// Claimed means that a flow of the ledger scope has durability: fast, so its keys are
+	// Reserved means that a flow of the ledger scope has durability: fast, so its keys are
 	// reserved in Redis. Fast lets that reservation answer NEW.
-	Claimed, Fast bool
+	Reserved, Fast bool
 	// LockWait is as in Chunk, and must be equal in all requests of a call. A Batcher does not
 	// combine such a call with others.
 	LockWait time.Duration
@@ -45,22 +45,22 @@ type RequestResult struct {
 
 // Response holds one result per request, in order.
 type Response struct {
-	Now    time.Time // PostgreSQL's clock after the locks
-	Called []RequestResult
+	Now     time.Time // PostgreSQL's clock after the locks
+	Results []RequestResult
 }
 
 // Caller registers up to MaxChunk requests of any scopes. Requests for one key are decided
 // in order. Errors are as for Registrar.
 type Caller interface {
-	Call(ctx context.Context, requests []Request) (*Response, error)
+	RegisterRequests(ctx context.Context, requests []Request) (*Response, error)
 }
 
 // Withdrawal undoes an attempt's registration: the row is closed and the next copy is NEW.
 type Withdrawal struct {
-	Key             Key // Window is ignored
-	Client, Attempt string
-	Entry           string // see Request
-	Shared, Claimed bool
+	Key              Key // Window is ignored
+	Client, Attempt  string
+	AllowedIngress   string // see Request
+	Shared, Reserved bool
 }
 
 // Withdrawer closes a row at its client's request, idempotently. It returns ErrNotFound if

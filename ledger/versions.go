@@ -90,7 +90,7 @@ func (e *Entry) FirstID() uuid.UUID {
 	switch {
 	case e.RepeatedID != uuid.Nil:
 		return e.RepeatedID
-	case e.Origin.Gate == IngressKafka:
+	case e.Origin.Ingress == IngressKafka:
 		return e.Origin.ID()
 	case e.FactID != uuid.Nil:
 		return e.FactID

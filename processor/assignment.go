@@ -169,7 +169,7 @@ func (a *assignment) saveBlocked(ctx context.Context) {
 		if p.reason == blockedGroup || p.token == (ledger.FencingToken{}) {
 			continue
 		}
-		kept, err := a.cfg.Ledger.Positions.Hold(ctx, p.id, p.token, p.reason, p.why)
+		kept, err := a.cfg.Ledger.Positions.Block(ctx, p.id, p.token, p.reason, p.why)
 		switch {
 		case err != nil:
 			a.log.Debug("saving the reason for a blocked partition failed", "topic", p.topic, "partition", p.partition, "error", err)

@@ -163,7 +163,7 @@ func lastOfRuns(outs []*kgo.Record) iter.Seq[*kgo.Record] {
 // each partition.
 func (b *batch) chunk(from, to int) (*ledger.Chunk, []*part) {
 	items := b.items[from:to]
-	c := &ledger.Chunk{Gate: ledger.IngressKafka, Registrations: b.regs[from:to:to], Into: b.results[from:to:to]}
+	c := &ledger.Chunk{Ingress: ledger.IngressKafka, Registrations: b.regs[from:to:to], Into: b.results[from:to:to]}
 	var parts []*part
 	index := make(map[*part]int, 4)
 	for _, run := range runs(items) {

@@ -105,7 +105,7 @@ func (cs *changeStreams) addEarlier(ctx context.Context, p *part, records []*kgo
 	b.reset(len(records))
 	for _, rec := range records {
 		b.add(p, rec).reg.Origin = ledger.Origin{
-			Gate: ledger.IngressKafka, Topic: p.id.Topic, Partition: p.partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
+			Ingress: ledger.IngressKafka, Topic: p.id.Topic, Partition: p.partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
 		}
 	}
 	if err := cs.findKeys(ctx, p, &b); err != nil {

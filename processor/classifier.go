@@ -124,12 +124,12 @@ func (cl *classifier) outputs(b *batch) []*kgo.Record {
 func (cl *classifier) output(it *item) *kgo.Record {
 	f := topics.Decision{
 		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason, Feed: it.reg.Document.Feed,
-		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, Repeat: it.res.Repeat,
+		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, DuplicateNumber: it.res.CountDuplicates,
 		Omit: omits(it.verdict, it.res, it.noPayload, cl.cfg.PayloadCopies), Observed: it.observed(),
 		Facts: topics.FactsOf(it.reg),
 	}
-	if it.reg.Account != ledger.UnreadableScope {
-		f.Scope = it.reg.Account
+	if it.reg.TenantFlow != ledger.UnreadableScope {
+		f.Scope = it.reg.TenantFlow
 	}
 	if len(it.reg.Keys) > 0 {
 		f.Key, f.Aliases, f.Matched = it.reg.Keys[0].Key, it.reg.Keys[1:], it.res.Matched

@@ -68,7 +68,7 @@ func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.Ear
 	r.Observe = it.reg.Observe
 	it.keyGlobs = append(it.keyGlobs, keyed.KeyGlobs...) // for the older rules
 
-	wrong := rules.Wrong != nil && rules.Wrong(r.Account)
+	wrong := rules.Wrong != nil && rules.Wrong(r.TenantFlow)
 	holdsAnyPayload := findsAnyPayload(keyed.Previous)
 	documentWithOneKey := len(keyed.Aliases) == 0 && isDocument(&r) && isDocument(it.reg)
 
@@ -164,7 +164,7 @@ func findsAnyPayload(lookup *ledger.Keyed) bool {
 // needsOwnKey reports whether an imported document keeps its key although the ledger may know its
 // file. The import gives that key to the file's row, which would otherwise hold back no other copy.
 func needsOwnKey(own *ledger.Registration, earlier *ledger.Keyed) bool {
-	if own.Origin.Gate != ledger.IngressImport || !isDocument(own) || hasKey(own.Keys, earlier.Key.Key) {
+	if own.Origin.Ingress != ledger.IngressImport || !isDocument(own) || hasKey(own.Keys, earlier.Key.Key) {
 		return false
 	}
 
@@ -283,7 +283,7 @@ func isDocument(r *ledger.Registration) bool { return r.Document.Kind != "" }
 
 // ofOtherTenant reports whether r belongs to another tenant than own. It is false if own has no readable scope.
 func ofOtherTenant(r, own *ledger.Registration) bool {
-	return own.Account != ledger.UnreadableScope && ledger.Tenant(r.Account) != ledger.Tenant(own.Account)
+	return own.TenantFlow != ledger.UnreadableScope && ledger.Tenant(r.TenantFlow) != ledger.Tenant(own.TenantFlow)
 }
 
 func hasKey(keys []ledger.Key, key string) bool {

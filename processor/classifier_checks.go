@@ -99,7 +99,7 @@ func missingOriginals(b *batch) map[rawPlace]*part {
 			continue
 		}
 		first, own := it.res.Entry.Origin, it.reg.Origin
-		samePartition := first.Gate == own.Gate && first.Topic == own.Topic && first.Partition == own.Partition
+		samePartition := first.Ingress == own.Ingress && first.Topic == own.Topic && first.Partition == own.Partition
 		if samePartition && !it.part.IsCommitted(first.At()) && first.At().Less(own.At()) {
 			missing[rawPlaceOf(&first)] = it.part
 		}

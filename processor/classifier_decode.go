@@ -168,7 +168,7 @@ func (d *decoder) decode(
 ) (err error) {
 	*r = ledger.Registration{}
 	r.Origin = o
-	r.Account = ledger.UnreadableScope
+	r.TenantFlow = ledger.UnreadableScope
 	r.Bytes = int64(len(rec.Value))
 	r.PayloadSHA256 = sha256.Sum256(rec.Value) // a null value hashes as empty
 	r.HashMode = ledger.HashRaw
@@ -182,9 +182,9 @@ func (d *decoder) decode(
 	case forged:
 		// Attribute the record to the topic's tenant. A producer must not reach another
 		// tenant's counts or dead letters by naming that tenant.
-		r.Account = tenant + ":" + scope.Flow
+		r.TenantFlow = tenant + ":" + scope.Flow
 	case scopeErr == nil:
-		r.Account = scope.text
+		r.TenantFlow = scope.text
 	}
 	switch {
 	case recordSize(rec) > d.maxRecord:

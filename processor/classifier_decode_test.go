@@ -35,7 +35,7 @@ func TestTenantOfTheRawTopic(t *testing.T) {
 				Topic: rawTopic, Key: []byte(c.key), Value: make([]byte, c.value),
 				Headers: []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte("1")}},
 			}, ledger.Origin{})
-			require.Equal(t, c.account, r.Account)
+			require.Equal(t, c.account, r.TenantFlow)
 			require.Equal(t, c.reason, r.Reason)
 			if c.reason != "" {
 				require.Empty(t, r.Keys)
@@ -81,7 +81,7 @@ func TestAgainIsTheFiltersJudgement(t *testing.T) {
 		"too large":     {Key: []byte("acme:as2"), Headers: key, Value: make([]byte, 2000)},
 	} {
 		rec.Topic = raw
-		o := ledger.Origin{Gate: ledger.IngressKafka, Offset: 7}
+		o := ledger.Origin{Ingress: ledger.IngressKafka, Offset: 7}
 		var want ledger.Registration
 		decodeOne(t, s, &item{reg: &want}, rec, o)
 		got := again.Registration(rec, o)

@@ -100,7 +100,7 @@ func (cl *classifier) cacheTombstone(b *batch, it *item) {
 	for i := range entries {
 		entries[i].Closed, entries[i].Inserted = true, false
 	}
-	cl.cfg.Ledger.Memory.Confirm(entries, b.clock)
+	cl.cfg.Ledger.Cache.Confirm(entries, b.clock)
 }
 
 // screen rejects the records that their output topic's settings rule out. It runs

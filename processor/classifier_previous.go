@@ -62,7 +62,7 @@ func ledgerScopeOf(keyer Keyer, o *topics.Output) string {
 // none, unless the rules have changed, which can mislead ledgerScopeOf.
 func (e *env) namespaceOf(it *item) string {
 	scope := it.reg.Keys[0].Scope
-	if scope == it.reg.Account && !it.rekeyed && !it.rulesChanged {
+	if scope == it.reg.TenantFlow && !it.rekeyed && !it.rulesChanged {
 		return ""
 	}
 	_, namespace, _ := strings.Cut(scope, ":")
@@ -154,19 +154,19 @@ func (c *candidates) addReplaced(ctx context.Context, items []item) error {
 	var earlier []*topics.EarlierRules
 	for i := range items {
 		it := &items[i]
-		if i == 0 || it.reg.Account != items[i-1].reg.Account {
-			earlier = rulesOf(it.reg.Account)
+		if i == 0 || it.reg.TenantFlow != items[i-1].reg.TenantFlow {
+			earlier = rulesOf(it.reg.TenantFlow)
 		}
 		if len(earlier) == 0 {
 			continue
 		}
 		hasNoPartnerRule := len(it.keyGlobs) == 0
-		if hasNoPartnerRule && unchanged[it.reg.Account] {
+		if hasNoPartnerRule && unchanged[it.reg.TenantFlow] {
 			continue
 		}
 
 		for _, rules := range earlier {
-			if !rules.Concern(it.keyGlobs) || !rules.Differ(it.reg.Account) {
+			if !rules.Concern(it.keyGlobs) || !rules.Differ(it.reg.TenantFlow) {
 				continue
 			}
 			if err := c.addEarlier(ctx, it, rules); err != nil {
@@ -174,7 +174,7 @@ func (c *candidates) addReplaced(ctx context.Context, items []item) error {
 			}
 		}
 		if !it.rulesChanged {
-			unchanged[it.reg.Account] = true
+			unchanged[it.reg.TenantFlow] = true
 		}
 	}
 	return nil

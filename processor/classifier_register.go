@@ -96,7 +96,7 @@ func (cl *classifier) registerChunk(ctx context.Context, b *batch, from, to int)
 		b.clock = ledger.Clock{Postgres: a.Now, Local: began}
 	}
 	for i, p := range parts {
-		p.Loaded(a.Seqs[i], c.Advances[i].NewD, c.Advances[i].W)
+		p.Loaded(a.Seqs[i], c.Advances[i].NewD, c.Advances[i].Committed)
 	}
 	copy(b.results[from:to], a.Results) // a ledger may ignore c.Into
 	for i := range items {

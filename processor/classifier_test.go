@@ -10,8 +10,8 @@ import (
 
 func TestDecide(t *testing.T) {
 	t.Parallel()
-	first := ledger.Origin{Gate: ledger.IngressKafka, Partition: 1, Offset: 7}
-	other := ledger.Origin{Gate: ledger.IngressKafka, Partition: 1, Offset: 8}
+	first := ledger.Origin{Ingress: ledger.IngressKafka, Partition: 1, Offset: 7}
+	other := ledger.Origin{Ingress: ledger.IngressKafka, Partition: 1, Offset: 8}
 	key := []ledger.Key{{Scope: "acme:as2", Key: "hdr:1"}}
 	a, b := [32]byte{1}, [32]byte{2}
 	cases := []struct {

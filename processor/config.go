@@ -28,30 +28,30 @@ type Registrar interface {
 
 // Positions reads and writes dedup_position (ARCHITECTURE §4).
 type Positions interface {
-	// Claim writes a fencing token and returns the row, if it exists.
-	Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error)
+	// Fence writes a fencing token and returns the row, if it exists.
+	Fence(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error)
 	// OpenPosition creates the row. It returns false if one exists.
 	OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error)
 	// Flush saves committed offsets and output end offsets.
 	Flush(ctx context.Context, as []ledger.Advance) error
-	// Learn saves a batch of rows recovered from the outputs.
-	Learn(ctx context.Context, l *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error)
+	// Recover saves a batch of rows recovered from the outputs.
+	Recover(ctx context.Context, l *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error)
 	// RecordGap stores a gap; fresh is false if it was already stored. A gap at the
 	// log start also moves the committed and decided offsets past it.
 	RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap) (fresh bool, err error)
 	// Former lists the unretired positions of deleted topics that had this name.
 	Former(ctx context.Context, k ledger.PositionKey) ([]ledger.PartitionState, error)
-	// Hold stores why the partition is blocked; kept is false if the fencing token
+	// Block stores why the partition is blocked; kept is false if the fencing token
 	// changed.
-	Hold(ctx context.Context, p ledger.Partition, c ledger.FencingToken, reason, why string) (kept bool, err error)
+	Block(ctx context.Context, p ledger.Partition, c ledger.FencingToken, reason, why string) (kept bool, err error)
 	// Server returns an ID that changes when PostgreSQL restarts, fails over or is
 	// restored.
 	Server(ctx context.Context) (string, error)
-	// Vouch marks positions as in sync with Kafka on the returned server. refused
+	// MarkInSync marks positions as in sync with Kafka on the returned server. refused
 	// lists the rows that differ from what the session last wrote.
-	Vouch(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error)
-	// Doubt marks a position as stale; kept is false if the fencing token changed.
-	Doubt(ctx context.Context, p ledger.Partition, c ledger.FencingToken) (kept bool, err error)
+	MarkInSync(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error)
+	// MarkStale marks a position as stale; kept is false if the fencing token changed.
+	MarkStale(ctx context.Context, p ledger.Partition, c ledger.FencingToken) (kept bool, err error)
 }
 
 // Privileges checks the database role's privileges on the ledger.
@@ -110,7 +110,7 @@ type Ledger struct {
 	Registrar Registrar
 	Positions Positions
 	Rights    Privileges
-	Memory    Cache
+	Cache     Cache
 	Previous  PayloadFinder // needed if the Keyer sets Keyed.Previous
 	Preparer  Preparer      // may be nil
 }

@@ -39,7 +39,7 @@ func TestThePositionPassesControlRecords(t *testing.T) {
 		defer b.ledger.mu.Unlock()
 		for id, p := range b.ledger.positions {
 			if id.Partition == 0 {
-				return p.W == ledger.Position{Offset: 4} && p.D == p.W
+				return p.Committed == ledger.Position{Offset: 4} && p.Decided == p.Committed
 			}
 		}
 		return false

@@ -59,7 +59,7 @@ func claimFormer(ctx context.Context, positions Positions, key ledger.PositionKe
 	if _, err := positions.OpenPosition(ctx, key, token, ledger.Position{}, nil); err != nil {
 		return ledger.PositionRow{}, err
 	}
-	row, _, err := positions.Claim(ctx, key, token)
+	row, _, err := positions.Fence(ctx, key, token)
 	return row, err
 }
 
@@ -69,7 +69,7 @@ func recordExpired(ctx context.Context, positions Positions, former *resume.Form
 		return nil
 	}
 	id := former.Key.Partition
-	fence := &ledger.Advance{Partition: id, Claim: token, Seq: row.Seq, D: row.D}
+	fence := &ledger.Advance{Partition: id, Token: token, Seq: row.Seq, Decided: row.Decided}
 	note := "clean had lost these outputs before they were recovered, so their resends are NEW"
 	_, err := positions.RecordGap(ctx, fence, &ledger.Gap{Partition: id, Range: former.Expired, Kind: ledger.GapRetired, Note: note})
 	return err
@@ -84,7 +84,7 @@ func noteBackup(row *ledger.PositionRow, topic string) {
 		row.Outputs[topic] = map[int32]int64{}
 	}
 	if _, noted := row.Outputs[topic][ledger.OutputsRecoveredFrom]; !noted {
-		row.Outputs[topic][ledger.OutputsRecoveredFrom] = row.D.Offset
+		row.Outputs[topic][ledger.OutputsRecoveredFrom] = row.Decided.Offset
 	}
 }
 
@@ -102,7 +102,7 @@ func newFormerRecovery(cfg *Config, former *resume.FormerPartition, row *ledger.
 		cluster: &cluster{&env{proc: proc, cfg: cfg, log: cfg.Log}},
 		p:       part{topicPartition: topicPartition{key.Topic, key.Partition.Partition}, id: key.Partition, token: token},
 		l:       recoveryRange{verify: true, outs: row.Outputs},
-		latest:  former.Epoch, clean: former.Clean, seq: row.Seq, decided: row.D, last: row.W,
+		latest:  former.Epoch, clean: former.Clean, seq: row.Seq, decided: row.Decided, last: row.Committed,
 	}
 	w.hashes.decoder = decoder{input: cfg.Input, keyer: cfg.Keyer, values: valuesOf(cfg.Values, key.Topic, false)}
 	w.hashes.ledger = cfg.Ledger.Previous
@@ -148,7 +148,7 @@ func (f *formerRecovery) flush(ctx context.Context) (err error) {
 		return nil
 	}
 	f.seq, f.decided, err = f.learn(ctx, &ledger.RecoveryBatch{
-		Partition: f.p.id, Claim: f.p.token, Learned: f.batch, To: f.last, Outputs: f.l.outs, KnownSeq: f.seq, KnownD: f.decided,
+		Partition: f.p.id, Token: f.p.token, Recovered: f.batch, To: f.last, Outputs: f.l.outs, KnownSeq: f.seq, KnownD: f.decided,
 	})
 	if err != nil {
 		return fmt.Errorf("saving recovered rows: %w", err)

@@ -99,7 +99,7 @@ func (ld *lossDetector) markInSync(ctx context.Context) {
 	var refused []ledger.Partition
 	err := ld.prepareLedger(ctx)
 	if err == nil {
-		server, refused, err = ld.cfg.Ledger.Positions.Vouch(ctx, as)
+		server, refused, err = ld.cfg.Ledger.Positions.MarkInSync(ctx, as)
 	}
 	if err != nil { // the next batch reports the same failure
 		ld.inSyncRetry = time.Now().Add(serverEvery)

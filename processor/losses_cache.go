@@ -47,7 +47,7 @@ func (ld *lossDetector) startLookup(ctx context.Context, b *batch) func() []cach
 
 // lookUpKeys is startLookup for the given keys, each with its item.
 func (ld *lossDetector) lookUpKeys(ctx context.Context, keys []ledger.Key, owners []*item) func() []cacheHit {
-	cache, ok := ld.cfg.Ledger.Memory.(ledger.CacheLookup)
+	cache, ok := ld.cfg.Ledger.Cache.(ledger.CacheLookup)
 	if !ok || len(keys) == 0 {
 		return func() []cacheHit { return nil }
 	}
@@ -62,7 +62,7 @@ func (ld *lossDetector) lookUpKeys(ctx context.Context, keys []ledger.Key, owner
 	return sync.OnceValue(func() (hits []cacheHit) {
 		for _, c := range <-done {
 			// API registrations and imports have no outputs to recover from.
-			if it := owners[c.Index]; c.Origin.Gate == ledger.IngressKafka && partitionOfOrigin(c.Origin) != it.part.id {
+			if it := owners[c.Index]; c.Origin.Ingress == ledger.IngressKafka && partitionOfOrigin(c.Origin) != it.part.id {
 				hits = append(hits, cacheHit{it, c.Origin, c.ExpiresAt})
 			}
 		}
@@ -112,7 +112,7 @@ func partitionOfOrigin(o ledger.Origin) ledger.Partition {
 // decided returns a partition's decided offset, or zero if it has no row.
 func (all positions) decided(id ledger.Partition) ledger.Position {
 	if row := all[id]; row != nil {
-		return row.D
+		return row.Decided
 	}
 	return ledger.Position{}
 }
@@ -125,7 +125,7 @@ func (all positions) lack(o ledger.Origin) bool {
 		return true
 	}
 	stillFiltered := !row.Retired && !row.Unfiltered
-	return stillFiltered && !o.At().Less(row.D)
+	return stillFiltered && !o.At().Less(row.Decided)
 }
 
 // stalls tracks the progress of awaited partitions. An entry outlives its timeout, so

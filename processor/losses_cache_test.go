@@ -12,7 +12,7 @@ import (
 
 func TestWaitForRecoveryIsBounded(t *testing.T) {
 	t.Parallel()
-	lost := ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1}, Offset: 10}
+	lost := ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1}, Offset: 10}
 	row := &ledger.PartitionState{}
 	all := positions{}
 	s := newSession(&env{cfg: &Config{}, log: slog.New(slog.DiscardHandler)})
@@ -23,14 +23,14 @@ func TestWaitForRecoveryIsBounded(t *testing.T) {
 		return s.losses.awaitsRecovery(&part{awaits: []ledger.Origin{lost}}, all, now)
 	}
 	require.True(t, waitsAfter(0), "the position was lost too")
-	all[partitionOfOrigin(lost)], row.D = row, at(0, 10)
+	all[partitionOfOrigin(lost)], row.Decided = row, at(0, 10)
 	require.True(t, waitsAfter(recoveryPatience), "progress restarts the timer")
 	require.True(t, waitsAfter(recoveryPatience-1))
 	require.False(t, waitsAfter(1), "timed out")
 	require.False(t, waitsAfter(0), "the next batch does not wait again")
-	row.D = at(0, 11)
+	row.Decided = at(0, 11)
 	require.False(t, waitsAfter(0), "recovered")
-	row.D = at(0, 10)
+	row.Decided = at(0, 10)
 	require.True(t, waitsAfter(0), "lost a second time")
 	row.Retired = true
 	require.False(t, waitsAfter(0), "nobody recovers a retired topic")

@@ -68,10 +68,10 @@ func (ld *lossDetector) narrowStale(ctx context.Context) error {
 func (sp *stalePartition) follow(row *ledger.PartitionState, own *part) {
 	sp.held = ""
 	if row != nil {
-		if sp.row != nil && sp.row.D != row.D {
+		if sp.row != nil && sp.row.Decided != row.Decided {
 			sp.moved = time.Now()
 		}
-		sp.row, sp.held = &row.PositionRow, row.Held
+		sp.row, sp.held = &row.PositionRow, row.Blocked
 	}
 	if own != nil && own.phase == blocked {
 		sp.held = own.reason
@@ -143,7 +143,7 @@ func (sp *stalePartition) doubtful(g groupOffset, logEnd int64) (from, to int64)
 	case sp.row == nil && !g.ours, exact && decideStart(g, sp.row).kind == startAt:
 		return 0, 0
 	case sp.row != nil:
-		from = sp.row.W.Offset
+		from = sp.row.Committed.Offset
 	}
 	if exact {
 		return from, g.at.Offset

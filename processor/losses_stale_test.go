@@ -84,7 +84,7 @@ func TestARecordWaitsOnlyForWhatSomebodyRecovers(t *testing.T) {
 		"a deleted topic":                {func(row *ledger.PartitionState) { row.Partition.Topic = ledger.TopicID{9} }, false},
 		"a topic of another process":     {func(row *ledger.PartitionState) { row.Topic = "orders" }, true},
 		"another group":                  {func(row *ledger.PartitionState) { row.Group = "other" }, true},
-		"another group, and it is stuck": {func(row *ledger.PartitionState) { row.Group, row.Held = "other", blockedTopics }, false},
+		"another group, and it is stuck": {func(row *ledger.PartitionState) { row.Group, row.Blocked = "other", blockedTopics }, false},
 	} {
 		ld, l := staleLedger(t)
 		c.change(&l.rows[0])

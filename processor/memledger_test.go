@@ -44,7 +44,7 @@ func newMemLedger() *memLedger {
 
 func (m *memLedger) check(a *ledger.Advance) bool {
 	p := m.positions[a.Partition]
-	return p != nil && p.token == a.Claim && p.Seq >= a.Seq && !p.D.Less(a.D)
+	return p != nil && p.token == a.Token && p.Seq >= a.Seq && !p.Decided.Less(a.Decided)
 }
 
 func (m *memLedger) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
@@ -60,7 +60,7 @@ func (m *memLedger) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 		if !m.check(&c.Advances[i]) {
 			return nil, ledger.ErrFenced
 		}
-		oldD[c.Advances[i].Partition] = m.positions[c.Advances[i].Partition].D
+		oldD[c.Advances[i].Partition] = m.positions[c.Advances[i].Partition].Decided
 	}
 	out := &ledger.Answer{Now: time.Now().UTC(), Results: make([]ledger.Result, len(c.Registrations))}
 	for i := range c.Registrations {
@@ -74,9 +74,9 @@ func (m *memLedger) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 	for _, a := range c.Advances {
 		p := m.positions[a.Partition]
 		p.Seq++
-		p.D = p.D.Max(a.NewD)
-		if p.W.Less(a.W) {
-			p.W, p.Outputs = a.W, cloneOutputs(a.Outputs)
+		p.Decided = p.Decided.Max(a.NewD)
+		if p.Committed.Less(a.Committed) {
+			p.Committed, p.Outputs = a.Committed, cloneOutputs(a.Outputs)
 		}
 		out.Seqs = append(out.Seqs, p.Seq)
 	}
@@ -102,7 +102,7 @@ func (m *memLedger) register(r *ledger.Registration, now time.Time) ledger.Resul
 			e.RetryCount++
 			m.rows[id] = e
 		}
-		res := ledger.Result{Entry: e, Repeat: e.RetryCount}
+		res := ledger.Result{Entry: e, CountDuplicates: e.RetryCount}
 		if by.Key != k.Key || by.Key != e.Key {
 			res.Matched = by.Key
 		}
@@ -135,7 +135,7 @@ func (m *memLedger) Reject(_ context.Context, _ ledger.FencingToken, r *ledger.R
 	return nil
 }
 
-func (m *memLedger) Claim(_ context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
+func (m *memLedger) Fence(_ context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	if m.claiming != nil {
 		m.claiming()
 	}
@@ -161,7 +161,7 @@ func (m *memLedger) OpenPosition(_ context.Context, k ledger.PositionKey, c ledg
 		return false, nil
 	}
 	m.positions[k.Partition] = &memPosition{
-		PositionRow: ledger.PositionRow{Group: k.Group, D: start, W: start, Outputs: cloneOutputs(out)}, token: c,
+		PositionRow: ledger.PositionRow{Group: k.Group, Decided: start, Committed: start, Outputs: cloneOutputs(out)}, token: c,
 	}
 	return true, nil
 }
@@ -176,24 +176,24 @@ func (m *memLedger) Flush(_ context.Context, as []ledger.Advance) error {
 			continue
 		}
 		p := m.positions[as[i].Partition]
-		if !as[i].W.Less(p.W) {
-			p.W, p.Outputs = as[i].W, cloneOutputs(as[i].Outputs)
-			p.D = p.D.Max(p.W)
+		if !as[i].Committed.Less(p.Committed) {
+			p.Committed, p.Outputs = as[i].Committed, cloneOutputs(as[i].Outputs)
+			p.Decided = p.Decided.Max(p.Committed)
 		}
 	}
 	return err
 }
 
-func (m *memLedger) Learn(_ context.Context, l *ledger.RecoveryBatch) (int64, ledger.Position, error) {
+func (m *memLedger) Recover(_ context.Context, l *ledger.RecoveryBatch) (int64, ledger.Position, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p := m.positions[l.Partition]
-	if p == nil || p.token != l.Claim {
+	if p == nil || p.token != l.Token {
 		return 0, ledger.Position{}, ledger.ErrFenced
 	}
 	m.recoveryCtx++
-	for _, x := range l.Learned {
-		if !x.Origin.At().Less(p.D) {
+	for _, x := range l.Recovered {
+		if !x.Origin.At().Less(p.Decided) {
 			m.counts[x.Verdict]++
 		}
 		if x.Verdict == ledger.New {
@@ -205,9 +205,9 @@ func (m *memLedger) Learn(_ context.Context, l *ledger.RecoveryBatch) (int64, le
 			}
 		}
 	}
-	p.D, p.W, p.Seq = p.D.Max(l.To), l.To, max(p.Seq, l.Seq)+1
+	p.Decided, p.Committed, p.Seq = p.Decided.Max(l.To), l.To, max(p.Seq, l.Seq)+1
 	p.Outputs = cloneOutputs(l.Outputs)
-	return p.Seq, p.D, nil
+	return p.Seq, p.Decided, nil
 }
 
 func (m *memLedger) RecordGap(_ context.Context, a *ledger.Advance, g *ledger.Gap) (bool, error) {
@@ -222,7 +222,7 @@ func (m *memLedger) RecordGap(_ context.Context, a *ledger.Advance, g *ledger.Ga
 	}
 	m.gaps = append(m.gaps, *g)
 	if g.Kind == ledger.GapLogStart {
-		p.W, p.D = p.W.Max(g.To), p.D.Max(g.To)
+		p.Committed, p.Decided = p.Committed.Max(g.To), p.Decided.Max(g.To)
 	}
 	return true, nil
 }
@@ -231,7 +231,7 @@ func (m *memLedger) Former(context.Context, ledger.PositionKey) ([]ledger.Partit
 	return nil, nil
 }
 
-func (m *memLedger) Hold(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
+func (m *memLedger) Block(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
 	return true, nil
 }
 
@@ -242,7 +242,7 @@ func (m *memLedger) Server(context.Context) (string, error) {
 	return strconv.Itoa(m.restored), nil
 }
 
-func (m *memLedger) Vouch(_ context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error) {
+func (m *memLedger) MarkInSync(_ context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	server = strconv.Itoa(m.restored)
@@ -256,7 +256,7 @@ func (m *memLedger) Vouch(_ context.Context, as []ledger.Advance) (server string
 	return server, refused, nil
 }
 
-func (m *memLedger) Doubt(_ context.Context, of ledger.Partition, token ledger.FencingToken) (bool, error) {
+func (m *memLedger) MarkStale(_ context.Context, of ledger.Partition, token ledger.FencingToken) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p := m.positions[of]

@@ -73,7 +73,7 @@ func newMetrics(p *Processor) *metrics {
 	m.rebalances = f.one(prometheus.NewCounter(prometheus.CounterOpts{Name: "dedup_rebalances_total", Help: "Rebalances that revoked partitions."})).(prometheus.Counter)
 	f.one(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "dedup_ledger_blocked_seconds", Help: "How long PostgreSQL has been unavailable to the filter; 0 when available.",
-	}, func() float64 { return p.Status().Blocked.Seconds() }))
+	}, func() float64 { return p.Status().Retrying.Seconds() }))
 	m.windowLag = newWindowLag(f)
 	m.invalidTopics = f.one(newInvalidTopics(p.cfg.Fix)).(*invalidTopics)
 	if m.messages == nil {
@@ -153,8 +153,8 @@ func (b *batch) countByScope() map[string]*verdicts {
 	all := make(map[string]*verdicts, 8)
 	var of *verdicts
 	for i := range b.items {
-		account := b.items[i].reg.Account
-		if i == 0 || account != b.items[i-1].reg.Account {
+		account := b.items[i].reg.TenantFlow
+		if i == 0 || account != b.items[i-1].reg.TenantFlow {
 			if of = all[account]; of == nil {
 				of = new(verdicts)
 				all[account] = of

@@ -84,7 +84,7 @@ func (gm *groupMonitor) checkGroup(ctx context.Context, w *groupWatch) error {
 	for _, name := range own.Waiting {
 		delete(filtered, name)
 	}
-	for _, p := range own.Held {
+	for _, p := range own.Blocked {
 		delete(filtered, p.Partition)
 	}
 	all, err := gm.kafka.adm.ListTopics(ctx)
@@ -171,8 +171,8 @@ func behind(raw kadm.TopicDetails, starts, ends kadm.ListedOffsets, states []led
 	ends.Each(func(end kadm.ListedOffset) {
 		row := rows[ledger.Partition{Topic: ledger.TopicID(raw[end.Topic].ID), Partition: end.Partition}]
 		start, listed := starts.Lookup(end.Topic, end.Partition)
-		if listed && start.Err == nil && end.Err == nil && !row.Retired && end.Offset > max(row.W.Offset, start.Offset) {
-			committed[topicPartition{end.Topic, end.Partition}] = row.W.Offset
+		if listed && start.Err == nil && end.Err == nil && !row.Retired && end.Offset > max(row.Committed.Offset, start.Offset) {
+			committed[topicPartition{end.Topic, end.Partition}] = row.Committed.Offset
 		}
 	})
 	return committed

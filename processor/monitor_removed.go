@@ -117,7 +117,7 @@ func (gm *groupMonitor) takeLastCommit(ctx context.Context, row *ledger.Partitio
 	g, stable := offsets[p]
 	switch st := decideStart(g, &row.PositionRow); st.kind {
 	case startAt:
-		row.W = st.at
+		row.Committed = st.at
 	case startRecover:
 		gm.log.Error("PostgreSQL has lost records of a topic that is no longer filtered, so their resends are NEW; to recover them, filter the topic again",
 			"topic", p.topic, "partition", p.partition, "from_offset", st.from.Offset, "to_offset", st.at.Offset)

@@ -29,7 +29,7 @@ func TestPartitionsBehind(t *testing.T) {
 			return kadm.ListedOffsets{"raw": {0: {Topic: "raw", Offset: offset}}}
 		}
 		row := ledger.PartitionState{Partition: ledger.Partition{Topic: c.topic}, Retired: c.retired}
-		row.W.Offset = c.committed
+		row.Committed.Offset = c.committed
 		require.Equal(t, c.want, len(behind(raw, at(c.start), at(c.end), []ledger.PartitionState{row})) == 1, name)
 	}
 }

@@ -64,7 +64,7 @@ func (pl *pipeline) commit(work context.Context, t *transaction) {
 	pl.m.stage("commit", b.committed.Sub(pl.kafka.produced))
 	if t.outcome == committed {
 		pl.at("commit known")
-		pl.cfg.Ledger.Memory.Confirm(b.cacheEntries(), b.clock)
+		pl.cfg.Ledger.Cache.Confirm(b.cacheEntries(), b.clock)
 	}
 }
 

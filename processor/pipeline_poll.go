@@ -93,7 +93,7 @@ func (pl *pipeline) admit(b *batch, p *part, topicID ledger.TopicID, rec *kgo.Re
 	}
 	p.readable()
 	o := ledger.Origin{
-		Gate: ledger.IngressKafka, Topic: p.id.Topic, Partition: p.partition,
+		Ingress: ledger.IngressKafka, Topic: p.id.Topic, Partition: p.partition,
 		Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
 	}
 	if control := rec.Attrs.IsControl(); p.Fetched(o.At(), control) {

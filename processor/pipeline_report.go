@@ -94,7 +94,7 @@ func (pl *pipeline) noteWindowLag(b *batch) {
 				if topic := run[i].part.topic; pl.m.windowLag.note(topic, time.Now()) {
 					pl.log.Warn("records are filtered more than a window after their timestamp, so verdicts may differ from live ones: "+
 						"a new message can be SEEN and a resend NEW; set window_clock: record for the flow",
-						"topic", topic, "scope", r.Account, "window", r.Keys[0].Window.String(), "lag", lag.Round(time.Second).String())
+						"topic", topic, "scope", r.TenantFlow, "window", r.Keys[0].Window.String(), "lag", lag.Round(time.Second).String())
 				}
 				break
 			}

@@ -42,14 +42,14 @@ func decideStart(g groupOffset, row *ledger.PositionRow) start {
 		return decideOpen(g)
 	}
 	if !g.ours {
-		return start{kind: startVerify, from: row.W}
+		return start{kind: startVerify, from: row.Committed}
 	}
-	if row.D.Less(g.at) || row.Seq < g.seq {
+	if row.Decided.Less(g.at) || row.Seq < g.seq {
 		// PostgreSQL lost commits. Recover from the outputs: replaying the raw topic could
 		// turn a duplicate into the first record of its key.
-		return start{kind: startRecover, from: row.W, at: g.at, seq: g.seq}
+		return start{kind: startRecover, from: row.Committed, at: g.at, seq: g.seq}
 	}
-	return start{kind: startAt, at: row.W.Max(g.at)}
+	return start{kind: startAt, at: row.Committed.Max(g.at)}
 }
 
 func decideOpen(g groupOffset) start {

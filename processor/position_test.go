@@ -16,7 +16,7 @@ func at(epoch int32, offset int64) ledger.Position {
 func TestDecideStart(t *testing.T) {
 	t.Parallel()
 	row := func(seq int64, d, w ledger.Position) *ledger.PositionRow {
-		return &ledger.PositionRow{Seq: seq, D: d, W: w}
+		return &ledger.PositionRow{Seq: seq, Decided: d, Committed: w}
 	}
 	ours := func(p ledger.Position, seq int64) groupOffset {
 		return groupOffset{found: true, marked: true, ours: true, at: p, seq: seq}

@@ -107,7 +107,7 @@ func (h *rehasher) likeRow(ctx context.Context, to *ledger.RecoveredOutput, gues
 		if !rules.Concern(guess.KeyGlobs) {
 			continue
 		}
-		if rules.Differ != nil && !rules.Differ(to.Account) {
+		if rules.Differ != nil && !rules.Differ(to.TenantFlow) {
 			continue
 		}
 		d := decoder{input: h.decoder.input, keyer: rules.Keyer}

@@ -75,12 +75,12 @@ type silentPositions struct {
 	asked  atomic.Int32 // while silent
 }
 
-func (s *silentPositions) Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
+func (s *silentPositions) Fence(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	if s.silent.Load() {
 		s.asked.Add(1)
 		return ledger.PositionRow{}, false, ledger.ErrUnavailable
 	}
-	return s.memLedger.Claim(ctx, k, c)
+	return s.memLedger.Fence(ctx, k, c)
 }
 
 // lines is a log that is counted.

@@ -250,7 +250,7 @@ func (rt *router) missing(b *batch, outs []*kgo.Record) map[*part]*topics.Missin
 			missing[it.part] = m
 		}
 		m.Missing = append(m.Missing, out.Topic)
-		if scope, err := topics.ParseScope(it.reg.Account); err == nil && !slices.Contains(m.Scopes, scope) {
+		if scope, err := topics.ParseScope(it.reg.TenantFlow); err == nil && !slices.Contains(m.Scopes, scope) {
 			m.Scopes = append(m.Scopes, scope)
 		}
 	}

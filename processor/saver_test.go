@@ -86,5 +86,5 @@ func TestAStopRightAfterARebalanceLeavesNoOffsetUnsaved(t *testing.T) {
 	s.saver.flushQuietly(t.Context())
 	kept.retry(0)
 	require.NoError(t, s.saver.flush(t.Context(), true))
-	require.Equal(t, at(0, 7), l.positions[key.Partition].W)
+	require.Equal(t, at(0, 7), l.positions[key.Partition].Committed)
 }

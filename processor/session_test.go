@@ -99,7 +99,7 @@ func (b *bundle) config() Config {
 		FetchMax: 16 << 20, Compression: "lz4", MaxRecord: 1 << 20, BatchRecords: 200, ChunkRecords: 50, Parallel: 4,
 		BatchWait: 5 * time.Millisecond, StallExit: time.Minute, ShutdownGrace: 10 * time.Second,
 		Router: b.router, Keyer: headerKey{}, blockedRetry: 200 * time.Millisecond,
-		Ledger:   Ledger{ID: b.id, Registrar: b.ledger, Positions: b.ledger, Memory: b.ledger},
+		Ledger:   Ledger{ID: b.id, Registrar: b.ledger, Positions: b.ledger, Cache: b.ledger},
 		Log:      slog.New(slog.NewTextHandler(b.t.Output(), &slog.HandlerOptions{Level: level})),
 		Registry: prometheus.NewRegistry(),
 	}

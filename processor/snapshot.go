@@ -30,11 +30,11 @@ type Snapshot struct {
 type PartitionState struct {
 	Found bool // the group has an offset
 	Ours  bool // the filter committed that offset
-	// Learns is true if recovery from the outputs must run before consuming.
-	Learns bool
-	From   ledger.Position // where recovery begins, or zero
-	At     ledger.Position // where consuming starts; a lower bound with Learns; may be zero without a row
-	Gone   string          // describes deleted outputs that recovery needs, or ""
+	// Recovers is true if recovery from the outputs must run before consuming.
+	Recovers bool
+	From     ledger.Position // where recovery begins, or zero
+	At       ledger.Position // where consuming starts; a lower bound with Learns; may be zero without a row
+	Gone     string          // describes deleted outputs that recovery needs, or ""
 	// OtherLedger is true if there is no row and the offset belongs to another ledger.
 	OtherLedger bool
 }
@@ -47,13 +47,13 @@ func (p *Snapshot) State() PartitionState {
 	outs := ledger.Outputs{}
 	switch st.kind {
 	case startRecover, startVerify:
-		s.Learns, outs = true, p.Row.Outputs
+		s.Recovers, outs = true, p.Row.Outputs
 		s.At = st.at.Max(st.from)
 	case openRecover:
-		s.Learns = true
+		s.Recovers = true
 	default: // consumed at once
 	}
-	if s.Learns {
+	if s.Recovers {
 		s.Gone = p.gone(outs, st)
 	}
 	return s
@@ -64,7 +64,7 @@ func (p *Snapshot) State() PartitionState {
 func (p *Snapshot) gone(outs ledger.Outputs, st start) string {
 	_, rawEnd, rawKnown := p.Log(p.Topic, p.Partition.Partition)
 	verifies := st.kind == startVerify
-	neverHadRecords := verifies && rawKnown && rawEnd == 0 && p.Row.D.Offset == 0
+	neverHadRecords := verifies && rawKnown && rawEnd == 0 && p.Row.Decided.Offset == 0
 	if neverHadRecords {
 		return ""
 	}

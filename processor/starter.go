@@ -140,19 +140,19 @@ func (s *starter) startPartition(ctx context.Context, p *part, g groupOffset, b 
 	if row == nil {
 		return s.open(ctx, p, s.positionKey(p), g, b, outs)
 	}
-	p.Loaded(row.Seq, row.D, row.W)
+	p.Loaded(row.Seq, row.Decided, row.Committed)
 	st := decideStart(g, row)
 	switch st.kind {
 	case startRecover:
-		s.m.behind(p.topicPartition, st.at.Offset-row.W.Offset)
-		if kept, err := s.cfg.Ledger.Positions.Doubt(ctx, p.id, p.token); err != nil || !kept {
+		s.m.behind(p.topicPartition, st.at.Offset-row.Committed.Offset)
+		if kept, err := s.cfg.Ledger.Positions.MarkStale(ctx, p.id, p.token); err != nil || !kept {
 			p.retry(0)
 			return err
 		}
-		s.startRecovery(p, recoveryRange{from: row.W, to: st.at, seq: st.seq, outs: row.Outputs})
+		s.startRecovery(p, recoveryRange{from: row.Committed, to: st.at, seq: st.seq, outs: row.Outputs})
 	case startVerify:
-		l := recoveryRange{from: row.W, verify: true, outs: row.Outputs}
-		hasCommitted := row.Seq > 0 && row.D.Offset > 0 && row.D == row.W
+		l := recoveryRange{from: row.Committed, verify: true, outs: row.Outputs}
+		hasCommitted := row.Seq > 0 && row.Decided.Offset > 0 && row.Decided == row.Committed
 		if g.found || hasCommitted {
 			s.foreign(p, g, row)
 		} else {
@@ -313,7 +313,7 @@ func (s *starter) startAt(ctx context.Context, p *part, at ledger.Position, b bo
 // foreign reports, once, a group offset that another tool changed. The filter
 // ignores such offsets.
 func (s *starter) foreign(p *part, g groupOffset, row *ledger.PositionRow) {
-	said := foreignOffset{found: g.found, offset: g.at.Offset, committed: row.W}
+	said := foreignOffset{found: g.found, offset: g.at.Offset, committed: row.Committed}
 	if p.loggedForeign == said {
 		return
 	}
@@ -324,7 +324,7 @@ func (s *starter) foreign(p *part, g groupOffset, row *ledger.PositionRow) {
 		set = fmt.Sprintf("the group's offset was set to %d by another tool", g.at.Offset)
 	}
 	s.log.Warn(set+" and is ignored: resuming after the last committed output; to skip records use dedup skip",
-		"topic", p.topic, "partition", p.partition, "committed", row.W.Offset)
+		"topic", p.topic, "partition", p.partition, "committed", row.Committed.Offset)
 }
 
 // passLogStart records a gap for records deleted between the position and the log

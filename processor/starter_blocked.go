@@ -82,7 +82,7 @@ func (s *starter) topicOfOtherLedger(ctx context.Context, all positions) (string
 func (s *starter) predecessor(p *part, all positions) (old string) {
 	for id, row := range all {
 		switch {
-		case id.Topic == p.id.Topic, row.Retired, !row.W.Less(row.D), !topics.Succeeds(p.topic, row.Topic):
+		case id.Topic == p.id.Topic, row.Retired, !row.Committed.Less(row.Decided), !topics.Succeeds(p.topic, row.Topic):
 		case row.Topic != p.topic && s.proc.names.of(id.Topic) == row.Topic: // both exist here
 		case all[p.id] == nil || row.Group == s.cfg.Group:
 			old = max(old, row.Topic+"@"+id.Topic.String()) // the same one each time
@@ -121,7 +121,7 @@ func (s *starter) logFormer(ctx context.Context, key ledger.PositionKey) {
 	for _, f := range former {
 		s.log.Warn("the raw topic was deleted and created again; starting from a new position",
 			"topic", key.Topic, "partition", f.Partition.Partition, "former_topic_id", f.Partition.Topic.String(),
-			"committed", f.W.Offset, "decided", f.D.Offset,
+			"committed", f.Committed.Offset, "decided", f.Decided.Offset,
 			"settle", "dedup topics retire "+key.Topic+"@"+f.Partition.Topic.String())
 	}
 }
@@ -200,7 +200,7 @@ func (s *starter) nothingToRecover(p *part, g groupOffset, b bounds) bool {
 	if g.ours {
 		return decideStart(g, p.row).kind == startAt
 	}
-	if _, end, err := b.of(p); err == nil && end.Offset == p.row.D.Offset {
+	if _, end, err := b.of(p); err == nil && end.Offset == p.row.Decided.Offset {
 		return true // every raw record is decided
 	}
 	// Nothing suggests a commit, and keys could be recovered only from clean.

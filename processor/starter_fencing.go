@@ -63,7 +63,7 @@ func (s *starter) positionKey(p *part) ledger.PositionKey {
 // group.
 func (s *starter) fenceOne(ctx context.Context, p *part) (bool, error) {
 	token := ledger.NewFencingToken()
-	row, found, err := s.cfg.Ledger.Positions.Claim(ctx, s.positionKey(p), token)
+	row, found, err := s.cfg.Ledger.Positions.Fence(ctx, s.positionKey(p), token)
 	var other *ledger.OtherGroupError
 	switch {
 	case errors.As(err, &other):

@@ -12,20 +12,20 @@ import (
 
 // Status is the filter's current state, as reported by /readyz.
 type Status struct {
-	Slot       int
-	Sessions   int
-	Joining    int                // sessions that await their first assignment
-	Running    []string           // raw partitions consumed, as topic/partition
-	Waiting    []string           // pending or recovering
-	Stuck      []BlockedPartition // those that await an overdue transaction or the recovery of others
-	Held       []BlockedPartition // blocked partitions
-	Strangers  []string           // raw partitions that members other than filters have, described
-	Blocked    time.Duration      // how long PostgreSQL has been unavailable or denying access, or 0
-	BlockedWhy string
-	Denied     bool          // Blocked is caused by a missing privilege
-	LastCommit time.Time     // zero: none yet
-	Failing    time.Duration // how long transactions have been failing, or 0
-	FailingWhy string
+	Slot        int
+	Sessions    int
+	Joining     int                // sessions that await their first assignment
+	Running     []string           // raw partitions consumed, as topic/partition
+	Waiting     []string           // pending or recovering
+	Stuck       []BlockedPartition // those that await an overdue transaction or the recovery of others
+	Blocked     []BlockedPartition // blocked partitions
+	Strangers   []string           // raw partitions that members other than filters have, described
+	Retrying    time.Duration      // how long PostgreSQL has been unavailable or denying access, or 0
+	RetryingWhy string
+	Denied      bool          // Retrying is caused by a missing privilege
+	LastCommit  time.Time     // zero: none yet
+	Failing     time.Duration // how long transactions have been failing, or 0
+	FailingWhy  string
 }
 
 // BlockedPartition is a partition that is not consumed until the cause is fixed.
@@ -193,7 +193,7 @@ func (p *Processor) Status() Status {
 	slices.SortFunc(out.Running, comparePartitions)
 	slices.SortFunc(out.Waiting, comparePartitions)
 	byPartition := func(a, b BlockedPartition) int { return comparePartitions(a.Partition, b.Partition) }
-	slices.SortFunc(out.Held, byPartition)
+	slices.SortFunc(out.Blocked, byPartition)
 	slices.SortFunc(out.Stuck, byPartition)
 	return out
 }
@@ -207,8 +207,8 @@ func (st *sessionState) addTo(out *Status, now time.Time) {
 	if !st.joined {
 		out.Joining++
 	}
-	if !st.downSince.IsZero() && now.Sub(st.downSince) > out.Blocked {
-		out.Blocked, out.BlockedWhy, out.Denied = now.Sub(st.downSince), st.downWhy, st.refusing
+	if !st.downSince.IsZero() && now.Sub(st.downSince) > out.Retrying {
+		out.Retrying, out.RetryingWhy, out.Denied = now.Sub(st.downSince), st.downWhy, st.refusing
 	}
 	if !st.failing.IsZero() && now.Sub(st.failing) > out.Failing {
 		out.Failing, out.FailingWhy = now.Sub(st.failing), st.failingWhy
@@ -224,7 +224,7 @@ func (st *sessionState) addTo(out *Status, now time.Time) {
 				out.Stuck = append(out.Stuck, BlockedPartition{p.name, p.reason, p.why})
 			}
 		case blocked:
-			out.Held = append(out.Held, BlockedPartition{p.name, p.reason, p.why})
+			out.Blocked = append(out.Blocked, BlockedPartition{p.name, p.reason, p.why})
 		case pending, recovering:
 			out.Waiting = append(out.Waiting, p.name)
 			if p.reason == waitsHanging {

@@ -76,7 +76,7 @@ func TestHeadersWithAliasesAreBounded(t *testing.T) {
 			b := newBuilder(t, raw, 12)
 			f := aliasFacts(v, strings.Repeat("r", 64), "", key("a"), key("b"))
 			f.Scope, f.Key = strings.Repeat("t", 40)+":"+strings.Repeat("f", 40), key("k")
-			f.Repeat = math.MaxInt64
+			f.DuplicateNumber = math.MaxInt64
 			if v == ledger.New {
 				f.Reason = ""
 			} else {

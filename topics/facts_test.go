@@ -35,7 +35,7 @@ func TestNoHeaderGivesWayToTheFacts(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 200)
 	raw := &kgo.Record{Topic: "raw", Headers: []kgo.RecordHeader{{Key: "Dedup-Format", Value: []byte("forged")}}}
-	d := &topics.Decision{Scope: "acme:edi", Key: long, Envelope: long, Verdict: ledger.Drift, Repeat: 1}
+	d := &topics.Decision{Scope: "acme:edi", Key: long, Envelope: long, Verdict: ledger.Drift, DuplicateNumber: 1}
 	without := topics.Replayed(raw, d, "r", false)
 	require.Zero(t, topics.ReadFacts(without))
 

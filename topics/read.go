@@ -49,7 +49,7 @@ type Output struct {
 	WindowStart, WindowEnd time.Time
 	SourceService          string
 	Bytes                  int64  // size of the raw value; 0 if unknown
-	Repeat                 int64  // dedup-retry-count; 0 if unknown
+	DuplicateNumber        int64  // dedup-retry-count; 0 if unknown
 	Reference              bool   // the value is not the payload
 	ReplayID               string // set on replayed copies, which recovery skips
 }
@@ -75,7 +75,7 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 	}
 	o.Verdict, o.Released = r.status()
 	if n, ok := parseNumber(r.last(HeaderRetryCount), math.MaxInt32); ok {
-		o.Repeat = n
+		o.DuplicateNumber = n
 	}
 	o.ReplayID = cleanText(r.last(HeaderReplayID), maxKey)
 	if o.Reference = r.last(HeaderPayload) != ""; o.Reference {

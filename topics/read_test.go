@@ -38,7 +38,7 @@ func TestReadOutputIsTheInverse(t *testing.T) {
 		case ledger.Invalid:
 			want.FirstSeenAt, want.ExpiresAt = time.Time{}, time.Time{}
 		default:
-			want.Repeat = f.Repeat
+			want.DuplicateNumber = f.DuplicateNumber
 		}
 		require.Equal(t, want, got, "%s: with PostgreSQL's microseconds", v)
 	}

@@ -14,22 +14,22 @@ import (
 
 // Decision is the verdict on one raw record, with the data for its output headers.
 type Decision struct {
-	Origin        ledger.Origin // of this record
-	Scope         string        // tenant:flow; "" where it cannot be read
-	Key           string        // the final key; "" where there is none
-	Aliases       []ledger.Key  // further keys of the record
-	Matched       string        // as ledger.Result
-	Envelope      string        // as in ledger.Document
-	Namespace     string        // of the row, if the record's flow and key do not tell it
-	Feed          string        // as in ledger.Document
-	Verdict       ledger.Verdict
-	Reason        string // reason code, or ""
-	PayloadSHA256 [32]byte
-	Entry         ledger.Entry // the live row; for a NEW its own. Not read for INVALID
-	Repeat        int64        // for SEEN and DRIFT: the duplicate count, including this one
-	Omit          bool         // write the duplicate without its value
-	Observed      bool         // observe mode: send to clean whatever the verdict
-	Facts         FileFacts
+	Origin          ledger.Origin // of this record
+	Scope           string        // tenant:flow; "" where it cannot be read
+	Key             string        // the final key; "" where there is none
+	Aliases         []ledger.Key  // further keys of the record
+	Matched         string        // as ledger.Result
+	Envelope        string        // as in ledger.Document
+	Namespace       string        // of the row, if the record's flow and key do not tell it
+	Feed            string        // as in ledger.Document
+	Verdict         ledger.Verdict
+	Reason          string // reason code, or ""
+	PayloadSHA256   [32]byte
+	Entry           ledger.Entry // the live row; for a NEW its own. Not read for INVALID
+	DuplicateNumber int64        // for SEEN and DRIFT: the duplicate count, including this one
+	Omit            bool         // write the duplicate without its value
+	Observed        bool         // observe mode: send to clean whatever the verdict
+	Facts           FileFacts
 }
 
 // isLaterVersion reports whether the record is a correction with a key that names its document.
@@ -189,8 +189,8 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	w.optional(HeaderNamespace, f.Namespace)
 	w.aliases(f.Aliases)
 	w.ifItFits(HeaderEnvelope, f.Envelope, in.Headers)
-	if f.Verdict == ledger.Drift && f.Repeat > 0 { // recovery orders the versions by it
-		w.ifItFits(HeaderRetryCount, strconv.FormatInt(f.Repeat, 10), in.Headers)
+	if f.Verdict == ledger.Drift && f.DuplicateNumber > 0 { // recovery orders the versions by it
+		w.ifItFits(HeaderRetryCount, strconv.FormatInt(f.DuplicateNumber, 10), in.Headers)
 	}
 	w.facts(&f.Facts)
 	return b.record(in, b.clean, w.headers)
@@ -205,7 +205,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 		return b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	}
 	own, first := in.Topic, ""
-	if f.Entry.Origin.Gate == ledger.IngressKafka {
+	if f.Entry.Origin.Ingress == ledger.IngressKafka {
 		first = b.name(f.Entry.Origin.Topic)
 	}
 	// To keep the headers below 1 KiB, replace long topic names with IDs, starting
@@ -231,7 +231,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	}
 	w.hash(HeaderFirstSHA256, &f.Entry.PayloadSHA256)
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
-	w.number(HeaderRetryCount, f.Repeat)
+	w.number(HeaderRetryCount, f.DuplicateNumber)
 	w.optional(HeaderReason, f.Reason)
 	w.optional(HeaderFeed, f.answeredFeed())
 	w.optional(HeaderMatched, f.Matched)

@@ -77,9 +77,9 @@ var (
 
 func facts(v ledger.Verdict, reason string) *topics.Decision {
 	f := &topics.Decision{
-		Origin: ledger.Origin{Gate: ledger.IngressKafka, Topic: topicID, Partition: 3, Epoch: 5, Offset: 8790},
+		Origin: ledger.Origin{Ingress: ledger.IngressKafka, Topic: topicID, Partition: 3, Epoch: 5, Offset: 8790},
 		Scope:  "acme:as2", Key: "edifact:4098765000014:14/4012345000023:14/77001",
-		Verdict: v, Reason: reason, PayloadSHA256: sha256.Sum256(nil), Repeat: 3,
+		Verdict: v, Reason: reason, PayloadSHA256: sha256.Sum256(nil), DuplicateNumber: 3,
 	}
 	f.Entry = ledger.Entry{
 		Origin: f.Origin, PayloadSHA256: f.PayloadSHA256, FirstSeenAt: at, ExpiresAt: at.Add(60 * 24 * time.Hour),
@@ -253,7 +253,7 @@ func TestOurHeadersAreBounded(t *testing.T) {
 	for _, v := range []ledger.Verdict{ledger.New, ledger.Seen, ledger.Drift, ledger.Invalid} {
 		for _, reason := range []string{strings.Repeat("c", 64), topics.CodeRecordTooLarge} {
 			f := facts(v, reason)
-			f.Key, f.Scope, f.Repeat, f.Omit = strings.Repeat("k", 200), part+":"+part, math.MaxInt64, true
+			f.Key, f.Scope, f.DuplicateNumber, f.Omit = strings.Repeat("k", 200), part+":"+part, math.MaxInt64, true
 			f.Origin.Partition, f.Origin.Offset = math.MaxInt32, math.MaxInt64
 			f.Entry.Origin.Partition, f.Entry.Origin.Offset = math.MaxInt32, math.MaxInt64
 			in := rawRecord()
@@ -318,7 +318,7 @@ func TestFirstOriginOfUnknownTopicAndAPI(t *testing.T) {
 	origin, _ := topics.Last(b.Output(rawRecord(), f).Headers, topics.HeaderFirstOrigin)
 	require.Equal(t, ledger.TopicID{9}.String()+"/3/7741", string(origin))
 
-	f.Entry.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "as4-gateway", Attempt: "sqs:1"}
+	f.Entry.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: "as4-gateway", Attempt: "sqs:1"}
 	out := b.Output(rawRecord(), f)
 	_, hasOrigin := topics.Last(out.Headers, topics.HeaderFirstOrigin)
 	_, hasID := topics.Last(out.Headers, topics.HeaderFirstID)

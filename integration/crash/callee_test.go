@@ -96,10 +96,10 @@ func (c *callee) Reject(ctx context.Context, claim ledger.FencingToken, r *ledge
 	})
 }
 
-// Claim writes a claim.
-func (c *callee) Claim(ctx context.Context, k ledger.PositionKey, claim ledger.FencingToken) (row ledger.PositionRow, found bool, err error) {
-	err = c.p.call(ctx, "Claim", func(ctx context.Context) (err error) {
-		row, found, err = c.Ledger.Claim(ctx, k, claim)
+// Fence writes a claim.
+func (c *callee) Fence(ctx context.Context, k ledger.PositionKey, claim ledger.FencingToken) (row ledger.PositionRow, found bool, err error) {
+	err = c.p.call(ctx, "Fence", func(ctx context.Context) (err error) {
+		row, found, err = c.Ledger.Fence(ctx, k, claim)
 		return err
 	})
 	return row, found, err
@@ -119,10 +119,10 @@ func (c *callee) Flush(ctx context.Context, as []ledger.Advance) error {
 	return c.p.call(ctx, "Flush", func(ctx context.Context) error { return c.Ledger.Flush(ctx, as) })
 }
 
-// Learn takes a lesson.
-func (c *callee) Learn(ctx context.Context, l *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
-	err = c.p.call(ctx, "Learn", func(ctx context.Context) (err error) {
-		seq, d, err = c.Ledger.Learn(ctx, l)
+// Recover takes a lesson.
+func (c *callee) Recover(ctx context.Context, l *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
+	err = c.p.call(ctx, "Recover", func(ctx context.Context) (err error) {
+		seq, d, err = c.Ledger.Recover(ctx, l)
 		return err
 	})
 	return seq, d, err
@@ -137,28 +137,28 @@ func (c *callee) RecordGap(ctx context.Context, now *ledger.Advance, g *ledger.G
 	return fresh, err
 }
 
-// Hold tells why a partition is not consumed.
-func (c *callee) Hold(ctx context.Context, p ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
-	err = c.p.call(ctx, "Hold", func(ctx context.Context) (err error) {
-		kept, err = c.Ledger.Hold(ctx, p, claim, reason, why)
+// Block tells why a partition is not consumed.
+func (c *callee) Block(ctx context.Context, p ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
+	err = c.p.call(ctx, "Block", func(ctx context.Context) (err error) {
+		kept, err = c.Ledger.Block(ctx, p, claim, reason, why)
 		return err
 	})
 	return kept, err
 }
 
-// Vouch says that nothing is missing.
-func (c *callee) Vouch(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error) {
-	err = c.p.call(ctx, "Vouch", func(ctx context.Context) (err error) {
-		server, refused, err = c.Ledger.Vouch(ctx, as)
+// MarkInSync says that nothing is missing.
+func (c *callee) MarkInSync(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error) {
+	err = c.p.call(ctx, "MarkInSync", func(ctx context.Context) (err error) {
+		server, refused, err = c.Ledger.MarkInSync(ctx, as)
 		return err
 	})
 	return server, refused, err
 }
 
-// Doubt says that something may be.
-func (c *callee) Doubt(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
-	err = c.p.call(ctx, "Doubt", func(ctx context.Context) (err error) {
-		kept, err = c.Ledger.Doubt(ctx, of, claim)
+// MarkStale says that something may be.
+func (c *callee) MarkStale(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
+	err = c.p.call(ctx, "MarkStale", func(ctx context.Context) (err error) {
+		kept, err = c.Ledger.MarkStale(ctx, of, claim)
 		return err
 	})
 	return kept, err
@@ -173,10 +173,10 @@ func (c *callee) Former(ctx context.Context, k ledger.PositionKey) (former []led
 	return former, err
 }
 
-// Remember tells Redis, from the tiers' own goroutine.
-func (c *cache) Remember(ctx context.Context, now ledger.Clock, facts []ledger.CacheEntry) (ws []ledger.CacheMismatch, err error) {
-	err = c.p.call(ctx, "Remember", func(ctx context.Context) (err error) {
-		ws, err = c.Hot.Remember(ctx, now, facts)
+// PutEntries tells Redis, from the tiers' own goroutine.
+func (c *cache) PutEntries(ctx context.Context, now ledger.Clock, facts []ledger.CacheEntry) (ws []ledger.CacheMismatch, err error) {
+	err = c.p.call(ctx, "PutEntries", func(ctx context.Context) (err error) {
+		ws, err = c.Hot.PutEntries(ctx, now, facts)
 		return err
 	})
 	return ws, err

@@ -35,18 +35,18 @@ var occasions = map[occasion][]string{
 	onReject:  {"chunk halved", "record rejected"},
 	atStart: {
 		"session begins", "client made", "predecessor fenced", "told of partitions", "topics looked up", "group offsets read", "log bounds read",
-		"output ends read", "partition claimed", "partition placed", "positions vouched for", "offsets sought", "Claim", "Vouch", "PartitionStates",
+		"output ends read", "partition claimed", "partition placed", "positions vouched for", "offsets sought", "Fence", "MarkInSync", "PartitionStates",
 		"InitProducerID", "JoinGroup", "SyncGroup", "FindCoordinator", "Metadata", "ListOffsets", "OffsetFetch",
 	},
 	atOpening: {"row made", "OpenPosition", "Former", "OffsetForLeaderEpoch"},
 	onLearning: {
-		"lesson begins", "epochs asked", "output read back", "lesson laid out", "lesson answered", "lesson brought", "places written", "Learn", "Doubt", outputFetch,
+		"lesson begins", "epochs asked", "output read back", "lesson laid out", "lesson answered", "lesson brought", "places written", "Recover", "MarkStale", outputFetch,
 		"PositionsInSync",
 	},
 	atRevoke: {"told of a revoke", "revoke seen", "revoke flushed", "revoke cleared"},
 	atLoss:   {"told of a loss"},
 	atGap:    {"gap recorded", "RecordGap"},
-	atHold:   {"Hold"},
+	atHold:   {"Block"},
 	atLock:   {"LockedScopes"},
 	atRest:   {"nothing came", "positions gathered", "positions answered", "Flush"},
 	atStop:   {"stop begins", "stop done"},
@@ -90,7 +90,7 @@ func shapesOf(o occasion, name string) []string {
 
 // calls are the ledger's, each with a point before and one behind.
 var calls = []string{
-	"Register", "Reject", "Claim", "OpenPosition", "Flush", "Learn", "RecordGap", "Hold", "Remember", "Former", "Vouch", "Doubt",
+	"Register", "Reject", "Fence", "OpenPosition", "Flush", "Recover", "RecordGap", "Block", "PutEntries", "Former", "MarkInSync", "MarkStale",
 	"Lookup", "PartitionStates", "PositionsInSync", "LockedScopes", "SamePayload",
 }
 

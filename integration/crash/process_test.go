@@ -65,14 +65,14 @@ func (l *lane) start(slot int) *process {
 		conns: map[net.Conn]bool{},
 	}
 	led := &callee{l.cold, p}
-	p.tiers = ledger.NewTiers(ledger.TiersConfig{Cold: led, Hot: &cache{l.hot, p}, Witnesses: led, Log: l.log})
+	p.tiers = ledger.NewTiers(ledger.TiersConfig{Cold: led, Hot: &cache{l.hot, p}, Mismatches: led, Log: l.log})
 	cfg := processor.Config{
 		Brokers: l.cluster.ListenAddrs(), Group: group, Slot: slot, Sessions: 1, Static: true, Leaving: p.leave,
 		Rebalance: 4 * time.Second, Transaction: transactionTimeout, Session: 10 * time.Second,
 		FetchMax: 16 << 20, Compression: "none", MaxRecord: maxRecord, PayloadCopies: 1000, BatchRecords: 40, ChunkRecords: chunkRecords,
 		BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.number(2)) * 2 * time.Second,
 		Router: l.router, Keyer: l.world.keyer,
-		Ledger:   processor.Ledger{ID: l.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Rights: led, Memory: p.tiers, Previous: led},
+		Ledger:   processor.Ledger{ID: l.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Rights: led, Cache: p.tiers, Previous: led},
 		Log:      l.log.With("process", slot),
 		Registry: prometheus.NewRegistry(),
 		ClientOptions: []kgo.Opt{

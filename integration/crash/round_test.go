@@ -266,7 +266,7 @@ func (l *lane) provokeLock(r round, left []*trap) error {
 }
 
 // lessons are the points that are passed only where something is to be learned.
-var lessons = map[string]bool{"output read back": true, "lesson laid out": true, "lesson answered": true, "Learn": true, outputFetch: true}
+var lessons = map[string]bool{"output read back": true, "lesson laid out": true, "lesson answered": true, "Recover": true, outputFetch: true}
 
 // foreign sets the group's offsets as another tool does, which needs the group
 // empty.

@@ -17,10 +17,10 @@ var apiControls = []control{
 			`	t.cfg.Observe(TierCold, time.Since(start), err)
 	if err == nil && t.cfg.Hot != nil {
 		facts := FactsOf(chunk.Registrations, answer.Results)
-		told, _ := t.cfg.Hot.Remember(ctx, Clock{Postgres: answer.Now, Local: start}, facts)
+		told, _ := t.cfg.Hot.PutEntries(ctx, Clock{Postgres: answer.Now, Local: start}, facts)
 		for i := range answer.Results {
 			for _, w := range told {
-				if r := &answer.Results[i]; r.Entry.Origin == w.Fact.Origin {
+				if r := &answer.Results[i]; r.Entry.Origin == w.Entry.Origin {
 					r.Entry.Origin, r.Entry.FirstSeenAt, r.Inserted = w.Was, w.WasSeen, false
 				}
 			}
@@ -38,7 +38,7 @@ var apiControls = []control{
 	return answer, err`,
 			`	t.cfg.Observe(TierCold, time.Since(start), err)
 	if hot, ok := t.cfg.Hot.(interface {
-		Get(ctx context.Context, scope, key string) (Fact, bool, error)
+		Get(ctx context.Context, scope, key string) (CacheEntry, bool, error)
 	}); ok && err == nil {
 		for i := range answer.Results {
 			if r := &answer.Results[i]; r.Entry.Key != "" {
@@ -61,7 +61,7 @@ var apiControls = []control{
 	{
 		name:    "callers and records feed one scope, whatever its rule says",
 		file:    "ledger/cold/api.go",
-		changes: []change{{`c.Registrations[j].Both = calls[i].Entry == "both"`, `c.Registrations[j].Both = calls[i].Entry != "no"`}},
+		changes: []change{{`c.Registrations[j].Both = calls[i].AllowedIngress == "both"`, `c.Registrations[j].Both = calls[i].Entry != "no"`}},
 		in:      cold, test: "TestOneGate", says: `Not equal`,
 	},
 	{
@@ -163,7 +163,7 @@ var apiControls = []control{
 	{
 		name:    "fast: Redis answers in a scope of Kafka's",
 		file:    "ledger/fast_request.go",
-		changes: []change{{`if c.Claimed && called.Verdict != 0 {`, `if c.Claimed && called != nil {`}},
+		changes: []change{{`if c.Reserved && called.Verdict != 0 {`, `if c.Claimed && called != nil {`}},
 		in:      integration, test: "TestFast", says: `actual +: "NEW hot"`,
 	},
 }

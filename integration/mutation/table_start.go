@@ -117,13 +117,13 @@ var startControls = []control{
 	{
 		name:    "D and seq not compared with the marker",
 		file:    "processor/position.go",
-		changes: []change{{`if row.D.Less(g.at) || row.Seq < g.seq {`, `if false {`}},
+		changes: []change{{`if row.Decided.Less(g.at) || row.Seq < g.seq {`, `if false {`}},
 		in:      integration, test: "TestPostgresPutBackBetween/stopped", says: `law 2: .* are both in clean`,
 	},
 	{
 		name:    "an offset that another tool set is obeyed",
 		file:    "processor/position.go",
-		changes: []change{{`return start{kind: startVerify, from: row.W}`, `return start{kind: startAt, at: g.at}`}},
+		changes: []change{{`return start{kind: startVerify, from: row.Committed}`, `return start{kind: startAt, at: g.at}`}},
 		in:      integration, test: "TestResetAfterStop/beyond", says: `law 1: .* has 0 outputs`,
 	},
 	{
@@ -148,8 +148,8 @@ var startControls = []control{
 		name: "W written before the commit",
 		file: "processor/partition.go",
 		changes: []change{{
-			`NewD: p.Decided().Max(newD).Max(p.Committed()), W: p.Committed(), Outputs: p.Outputs(),`,
-			`NewD: p.Decided().Max(newD).Max(p.Committed()), W: p.Decided().Max(newD).Max(p.Committed()), Outputs: p.Outputs(),`,
+			`NewD: p.Decided().Max(newD).Max(p.Committed()), Committed: p.Committed(), Outputs: p.Outputs(),`,
+			`NewD: p.Decided().Max(newD).Max(p.Committed()), Committed: p.Decided().Max(newD).Max(p.Committed()), Outputs: p.Outputs(),`,
 		}},
 		in: crash, test: everyStep, says: `lost: .* without an output`,
 	},
@@ -168,7 +168,7 @@ var startControls = []control{
 `},
 			{`// resolveStarts finds`, `type alwaysInSync struct{ Positions }
 
-func (a alwaysInSync) Vouch(ctx context.Context, _ []ledger.Advance) (string, []ledger.Partition, error) {
+func (a alwaysInSync) MarkInSync(ctx context.Context, _ []ledger.Advance) (string, []ledger.Partition, error) {
 	server, err := a.Server(ctx)
 	return server, nil, err
 }

@@ -108,7 +108,7 @@ func (r *run) checkRequests(s *server, wanted []string) {
 	for _, retry := range []bool{false, true} {
 		for i, sent := range r.sends {
 			want, _, _ := strings.Cut(wanted[i], "\n") // without its releases
-			req := &client.DocumentRequest{Scope: r.regs[i].Account, Document: sent.record.Value, Attempt: strconv.Itoa(i), Headers: map[string]string{}}
+			req := &client.DocumentRequest{Scope: r.regs[i].TenantFlow, Document: sent.record.Value, Attempt: strconv.Itoa(i), Headers: map[string]string{}}
 			for _, h := range sent.record.Headers {
 				req.Headers[h.Key] = string(h.Value)
 			}
@@ -166,16 +166,16 @@ func TestOfOneCallOnlyDocumentsAreCorrections(t *testing.T) {
 	t.Parallel()
 	scope, calls := uuid.NewString()+":in", make([]ledger.Request, 4)
 	for i := range calls {
-		calls[i] = ledger.Request{Entry: "api", ByDocument: i%2 == 1, Registration: ledger.Registration{
-			Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: strconv.Itoa(i)},
-			Account: scope, Keys: []ledger.Key{{Scope: scope, Key: "hdr:1", Window: time.Hour}},
+		calls[i] = ledger.Request{AllowedIngress: "api", ByDocument: i%2 == 1, Registration: ledger.Registration{
+			Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: strconv.Itoa(i)},
+			TenantFlow: scope, Keys: []ledger.Key{{Scope: scope, Key: "hdr:1", Window: time.Hour}},
 			PayloadSHA256: [32]byte{byte(i)}, HashMode: ledger.HashRaw, OnDrift: ledger.DriftPass,
 		}}
 	}
-	answer, err := postgres.Call(t.Context(), calls)
+	answer, err := postgres.RegisterRequests(t.Context(), calls)
 	require.NoError(t, err)
 	for i, want := range []string{"NEW", "DRIFT correction", "DRIFT", "DRIFT correction"} {
-		require.Equal(t, want, result(answer.Called[i].Verdict, answer.Called[i].Reason), i)
+		require.Equal(t, want, result(answer.Results[i].Verdict, answer.Results[i].Reason), i)
 	}
 }
 
@@ -200,7 +200,7 @@ func withdrawAfterACopy(t *testing.T, hub bool, version string, releases bool) {
 	require.NoError(t, err)
 	s.flow = r.flowOf(0)
 	processes := func(i int, attempt string) bool {
-		v, err := s.CheckDocument(t.Context(), &client.DocumentRequest{Scope: r.regs[0].Account, Document: r.sends[i].record.Value, Attempt: attempt})
+		v, err := s.CheckDocument(t.Context(), &client.DocumentRequest{Scope: r.regs[0].TenantFlow, Document: r.sends[i].record.Value, Attempt: attempt})
 		require.NoError(t, err)
 		return *v.Process
 	}
@@ -210,7 +210,7 @@ func withdrawAfterACopy(t *testing.T, hub bool, version string, releases bool) {
 	}
 	items := func() (offsets []int) {
 		const open = `select array(select origin_offset from dedup_sighting where scope = $1 and state = 'open')`
-		require.NoError(t, pool.QueryRow(t.Context(), open, r.regs[0].Account).Scan(&offsets))
+		require.NoError(t, pool.QueryRow(t.Context(), open, r.regs[0].TenantFlow).Scan(&offsets))
 		return offsets
 	}
 	require.True(t, version == "" || processes(3, "order"))
@@ -249,7 +249,7 @@ func TestAWithdrawnInvoiceIsNeitherForgottenNorDoubledByARestore(t *testing.T) {
 	}
 	exec("update dedup_position set known_by = dedup_server_1()")
 	s.flow, r.regs = r.flowOf(0), r.regs[:1]
-	_, err = s.CheckDocument(t.Context(), &client.DocumentRequest{Scope: r.regs[0].Account, Document: r.sends[0].record.Value, Attempt: "a"})
+	_, err = s.CheckDocument(t.Context(), &client.DocumentRequest{Scope: r.regs[0].TenantFlow, Document: r.sends[0].record.Value, Attempt: "a"})
 	require.NoError(t, err)
 	key := r.register(0, 1).regs[0].Keys[0]
 	_, err = postgres.Withdraw(t.Context(), ledger.Withdrawal{Key: key, Client: auth.LocalName, Attempt: "a"})

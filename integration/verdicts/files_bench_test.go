@@ -49,10 +49,10 @@ func newUploads(b *testing.B, extractors ...string) *uploads {
 
 	u := &uploads{
 		decoder: &processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes},
-		advance: ledger.Advance{Partition: ledger.Partition{Topic: topic}, Claim: ledger.NewFencingToken()},
+		advance: ledger.Advance{Partition: ledger.Partition{Topic: topic}, Token: ledger.NewFencingToken()},
 	}
 	position := ledger.PositionKey{Partition: u.advance.Partition, Topic: topic.String(), Group: "dedup"}
-	_, err = postgres.OpenPosition(b.Context(), position, u.advance.Claim, ledger.Position{}, nil)
+	_, err = postgres.OpenPosition(b.Context(), position, u.advance.Token, ledger.Position{}, nil)
 	require.NoError(b, err)
 	return u
 }
@@ -71,9 +71,9 @@ func (u *uploads) register(b *testing.B, equal bool) {
 	}
 
 	began := time.Now()
-	chunk, decoder := &ledger.Chunk{Gate: ledger.IngressKafka}, u.decoder.Topic(rawTopic)
+	chunk, decoder := &ledger.Chunk{Ingress: ledger.IngressKafka}, u.decoder.Topic(rawTopic)
 	for _, rec := range records {
-		origin := ledger.Origin{Gate: ledger.IngressKafka, Topic: u.advance.Partition.Topic, Offset: u.offset}
+		origin := ledger.Origin{Ingress: ledger.IngressKafka, Topic: u.advance.Partition.Topic, Offset: u.offset}
 		reg, err := decoder.Registration(b.Context(), rec, origin)
 		require.NoError(b, err)
 		chunk.Registrations = append(chunk.Registrations, reg)
@@ -93,7 +93,7 @@ func (u *uploads) answer(b *testing.B, answer string, thisContent bool) {
 	u.register(b, thisContent)
 	u.spent = 0
 
-	a := &review.Answer{Feed: u.last.Document.Feed, Scope: u.last.Account, Answer: answer, Actor: "clerk", Reason: "asked"}
+	a := &review.Answer{Feed: u.last.Document.Feed, Scope: u.last.TenantFlow, Answer: answer, Actor: "clerk", Reason: "asked"}
 	if thisContent {
 		a.Contents = hex.EncodeToString(u.last.CanonicalSHA256[:])
 	}

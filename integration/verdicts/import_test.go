@@ -57,7 +57,7 @@ func (c *verdictCase) checkImported(t *testing.T) {
 		}
 		regs, began := slices.Clone(r.regs[:n]), time.Now().Add(-time.Minute)
 		for i := range regs {
-			regs[i].Origin = ledger.Origin{Gate: ledger.IngressImport, Client: "old/", Attempt: fmt.Sprint(i), Offset: int64(i)}
+			regs[i].Origin = ledger.Origin{Ingress: ledger.IngressImport, Client: "old/", Attempt: fmt.Sprint(i), Offset: int64(i)}
 			regs[i].RecordTime = began.Add(time.Duration(i/2) * time.Second)
 		}
 		bring := func(size int, dryRun bool) (got []ledger.Imported) {
@@ -96,7 +96,7 @@ func TestAnImportAddsALaterVersionToALiveDocument(t *testing.T) {
 	require.NoError(t, err)
 	r := newRun(t, &cases[0], postgres)
 	change := r.regs[1]
-	change.Origin = ledger.Origin{Gate: ledger.IngressImport, Client: "old/", Attempt: "change.edi"}
+	change.Origin = ledger.Origin{Ingress: ledger.IngressImport, Client: "old/", Attempt: "change.edi"}
 	importAt := func(at time.Time) ledger.Imported {
 		change.RecordTime = at
 		results, err := postgres.ImportDocuments(t.Context(), []ledger.Registration{change}, false)

@@ -46,11 +46,11 @@ func (r *run) act(x release) string {
 func (r *run) answer(i int, answer string, thisContent bool) string {
 	o := r.regs[i].Origin
 	place := ledger.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}
-	at, err := postgres.At(r.t.Context(), &ledger.AtQuery{Tenants: everyone{}, Place: place})
+	at, err := postgres.At(r.t.Context(), &ledger.AtQuery{Tenants: everyone{}, Address: place})
 	require.NoError(r.t, err)
-	require.Len(r.t, at.Sightings, 1)
+	require.Len(r.t, at.Events, 1)
 
-	x := &at.Sightings[0]
+	x := &at.Events[0]
 	if review.WhyNoAnswer(x) != "" {
 		return "refused answer"
 	}
@@ -130,7 +130,7 @@ func (r *run) releaseOf(i int) *state.Resend {
 		ID: uuid.New(), Kind: state.KindRelease, Actor: "clerk", Reason: "checked", SHA256: hex.EncodeToString(reg.PayloadSHA256[:]),
 		Raw: state.Address{Topic: r.topic.String(), Partition: reg.Origin.Partition, Offset: reg.Origin.Offset}, RawTopicID: uuid.UUID(r.topic),
 		Scope: key.Scope, Key: key.Key, Matched: res.Matched, HeldKeys: append([]string{res.Matched}, d.Keys[1:]...), FirstSeenAt: res.Entry.FirstSeenAt, Document: d,
-		EqualFile: res.Drift == ledger.ReasonEqualFile || res.Held, SameBody: res.Drift == ledger.ReasonSameBody, Account: reg.Account,
+		EqualFile: res.Drift == ledger.ReasonEqualFile || res.Held, SameBody: res.Drift == ledger.ReasonSameBody, TenantFlow: reg.TenantFlow,
 	}
 	request.DescribeFile(*reg)
 	return request

@@ -143,7 +143,7 @@ func (r *run) advances(from, to int) (all []ledger.Advance) {
 	for i := to - 1; i >= from; i-- {
 		if o := r.regs[i].Origin; !moved[o.Partition] {
 			moved[o.Partition] = true
-			all = append(all, ledger.Advance{Partition: ledger.Partition{Topic: r.topic, Partition: o.Partition}, Claim: r.token, NewD: o.Next()})
+			all = append(all, ledger.Advance{Partition: ledger.Partition{Topic: r.topic, Partition: o.Partition}, Token: r.token, NewD: o.Next()})
 		}
 	}
 	return all
@@ -154,7 +154,7 @@ func (r *run) register(from, size int) *run {
 	for from < len(r.regs) {
 		to := r.untilRelease(from, min(from+size, len(r.regs)))
 		r.chooseKeys(from, to)
-		answer, err := r.store.Register(r.t.Context(), &ledger.Chunk{Gate: ledger.IngressKafka, Advances: r.advances(from, to), Registrations: r.regs[from:to]})
+		answer, err := r.store.Register(r.t.Context(), &ledger.Chunk{Ingress: ledger.IngressKafka, Advances: r.advances(from, to), Registrations: r.regs[from:to]})
 		require.NoError(r.t, err)
 		copy(r.results[from:], answer.Results)
 		r.releaseAfter(to - 1)
@@ -201,7 +201,7 @@ func (r *run) learn(lost *run, from, to int) {
 		outputs[r.regs[i].Origin.Partition] = append(outputs[r.regs[i].Origin.Partition], r.output(i))
 	}
 	for _, a := range r.advances(from, to) {
-		_, _, err := postgres.Learn(r.t.Context(), &ledger.RecoveryBatch{Partition: a.Partition, Claim: r.token, To: a.NewD, Learned: outputs[a.Partition.Partition]})
+		_, _, err := postgres.Recover(r.t.Context(), &ledger.RecoveryBatch{Partition: a.Partition, Token: r.token, To: a.NewD, Recovered: outputs[a.Partition.Partition]})
 		require.NoError(r.t, err)
 	}
 }
@@ -218,7 +218,7 @@ func (r *run) takeAnsweredKey(i int, was *ledger.Registration) {
 	reg.Document.Kind = was.Document.Kind
 	reg.Keys = slices.Clone(was.Keys)
 	for n := range reg.Keys {
-		reg.Keys[n].Scope = strings.Replace(reg.Keys[n].Scope, ledger.Tenant(was.Account), r.topic.String(), 1)
+		reg.Keys[n].Scope = strings.Replace(reg.Keys[n].Scope, ledger.Tenant(was.TenantFlow), r.topic.String(), 1)
 	}
 }
 
@@ -226,7 +226,7 @@ func (r *run) takeAnsweredKey(i int, was *ledger.Registration) {
 func (r *run) output(i int) ledger.RecoveredOutput {
 	reg, res := &r.regs[i], &r.results[i]
 	o := ledger.RecoveredOutput{
-		Origin: reg.Origin, Account: reg.Account, Bytes: reg.Bytes, PayloadSHA256: reg.PayloadSHA256, Matched: res.Matched, Repeat: res.Repeat,
+		Origin: reg.Origin, TenantFlow: reg.TenantFlow, Bytes: reg.Bytes, PayloadSHA256: reg.PayloadSHA256, Matched: res.Matched, CountDuplicates: res.CountDuplicates,
 		FirstSeenAt: res.Entry.FirstSeenAt, ExpiresAt: res.Entry.ExpiresAt, WindowEnd: res.Entry.WindowEnd, Timestamp: reg.RecordTime, RecordTime: reg.RecordTime,
 	}
 	o.Verdict, o.Reason = r.flowOf(i).Decide(reg, res)

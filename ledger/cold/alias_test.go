@@ -151,7 +151,7 @@ func TestAliasRepeatsKeepTheirNumbers(t *testing.T) {
 	want := []string{"0/0", "1/1", "2/2", "3/1", "4/3", "5/2"}
 	numbers := func(a *ledger.Answer) (all []string) {
 		for _, r := range a.Results {
-			all = append(all, fmt.Sprintf("%d/%d", r.Repeat, r.Copy))
+			all = append(all, fmt.Sprintf("%d/%d", r.CountDuplicates, r.Copy))
 		}
 		return all
 	}
@@ -267,7 +267,7 @@ func (b *bundle) learnAliased() string {
 	byAlias.Matched = "a1"
 	lesson := s.lesson(3, 1, s.learned(ledger.New, as(0, "x", "p1", "a1"), first), byAlias, s.learned(ledger.Drift, as(2, "y", "p1"), first))
 	for range 2 {
-		_, _, err := b.l.Learn(b.Context(), lesson)
+		_, _, err := b.l.Recover(b.Context(), lesson)
 		require.NoError(b, err)
 	}
 	rows := b.one(liveRows) + "; " + b.counters("p1")

@@ -29,10 +29,10 @@ var callFunction = function{
 
 const codeAttemptReused = "22DL1" // see dedup_check_attempts_1
 
-// Call registers API requests, usually in one statement. Retried attempts, refused scopes
+// RegisterRequests registers API requests, usually in one statement. Retried attempts, refused scopes
 // and a miss on the single-key path each add another. Errors are as for Register; requests
 // with a named attempt are safe to retry.
-func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
+func (l *Ledger) RegisterRequests(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	if len(calls) > ledger.MaxChunk {
 		return nil, fmt.Errorf("%d requests at once; %d are allowed", len(calls), ledger.MaxChunk)
 	}
@@ -41,7 +41,7 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 			return answer, err
 		}
 	}
-	out := &ledger.Response{Called: make([]ledger.RequestResult, len(calls))}
+	out := &ledger.Response{Results: make([]ledger.RequestResult, len(calls))}
 	calls = slices.Clone(calls) // a file may take another key
 	open, twins := distinct(calls)
 	registered := false
@@ -59,7 +59,7 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 		open, registered = slices.Concat(left, later), registered || len(left) == 0
 	}
 	for i := range calls {
-		if c := &out.Called[i]; c.Reason == ledger.ReasonCorrection {
+		if c := &out.Results[i]; c.Reason == ledger.ReasonCorrection {
 			version := []ledger.Result{{Entry: c.Entry, Drift: c.Reason}}
 			if err := l.nameCorrections(ctx, []ledger.Registration{calls[i].Registration}, version); err != nil {
 				return nil, err
@@ -68,8 +68,8 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 		}
 	}
 	for i, of := range twins {
-		out.Called[i] = out.Called[of]
-		out.Called[i].SameAttempt = true
+		out.Results[i] = out.Results[of]
+		out.Results[i].SameAttempt = true
 	}
 	return out, nil
 }
@@ -115,11 +115,11 @@ func distinct(calls []ledger.Request) (open []int, twins map[int]int) {
 
 // callRound runs one statement and returns the unresolved requests.
 func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []int, out *ledger.Response) (left []int, err error) {
-	c := &ledger.Chunk{Gate: ledger.IngressAPI, Registrations: make([]ledger.Registration, len(open))}
+	c := &ledger.Chunk{Ingress: ledger.IngressAPI, Registrations: make([]ledger.Registration, len(open))}
 	named := newArray(pgtype.BoolOID, len(open), 1)
 	for j, i := range open {
 		c.Registrations[j] = calls[i].Registration
-		c.Registrations[j].Both = calls[i].Entry == "both"
+		c.Registrations[j].Both = calls[i].AllowedIngress == "both"
 		c.Registrations[j].Observe = calls[i].Observe && calls[i].ByDocument
 		named.bool(calls[i].Named)
 	}
@@ -157,7 +157,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	}
 	if e, is := errors.AsType[*pgconn.PgError](err); is && e.Code == codeAttemptReused {
 		line, _ := strconv.Atoi(e.Detail)
-		out.Called[open[line-1]].Refused = ledger.CodeAttemptReused
+		out.Results[open[line-1]].Refused = ledger.CodeAttemptReused
 		return slices.Delete(open, line-1, line), nil
 	}
 	if err != nil {
@@ -168,7 +168,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	}
 	switch {
 	case len(known.line) > 0:
-		known.fillResults(k, open, out.Called)
+		known.fillResults(k, open, out.Results)
 		return without(open, func(j int) bool { return slices.Contains(known.line, int32(j+1)) }), nil //nolint:gosec // at most MaxChunk
 	case a.rekeys():
 		for _, m := range a.matches {
@@ -178,12 +178,12 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	case len(a.refusedScopes) > 0:
 		codes := k.wasRefused(a.refusedScopes, nil)
 		for j, i := range open {
-			out.Called[i].Refused = codes[j]
+			out.Results[i].Refused = codes[j]
 		}
 		return without(open, func(j int) bool { return codes[j] != "" }), nil
 	}
-	a.fillResults(k, open, out.Called)
-	sole.mark(out.Called)
+	a.fillResults(k, open, out.Results)
+	sole.mark(out.Results)
 	return nil, nil
 }
 

@@ -12,11 +12,11 @@ import (
 
 var repeatsFunction = newFunction("dedup_repeats_2", "at, again, retry", 19)
 
-// Repeat implements ledger.Repeater in one statement. It is safe to retry.
-func (l *Ledger) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
+// CountDuplicates implements ledger.DuplicateCounter in one statement. It is safe to retry.
+func (l *Ledger) CountDuplicates(ctx context.Context, f *ledger.DuplicateFlush) (*ledger.DuplicateAnswer, error) {
 	p := flushParams(f, l.config.KeepPerKey)
 	var (
-		out ledger.RepeatAnswer
+		out ledger.DuplicateAnswer
 		now time.Time
 	)
 	err := l.callWithin(ctx, f.LockWait, repeatsFunction, p, func(r *row) {
@@ -53,7 +53,7 @@ func (n *numbers) number(text string) int32 {
 }
 
 // flushParams lays out a flush as the function takes it.
-func flushParams(f *ledger.RepeatFlush, keep int) *params {
+func flushParams(f *ledger.DuplicateFlush, keep int) *params {
 	p := &params{}
 	p.int4(int32(keep)) //nolint:gosec // a setting, checked
 	p.uuid(f.Process)
@@ -77,7 +77,7 @@ func flushParams(f *ledger.RepeatFlush, keep int) *params {
 		for j := range f.Rows[i].Lines {
 			r := &f.Rows[i].Lines[j]
 			of.int32(int32(i + 1))
-			account.int32(accounts.number(r.Account))
+			account.int32(accounts.number(r.TenantFlow))
 			at.time(r.At)
 			count.int64(r.Count)
 			size.int64(r.Bytes)

@@ -23,18 +23,18 @@ func (b *bundle) firstSeen(key string) (first time.Time) {
 }
 
 // repeated are n repeats of the latest row of a key, of which more were only counted.
-func (b *bundle) repeated(key string, n, more int) ledger.RepeatedRow {
-	r := ledger.RepeatedRow{
+func (b *bundle) repeated(key string, n, more int) ledger.DuplicatedRow {
+	r := ledger.DuplicatedRow{
 		Key: ledger.Key{Scope: "t1:api", Key: key}, FirstSeenAt: b.firstSeen(key), PayloadSHA256: sha256.Sum256([]byte("a")),
 	}
 	for i := range n {
-		r.Lines = append(r.Lines, ledger.RepeatLine{
-			At: r.FirstSeenAt.Add(time.Duration(i) * time.Microsecond), Account: "t1:api",
+		r.Lines = append(r.Lines, ledger.DuplicateLine{
+			At: r.FirstSeenAt.Add(time.Duration(i) * time.Microsecond), TenantFlow: "t1:api",
 			Client: "gw", Attempt: fmt.Sprintf("hot-%s-%d", key, i), Source: "as4-gw", Count: 1, Bytes: 10,
 		})
 	}
 	if more > 0 {
-		r.Lines = append(r.Lines, ledger.RepeatLine{At: r.FirstSeenAt, Account: "t1:other", Count: int64(more), Bytes: int64(10 * more)})
+		r.Lines = append(r.Lines, ledger.DuplicateLine{At: r.FirstSeenAt, TenantFlow: "t1:other", Count: int64(more), Bytes: int64(10 * more)})
 	}
 	return r
 }
@@ -51,8 +51,8 @@ func TestRepeat(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	require.Equal(t, []string{"NEW 0", "NEW 0"}, b.asked(ask{key: "k", payload: "a", attempt: "1"}, ask{key: "n", payload: "a", attempt: "1"}))
-	f := &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: []ledger.RepeatedRow{b.repeated("k", 3, 4), b.repeated("n", 1, 0)}}
-	a, err := b.l.Repeat(t.Context(), f)
+	f := &ledger.DuplicateFlush{Process: uuid.New(), Number: 1, Rows: []ledger.DuplicatedRow{b.repeated("k", 3, 4), b.repeated("n", 1, 0)}}
+	a, err := b.l.CountDuplicates(t.Context(), f)
 	require.NoError(t, err)
 	require.Equal(t, []int64{7, 1}, a.Retry)
 	require.False(t, a.Again)
@@ -64,7 +64,7 @@ func TestRepeat(t *testing.T) {
 	require.Equal(t, "40", b.one(`select bytes from dedup_hour where scope = 't1:other'`))
 
 	for range 2 { // its answer was lost
-		a, err = b.l.Repeat(t.Context(), f)
+		a, err = b.l.CountDuplicates(t.Context(), f)
 		require.NoError(t, err)
 		require.True(t, a.Again)
 		require.Equal(t, want, b.books("k"))
@@ -77,15 +77,15 @@ func TestRepeatNumbered(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.asked(ask{key: "k", payload: "a", attempt: "1"})
-	f := &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: []ledger.RepeatedRow{b.repeated("k", 1, 0)}}
+	f := &ledger.DuplicateFlush{Process: uuid.New(), Number: 1, Rows: []ledger.DuplicatedRow{b.repeated("k", 1, 0)}}
 	for want := 1; want <= 3; want++ {
 		f.Number = int64(want)
-		a, err := b.l.Repeat(t.Context(), f)
+		a, err := b.l.CountDuplicates(t.Context(), f)
 		require.NoError(t, err)
 		require.Equal(t, []int64{int64(want)}, a.Retry)
 	}
 	f.Number = 2 // one that its sender gave up, late
-	a, err := b.l.Repeat(t.Context(), f)
+	a, err := b.l.CountDuplicates(t.Context(), f)
 	require.NoError(t, err)
 	require.True(t, a.Again)
 	require.Equal(t, "3/0", b.counters("k"))
@@ -96,11 +96,11 @@ func TestRepeatAtOnce(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.asked(ask{key: "k", payload: "a", attempt: "1"})
-	f := &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: []ledger.RepeatedRow{b.repeated("k", 2, 0)}}
+	f := &ledger.DuplicateFlush{Process: uuid.New(), Number: 1, Rows: []ledger.DuplicatedRow{b.repeated("k", 2, 0)}}
 	var wg sync.WaitGroup
 	for range 8 {
 		wg.Go(func() {
-			_, err := b.l.Repeat(t.Context(), f)
+			_, err := b.l.CountDuplicates(t.Context(), f)
 			require.NoError(t, err)
 		})
 	}
@@ -116,7 +116,7 @@ func TestRepeatOfWhatIsGone(t *testing.T) {
 	for _, key := range []string{"closed", "gone", "again"} {
 		b.asked(ask{key: key, payload: "a", attempt: "1"})
 	}
-	rows := []ledger.RepeatedRow{b.repeated("closed", 1, 0), b.repeated("gone", 1, 0), b.repeated("again", 1, 0)}
+	rows := []ledger.DuplicatedRow{b.repeated("closed", 1, 0), b.repeated("gone", 1, 0), b.repeated("again", 1, 0)}
 	_, err := b.l.Withdraw(t.Context(), ledger.Withdrawal{Key: rows[0].Key, Client: "gw", Attempt: "1"})
 	require.NoError(t, err)
 	b.exec(`delete from dedup_ledger where key = 'gone'`)
@@ -124,7 +124,7 @@ func TestRepeatOfWhatIsGone(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"NEW 0"}, b.asked(ask{key: "again", payload: "a", attempt: "2"}))
 
-	a, err := b.l.Repeat(t.Context(), &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: rows})
+	a, err := b.l.CountDuplicates(t.Context(), &ledger.DuplicateFlush{Process: uuid.New(), Number: 1, Rows: rows})
 	require.NoError(t, err)
 	require.Equal(t, []int64{0, 0, 0}, a.Retry)
 	require.Equal(t, "0/0 0/0; 1; t1:api NEW 4, t1:api SEEN 3", b.books("again"))
@@ -139,9 +139,9 @@ func TestRepeatOfAnAlias(t *testing.T) {
 	b := setup(t)
 	b.asked(ask{key: "k", payload: "a", attempt: "1"}, ask{key: "alias", payload: "a", attempt: "1"})
 	b.exec(`update dedup_ledger set alias_of = 'k', first_seen_at = (select first_seen_at from dedup_ledger where key = 'k') where key = 'alias'`)
-	a, err := b.l.Repeat(t.Context(), &ledger.RepeatFlush{
+	a, err := b.l.CountDuplicates(t.Context(), &ledger.DuplicateFlush{
 		Process: uuid.New(), Number: 1,
-		Rows: []ledger.RepeatedRow{b.repeated("k", 1, 0), b.repeated("alias", 2, 0)},
+		Rows: []ledger.DuplicatedRow{b.repeated("k", 1, 0), b.repeated("alias", 2, 0)},
 	})
 	require.NoError(t, err)
 	require.Equal(t, []int64{3, 3}, a.Retry)
@@ -156,9 +156,9 @@ func TestRepeatKeeps(t *testing.T) {
 	b := setup(t)
 	b.l = b.open(cold.Config{KeepPerKey: 4})
 	require.Equal(t, []string{"NEW 0", "SEEN 1"}, b.asked(ask{key: "k", payload: "a", attempt: "1"}, ask{key: "k", payload: "a", attempt: "-2"}))
-	f := &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: []ledger.RepeatedRow{b.repeated("k", 2, 0)}}
+	f := &ledger.DuplicateFlush{Process: uuid.New(), Number: 1, Rows: []ledger.DuplicatedRow{b.repeated("k", 2, 0)}}
 	for range 3 {
-		_, err := b.l.Repeat(t.Context(), f)
+		_, err := b.l.CountDuplicates(t.Context(), f)
 		require.NoError(t, err)
 		f.Number++
 	}
@@ -172,12 +172,12 @@ func TestRepeatRejected(t *testing.T) {
 	b.asked(ask{key: "k", payload: "a", attempt: "1"})
 	row := b.repeated("k", 2, 0)
 	row.Lines[1].Source = strings.Repeat("x", 41)
-	f := &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: []ledger.RepeatedRow{row}}
-	_, err := b.l.Repeat(t.Context(), f)
+	f := &ledger.DuplicateFlush{Process: uuid.New(), Number: 1, Rows: []ledger.DuplicatedRow{row}}
+	_, err := b.l.CountDuplicates(t.Context(), f)
 	require.ErrorIs(t, err, ledger.ErrRejected)
 	require.Equal(t, "0/0; 0; t1:api NEW 1", b.books("k"))
 	row.Lines[1].Source = ""
-	a, err := b.l.Repeat(t.Context(), f)
+	a, err := b.l.CountDuplicates(t.Context(), f)
 	require.NoError(t, err)
 	require.Equal(t, []int64{2}, a.Retry)
 }
@@ -188,7 +188,7 @@ func TestRepeatForgetsProcesses(t *testing.T) {
 	b := setup(t)
 	b.asked(ask{key: "k", payload: "a", attempt: "1"})
 	flush := func() {
-		_, err := b.l.Repeat(t.Context(), &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: []ledger.RepeatedRow{b.repeated("k", 1, 0)}})
+		_, err := b.l.CountDuplicates(t.Context(), &ledger.DuplicateFlush{Process: uuid.New(), Number: 1, Rows: []ledger.DuplicatedRow{b.repeated("k", 1, 0)}})
 		require.NoError(t, err)
 	}
 	flush()

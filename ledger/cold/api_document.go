@@ -16,7 +16,7 @@ var documentFunction = function{
 
 // callDocument is callPlain for a document. It also registers an equal copy, which Redis never answers.
 func (l *Ledger) callDocument(ctx context.Context, c *ledger.Request) (*ledger.Response, error) {
-	one := &ledger.Chunk{Gate: ledger.IngressAPI, Registrations: []ledger.Registration{c.Registration}}
+	one := &ledger.Chunk{Ingress: ledger.IngressAPI, Registrations: []ledger.Registration{c.Registration}}
 	k, err := layOut(one, make(refusals, 1))
 	if err != nil {
 		return nil, fmt.Errorf("encoding a document: %w", err)
@@ -45,7 +45,7 @@ func (l *Ledger) callDocument(ctx context.Context, c *ledger.Request) (*ledger.R
 	if len(rows) > 0 {
 		a.matches = []match{{line: 1, head: 1, hit: 1, counted: true}}
 	}
-	out := &ledger.Response{Now: a.now, Called: make([]ledger.RequestResult, 1)}
-	a.fillResults(k, []int{0}, out.Called)
+	out := &ledger.Response{Now: a.now, Results: make([]ledger.RequestResult, 1)}
+	a.fillResults(k, []int{0}, out.Results)
 	return out, nil
 }

@@ -25,7 +25,7 @@ func order(scope, payload string) rec {
 
 func (s *session) documentCall(r rec, attempt string) ledger.Request {
 	c := ledger.Request{Registration: s.registration(r), Named: true, Shared: true, ByDocument: true}
-	c.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: attempt}
+	c.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt}
 	return c
 }
 
@@ -65,12 +65,12 @@ func (s *session) live(scope, steps string, lockWait time.Duration) (answers []l
 		}
 		c := s.documentCall(r, parts[1])
 		c.LockWait = lockWait
-		out, err := b.l.Call(b.Context(), []ledger.Request{c})
+		out, err := b.l.RegisterRequests(b.Context(), []ledger.Request{c})
 		require.NoError(b, err, steps)
 
-		e := &out.Called[0].Entry
+		e := &out.Results[0].Entry
 		e.Scope, e.FirstSeenAt, e.ExpiresAt, e.Origin.Topic = "", time.Time{}, time.Time{}, ledger.TopicID{}
-		answers = append(answers, out.Called[0])
+		answers = append(answers, out.Results[0])
 	}
 	return answers
 }
@@ -146,7 +146,7 @@ func TestEqualCopiesNeedNoChunkFunction(t *testing.T) {
 	for i := range errs {
 		callers.Go(func() {
 			c := s.documentCall(order("t1:as2", fmt.Sprint("a", i%2)), fmt.Sprint(i))
-			_, errs[i] = b.l.Call(t.Context(), []ledger.Request{c})
+			_, errs[i] = b.l.RegisterRequests(t.Context(), []ledger.Request{c})
 		})
 	}
 	callers.Wait()
@@ -157,7 +157,7 @@ func TestEqualCopiesNeedNoChunkFunction(t *testing.T) {
 	file := order("t1:as2", "a")
 	file.key, file.doc.Kind = docalias.FilePrefix+"1", docalias.UnknownFile
 	for _, r := range []rec{order("t1:as2", "b"), file} {
-		_, err := b.l.Call(t.Context(), []ledger.Request{s.documentCall(r, "other")})
+		_, err := b.l.RegisterRequests(t.Context(), []ledger.Request{s.documentCall(r, "other")})
 		require.ErrorContains(t, err, "dedup_call_6")
 	}
 }

@@ -25,9 +25,9 @@ func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.Drain
 	if len(d.states) != len(rows) {
 		return nil, fmt.Errorf("draining %d rows: %w: got %d results", len(rows), ledger.ErrSchema, len(d.states))
 	}
-	out := &ledger.DrainAnswer{Now: d.now.UTC(), States: make([]ledger.Drained, len(rows)), Facts: make([]ledger.CacheEntry, len(rows))}
+	out := &ledger.DrainAnswer{Now: d.now.UTC(), States: make([]ledger.Drained, len(rows)), Entries: make([]ledger.CacheEntry, len(rows))}
 	for i := range rows {
-		out.States[i], out.Facts[i] = ledger.Drained(d.states[i]), d.cacheEntry(i, rows[i].CacheEntry) //nolint:gosec // 1 to 3
+		out.States[i], out.Entries[i] = ledger.Drained(d.states[i]), d.cacheEntry(i, rows[i].CacheEntry) //nolint:gosec // 1 to 3
 	}
 	return out, nil
 }
@@ -63,7 +63,7 @@ func (d *drained) cacheEntry(i int, f ledger.CacheEntry) ledger.CacheEntry {
 	case !d.gate[i].Valid:
 		f.Closed = true
 	default:
-		f.Origin = ledger.Origin{Gate: ledger.Ingress(d.gate[i].Int16), Client: d.client[i].String, Attempt: d.attempt[i].String} //nolint:gosec // 2 or 3
+		f.Origin = ledger.Origin{Ingress: ledger.Ingress(d.gate[i].Int16), Client: d.client[i].String, Attempt: d.attempt[i].String} //nolint:gosec // 2 or 3
 		f.FirstSeenAt, f.ExpiresAt, f.RetryCount = d.first[i].Time.UTC(), d.expires[i].Time.UTC(), d.retry[i].Int64
 		copy(f.PayloadSHA256[:], d.payload[i])
 	}
@@ -77,7 +77,7 @@ func drainParams(rows []ledger.Queued) *params {
 	for i := range rows {
 		r := &rows[i]
 		scope.text(r.Scope)
-		account.text(r.Account)
+		account.text(r.TenantFlow)
 		digest.int64(ledger.Key{Scope: r.Scope, Key: r.Key}.Digest())
 		key.text(r.Key)
 		first.time(r.FirstSeenAt)

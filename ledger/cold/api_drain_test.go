@@ -17,8 +17,8 @@ func (b *bundle) queued(key, attempt string, ago time.Duration) ledger.Queued {
 	now, err := b.l.Clock(b.Context())
 	require.NoError(b, err)
 	c, first := ask{key: key, payload: "a", attempt: attempt}.call(), now.Postgres.Add(-ago)
-	return ledger.Queued{Account: c.Account, Source: c.SourceService, CacheEntry: ledger.CacheEntry{
-		Scope: c.Account, Key: key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: c.HashMode,
+	return ledger.Queued{TenantFlow: c.TenantFlow, Source: c.SourceService, CacheEntry: ledger.CacheEntry{
+		Scope: c.TenantFlow, Key: key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: c.HashMode,
 		FirstSeenAt: first, ExpiresAt: first.Add(time.Hour),
 	}}
 }
@@ -35,7 +35,7 @@ func (b *bundle) drains(row ledger.Queued, want ledger.Drained) ledger.CacheEntr
 	require.NoError(b, err)
 	require.Equal(b, ledger.DrainKnown, again.States[0])
 	require.Equal(b, before, b.one(books))
-	return a.Facts[0]
+	return a.Entries[0]
 }
 
 func TestDrain(t *testing.T) {
@@ -88,18 +88,18 @@ func BenchmarkDrain(b *testing.B) {
 			require.NoError(b, err)
 		}
 	})
-	flush := ledger.RepeatFlush{Process: uuid.New()}
+	flush := ledger.DuplicateFlush{Process: uuid.New()}
 	for i := range rows {
 		r := &rows[i]
-		flush.Rows = append(flush.Rows, ledger.RepeatedRow{
+		flush.Rows = append(flush.Rows, ledger.DuplicatedRow{
 			Key: ledger.Key{Scope: r.Scope, Key: r.Key}, FirstSeenAt: r.FirstSeenAt, PayloadSHA256: r.PayloadSHA256,
-			Lines: []ledger.RepeatLine{{At: r.FirstSeenAt, Account: r.Account, Client: "gw", Attempt: "2", Count: 1}},
+			Lines: []ledger.DuplicateLine{{At: r.FirstSeenAt, TenantFlow: r.TenantFlow, Client: "gw", Attempt: "2", Count: 1}},
 		})
 	}
 	b.Run("repeats", func(b *testing.B) {
 		for b.Loop() {
 			flush.Number++
-			_, err := bundle.l.Repeat(b.Context(), &flush)
+			_, err := bundle.l.CountDuplicates(b.Context(), &flush)
 			require.NoError(b, err)
 		}
 	})

@@ -26,11 +26,11 @@ func (l *Ledger) Live(ctx context.Context, keys []ledger.LiveKey) ([]ledger.Live
 		o     = &e.Origin
 		found = make([]ledger.LiveRow, len(keys))
 	)
-	columns := []any{&line, &e.FirstSeenAt, &e.ExpiresAt, &o.Gate, &topic, &o.Partition, &o.Epoch, &o.Offset, &o.Client, &o.Attempt}
+	columns := []any{&line, &e.FirstSeenAt, &e.ExpiresAt, &o.Ingress, &topic, &o.Partition, &o.Epoch, &o.Offset, &o.Client, &o.Attempt}
 	const query = `select * from dedup_live_1($1::text, $2::boolean, $3::bigint[], $4::text[])`
 	rows, _ := l.pool.Query(ctx, query, e.Scope, keys[0].Both, digests, names) // ForEachRow returns the error
 	_, err := pgx.ForEachRow(rows, columns, func() error {
-		if o.Gate == ledger.IngressAPI && o.Client == keys[line-1].NotBy {
+		if o.Ingress == ledger.IngressAPI && o.Client == keys[line-1].NotBy {
 			return nil
 		}
 		e.Key, o.Topic = names[line-1], topic.Bytes

@@ -28,8 +28,8 @@ func isPlain(calls []ledger.Request) bool {
 	if c.Document.Feed != "" { // its feed may have an answer
 		return false
 	}
-	return len(c.Keys) == 1 && c.Origin.Gate == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.LockWait == 0 &&
-		(c.ByDocument || c.Entry != "both" && !c.Shared)
+	return len(c.Keys) == 1 && c.Origin.Ingress == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.LockWait == 0 &&
+		(c.ByDocument || c.AllowedIngress != "both" && !c.Shared)
 }
 
 // callPlain registers a new key more cheaply than the chunk function. A nil response means
@@ -42,7 +42,7 @@ func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Resp
 	key := &c.Keys[0]
 	p := &params{}
 	p.text(key.Scope)
-	p.text(c.Account)
+	p.text(c.TenantFlow)
 	p.int8(c.Bytes)
 	p.int8(key.Digest())
 	p.text(key.Key)
@@ -65,5 +65,5 @@ func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Resp
 	}
 	called := ledger.RequestResult{Verdict: ledger.New, Result: ledger.Result{Inserted: true}, Sole: c.Named}
 	inserted(&called.Entry, &c.Registration, at.UTC())
-	return &ledger.Response{Now: at.UTC(), Called: []ledger.RequestResult{called}}, nil
+	return &ledger.Response{Now: at.UTC(), Results: []ledger.RequestResult{called}}, nil
 }

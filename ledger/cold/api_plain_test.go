@@ -60,7 +60,7 @@ func TestPlainCallsAreAsInChunks(t *testing.T) {
 	one.exec(`alter function dedup_call_6 rename to dedup_call_away`)
 	one.l = one.open(cold.Config{})
 	require.Equal(t, []string{"NEW 0"}, one.asked(ask{key: "another", payload: "a", attempt: "1"}))
-	_, err := one.l.Call(t.Context(), []ledger.Request{ask{key: "another", payload: "a", attempt: "2"}.call()})
+	_, err := one.l.RegisterRequests(t.Context(), []ledger.Request{ask{key: "another", payload: "a", attempt: "2"}.call()})
 	require.Error(t, err)
 }
 
@@ -79,12 +79,12 @@ func raceOfPlainCalls(b *bundle, round int) (news map[string]int, failed []error
 		all.Go(func() {
 			for k := range keys {
 				key := fmt.Sprintf("r%d-k%d", round, k)
-				a, err := b.l.Call(b.Context(), []ledger.Request{ask{key: key, payload: "a", attempt: fmt.Sprint("-", caller, key)}.call()})
+				a, err := b.l.RegisterRequests(b.Context(), []ledger.Request{ask{key: key, payload: "a", attempt: fmt.Sprint("-", caller, key)}.call()})
 				mu.Lock()
 				switch {
 				case err != nil:
 					failed = append(failed, err)
-				case a.Called[0].Verdict == ledger.New:
+				case a.Results[0].Verdict == ledger.New:
 					news[key]++
 				}
 				mu.Unlock()

@@ -15,7 +15,7 @@ func (a *retried) read(f *fields) {
 	a.line = f.int32()
 	a.result.SameAttempt = true
 	a.result.Verdict = ledger.Verdict(f.int64()) //nolint:gosec // 1 to 3
-	a.result.Reason, a.result.Repeat, a.result.Matched = f.text(), f.int64(), f.text()
+	a.result.Reason, a.result.CountDuplicates, a.result.Matched = f.text(), f.int64(), f.text()
 	f.open(f.raw())
 	readStored(&a.result.Entry, f)
 }

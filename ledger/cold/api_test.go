@@ -32,11 +32,11 @@ func (a ask) call() ledger.Request {
 	}
 	return ledger.Request{
 		Registration: ledger.Registration{
-			Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: a.attempt},
-			Account: a.scope, Keys: []ledger.Key{{Scope: a.scope, Key: a.key, Window: a.window}},
+			Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: a.attempt},
+			TenantFlow: a.scope, Keys: []ledger.Key{{Scope: a.scope, Key: a.key, Window: a.window}},
 			PayloadSHA256: sha256.Sum256([]byte(a.payload)), HashMode: ledger.HashRaw, SourceService: "as4-gw",
 		},
-		Named: !strings.HasPrefix(a.attempt, "-"), Entry: a.entry, Shared: a.shared,
+		Named: !strings.HasPrefix(a.attempt, "-"), AllowedIngress: a.entry, Shared: a.shared,
 	}
 }
 
@@ -47,15 +47,15 @@ func (b *bundle) asked(asks ...ask) []string {
 	for i := range asks {
 		calls[i] = asks[i].call()
 	}
-	a, err := b.l.Call(b.Context(), calls)
+	a, err := b.l.RegisterRequests(b.Context(), calls)
 	require.NoError(b, err)
-	require.Len(b, a.Called, len(asks))
+	require.Len(b, a.Results, len(asks))
 	out := make([]string, len(asks))
 	for i, ask := range asks {
-		c := &a.Called[i]
+		c := &a.Results[i]
 		out[i] = c.Refused
 		if c.Refused == "" {
-			out[i] = fmt.Sprintf("%s %d", c.Verdict, c.Repeat)
+			out[i] = fmt.Sprintf("%s %d", c.Verdict, c.CountDuplicates)
 			require.Equal(b, ask.key, c.Entry.Key)
 			require.False(b, c.Entry.FirstSeenAt.IsZero())
 			require.True(b, c.Entry.ExpiresAt.After(c.Entry.FirstSeenAt))
@@ -201,7 +201,7 @@ func TestTakeover(t *testing.T) {
 	require.Equal(t, []string{"NEW 0"}, b.asked(in))
 	strange, own := s.taking("gw/2", rec{offset: 0, key: "k", payload: "a"}), s.taking("gw/1/x", rec{offset: 1, key: "k", payload: "a"})
 	second := s.taking("gw/1/x", rec{offset: 2, key: "k", payload: "a"})
-	_, err := b.l.Register(t.Context(), &ledger.Chunk{Gate: ledger.IngressKafka, Advances: s.chunk().Advances, Registrations: []ledger.Registration{strange, own}})
+	_, err := b.l.Register(t.Context(), &ledger.Chunk{Ingress: ledger.IngressKafka, Advances: s.chunk().Advances, Registrations: []ledger.Registration{strange, own}})
 	require.ErrorContains(t, err, "follows another record with the same key", "or the row would be closed for the first of them")
 	require.Equal(t, []string{"SEEN"}, s.verdictsOf(strange))
 	require.Equal(t, []string{"NEW"}, s.verdictsOf(own))
@@ -250,7 +250,7 @@ func TestTheSameAttemptAtOnce(t *testing.T) {
 			for k := range calls {
 				calls[k] = ask{key: fmt.Sprint("k", k), payload: "a", attempt: fmt.Sprint("of", n%2)}.call()
 			}
-			answers[n], errs[n] = ledgers[n%2].Call(t.Context(), calls)
+			answers[n], errs[n] = ledgers[n%2].RegisterRequests(t.Context(), calls)
 		})
 	}
 	all.Wait()
@@ -258,7 +258,7 @@ func TestTheSameAttemptAtOnce(t *testing.T) {
 		byAttempt := map[int]map[string]bool{0: {}, 1: {}}
 		for n := range callers {
 			require.NoError(t, errs[n])
-			byAttempt[n%2][answers[n].Called[k].Verdict.String()] = true
+			byAttempt[n%2][answers[n].Results[k].Verdict.String()] = true
 		}
 		require.Len(t, byAttempt[0], 1)
 		require.Len(t, byAttempt[1], 1)
@@ -283,7 +283,7 @@ func TestLateCallsWriteNothing(t *testing.T) {
 		for _, a := range asks {
 			calls = append(calls, a.call())
 		}
-		_, err := b.l.Call(overdue{t.Context()}, calls)
+		_, err := b.l.RegisterRequests(overdue{t.Context()}, calls)
 		require.ErrorIs(t, err, ledger.ErrNotWritten, name)
 		require.ErrorContains(t, err, "timed out before its registration ended", name)
 		require.Equal(t, "1", b.one("select count(*) from dedup_ledger"), name)
@@ -300,11 +300,11 @@ func TestNamedCallsLearnWhetherTheirKeyWasReused(t *testing.T) {
 	b := setup(t)
 	b.asked(ask{key: "reused", attempt: "1"})
 	b.older("2 hours", "clock_timestamp()", "")
-	a, err := b.l.Call(t.Context(), []ledger.Request{
+	a, err := b.l.RegisterRequests(t.Context(), []ledger.Request{
 		ask{key: "reused", attempt: "2"}.call(), ask{key: "new", attempt: "3"}.call(), ask{key: "unnamed", attempt: "-4"}.call(),
 	})
 	require.NoError(t, err)
-	require.Equal(t, []bool{false, true, false}, []bool{a.Called[0].Sole, a.Called[1].Sole, a.Called[2].Sole})
+	require.Equal(t, []bool{false, true, false}, []bool{a.Results[0].Sole, a.Results[1].Sole, a.Results[2].Sole})
 }
 
 // TestCallsControl: without the look at what an attempt was told before, its answer

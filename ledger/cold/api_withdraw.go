@@ -36,7 +36,7 @@ func (l *Ledger) Withdraw(ctx context.Context, w ledger.Withdrawal) (*ledger.Ent
 	p.text(w.Client)
 	p.text(w.Attempt)
 	f := withdraw
-	if entry := callerEntry(w.Entry, w.Shared); entry != "" {
+	if entry := callerEntry(w.AllowedIngress, w.Shared); entry != "" {
 		f = withdrawIfKnown
 		p.text(entry)
 	}
@@ -60,7 +60,7 @@ func (l *Ledger) Withdraw(ctx context.Context, w ledger.Withdrawal) (*ledger.Ent
 	}
 	e := &ledger.Entry{
 		Scope: w.Key.Scope, Key: w.Key.Key,
-		Origin:      ledger.Origin{Gate: ledger.IngressAPI, Client: w.Client, Attempt: w.Attempt},
+		Origin:      ledger.Origin{Ingress: ledger.IngressAPI, Client: w.Client, Attempt: w.Attempt},
 		FirstSeenAt: first.UTC(), ExpiresAt: expires.UTC(), HashMode: *mode,
 		RetryCount: *retryCount, DriftCount: *drifting,
 	}

@@ -141,13 +141,13 @@ func BenchmarkRedelivery(b *testing.B) {
 func BenchmarkCall(b *testing.B) {
 	bb := setup(b)
 	for i := range 50 { // a scope's first call is dearer
-		_, err := bb.l.Call(b.Context(), []ledger.Request{ask{scope: fmt.Sprintf("t1:s%d", i), key: "first", attempt: "-first"}.call()})
+		_, err := bb.l.RegisterRequests(b.Context(), []ledger.Request{ask{scope: fmt.Sprintf("t1:s%d", i), key: "first", attempt: "-first"}.call()})
 		require.NoError(b, err)
 	}
 	before, n := bb.cpu(), 0
 	for b.Loop() {
 		n++
-		_, err := bb.l.Call(b.Context(), []ledger.Request{ask{
+		_, err := bb.l.RegisterRequests(b.Context(), []ledger.Request{ask{
 			scope: fmt.Sprintf("t1:s%d", n%50), key: fmt.Sprint("k", n), attempt: fmt.Sprint("-", n), window: 30 * 24 * time.Hour,
 		}.call()})
 		require.NoError(b, err)

@@ -56,21 +56,21 @@ func (l *Ledger) probeReads(ctx context.Context) error {
 }
 
 func (l *Ledger) probeRecords(ctx context.Context) error {
-	a := ledger.Advance{Partition: ledger.Partition{Topic: ledger.TopicID(uuid.New())}, Claim: ledger.NewFencingToken()}
-	if _, err := l.OpenPosition(ctx, ledger.PositionKey{Partition: a.Partition, Topic: probeName, Group: probeName}, a.Claim, a.D, nil); err != nil {
+	a := ledger.Advance{Partition: ledger.Partition{Topic: ledger.TopicID(uuid.New())}, Token: ledger.NewFencingToken()}
+	if _, err := l.OpenPosition(ctx, ledger.PositionKey{Partition: a.Partition, Topic: probeName, Group: probeName}, a.Token, a.Decided, nil); err != nil {
 		return err
 	}
-	if _, _, err := l.Vouch(ctx, []ledger.Advance{a}); err != nil {
+	if _, _, err := l.MarkInSync(ctx, []ledger.Advance{a}); err != nil {
 		return err
 	}
 	return probeKey("record", func(r ledger.Registration) (ledger.Verdict, error) {
-		r.Origin = ledger.Origin{Gate: ledger.IngressKafka, Topic: a.Partition.Topic, Offset: a.D.Offset}
+		r.Origin = ledger.Origin{Ingress: ledger.IngressKafka, Topic: a.Partition.Topic, Offset: a.Decided.Offset}
 		a.NewD.Offset++
-		out, err := l.Register(ctx, &ledger.Chunk{Gate: ledger.IngressKafka, Advances: []ledger.Advance{a}, Registrations: []ledger.Registration{r}})
+		out, err := l.Register(ctx, &ledger.Chunk{Ingress: ledger.IngressKafka, Advances: []ledger.Advance{a}, Registrations: []ledger.Registration{r}})
 		if err != nil {
 			return 0, err
 		}
-		a.Seq, a.D, a.W = out.Seqs[0], a.NewD, a.NewD
+		a.Seq, a.Decided, a.Committed = out.Seqs[0], a.NewD, a.NewD
 		verdict, _ := ledger.JudgeResult(&r, &out.Results[0])
 		return verdict, l.Flush(ctx, []ledger.Advance{a})
 	})
@@ -78,19 +78,19 @@ func (l *Ledger) probeRecords(ctx context.Context) error {
 
 func (l *Ledger) probeRequests(ctx context.Context) error {
 	return probeKey("API request", func(r ledger.Registration) (ledger.Verdict, error) {
-		r.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: probeName, Attempt: uuid.NewString()}
-		out, err := l.Call(ctx, []ledger.Request{{Registration: r, Named: true, Entry: "api"}})
+		r.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: probeName, Attempt: uuid.NewString()}
+		out, err := l.RegisterRequests(ctx, []ledger.Request{{Registration: r, Named: true, AllowedIngress: "api"}})
 		if err != nil {
 			return 0, err
 		}
-		return out.Called[0].Verdict, nil
+		return out.Results[0].Verdict, nil
 	})
 }
 
 // probeKey registers one key twice and requires NEW, then SEEN.
 func probeKey(what string, decide func(ledger.Registration) (ledger.Verdict, error)) error {
 	scope := probeName + ":" + uuid.NewString()
-	r := ledger.Registration{Account: scope, Keys: []ledger.Key{{Scope: scope, Key: "hdr:probe", Window: time.Hour}}, HashMode: ledger.HashRaw}
+	r := ledger.Registration{TenantFlow: scope, Keys: []ledger.Key{{Scope: scope, Key: "hdr:probe", Window: time.Hour}}, HashMode: ledger.HashRaw}
 	for _, want := range []ledger.Verdict{ledger.New, ledger.Seen} {
 		switch got, err := decide(r); {
 		case err != nil:

@@ -63,7 +63,7 @@ func (b summedLedger) answers() (all []any) {
 
 func (b summedLedger) loops(span ledger.Span, least int64) []ledger.Loop {
 	b.Helper()
-	loops, err := b.l.Loops(b.Context(), &ledger.LoopsQuery{Tenants: tenants{"*"}, Span: span, MinRepeats: least})
+	loops, err := b.l.Loops(b.Context(), &ledger.LoopsQuery{Tenants: tenants{"*"}, Span: span, MinDuplicates: least})
 	require.NoError(b, err)
 	return loops.Items
 }
@@ -197,7 +197,7 @@ func TestEventsAreNumberedUntilTheyMove(t *testing.T) {
 
 	b.asked(ask{key: "api", payload: "a", attempt: "1"})
 	b.asked(ask{key: "api", payload: "a", attempt: "2"})
-	_, err := b.l.Repeat(t.Context(), &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: []ledger.RepeatedRow{b.repeated("api", 2, 0)}})
+	_, err := b.l.CountDuplicates(t.Context(), &ledger.DuplicateFlush{Process: uuid.New(), Number: 1, Rows: []ledger.DuplicatedRow{b.repeated("api", 2, 0)}})
 	require.NoError(t, err)
 	require.Equal(t, "{1,2,3}", b.one(`select array_agg(retry_number order by retry_number)::text from dedup_sighting where key = 'api'`))
 }

@@ -43,9 +43,9 @@ func (s *session) releaseOf(r rec, matched string) *state.Resend {
 	return &state.Resend{
 		ID: uuid.New(), Kind: state.KindRelease, Actor: "clerk", Reason: "checked", SHA256: hex.EncodeToString(reg.PayloadSHA256[:]),
 		Raw: state.Address{Topic: "raw", Partition: reg.Origin.Partition, Offset: r.offset}, RawTopicID: uuid.UUID(reg.Origin.Topic),
-		Scope: reg.Account, Key: r.key, Matched: matched, FirstSeenAt: first,
+		Scope: reg.TenantFlow, Key: r.key, Matched: matched, FirstSeenAt: first,
 		Document: &state.Document{
-			Scope: reg.Account, Flow: "as2", Keys: append([]string{r.key}, r.aliases...), Seconds: 3600,
+			Scope: reg.TenantFlow, Flow: "as2", Keys: append([]string{r.key}, r.aliases...), Seconds: 3600,
 			Mode: reg.HashMode, Canonical: hex.EncodeToString(reg.CanonicalSHA256[:]),
 		},
 	}

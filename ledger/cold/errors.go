@@ -16,7 +16,7 @@ import (
 // package migrations.
 const (
 	codeWrongIsolation       = "DL001"
-	codeClaimLost            = "DL002"
+	codeFenced               = "DL002"
 	codeBehind               = "DL004"
 	codeFeatureNotSupported  = "0A000"
 	codeNotNullViolation     = "23502"
@@ -105,7 +105,7 @@ func kind(err error) error {
 	}
 
 	switch code {
-	case codeClaimLost:
+	case codeFenced:
 		return ledger.ErrFenced
 	case codeCanceled:
 		return fmt.Errorf("%w: %w", ledger.ErrUnavailable, ledger.ErrTimedOut)

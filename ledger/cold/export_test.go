@@ -70,10 +70,10 @@ func (l *Ledger) ExplainRegistrations(ctx context.Context, q *ledger.Registratio
 	return strings.Join(plans, ""), err
 }
 
-// ExplainSightings runs the query and returns its plans.
-func (l *Ledger) ExplainSightings(ctx context.Context, q *ledger.SightingsQuery) (string, error) {
+// ExplainRecordEvents runs the query and returns its plans.
+func (l *Ledger) ExplainRecordEvents(ctx context.Context, q *ledger.RecordEventsQuery) (string, error) {
 	var plans []string
-	_, err := withPlans(*l.search, &plans).Sightings(ctx, q)
+	_, err := withPlans(*l.search, &plans).RecordEvents(ctx, q)
 	return strings.Join(plans, ""), err
 }
 

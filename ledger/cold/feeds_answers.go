@@ -31,7 +31,7 @@ func (s FeedStore) Files(ctx context.Context, tenants ledger.Tenants, feed strin
 }
 
 // Held lists the files of a feed that were held or dismissed.
-func (s FeedStore) Held(ctx context.Context, q *review.HeldQuery) (*ledger.Sightings, error) {
+func (s FeedStore) Held(ctx context.Context, q *review.HeldQuery) (*ledger.RecordEvents, error) {
 	return s.Ledger.search.HeldFiles(ctx, q)
 }
 
@@ -114,7 +114,7 @@ func (l *Ledger) lookUpAnswers(ctx context.Context, regs []ledger.Registration) 
 		}
 		indexes = append(indexes, i)
 		answers = append(answers, r.ByAnswer)
-		accounts = append(accounts, r.Account)
+		accounts = append(accounts, r.TenantFlow)
 		feeds = append(feeds, r.Document.Feed)
 		scopes = append(scopes, r.Keys[0].Scope)
 		keys = append(keys, r.Keys[0].Key)

@@ -140,10 +140,10 @@ func TestTheMonitorSeesWhatAWideAnswerDelivers(t *testing.T) {
 	}
 	found := loops()
 	require.Len(t, found, 1)
-	require.Equal(t, []any{"north", int64(25)}, []any{found[0].Sender, found[0].Repeats})
+	require.Equal(t, []any{"north", int64(25)}, []any{found[0].Sender, found[0].Duplicates})
 
 	for tenant, want := range map[string]int{"t1": 1, "t2": 0} {
-		listed, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{tenant}, MinRepeats: 20})
+		listed, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{tenant}, MinDuplicates: 20})
 		require.NoError(t, err)
 		require.Len(t, listed.Items, want)
 	}

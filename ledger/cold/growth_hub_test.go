@@ -112,10 +112,10 @@ func TestDuplicatesOfManyScopesShareTransactions(t *testing.T) {
 	const scopes = 1000
 	b := setup(t)
 	b.exec(ignoredQueueSQL, scopes, 0, 0)
-	r := ledger.NewRepeats(ledger.RepeatsConfig{Cold: b.l, Every: time.Hour, Early: scopes})
+	r := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{Cold: b.l, Every: time.Hour, Early: scopes})
 	for i := range scopes {
 		scope := fmt.Sprintf("other%d:as2", i+1)
-		r.Take(&ledger.CacheEntry{Scope: scope, Key: "k", FirstSeenAt: time.Now()}, &ledger.Request{Registration: ledger.Registration{Account: scope}}, time.Now())
+		r.Take(&ledger.CacheEntry{Scope: scope, Key: "k", FirstSeenAt: time.Now()}, &ledger.Request{Registration: ledger.Registration{TenantFlow: scope}}, time.Now())
 	}
 	require.Eventually(t, func() bool { return r.Stats().Flushed == scopes }, hung.Limit, 5*time.Millisecond)
 	require.NoError(t, r.Close(t.Context()))
@@ -125,9 +125,9 @@ func TestDuplicatesOfManyScopesShareTransactions(t *testing.T) {
 func TestAFewKeysAreFlushedEarlyButALoopIsSummedUp(t *testing.T) {
 	t.Parallel()
 	b, now := setup(t), time.Now()
-	r := ledger.NewRepeats(ledger.RepeatsConfig{Cold: b.l, Every: time.Hour, EarlyKeys: 2})
+	r := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{Cold: b.l, Every: time.Hour, EarlyKeys: 2})
 	for _, key := range append(slices.Repeat([]string{"loop"}, 500), "other") {
-		r.Take(&ledger.CacheEntry{Scope: "t1:as2", Key: key, FirstSeenAt: now}, &ledger.Request{Registration: ledger.Registration{Account: "t1:as2"}}, now)
+		r.Take(&ledger.CacheEntry{Scope: "t1:as2", Key: key, FirstSeenAt: now}, &ledger.Request{Registration: ledger.Registration{TenantFlow: "t1:as2"}}, now)
 	}
 	require.Eventually(t, func() bool { return r.Stats().Flushed == 501 }, hung.Limit, 5*time.Millisecond)
 	require.NoError(t, r.Close(t.Context()))

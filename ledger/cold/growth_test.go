@@ -104,9 +104,9 @@ func (r *recurring) explain(ctx context.Context, partition int32, offset int64, 
 	got, _ := report.Verdict()
 	require.Equal(r.b, want, got)
 	require.NotEmpty(r.b, report.Events)
-	byKey, err := r.b.l.At(ctx, &ledger.AtQuery{Tenants: tenants{"*"}, Place: at, Keys: []ledger.Key{{Scope: report.Scope, Key: "k"}, {Scope: report.Scope, Key: "other"}}})
+	byKey, err := r.b.l.At(ctx, &ledger.AtQuery{Tenants: tenants{"*"}, Address: at, Keys: []ledger.Key{{Scope: report.Scope, Key: "k"}, {Scope: report.Scope, Key: "other"}}})
 	require.NoError(r.b, err)
-	require.Equal(r.b, 1, len(byKey.Rows)+len(byKey.Sightings))
+	require.Equal(r.b, 1, len(byKey.Rows)+len(byKey.Events))
 }
 
 func (r *recurring) replay(ctx context.Context, records []rec) {

@@ -147,7 +147,7 @@ type verdictLookup struct {
 func (v *verdictLookup) passTombstones() {
 	for i := range v.regs {
 		if r := &v.regs[i]; !v.closed[i] && r.IsTombstone() {
-			v.found[i], v.closed[i] = state.Verdict{Verdict: ledger.New, Account: r.Account}, true
+			v.found[i], v.closed[i] = state.Verdict{Verdict: ledger.New, TenantFlow: r.TenantFlow}, true
 		} else if !v.closed[i] && r.IsHeldTombstone() {
 			v.found[i], v.closed[i] = state.Verdict{Verdict: ledger.Seen}, true
 		}
@@ -168,7 +168,7 @@ func (v *verdictLookup) params(keys bool) (open []int, args []any) {
 			continue
 		}
 		r := &v.regs[i]
-		key := ledger.Key{Scope: r.Account}
+		key := ledger.Key{Scope: r.TenantFlow}
 		if len(r.Keys) > 0 {
 			key = r.Keys[0]
 		}
@@ -201,7 +201,7 @@ func (v *verdictLookup) lookUp(ctx context.Context, tx pgx.Tx, sql string) error
 	var line int
 	var status, scope, rowKey string
 	var f state.Verdict
-	_, err := pgx.ForEachRow(rows, []any{&line, &status, &f.Account, &f.Key, &f.FirstSeenAt, &f.ExpiresAt, &scope, &rowKey}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&line, &status, &f.TenantFlow, &f.Key, &f.FirstSeenAt, &f.ExpiresAt, &scope, &rowKey}, func() error {
 		f.Verdict, f.Uncommitted, f.Correction = verdicts[status], status == "uncommitted", status == "correction"
 		v.found[open[line-1]], v.closed[open[line-1]] = f, true
 		if f.Correction {

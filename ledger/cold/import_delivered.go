@@ -60,7 +60,7 @@ func withFormerKeys(regs []ledger.Registration, results []ledger.ImportResult) (
 // moveRows calls dedup_import_delivered_1, and returns its lines.
 func (l *Ledger) moveRows(ctx context.Context, regs []ledger.Registration, dryRun bool) (moved []int32, err error) {
 	k := &chunk{
-		Chunk:   &ledger.Chunk{Gate: ledger.IngressImport, Registrations: regs},
+		Chunk:   &ledger.Chunk{Ingress: ledger.IngressImport, Registrations: regs},
 		refused: make(refusals, len(regs)),
 		scratch: newScratch(),
 	}

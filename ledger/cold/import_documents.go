@@ -41,7 +41,7 @@ func (l *Ledger) ImportDocuments(ctx context.Context, regs []ledger.Registration
 
 // importUndecided sends the registrations with a key that have no outcome yet, and gives some or all of them one.
 func (l *Ledger) importUndecided(ctx context.Context, regs []ledger.Registration, results []ledger.ImportResult, dryRun bool) (again bool, err error) {
-	k := &chunk{Chunk: &ledger.Chunk{Gate: ledger.IngressImport}, refused: make(refusals, len(regs)), scratch: newScratch()}
+	k := &chunk{Chunk: &ledger.Chunk{Ingress: ledger.IngressImport}, refused: make(refusals, len(regs)), scratch: newScratch()}
 	defer k.release()
 	var undecided []*ledger.ImportResult
 	for i := range regs {

@@ -21,8 +21,8 @@ func importedOrder(version int, at time.Time) ledger.Registration {
 	order.doc.Accounts = fmt.Sprint("accounts-", version)
 
 	return ledger.Registration{
-		Origin:          ledger.Origin{Gate: ledger.IngressImport, Client: "old/", Attempt: order.doc.Name},
-		Account:         "t1:as2",
+		Origin:          ledger.Origin{Ingress: ledger.IngressImport, Client: "old/", Attempt: order.doc.Name},
+		TenantFlow:      "t1:as2",
 		Keys:            []ledger.Key{{Scope: importScope, Key: order.key, Window: 24 * time.Hour}},
 		PayloadSHA256:   sha256.Sum256([]byte(order.payload)),
 		CanonicalSHA256: sha256.Sum256([]byte(order.canon)),
@@ -91,7 +91,7 @@ func (b *bundle) foundByFileName() []string {
 		found = append(found, "row "+row.SourceName+" "+row.Accounts)
 	}
 
-	events, err := b.l.Sightings(b.Context(), &ledger.SightingsQuery{Tenants: tenants{"t1"}, Pattern: pattern})
+	events, err := b.l.RecordEvents(b.Context(), &ledger.RecordEventsQuery{Tenants: tenants{"t1"}, Pattern: pattern})
 	require.NoError(b, err)
 	for _, event := range events.Items {
 		found = append(found, "event "+event.SourceName+" "+event.Accounts)

@@ -79,7 +79,7 @@ func TestImport(t *testing.T) {
 	a := s.register(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "b"}, rec{offset: 2, scope: "t2:as2", key: "k", payload: "a"}, rec{offset: 3, key: "k2"})
 	require.Equal(t, []string{"SEEN", "DRIFT", "SEEN", "NEW"}, s.verdicts(a, rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "b"},
 		rec{offset: 2, scope: "t2:as2", key: "k", payload: "a"}, rec{offset: 3, key: "k2"}))
-	require.Equal(t, ledger.Origin{Gate: ledger.IngressImport, Client: "old.csv"}, a.Results[0].Entry.Origin)
+	require.Equal(t, ledger.Origin{Ingress: ledger.IngressImport, Client: "old.csv"}, a.Results[0].Entry.Origin)
 	require.Equal(t, first, a.Results[0].Entry.FirstSeenAt)
 	require.Equal(t, "t1:as2 1, t2:as2 1", b.one(`select string_agg(scope || ' ' || gate, ', ' order by scope) from dedup_scope`))
 	require.Equal(t, "t1:as2 DRIFT 1, t1:as2 NEW 1, t1:as2 SEEN 1, t2:as2 SEEN 1", b.hours())
@@ -143,7 +143,7 @@ func TestLearningWhatAnImportHas(t *testing.T) {
 	byAlias.Matched = "k"
 	lesson := s.lesson(3, 1, byAlias, s.learned(ledger.Drift, as(1, "y", "k"), first), s.learned(ledger.New, as(2, "x", "p1", "a1"), ago(time.Minute)))
 	for range 2 {
-		_, _, err := b.l.Learn(t.Context(), lesson)
+		_, _, err := b.l.Recover(t.Context(), lesson)
 		require.NoError(t, err)
 		require.Equal(t, "2/1", b.counters("k"))
 		require.Equal(t, "a1>p1 k p1", b.one(liveRows))

@@ -50,7 +50,7 @@ func importRenumbered(b *bundle, copies int) {
 		order := orderVersion(0, n)
 		order.scope, order.time = "t"+strconv.Itoa(copies)+":as2", at
 		file := s.registration(order)
-		file.Origin = ledger.Origin{Gate: ledger.IngressImport, Client: "old/", Attempt: strconv.Itoa(n), Offset: int64(n)}
+		file.Origin = ledger.Origin{Ingress: ledger.IngressImport, Client: "old/", Attempt: strconv.Itoa(n), Offset: int64(n)}
 		files = append(files, file)
 	}
 	for some := range slices.Chunk(files, ledger.MaxKafkaChunk) {

@@ -37,7 +37,7 @@ func (l *Ledger) lookUpTransfers(ctx context.Context, regs []ledger.Registration
 	var scopes, flows, ids []string
 	for i := range regs {
 		if r := &regs[i]; r.ByTransfer {
-			_, flow, _ := strings.Cut(r.Account, ":")
+			_, flow, _ := strings.Cut(r.TenantFlow, ":")
 			indexes = append(indexes, i)
 			scopes = append(scopes, r.Keys[0].Scope)
 			flows = append(flows, flow)

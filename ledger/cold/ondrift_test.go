@@ -252,13 +252,13 @@ func TestRequestsAreDroppedButNeverPassed(t *testing.T) {
 	}{{}, {ledger.DriftDrop, ledger.ReasonDropped}, {ledger.DriftPass, ""}} {
 		name := string(rune('a' + i))
 		r := ledger.Request{Named: true, Registration: ledger.Registration{
-			Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: name}, Account: "t1:api", OnDrift: want.on,
+			Origin: ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: name}, TenantFlow: "t1:api", OnDrift: want.on,
 			Keys: []ledger.Key{{Scope: "t1:api", Key: "k", Window: time.Hour}}, PayloadSHA256: [32]byte{name[0]}, HashMode: ledger.HashRaw,
 		}}
 		for range 2 {
-			a, err := b.l.Call(t.Context(), []ledger.Request{r})
+			a, err := b.l.RegisterRequests(t.Context(), []ledger.Request{r})
 			require.NoError(t, err)
-			require.Equal(t, want.reason, a.Called[0].Reason)
+			require.Equal(t, want.reason, a.Results[0].Reason)
 		}
 	}
 	require.Equal(t, "c", b.one(`select origin_attempt from dedup_sighting where state = 'open'`))

@@ -13,14 +13,14 @@ import (
 func TestRecord(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	id, err := b.l.Record(t.Context(), ledger.Key{Scope: "acme:as2", Key: "k"}, &ledger.Action{Actor: "maria", Kind: "payload", Place: "duplicates/3/1", Reason: "read", Detail: map[string]string{"from": "x"}})
+	id, err := b.l.Record(t.Context(), ledger.Key{Scope: "acme:as2", Key: "k"}, &ledger.Action{Actor: "maria", Kind: "payload", Target: "duplicates/3/1", Reason: "read", Detail: map[string]string{"from": "x"}})
 	require.NoError(t, err)
 	for who, sees := range map[string]bool{"acme": true, "beta": false} {
 		act, err := b.l.Action(t.Context(), tenants{who}, id)
 		require.Equal(t, sees, err == nil, who)
 		if sees {
 			require.Equal(t, []string{"maria", "payload", "acme:as2", "k", "duplicates/3/1", "read", `{"from": "x"}`},
-				[]string{act.Actor, act.Kind, act.Scope, act.Key, act.Place, act.Reason, string(act.Detail)})
+				[]string{act.Actor, act.Kind, act.Scope, act.Key, act.Target, act.Reason, string(act.Detail)})
 		}
 	}
 	_, err = b.l.Record(t.Context(), ledger.Key{}, &ledger.Action{Actor: "a\x00", Kind: "payload", Reason: "read"})

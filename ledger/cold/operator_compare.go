@@ -33,7 +33,7 @@ from jsonb_to_recordset($1::jsonb) g (account text, "hashRules" text),
 // CountItemsToCompare counts the items of those groups that isCompared does not accept.
 func (s ActionStore) CountItemsToCompare(ctx context.Context, isCompared func(account, hashRules string) bool) (n int64, err error) {
 	groups, err := s.ItemGroups(ctx)
-	groups = slices.DeleteFunc(groups, func(g state.ItemGroup) bool { return isCompared(g.Account, g.HashRules) })
+	groups = slices.DeleteFunc(groups, func(g state.ItemGroup) bool { return isCompared(g.TenantFlow, g.HashRules) })
 	if err != nil || len(groups) == 0 {
 		return 0, err
 	}

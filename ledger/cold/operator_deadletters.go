@@ -36,7 +36,7 @@ type deadLetterCursor struct {
 
 // DeadLetters returns a page of the raw addresses of open dead letters with a reason code.
 // The oldest come first, so that of two copies the earlier one becomes NEW.
-func (s ActionStore) DeadLetters(ctx context.Context, q *ledger.SightingsQuery) (places []string, next string, err error) {
+func (s ActionStore) DeadLetters(ctx context.Context, q *ledger.RecordEventsQuery) (places []string, next string, err error) {
 	c := deadLetterCursor{At: q.Since}
 	if !q.Until.IsZero() {
 		c.Until = &q.Until

@@ -21,13 +21,13 @@ const nothingThere = "none"
 // Dismiss closes the review items at an address.
 func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dismissed, error) {
 	const attempt = "dismissing"
-	if err := query.Authorize(d.Tenants, "", d.Actor, d.Reason, d.Place.Text, d.Place.Topic, d.Place.Client, d.Place.Attempt); err != nil {
+	if err := query.Authorize(d.Tenants, "", d.Actor, d.Reason, d.Address.Text, d.Address.Topic, d.Address.Client, d.Address.Attempt); err != nil {
 		return nil, err
 	}
-	if d.Actor == "" || d.Reason == "" || d.Place.Partition < 0 || d.Place.Offset < 0 || d.Place.Offset == math.MaxInt64 {
+	if d.Actor == "" || d.Reason == "" || d.Address.Partition < 0 || d.Address.Offset < 0 || d.Address.Offset == math.MaxInt64 {
 		return nil, fmt.Errorf("%w: an actor, a reason and a valid record address are required", ledger.ErrQuery)
 	}
-	topics, err := l.topicsNamed(ctx, d.Place.Topic)
+	topics, err := l.topicsNamed(ctx, d.Address.Topic)
 	if err != nil {
 		return nil, err
 	}
@@ -63,22 +63,22 @@ func dismissParams(d *ledger.Dismissal, scopes []string, topics []uuid.UUID) *pa
 	p.bool(d.DryRun)
 	p.text(d.Actor)
 	p.text(d.Reason)
-	p.text(d.Place.Text)
+	p.text(d.Address.Text)
 	p.sparse(pgtype.TextArrayOID, textArray(scopes), scopes != nil)
 	ids := uuids(len(topics))
 	for _, id := range topics {
 		ids.raw(id[:])
 	}
 	p.arrays(ids)
-	p.int4(d.Place.Partition)
-	p.int8(d.Place.Offset)
-	if d.Place.Attempt == "" {
+	p.int4(d.Address.Partition)
+	p.int8(d.Address.Offset)
+	if d.Address.Attempt == "" {
 		p.add(pgtype.TextOID, nil)
 		p.add(pgtype.TextOID, nil)
 		return p
 	}
-	p.text(d.Place.Client)
-	p.text(d.Place.Attempt)
+	p.text(d.Address.Client)
+	p.text(d.Address.Attempt)
 	return p
 }
 
@@ -111,7 +111,7 @@ func (l *Ledger) scopesAt(ctx context.Context, d *ledger.Dismissal, topics []uui
 	for i := range topics {
 		ids[i] = topics[i].String()
 	}
-	all, err := column[string](ctx, l, "looking up a record address", scopesAtSQL, ids, d.Place.Partition, d.Place.Offset, query.OrNull(d.Place.Client), query.OrNull(d.Place.Attempt))
+	all, err := column[string](ctx, l, "looking up a record address", scopesAtSQL, ids, d.Address.Partition, d.Address.Offset, query.OrNull(d.Address.Client), query.OrNull(d.Address.Attempt))
 	may := slices.DeleteFunc(all, func(scope string) bool { return query.Authorize(d.Tenants, scope) != nil })
 	return append([]string{}, may...), err // nil would permit every scope
 }

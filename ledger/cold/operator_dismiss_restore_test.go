@@ -89,7 +89,7 @@ func TestDismissalsSurviveARestore(t *testing.T) {
 			{From: ledger.Position{Offset: 4}, To: ledger.Position{Offset: 6}},
 			{From: ledger.Position{Offset: 8}, To: ledger.Position{Offset: 9}},
 		}
-		_, _, err := b.l.Learn(t.Context(), lesson)
+		_, _, err := b.l.Recover(t.Context(), lesson)
 		require.NoError(t, err)
 	}
 
@@ -98,7 +98,7 @@ func TestDismissalsSurviveARestore(t *testing.T) {
 	lost.rejectAll()
 	request := ledger.RecordAddress{Client: "gateway", Attempt: "sqs/1", Text: "api:gateway/sqs/1"}
 	for _, place := range []ledger.RecordAddress{raw(0, 0), raw(0, 1), raw(0, 3), raw(0, 5), request} {
-		_, err := lost.dismiss(ledger.Dismissal{Place: place})
+		_, err := lost.dismiss(ledger.Dismissal{Address: place})
 		require.NoError(t, err)
 	}
 	receipts := lost.receipts()
@@ -161,7 +161,7 @@ func TestAQueueReadsNoRejectionsOfOtherTenants(t *testing.T) {
 		require.Equal(t, []int64{0, 0, 0}, b.waiting(other))
 		_, err := cold.ReviewStore{Ledger: b.l}.Items(t.Context(), &review.ItemsQuery{Filter: review.Filter{Tenants: other}})
 		require.NoError(t, err)
-		_, err = b.l.Sightings(t.Context(), &ledger.SightingsQuery{Tenants: other, State: ledger.ActOpen})
+		_, err = b.l.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: other, State: ledger.ActOpen})
 		require.NoError(t, err)
 	}
 	before := b.pagesRead(look)

@@ -22,7 +22,7 @@ type closedRow struct {
 	Retries   int64          `json:"retry_count"`
 	Payload   string         `json:"payload_sha256"`
 	HashMode  string         `json:"hash_mode"`
-	Gate      ledger.Ingress `json:"origin_gate"`
+	Ingress   ledger.Ingress `json:"origin_gate"`
 	Topic     uuid.UUID      `json:"origin_topic"`
 	Partition int32          `json:"origin_partition"`
 	Epoch     int32          `json:"origin_epoch"`
@@ -56,10 +56,10 @@ func (l *Ledger) Reopen(ctx context.Context, r *ledger.Reopening) (*ledger.Reope
 		c := &rows[i]
 		e := ledger.Entry{
 			Scope: r.Key.Scope, Key: c.Key, HashMode: c.HashMode, FirstSeenAt: c.First.UTC(), ExpiresAt: c.Expires.UTC(), RetryCount: c.Retries,
-			Origin: ledger.Origin{Gate: c.Gate, Client: c.Client, Attempt: c.Attempt},
+			Origin: ledger.Origin{Ingress: c.Ingress, Client: c.Client, Attempt: c.Attempt},
 		}
-		if c.Gate == ledger.IngressKafka {
-			e.Origin = ledger.Origin{Gate: c.Gate, Topic: ledger.TopicID(c.Topic), Partition: c.Partition, Epoch: c.Epoch, Offset: c.Offset}
+		if c.Ingress == ledger.IngressKafka {
+			e.Origin = ledger.Origin{Ingress: c.Ingress, Topic: ledger.TopicID(c.Topic), Partition: c.Partition, Epoch: c.Epoch, Offset: c.Offset}
 		}
 		if _, err := hex.Decode(e.PayloadSHA256[:], []byte(strings.TrimPrefix(c.Payload, `\x`))); err != nil {
 			return nil, fmt.Errorf("reading a reopened row: %w", err)

@@ -15,7 +15,7 @@ import (
 type ReviewStore struct{ Ledger *Ledger }
 
 // Items lists the events that match a filter.
-func (s ReviewStore) Items(ctx context.Context, q *review.ItemsQuery) (*ledger.Sightings, error) {
+func (s ReviewStore) Items(ctx context.Context, q *review.ItemsQuery) (*ledger.RecordEvents, error) {
 	return s.Ledger.search.ReviewItems(ctx, q)
 }
 

@@ -21,7 +21,7 @@ func (b *bundle) reported() map[string]int64 {
 	all := map[string]int64{}
 	for _, h := range a.Items {
 		for name, n := range map[string]int64{
-			"in": h.In().Count, "drift": h.Drift.Count, "versions": h.Versions, "repeats": h.Repeats, "unknown": h.Unknown, "observed": h.Observed, "requests": h.Requests,
+			"in": h.In().Count, "drift": h.Drift.Count, "versions": h.Versions, "repeats": h.Duplicates, "unknown": h.Unknown, "observed": h.Observed, "requests": h.Requests,
 			"open": h.Items.Open, "released": h.Items.Released, "dismissed": h.Items.Dismissed, "equal": h.Items.Equal, "sent": h.Sent.Released, "replayed": h.Sent.Replayed,
 		} {
 			if all[name] += n; all[name] == 0 {
@@ -60,7 +60,7 @@ func TestOutcomesOutlastARedeliveryAndTheirEvents(t *testing.T) {
 	release.Again = true // it replaces a later version
 	require.Empty(t, b.release(release))
 	for range 2 {
-		_, err := cold.ActionStore{Ledger: b.l}.Apply(t.Context(), &state.Receipts{Replayed: []state.Replayed{{ID: "r/1", At: b.now(), Accounts: map[string]int64{"t1:as2": 4, "t2:as2": 9}}}})
+		_, err := cold.ActionStore{Ledger: b.l}.Apply(t.Context(), &state.Receipts{Replayed: []state.Replayed{{ID: "r/1", At: b.now(), TenantFlows: map[string]int64{"t1:as2": 4, "t2:as2": 9}}}})
 		require.NoError(t, err)
 	}
 	b.exec(`delete from dedup_sighting where state is distinct from 'open'`)
@@ -101,15 +101,15 @@ func TestNewVersionsAreNoLoop(t *testing.T) {
 	require.NoError(t, err)
 	loops, _ := ledger.JudgeLoops(now, 20, nil, resent)
 	require.Len(t, loops, 1)
-	require.EqualValues(t, 20, loops[0].Repeats)
+	require.EqualValues(t, 20, loops[0].Duplicates)
 	storms, err := b.l.FlowHours(ctx, now, 21)
 	require.NoError(t, err)
 	require.Empty(t, storms)
 	for range 2 {
-		listed, err := b.l.Loops(ctx, &ledger.LoopsQuery{Tenants: tenants{"t1"}, MinRepeats: 20})
+		listed, err := b.l.Loops(ctx, &ledger.LoopsQuery{Tenants: tenants{"t1"}, MinDuplicates: 20})
 		require.NoError(t, err)
 		require.Len(t, listed.Items, 1)
-		require.EqualValues(t, 20, listed.Items[0].Repeats)
+		require.EqualValues(t, 20, listed.Items[0].Duplicates)
 		ranked, err := cold.ReviewStore{Ledger: b.l}.Partners(ctx, &review.PartnersQuery{Filter: review.Filter{Tenants: tenants{"t1"}}, By: ledger.ByDay, Threshold: 20})
 		require.NoError(t, err)
 		require.Equal(t, review.Tally{Drifts: 21, Versions: 1, Repeats: 20, Loops: 1}, ranked.Items[0].Tally)

@@ -77,7 +77,7 @@ func pageReads(t *testing.T, scopes, months int) (own, all map[string]int) {
 			"search": func() {
 				found, err := b.l.Registrations(ctx, &ledger.RegistrationsQuery{Tenants: of, Key: "hdr:t7:as2"})
 				require.NoError(t, err)
-				copies, err := b.l.Sightings(ctx, &ledger.SightingsQuery{Tenants: of, Key: "hdr:t7:as2", Found: found})
+				copies, err := b.l.RecordEvents(ctx, &ledger.RecordEventsQuery{Tenants: of, Key: "hdr:t7:as2", Found: found})
 				require.NoError(t, err)
 				require.Equal(t, []int{1, 3}, []int{len(found.Items), len(copies.Items)})
 			},

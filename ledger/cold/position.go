@@ -26,16 +26,16 @@ select p.group_name, p.seq, p.d_epoch, p.d_offset, p.w_epoch, p.w_offset, p.outp
 from dedup_position p
 where p.topic_id = $1 and p.partition = $2 and p.group_name <> $5`
 
-// Claim stores a new fencing token, after which earlier sessions cannot write. found is
+// Fence stores a new fencing token, after which earlier sessions cannot write. found is
 // false if the partition has no position. Another group's partition is left unchanged and
 // gives *ledger.OtherGroupError.
-func (l *Ledger) Claim(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken) (position ledger.PositionRow, found bool, err error) {
+func (l *Ledger) Fence(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken) (position ledger.PositionRow, found bool, err error) {
 	var outputs string
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		return conn.QueryRow(sent, claimSQL,
 			uuid.UUID(key.Partition.Topic), key.Partition.Partition, uuid.UUID(claim), key.Topic, key.Group).
-			Scan(&position.Group, &position.Seq, &position.D.Epoch, &position.D.Offset,
-				&position.W.Epoch, &position.W.Offset, &outputs)
+			Scan(&position.Group, &position.Seq, &position.Decided.Epoch, &position.Decided.Offset,
+				&position.Committed.Epoch, &position.Committed.Offset, &outputs)
 	})
 	if errors.Is(err, pgx.ErrNoRows) {
 		return ledger.PositionRow{}, false, nil
@@ -59,7 +59,7 @@ values ($1, $2, $3, $4, $5, dedup_timeline_1(), 0, $6, $7, $6, $7, $8::jsonb, cl
 on conflict (topic_id, partition) do nothing`
 
 // OpenPosition creates a partition's row with both offsets at start, not yet marked in
-// sync. created is false if the row exists; Claim then reveals its owner.
+// sync. created is false if the row exists; Fence then reveals its owner.
 func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (created bool, err error) {
 	outputs, err := outputsText(out)
 	if err != nil {
@@ -142,8 +142,8 @@ func advancesText(advances []ledger.Advance) (string, error) {
 			return "", err
 		}
 		rows[i] = map[string]any{
-			"nth": i, "topic": uuid.UUID(a.Partition.Topic), "partition": a.Partition.Partition, "claim": uuid.UUID(a.Claim), "seq": a.Seq,
-			"d_epoch": a.D.Epoch, "d_offset": a.D.Offset, "w_epoch": a.W.Epoch, "w_offset": a.W.Offset, "outputs": json.RawMessage(outputs),
+			"nth": i, "topic": uuid.UUID(a.Partition.Topic), "partition": a.Partition.Partition, "claim": uuid.UUID(a.Token), "seq": a.Seq,
+			"d_epoch": a.Decided.Epoch, "d_offset": a.Decided.Offset, "w_epoch": a.Committed.Epoch, "w_offset": a.Committed.Offset, "outputs": json.RawMessage(outputs),
 		}
 	}
 	text, err := json.Marshal(rows)

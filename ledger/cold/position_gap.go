@@ -37,9 +37,9 @@ select (select count(*) from p), (select count(*) from g)`
 func (l *Ledger) RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap) (fresh bool, err error) {
 	var positions, made int
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		return conn.QueryRow(sent, gapSQL, uuid.UUID(g.Partition.Topic), g.Partition.Partition, uuid.UUID(a.Claim),
+		return conn.QueryRow(sent, gapSQL, uuid.UUID(g.Partition.Topic), g.Partition.Partition, uuid.UUID(a.Token),
 			g.From.Epoch, g.From.Offset, g.To.Epoch, g.To.Offset, string(g.Kind), query.OrNull(g.Note),
-			a.Seq, a.D.Epoch, a.D.Offset).Scan(&positions, &made)
+			a.Seq, a.Decided.Epoch, a.Decided.Offset).Scan(&positions, &made)
 	})
 	switch {
 	case err != nil:
@@ -76,8 +76,8 @@ const holdSQL = `
 update dedup_position p set held = $4, held_why = $5, held_claim = p.claim, updated_at = clock_timestamp()
 where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline_1()`
 
-// Hold marks a partition as blocked, which lets admin commands change its position. The
+// Block marks a partition as blocked, which lets admin commands change its position. The
 // mark lasts as long as the fencing token; kept is false if that changed.
-func (l *Ledger) Hold(ctx context.Context, of ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
+func (l *Ledger) Block(ctx context.Context, of ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
 	return l.exec(ctx, fmt.Sprintf("recording why partition %s is blocked", of), holdSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim), reason, why)
 }

@@ -10,7 +10,7 @@ import (
 
 // known is what the session knows of the row.
 func (s *session) known() *ledger.Advance {
-	return &ledger.Advance{Partition: s.key.Partition, Claim: s.claim, Seq: s.seq, D: s.d, W: s.w}
+	return &ledger.Advance{Partition: s.key.Partition, Token: s.claim, Seq: s.seq, Decided: s.d, Committed: s.w}
 }
 
 func (s *session) gap(kind ledger.GapKind, from, to int64) bool {
@@ -127,7 +127,7 @@ func TestHold(t *testing.T) {
 
 func (s *session) hold(reason string) (kept bool) {
 	s.b.Helper()
-	kept, err := s.b.l.Hold(s.b.Context(), s.key.Partition, s.claim, reason, "clean/0 starts at 3")
+	kept, err := s.b.l.Block(s.b.Context(), s.key.Partition, s.claim, reason, "clean/0 starts at 3")
 	require.NoError(s.b, err)
 	return kept
 }

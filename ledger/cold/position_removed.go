@@ -23,7 +23,7 @@ where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and (p.d_epoch, p.d_
 // MarkRemoved stores whether the group has stopped consuming a partition, and raises its committed
 // offset to s.W. It does nothing if the fencing token has changed since s was read.
 func (l *Ledger) MarkRemoved(ctx context.Context, s *ledger.PartitionState, removed bool) error {
-	_, err := l.pool.Exec(ctx, markRemovedSQL, uuid.UUID(s.Partition.Topic), s.Partition.Partition, uuid.UUID(s.Claim), removed, s.W.Epoch, s.W.Offset)
+	_, err := l.pool.Exec(ctx, markRemovedSQL, uuid.UUID(s.Partition.Topic), s.Partition.Partition, uuid.UUID(s.Token), removed, s.Committed.Epoch, s.Committed.Offset)
 	if err != nil {
 		return l.failed(ctx, fmt.Sprintf("storing whether partition %s is filtered", s.Partition), err)
 	}

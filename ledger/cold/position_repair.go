@@ -46,12 +46,12 @@ func (l *Ledger) partitionStates(ctx context.Context, which string, args ...any)
 func scanPartitionState(r pgx.CollectableRow) (s ledger.PartitionState, err error) {
 	var topic, claim uuid.UUID
 	var outputs string
-	err = r.Scan(&topic, &s.Partition.Partition, &s.Topic, &s.Group, &claim, &s.Seq, &s.D.Epoch, &s.D.Offset,
-		&s.W.Epoch, &s.W.Offset, &outputs, &s.Held, &s.HeldWhy, &s.Retired, &s.UpdatedAt, &s.LastHeld, &s.Intake, &s.Unfiltered)
+	err = r.Scan(&topic, &s.Partition.Partition, &s.Topic, &s.Group, &claim, &s.Seq, &s.Decided.Epoch, &s.Decided.Offset,
+		&s.Committed.Epoch, &s.Committed.Offset, &outputs, &s.Blocked, &s.BlockedWhy, &s.Retired, &s.UpdatedAt, &s.LastBlocked, &s.Intake, &s.Unfiltered)
 	if err != nil {
 		return s, fmt.Errorf("reading a position: %w", err)
 	}
-	s.Partition.Topic, s.Claim = ledger.TopicID(topic), ledger.FencingToken(claim)
+	s.Partition.Topic, s.Token = ledger.TopicID(topic), ledger.FencingToken(claim)
 	if err := json.Unmarshal([]byte(outputs), &s.Outputs); err != nil {
 		return s, fmt.Errorf("decoding the output end offsets of %s: %w", s.Partition, err)
 	}
@@ -92,7 +92,7 @@ func (l *Ledger) Repair(ctx context.Context, a ledger.Action, changes []ledger.C
 				return err
 			}
 		}
-		_, err := tx.Exec(ctx, actionSQL, a.Actor, a.Kind, a.Place, a.Reason, string(detail))
+		_, err := tx.Exec(ctx, actionSQL, a.Actor, a.Kind, a.Target, a.Reason, string(detail))
 		return err
 	})
 	if err != nil {
@@ -117,7 +117,7 @@ func change(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
 		}
 		outputs = &text
 	}
-	tag, err := tx.Exec(ctx, changeSQL, uuid.UUID(c.Partition.Topic), c.Partition.Partition, uuid.UUID(c.Claim), c.Held,
+	tag, err := tx.Exec(ctx, changeSQL, uuid.UUID(c.Partition.Topic), c.Partition.Partition, uuid.UUID(c.Token), c.Blocked,
 		to.Epoch, to.Offset, outputs, query.OrNull(c.Group), c.Retire)
 	switch {
 	case err != nil:
@@ -276,7 +276,7 @@ func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Ran
 	err = l.scan(ctx, func(tx pgx.Tx) error {
 		rows, _ := tx.Query(ctx, orphansSQL, uuid.UUID(of.Topic), of.Partition, in.From.Epoch, in.From.Offset, in.To.Epoch, in.To.Offset) // CollectRows returns the error
 		all, err = pgx.CollectRows(rows, func(r pgx.CollectableRow) (o ledger.Orphan, err error) {
-			o.Origin = ledger.Origin{Gate: ledger.IngressKafka, Topic: of.Topic, Partition: of.Partition}
+			o.Origin = ledger.Origin{Ingress: ledger.IngressKafka, Topic: of.Topic, Partition: of.Partition}
 			var copies []string
 			if err := r.Scan(&o.Scope, &o.Key, &o.Origin.Epoch, &o.Origin.Offset, &o.FirstSeenAt, &copies); err != nil {
 				return o, fmt.Errorf("reading a row: %w", err)
@@ -295,7 +295,7 @@ func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Ran
 func originsOf(texts []string) ([]ledger.Origin, error) {
 	var all []ledger.Origin
 	for _, text := range texts {
-		o := ledger.Origin{Gate: ledger.IngressKafka}
+		o := ledger.Origin{Ingress: ledger.IngressKafka}
 		var topic string
 		if _, err := fmt.Sscanf(text, "%36s/%d/%d/%d", &topic, &o.Partition, &o.Epoch, &o.Offset); err != nil {
 			return nil, fmt.Errorf("parsing a duplicate's address: %w", err)

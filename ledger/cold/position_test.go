@@ -13,7 +13,7 @@ func TestClaimAndOpen(t *testing.T) {
 	b := setup(t)
 	key := ledger.PositionKey{Partition: ledger.Partition{Topic: ledger.TopicID{9}, Partition: 2}, Topic: "raw-ingest.as2", Group: "dedup"}
 	claim := ledger.NewFencingToken()
-	_, found, err := b.l.Claim(t.Context(), key, claim)
+	_, found, err := b.l.Fence(t.Context(), key, claim)
 	require.NoError(t, err)
 	require.False(t, found)
 
@@ -25,14 +25,14 @@ func TestClaimAndOpen(t *testing.T) {
 	require.NoError(t, err)
 	require.False(t, created, "made already")
 
-	row, found, err := b.l.Claim(t.Context(), key, ledger.NewFencingToken())
+	row, found, err := b.l.Fence(t.Context(), key, ledger.NewFencingToken())
 	require.NoError(t, err)
 	require.True(t, found)
-	require.Equal(t, ledger.PositionRow{Group: "dedup", D: start, W: start, Outputs: out}, row)
+	require.Equal(t, ledger.PositionRow{Group: "dedup", Decided: start, Committed: start, Outputs: out}, row)
 
 	key.Group = "other"
 	held := b.one(`select claim from dedup_position`)
-	_, _, err = b.l.Claim(t.Context(), key, ledger.NewFencingToken())
+	_, _, err = b.l.Fence(t.Context(), key, ledger.NewFencingToken())
 	var owned *ledger.OtherGroupError
 	require.ErrorAs(t, err, &owned)
 	require.Equal(t, "dedup", owned.Owner)
@@ -69,7 +69,7 @@ func TestStaleSessionsAreRefused(t *testing.T) {
 			_, err := b.l.Register(t.Context(), s.chunk(rec{offset: 2, key: "k3", payload: "a"}))
 			require.ErrorIs(t, err, ledger.ErrFenced)
 			advance := s.chunk().Advances[0]
-			advance.W = ledger.Position{Offset: 1}
+			advance.Committed = ledger.Position{Offset: 1}
 			require.ErrorIs(t, b.l.Flush(t.Context(), []ledger.Advance{advance}), ledger.ErrFenced)
 			require.Equal(t, before, b.one(`select row(array(select p from dedup_position p), (select count(*) from dedup_ledger), array(select h from dedup_hour h))`))
 		})
@@ -114,17 +114,17 @@ func TestFlushAppliesWhatIsOurs(t *testing.T) {
 	lost.take()
 	advances := []ledger.Advance{lost.chunk().Advances[0], mine.chunk().Advances[0]}
 	for i := range advances {
-		advances[i].W, advances[i].Outputs = ledger.Position{Offset: 2}, ledger.Outputs{"clean": {0: 2}}
+		advances[i].Committed, advances[i].Outputs = ledger.Position{Offset: 2}, ledger.Outputs{"clean": {0: 2}}
 	}
 	require.ErrorIs(t, b.l.Flush(t.Context(), advances), ledger.ErrFenced)
 	require.Equal(t, "2 0", b.one(`select string_agg(w_offset::text, ' ' order by partition) from dedup_position`))
 
-	advances[1].W, advances[1].Outputs = ledger.Position{Offset: 1}, ledger.Outputs{}
+	advances[1].Committed, advances[1].Outputs = ledger.Position{Offset: 1}, ledger.Outputs{}
 	require.NoError(t, b.l.Flush(t.Context(), advances[1:]))
 	require.Equal(t, `2 {"clean": {"0": 2}}`, b.one(`select w_offset || ' ' || outputs from dedup_position where partition = 0`), "W never falls")
 	require.Equal(t, "1", b.one(`select seq from dedup_position where partition = 0`), "a flush is no chunk")
 
-	advances[1].W, advances[1].Outputs = ledger.Position{Offset: 3}, ledger.Outputs{"clean": {0: 2}}
+	advances[1].Committed, advances[1].Outputs = ledger.Position{Offset: 3}, ledger.Outputs{"clean": {0: 2}}
 	require.NoError(t, b.l.Flush(t.Context(), advances[1:]))
 	require.Equal(t, "3 3", b.one(`select w_offset || ' ' || d_offset from dedup_position where partition = 0`), "D goes with W over a control record")
 }

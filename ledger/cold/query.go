@@ -68,9 +68,9 @@ func (l *Ledger) Registrations(ctx context.Context, q *ledger.RegistrationsQuery
 	return l.search.Registrations(ctx, q)
 }
 
-// Sightings lists duplicate and invalid events.
-func (l *Ledger) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
-	return l.search.Sightings(ctx, q)
+// RecordEvents lists duplicate and invalid events.
+func (l *Ledger) RecordEvents(ctx context.Context, q *ledger.RecordEventsQuery) (*ledger.RecordEvents, error) {
+	return l.search.RecordEvents(ctx, q)
 }
 
 // searchPool creates a separate pool, so searches never take a registration's connection.

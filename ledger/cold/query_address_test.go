@@ -16,7 +16,7 @@ func toldAt(a *ledger.At) (all []string) {
 	for _, r := range a.Rows {
 		all = append(all, fmt.Sprintf("row %s %s %s", r.Scope, r.Key, r.Topic))
 	}
-	for _, s := range a.Sightings {
+	for _, s := range a.Events {
 		all = append(all, fmt.Sprintf("%s %s %s", s.Verdict, s.Scope, s.Key))
 	}
 	return all
@@ -24,7 +24,7 @@ func toldAt(a *ledger.At) (all []string) {
 
 func (b *bundle) at(place ledger.RecordAddress, who tenants, keys ...string) *ledger.At {
 	b.Helper()
-	q := ledger.AtQuery{Tenants: who, Place: place}
+	q := ledger.AtQuery{Tenants: who, Address: place}
 	for _, key := range keys {
 		q.Keys = append(q.Keys, ledger.Key{Scope: "acme:as2", Key: key})
 	}
@@ -77,14 +77,14 @@ func TestAt(t *testing.T) {
 	byID.Topic = other.key.Partition.Topic.String()
 	require.Equal(t, []string{"row acme:as2 other raw-1"}, toldAt(b.at(byID, all)))
 
-	for _, q := range []ledger.AtQuery{{Place: raw(0, -1)}, {}, {Place: ledger.RecordAddress{Client: "gw"}}, {Place: ledger.RecordAddress{Topic: "a\x00"}}} {
+	for _, q := range []ledger.AtQuery{{Address: raw(0, -1)}, {}, {Address: ledger.RecordAddress{Client: "gw"}}, {Address: ledger.RecordAddress{Topic: "a\x00"}}} {
 		q.Tenants = all
 		_, err := b.l.At(t.Context(), &q)
 		require.ErrorIs(t, err, ledger.ErrQuery)
 	}
-	_, err := b.l.At(t.Context(), &ledger.AtQuery{Tenants: tenants{"beta"}, Place: raw(0, 0), Keys: []ledger.Key{{Scope: "acme:as2", Key: "k"}}})
+	_, err := b.l.At(t.Context(), &ledger.AtQuery{Tenants: tenants{"beta"}, Address: raw(0, 0), Keys: []ledger.Key{{Scope: "acme:as2", Key: "k"}}})
 	require.ErrorIs(t, err, ledger.ErrForbidden)
-	_, err = b.l.At(t.Context(), &ledger.AtQuery{Place: raw(0, 0)})
+	_, err = b.l.At(t.Context(), &ledger.AtQuery{Address: raw(0, 0)})
 	require.ErrorIs(t, err, ledger.ErrForbidden, "nobody asks")
 }
 
@@ -117,7 +117,7 @@ func TestPlansAt(t *testing.T) {
 	now := time.Now().UTC()
 	month := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
 	reviews, keys, scans, err := b.l.ExplainAt(t.Context(), &ledger.AtQuery{
-		Tenants: tenants{"acme"}, Place: raw(0, 0), Keys: []ledger.Key{{Scope: "acme:as2", Key: "k"}}, Span: ledger.Span{Since: month, Until: month.AddDate(0, 0, 27)},
+		Tenants: tenants{"acme"}, Address: raw(0, 0), Keys: []ledger.Key{{Scope: "acme:as2", Key: "k"}}, Span: ledger.Span{Since: month, Until: month.AddDate(0, 0, 27)},
 	})
 	require.NoError(t, err)
 	for _, plan := range []string{reviews, keys} {

@@ -90,14 +90,14 @@ func (b *bundle) seenBy(t *testing.T, who tenants) []string {
 		}
 	}
 	for _, state := range []string{"", "open"} {
-		a, err := b.l.Sightings(t.Context(), &ledger.SightingsQuery{Tenants: asked, State: state})
+		a, err := b.l.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: asked, State: state})
 		if !refused(err) {
 			for _, s := range a.Items {
 				add(s.Scope)
 			}
 		}
 	}
-	loops, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: asked, MinRepeats: 1})
+	loops, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: asked, MinDuplicates: 1})
 	if !refused(err) {
 		for _, s := range loops.Items {
 			add(s.Scope)
@@ -163,12 +163,12 @@ func TestHistory(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, a.Events, 2, "rows of an alias")
 	require.Equal(t, "k", a.Events[0].Row.AliasOf)
-	drift := ledger.Sighting{}
+	drift := ledger.RecordEvent{}
 	a, err = b.l.History(t.Context(), &ledger.HistoryQuery{Tenants: tenants{"t1"}, Scope: "t1:as2", Key: "k"})
 	require.NoError(t, err)
 	for _, e := range a.Events {
-		if e.Sighting != nil && e.Sighting.Verdict == ledger.Drift {
-			drift = *e.Sighting
+		if e.Record != nil && e.Record.Verdict == ledger.Drift {
+			drift = *e.Record
 		}
 	}
 	require.Equal(t, []string{"open", "k", "raw-1", "gateway", "as2"}, []string{drift.State, drift.RowKey, drift.Topic, drift.SourceService, drift.Flow})
@@ -180,14 +180,14 @@ func toldEvent(e ledger.Event) string {
 	switch {
 	case e.Row != nil:
 		return fmt.Sprintf("row %d %s %s", e.Row.Origin.Offset, e.Row.ClosedBy, e.Row.Forwarded)
-	case e.Sighting != nil:
-		text := fmt.Sprintf("%s %d", e.Sighting.Verdict, e.Sighting.Origin.Offset)
-		if e.Sighting.Key != e.Sighting.RowKey && e.Sighting.RowKey != "" {
-			text += " " + e.Sighting.Key
+	case e.Record != nil:
+		text := fmt.Sprintf("%s %d", e.Record.Verdict, e.Record.Origin.Offset)
+		if e.Record.Key != e.Record.RowKey && e.Record.RowKey != "" {
+			text += " " + e.Record.Key
 		}
 		return text
 	default:
-		return "act " + e.Act.Actor
+		return "act " + e.Audit.Actor
 	}
 }
 
@@ -212,13 +212,13 @@ func TestSightings(t *testing.T) {
 	s.run(records[:7]...)
 	s.run(records[7:]...)
 	next := int64(13)
-	list := func(q ledger.SightingsQuery) (offsets []int64) {
+	list := func(q ledger.RecordEventsQuery) (offsets []int64) {
 		q.Limit = 3
 		if q.Tenants == nil {
 			q.Tenants = tenants{"t1"}
 		}
 		for {
-			a, err := b.l.Sightings(t.Context(), &q)
+			a, err := b.l.RecordEvents(t.Context(), &q)
 			require.NoError(t, err)
 			for _, item := range a.Items {
 				if item.Origin.Offset < 13 {
@@ -233,17 +233,17 @@ func TestSightings(t *testing.T) {
 			next++
 		}
 	}
-	require.Equal(t, []int64{8, 10, 11, 9, 12, 1, 2, 4, 5, 7, 3, 6}, list(ledger.SightingsQuery{}), "by time, scope, origin")
-	require.Equal(t, []int64{8, 10, 11, 9, 12, 1, 2, 4, 5, 7, 3, 6}, list(ledger.SightingsQuery{Tenants: tenants{"*"}}))
-	require.Equal(t, []int64{8, 11, 2, 5}, list(ledger.SightingsQuery{Verdict: ledger.Drift}))
-	require.Equal(t, []int64{8, 11, 9, 12, 2, 5, 3, 6}, list(ledger.SightingsQuery{State: "open"}))
-	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.SightingsQuery{State: "open", Verdict: ledger.Invalid, Tenants: tenants{"*"}}))
-	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.SightingsQuery{Flow: "as4"}))
-	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.SightingsQuery{Scope: "t1:as4"}))
-	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.SightingsQuery{Reason: "key.not_found", State: "open"}))
-	require.Empty(t, list(ledger.SightingsQuery{State: "released"}))
-	require.Empty(t, list(ledger.SightingsQuery{Span: ledger.Span{Until: time.Now().Add(-time.Hour)}}))
-	require.Empty(t, list(ledger.SightingsQuery{Tenants: tenants{"t2"}}))
+	require.Equal(t, []int64{8, 10, 11, 9, 12, 1, 2, 4, 5, 7, 3, 6}, list(ledger.RecordEventsQuery{}), "by time, scope, origin")
+	require.Equal(t, []int64{8, 10, 11, 9, 12, 1, 2, 4, 5, 7, 3, 6}, list(ledger.RecordEventsQuery{Tenants: tenants{"*"}}))
+	require.Equal(t, []int64{8, 11, 2, 5}, list(ledger.RecordEventsQuery{Verdict: ledger.Drift}))
+	require.Equal(t, []int64{8, 11, 9, 12, 2, 5, 3, 6}, list(ledger.RecordEventsQuery{State: "open"}))
+	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.RecordEventsQuery{State: "open", Verdict: ledger.Invalid, Tenants: tenants{"*"}}))
+	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.RecordEventsQuery{Flow: "as4"}))
+	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.RecordEventsQuery{Scope: "t1:as4"}))
+	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.RecordEventsQuery{Reason: "key.not_found", State: "open"}))
+	require.Empty(t, list(ledger.RecordEventsQuery{State: "released"}))
+	require.Empty(t, list(ledger.RecordEventsQuery{Span: ledger.Span{Until: time.Now().Add(-time.Hour)}}))
+	require.Empty(t, list(ledger.RecordEventsQuery{Tenants: tenants{"t2"}}))
 }
 
 // A key that comes again and again is listed with all of its repeats, though only
@@ -269,20 +269,20 @@ func TestLoops(t *testing.T) {
 			a, err := b.l.Loops(t.Context(), &q)
 			require.NoError(t, err)
 			for _, l := range a.Items {
-				all = append(all, fmt.Sprintf("%s %s %d", l.Scope, l.Key, l.Repeats))
+				all = append(all, fmt.Sprintf("%s %s %d", l.Scope, l.Key, l.Duplicates))
 				require.True(t, l.Open)
 				require.Equal(t, "gateway", l.SourceService)
-				require.Equal(t, l.LastSeenAt.Sub(l.FirstSeenAt)/time.Duration(l.Repeats), l.Interval())
+				require.Equal(t, l.LastSeenAt.Sub(l.FirstSeenAt)/time.Duration(l.Duplicates), l.Interval())
 			}
 			if q.Cursor = a.Next; a.Next == "" {
 				return all
 			}
 		}
 	}
-	require.Equal(t, []string{"t2:as2 often 20", "t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"*"}, MinRepeats: 20}))
-	require.Equal(t, []string{"t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"*"}, MinRepeats: 21}))
-	require.Equal(t, []string{"t1:as2 twice 2", "t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"t1"}, MinRepeats: 2}))
-	require.Empty(t, ask(ledger.LoopsQuery{Tenants: tenants{"t1"}, MinRepeats: math.MaxInt64}))
+	require.Equal(t, []string{"t2:as2 often 20", "t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"*"}, MinDuplicates: 20}))
+	require.Equal(t, []string{"t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"*"}, MinDuplicates: 21}))
+	require.Equal(t, []string{"t1:as2 twice 2", "t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"t1"}, MinDuplicates: 2}))
+	require.Empty(t, ask(ledger.LoopsQuery{Tenants: tenants{"t1"}, MinDuplicates: math.MaxInt64}))
 	_, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{"t1"}})
 	require.ErrorIs(t, err, ledger.ErrQuery)
 }
@@ -347,7 +347,7 @@ func TestActions(t *testing.T) {
 			for _, act := range a.Items {
 				all = append(all, fmt.Sprint(act.ID))
 				require.JSONEq(t, `{"n": 1}`, string(act.Detail))
-				require.Equal(t, fmt.Sprintf("raw-1/0/%d", act.ID), act.Place)
+				require.Equal(t, fmt.Sprintf("raw-1/0/%d", act.ID), act.Target)
 			}
 			if q.Cursor = a.Next; a.Next == "" {
 				return strings.Join(all, " ")
@@ -371,7 +371,7 @@ func TestLoopIntervalAfterABacklog(t *testing.T) {
 		records[i] = rec{offset: int64(i), key: "k", payload: "a", time: time.Unix(int64(60*(i+1)), 0)}
 	}
 	b.session(1, 0).run(records...)
-	loops, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{"*"}, MinRepeats: 20})
+	loops, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{"*"}, MinDuplicates: 20})
 	require.NoError(t, err)
 	require.Equal(t, time.Minute, loops.Items[0].Interval())
 }

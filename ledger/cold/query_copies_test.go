@@ -12,14 +12,14 @@ import (
 )
 
 // copies returns the offsets that a query finds, two to a page.
-func (b *bundle) copies(q ledger.SightingsQuery) string {
+func (b *bundle) copies(q ledger.RecordEventsQuery) string {
 	b.Helper()
 	if q.Tenants == nil {
 		q.Tenants = tenants{"*"}
 	}
 	var offsets []string
 	for q.Limit = 2; ; {
-		a, err := b.l.Sightings(b.Context(), &q)
+		a, err := b.l.RecordEvents(b.Context(), &q)
 		require.NoError(b, err)
 		for _, x := range a.Items {
 			offsets = append(offsets, fmt.Sprint(x.Origin.Offset)+string(x.Forwarded)+map[bool]string{true: "released"}[x.Released])
@@ -50,7 +50,7 @@ func TestSearchFindsCopies(t *testing.T) {
 	b.exec(`insert into dedup_resend (id, state, doc) values (gen_random_uuid(), 'sent', jsonb_build_object(
 		'kind', 'release', 'sha256', encode(sha256('c'), 'hex'), 'raw', '{"topic": "raw-1", "partition": 0, "offset": 3}'::jsonb))`)
 	field := &ledger.KeyPattern{Keys: []string{"hdr:7"}, Regexp: regexp.MustCompile(`/7+$`), Contains: "7"}
-	for want, q := range map[string]ledger.SightingsQuery{
+	for want, q := range map[string]ledger.RecordEventsQuery{
 		"7 6 5 2pending":       {PayloadSHA256: sha("b")},
 		"5 2pending":           {PayloadSHA256: sha("b"), Tenants: tenants{"t1"}},
 		"6":                    {PayloadSHA256: sha("b"), Scope: "t2:namespace", Flow: "as2"},
@@ -62,7 +62,7 @@ func TestSearchFindsCopies(t *testing.T) {
 	} {
 		require.Equal(t, want, b.copies(q))
 	}
-	_, err := b.l.Sightings(t.Context(), &ledger.SightingsQuery{Tenants: tenants{"t1"}, Scope: "t2:as2", PayloadSHA256: sha("b")})
+	_, err := b.l.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: tenants{"t1"}, Scope: "t2:as2", PayloadSHA256: sha("b")})
 	require.ErrorIs(t, err, ledger.ErrForbidden)
 }
 
@@ -80,8 +80,8 @@ func TestAnAliasShowsTheCopiesOfItsOriginal(t *testing.T) {
 		found, err := b.l.Registrations(t.Context(), &q)
 		require.NoError(t, err)
 		require.Equal(t, [2]int64{2, 1}, [2]int64{found.Items[0].RetryCount, found.Items[0].DriftCount})
-		require.Equal(t, "1 2", b.copies(ledger.SightingsQuery{Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, Found: found}))
-		require.Empty(t, b.copies(ledger.SightingsQuery{Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, Found: found, Tenants: tenants{"t2"}}))
+		require.Equal(t, "1 2", b.copies(ledger.RecordEventsQuery{Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, Found: found}))
+		require.Empty(t, b.copies(ledger.RecordEventsQuery{Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, Found: found, Tenants: tenants{"t2"}}))
 	}
 }
 
@@ -94,9 +94,9 @@ func TestCopiesAreFoundByIndex(t *testing.T) {
 	b.exec(`insert into dedup_sighting (seen_at, origin_gate, scope, key, status, payload_sha256, flow)
 		select now(), 2, 't1:as2', 'k' || n, 'SEEN', sha256(n::text::bytea), 'as2' from generate_series(1, 5000) n; analyze dedup_sighting`)
 	month := b.one(`select min(tableoid::regclass::text) from dedup_sighting`)
-	for index, q := range map[string]ledger.SightingsQuery{"payload_head|substr": {PayloadSHA256: sha("b")}, "scope_key": {Key: "k"}, "drift|expr": {Prefix: "k"}} {
+	for index, q := range map[string]ledger.RecordEventsQuery{"payload_head|substr": {PayloadSHA256: sha("b")}, "scope_key": {Key: "k"}, "drift|expr": {Prefix: "k"}} {
 		q.Tenants = tenants{"t1"}
-		plan, err := b.l.ExplainSightings(t.Context(), &q)
+		plan, err := b.l.ExplainRecordEvents(t.Context(), &q)
 		require.NoError(t, err)
 		require.Regexp(t, "using "+month+"_("+index+")", plan)
 		require.NotRegexp(t, `Seq Scan on dedup_sighting|using `+month+`_seen_at_idx on`, plan)
@@ -110,7 +110,7 @@ func BenchmarkCopies(b *testing.B) {
 	bb.exec(`insert into dedup_sighting (seen_at, origin_gate, scope, key, status, payload_sha256, flow)
 		select now(), 2, 't1:as2', 'edi:x/' || n, case n % 20 when 0 then 'DRIFT' else 'SEEN' end, sha256(n::text::bytea), 'as2'
 		from generate_series(1, 300000) n; analyze dedup_sighting`)
-	for name, q := range map[string]ledger.SightingsQuery{
+	for name, q := range map[string]ledger.RecordEventsQuery{
 		"hash":  {PayloadSHA256: sha("4720")},
 		"key":   {Key: "edi:x/4720"},
 		"field": {Pattern: &ledger.KeyPattern{Regexp: regexp.MustCompile(`/4720$`), Contains: "4720"}},

@@ -21,9 +21,9 @@ func (b *bundle) remembered(scopes ...string) (keys []string, uncommitted int) {
 			r, err := b.l.CacheEntriesIn(b.Context(), ledger.PageRange{Month: m.Month, From: page, To: page + 1}, scopes)
 			require.NoError(b, err)
 			uncommitted += r.Uncommitted
-			for i := range r.Facts {
-				require.False(b, r.Facts[i].Inserted, "it could meet a witness")
-				keys = append(keys, r.Facts[i].Key)
+			for i := range r.Entries {
+				require.False(b, r.Entries[i].Inserted, "it could meet a witness")
+				keys = append(keys, r.Entries[i].Key)
 			}
 		}
 	}

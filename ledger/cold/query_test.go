@@ -216,25 +216,25 @@ func TestPlansOfSightingsOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 		span := ledger.Span{Since: month.AddDate(0, 1-n, 0), Until: month.AddDate(0, 0, 27)}
 		for name, explain := range map[string]func(tenants) (string, error){
 			"sightings": func(of tenants) (string, error) {
-				return b.l.ExplainSightings(t.Context(), &ledger.SightingsQuery{Tenants: of, Span: span})
+				return b.l.ExplainRecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: of, Span: span})
 			},
 			"sightings of a verdict": func(of tenants) (string, error) {
-				return b.l.ExplainSightings(t.Context(), &ledger.SightingsQuery{Tenants: of, Span: span, Verdict: ledger.Drift, Reason: "alias"})
+				return b.l.ExplainRecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: of, Span: span, Verdict: ledger.Drift, Reason: "alias"})
 			},
 			"sightings of a scope": func(of tenants) (string, error) {
-				return b.l.ExplainSightings(t.Context(), &ledger.SightingsQuery{Tenants: of, Span: span, Scope: "t1:as2"})
+				return b.l.ExplainRecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: of, Span: span, Scope: "t1:as2"})
 			},
 			"open sightings": func(of tenants) (string, error) {
-				return b.l.ExplainSightings(t.Context(), &ledger.SightingsQuery{Tenants: of, Span: span, State: "open"})
+				return b.l.ExplainRecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: of, Span: span, State: "open"})
 			},
 			"dismissed sightings": func(of tenants) (string, error) {
-				return b.l.ExplainSightings(t.Context(), &ledger.SightingsQuery{Tenants: of, Span: span, State: "dismissed"})
+				return b.l.ExplainRecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: of, Span: span, State: "dismissed"})
 			},
 			"loops": func(of tenants) (string, error) {
-				return b.l.ExplainLoops(t.Context(), &ledger.LoopsQuery{Tenants: of, Span: span, MinRepeats: 20})
+				return b.l.ExplainLoops(t.Context(), &ledger.LoopsQuery{Tenants: of, Span: span, MinDuplicates: 20})
 			},
 			"loops of a scope": func(of tenants) (string, error) {
-				return b.l.ExplainLoops(t.Context(), &ledger.LoopsQuery{Tenants: of, Span: span, Scope: "t1:as2", MinRepeats: 20})
+				return b.l.ExplainLoops(t.Context(), &ledger.LoopsQuery{Tenants: of, Span: span, Scope: "t1:as2", MinDuplicates: 20})
 			},
 			"history": func(of tenants) (string, error) {
 				return b.l.ExplainHistory(t.Context(), &ledger.HistoryQuery{Tenants: of, Span: span, Scope: "t1:as2", Key: "k"})

@@ -80,11 +80,11 @@ func (w *writer) run(b *bundle) error {
 		if w.random.IntN(3) == 0 {
 			at = max(0, to-w.random.IntN(60))
 			claim := ledger.NewFencingToken()
-			row, _, err := b.l.Claim(b.Context(), w.key, claim)
+			row, _, err := b.l.Fence(b.Context(), w.key, claim)
 			if err != nil {
 				return err
 			}
-			w.claim, w.seq, w.d = claim, row.Seq, row.D
+			w.claim, w.seq, w.d = claim, row.Seq, row.Decided
 		}
 		w.next = at
 	}

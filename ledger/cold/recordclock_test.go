@@ -116,7 +116,7 @@ func requireSameVerdict(t *testing.T, r *ledger.Registration, first, again *ledg
 
 func outputOf(r *ledger.Registration, e *ledger.Entry) ledger.RecoveredOutput {
 	o := ledger.RecoveredOutput{
-		Verdict: ledger.New, Origin: r.Origin, Account: r.Account, Key: r.Keys[0], PayloadSHA256: r.PayloadSHA256,
+		Verdict: ledger.New, Origin: r.Origin, TenantFlow: r.TenantFlow, Key: r.Keys[0], PayloadSHA256: r.PayloadSHA256,
 		FirstSeenAt: e.FirstSeenAt, ExpiresAt: e.ExpiresAt, WindowEnd: e.WindowEnd, RecordTime: r.RecordTime,
 	}
 	for _, alias := range r.Keys[1:] {

@@ -14,11 +14,11 @@ import (
 
 var learn = newFunction("dedup_learn_7", "seq, d_epoch, d_offset", 39)
 
-// Learn applies a recovery batch in one statement and returns the new seq and decided
+// Recover applies a recovery batch in one statement and returns the new seq and decided
 // offset. Repeating it changes only seq.
-func (l *Ledger) Learn(ctx context.Context, batch *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
+func (l *Ledger) Recover(ctx context.Context, batch *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
 	kept := *batch
-	if kept.Learned, err = l.withoutErased(ctx, batch.Learned); err != nil {
+	if kept.Recovered, err = l.withoutErased(ctx, batch.Recovered); err != nil {
 		return 0, ledger.Position{}, err
 	}
 	p, err := recoveryParams(&kept, l.config.KeepPerKey)
@@ -35,8 +35,8 @@ func (l *Ledger) Learn(ctx context.Context, batch *ledger.RecoveryBatch) (seq in
 }
 
 func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
-	for i := range batch.Learned {
-		o := batch.Learned[i].Origin
+	for i := range batch.Recovered {
+		o := batch.Recovered[i].Origin
 		if o.Topic != batch.Partition.Topic || o.Partition != batch.Partition.Partition {
 			return nil, fmt.Errorf("recovered output %d belongs to partition %s/%d, but the batch to %s", i, o.Topic, o.Partition, batch.Partition)
 		}
@@ -48,7 +48,7 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	p := &params{}
 	p.uuid(batch.Partition.Topic)
 	p.int4(batch.Partition.Partition)
-	p.uuid(batch.Claim)
+	p.uuid(batch.Token)
 	p.int8(batch.Seq)
 	p.int8(batch.KnownSeq)
 	p.int4(batch.KnownD.Epoch)
@@ -57,15 +57,15 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	p.int8(batch.To.Offset)
 	p.text(outputs)
 	p.int4(int32(keep)) //nolint:gosec // a small setting
-	p.arrays(textArray(recoveryScopes(batch.Learned)))
-	addRecovered(p, batch.Learned)
+	p.arrays(textArray(recoveryScopes(batch.Recovered)))
+	addRecovered(p, batch.Recovered)
 	addGaps(p, batch.Gaps)
-	ends, observed := times(len(batch.Learned)), newArray(pgtype.BoolOID, len(batch.Learned), 1)
-	documents := texts(len(batch.Learned))
-	for i := range batch.Learned {
-		documents.text(strconv.FormatInt(batch.Learned[i].Repeat, 10) + documentText(batch.Learned[i].Document))
-		ends.time(batch.Learned[i].WindowEnd)
-		observed.bool(batch.Learned[i].Observed)
+	ends, observed := times(len(batch.Recovered)), newArray(pgtype.BoolOID, len(batch.Recovered), 1)
+	documents := texts(len(batch.Recovered))
+	for i := range batch.Recovered {
+		documents.text(strconv.FormatInt(batch.Recovered[i].CountDuplicates, 10) + documentText(batch.Recovered[i].Document))
+		ends.time(batch.Recovered[i].WindowEnd)
+		observed.bool(batch.Recovered[i].Observed)
 	}
 	p.arrays(ends, observed, documents)
 	return p, nil
@@ -128,7 +128,7 @@ func addRecovered(p *params, recovered []ledger.RecoveredOutput) {
 		status.text(o.Verdict.String())
 		epoch.int32(o.Origin.Epoch)
 		offset.int64(o.Origin.Offset)
-		account.optional(o.Account)
+		account.optional(o.TenantFlow)
 		if o.Key.Key == "" {
 			scope.null()
 			digest.null()

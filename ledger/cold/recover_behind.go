@@ -16,7 +16,7 @@ func (k *chunk) callerEntries(calls []ledger.Request, open []int) (all *array, a
 			continue
 		}
 		at := &entries[k.scope[j]-1]
-		switch e := callerEntry(calls[i].Entry, calls[i].Shared); e {
+		switch e := callerEntry(calls[i].AllowedIngress, calls[i].Shared); e {
 		case "":
 		case "both":
 			*at, asked = e, true
@@ -63,7 +63,7 @@ func (l *Ledger) refuseBehind(ctx context.Context, k *chunk, calls []ledger.Requ
 	refused := make([]bool, len(open))
 	for j, i := range open {
 		if k.keyed(j) && is[k.scope[j]] {
-			refused[j], out.Called[i].Refused = true, ledger.CodeBehindKafka
+			refused[j], out.Results[i].Refused = true, ledger.CodeBehindKafka
 		}
 	}
 	return without(open, func(j int) bool { return refused[j] }), nil

@@ -12,14 +12,14 @@ import (
 // vouch says that nothing of the partition is missing.
 func (s *session) vouch() (refused []ledger.Partition) {
 	s.b.Helper()
-	_, refused, err := s.b.l.Vouch(s.b.Context(), []ledger.Advance{*s.known()})
+	_, refused, err := s.b.l.MarkInSync(s.b.Context(), []ledger.Advance{*s.known()})
 	require.NoError(s.b, err)
 	return refused
 }
 
 func (s *session) doubt() {
 	s.b.Helper()
-	kept, err := s.b.l.Doubt(s.b.Context(), s.key.Partition, s.claim)
+	kept, err := s.b.l.MarkStale(s.b.Context(), s.key.Partition, s.claim)
 	require.NoError(s.b, err)
 	require.True(s.b, kept)
 }
@@ -36,7 +36,7 @@ func TestCallsWhilePostgresIsBehind(t *testing.T) {
 		return func() { b.exec(`update dedup_position set known_by = '` + known + `' where topic = 'raw-1'`) }
 	}
 	withdraw := func(scope, entry string) error {
-		_, err := b.l.Withdraw(t.Context(), ledger.Withdrawal{Key: ledger.Key{Scope: scope, Key: "none"}, Client: "gw", Attempt: "1", Entry: entry})
+		_, err := b.l.Withdraw(t.Context(), ledger.Withdrawal{Key: ledger.Key{Scope: scope, Key: "none"}, Client: "gw", Attempt: "1", AllowedIngress: entry})
 		return err
 	}
 	for name, c := range map[string]func(){
@@ -86,7 +86,7 @@ func TestVouch(t *testing.T) {
 	}
 	s = lost.take()
 	require.Equal(t, []ledger.Partition{s.key.Partition}, lost.vouch(), "another session's by now")
-	kept, err := b.l.Doubt(t.Context(), s.key.Partition, lost.claim)
+	kept, err := b.l.MarkStale(t.Context(), s.key.Partition, lost.claim)
 	require.NoError(t, err)
 	require.False(t, kept)
 	require.Empty(t, s.vouch())
@@ -111,7 +111,7 @@ func TestVouch(t *testing.T) {
 	require.Equal(t, no, call("4"))
 	b.l = b.open(cold.Config{NoStatementCache: true}) // behind a pooler
 	require.Equal(t, no, call("4"))
-	_, err = b.l.Withdraw(t.Context(), ledger.Withdrawal{Key: ledger.Key{Scope: "t1:as2", Key: "k"}, Client: "gw", Attempt: "4", Entry: "both"})
+	_, err = b.l.Withdraw(t.Context(), ledger.Withdrawal{Key: ledger.Key{Scope: "t1:as2", Key: "k"}, Client: "gw", Attempt: "4", AllowedIngress: "both"})
 	require.ErrorIs(t, err, ledger.ErrBehind)
 	require.Empty(t, again.vouch())
 	require.Equal(t, []string{"SEEN 4"}, call("4"))

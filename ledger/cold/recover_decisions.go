@@ -122,6 +122,6 @@ func (l *Ledger) withoutErased(ctx context.Context, outputs []ledger.RecoveredOu
 		return outputs, err
 	}
 	return slices.DeleteFunc(slices.Clone(outputs), func(o ledger.RecoveredOutput) bool {
-		return erased.Cover(o.Account, o.FirstSeenAt, o.Timestamp)
+		return erased.Cover(o.TenantFlow, o.FirstSeenAt, o.Timestamp)
 	}), nil
 }

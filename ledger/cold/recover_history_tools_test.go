@@ -68,7 +68,7 @@ func (h *drawnHistory) add(partition int32) {
 	if h.IntN(30) == 0 {
 		offset += 2 // a gap
 	}
-	o.Origin = ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1}, Partition: partition, Offset: offset}
+	o.Origin = ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1}, Partition: partition, Offset: offset}
 	o.Bytes, o.Timestamp = h.Int64N(1000), h.now
 	h.outputs[partition] = append(h.outputs[partition], o)
 }
@@ -77,7 +77,7 @@ func (h *drawnHistory) original() ledger.RecoveredOutput {
 	scope := oneOf(h.Rand, ledgerClockScope, ledgerClockScope, recordClockScope, bothClocksScope, erasedScope)
 	n := h.IntN(drawnKeys)
 	o := ledger.RecoveredOutput{
-		Verdict: ledger.New, Account: scope, Key: ledger.Key{Scope: scope, Key: drawnKey(n)},
+		Verdict: ledger.New, TenantFlow: scope, Key: ledger.Key{Scope: scope, Key: drawnKey(n)},
 		SourceService: "gateway", FirstSeenAt: h.now, RecordTime: h.now.Add(-time.Second),
 		ExpiresAt: h.now.Add(oneOf(h.Rand, time.Hour, 90*24*time.Hour)),
 	}
@@ -115,7 +115,7 @@ func (h *drawnHistory) setPayload(o *ledger.RecoveredOutput, version int) {
 func (h *drawnHistory) duplicate() ledger.RecoveredOutput {
 	among := min(len(h.originals), oneOf(h.Rand, 2, 2, 10, len(h.originals)))
 	o := h.originals[len(h.originals)-1-h.IntN(among)]
-	o.Verdict, o.Reason, o.Repeat = ledger.Seen, oneOf(h.Rand, "", "", ledger.ReasonFeedRepeats), h.Int64N(9)
+	o.Verdict, o.Reason, o.CountDuplicates = ledger.Seen, oneOf(h.Rand, "", "", ledger.ReasonFeedRepeats), h.Int64N(9)
 	h.setPayload(&o, 0)
 
 	if h.IntN(2) == 0 {
@@ -142,7 +142,7 @@ func (h *drawnHistory) keyless() ledger.RecoveredOutput {
 		ledger.RecoveredOutput{Verdict: ledger.Invalid, Reason: "key.missing", Sender: "bank"},
 		ledger.RecoveredOutput{Verdict: ledger.Invalid, Reason: "key.missing", Observed: true},
 	)
-	o.Account = oneOf(h.Rand, ledgerClockScope, erasedScope, "")
+	o.TenantFlow = oneOf(h.Rand, ledgerClockScope, erasedScope, "")
 	o.PayloadSHA256 = sha256.Sum256(fmt.Append(nil, h.IntN(drawnVersions)))
 	return o
 }
@@ -158,8 +158,8 @@ func (h *drawnHistory) batches() (all []ledger.RecoveryBatch) {
 		}
 
 		batch := ledger.RecoveryBatch{Partition: ledger.Partition{Topic: ledger.TopicID{1}, Partition: int32(p)}}
-		batch.Learned, left[p] = left[p][:size], left[p][size:]
-		for _, o := range batch.Learned {
+		batch.Recovered, left[p] = left[p][:size], left[p][size:]
+		for _, o := range batch.Recovered {
 			if o.Origin.Offset > next[p] {
 				gap := ledger.Range{From: ledger.Position{Offset: next[p]}, To: ledger.Position{Offset: o.Origin.Offset}}
 				batch.Gaps = append(batch.Gaps, gap)
@@ -181,9 +181,9 @@ func (h *drawnHistory) sentAgain(from int64, n int) (records []rec) {
 	for i := range int64(n) {
 		o := h.originals[len(h.originals)-1-h.IntN(min(len(h.originals), 20))]
 		records = append(records, rec{
-			offset: from + i, scope: o.Account, key: o.Key.Key, aliases: o.Aliases, onDrift: ledger.DriftPass,
+			offset: from + i, scope: o.TenantFlow, key: o.Key.Key, aliases: o.Aliases, onDrift: ledger.DriftPass,
 			payload: fmt.Sprint(i), mode: "body", canon: fmt.Sprint(o.Key.Key, h.IntN(drawnVersions)),
-			window: 3 * time.Hour, time: h.now, timed: o.Account == recordClockScope,
+			window: 3 * time.Hour, time: h.now, timed: o.TenantFlow == recordClockScope,
 		})
 	}
 	return records

@@ -69,14 +69,14 @@ with this as (select dedup_server_1() as server),
               returning 1)
 select this.server, coalesce((select told from same), false) or exists (select from tell) from this`
 
-// Vouch marks partitions as in sync with Kafka, so API requests can be answered. It
+// MarkInSync marks partitions as in sync with Kafka, so API requests can be answered. It
 // returns the server ID and the partitions that were fenced or lost commits.
-func (l *Ledger) Vouch(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error) {
+func (l *Ledger) MarkInSync(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error) {
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		for i := range as {
 			a, told := &as[i], false
-			if err := conn.QueryRow(sent, markInSyncSQL, uuid.UUID(a.Partition.Topic), a.Partition.Partition, uuid.UUID(a.Claim),
-				a.Seq, a.D.Epoch, a.D.Offset).Scan(&server, &told); err != nil {
+			if err := conn.QueryRow(sent, markInSyncSQL, uuid.UUID(a.Partition.Topic), a.Partition.Partition, uuid.UUID(a.Token),
+				a.Seq, a.Decided.Epoch, a.Decided.Offset).Scan(&server, &told); err != nil {
 				return err
 			}
 			if !told {
@@ -95,8 +95,8 @@ const markStaleSQL = `
 update dedup_position p set known_by = '', updated_at = clock_timestamp()
 where p.topic_id = $1 and p.partition = $2 and p.claim = $3`
 
-// Doubt marks a partition as stale. Until Vouch, API requests for scopes that Kafka may
+// MarkStale marks a partition as stale. Until MarkInSync, API requests for scopes that Kafka may
 // feed are refused. kept is false if the fencing token changed.
-func (l *Ledger) Doubt(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
+func (l *Ledger) MarkStale(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
 	return l.exec(ctx, fmt.Sprintf("marking partition %s stale", of), markStaleSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim))
 }

@@ -121,7 +121,7 @@ func decideOn(t *testing.T, batches []ledger.RecoveryBatch, now time.Time) []sta
 		from dedup_sighting where state = 'open' and origin_offset % 4 = 0`)
 
 	tenant, _, _ := strings.Cut(erasedScope, ":")
-	erasure := state.Decision{ID: uuid.New(), Kind: "tenant.erase", At: now, Actor: "maria", Place: tenant}
+	erasure := state.Decision{ID: uuid.New(), Kind: "tenant.erase", At: now, Actor: "maria", Target: tenant}
 	return append(lost.receipts(), erasure)
 }
 
@@ -168,9 +168,9 @@ func (r *recovering) tick() {
 
 func (r *recovering) recover(batch ledger.RecoveryBatch) {
 	r.tick()
-	batch.Claim = r.sessions[batch.Partition.Partition].claim
+	batch.Token = r.sessions[batch.Partition.Partition].claim
 	batch.Outputs = ledger.Outputs{"clean": {0: batch.To.Offset}}
-	_, _, err := r.l.Learn(r.Context(), &batch)
+	_, _, err := r.l.Recover(r.Context(), &batch)
 	require.NoError(r, err)
 }
 

@@ -13,7 +13,7 @@ import (
 func (s *session) learned(v ledger.Verdict, r rec, first time.Time) ledger.RecoveredOutput {
 	reg := s.registration(r)
 	o := ledger.RecoveredOutput{
-		Verdict: v, Origin: reg.Origin, Account: reg.Account, Reason: r.reason, Bytes: reg.Bytes,
+		Verdict: v, Origin: reg.Origin, TenantFlow: reg.TenantFlow, Reason: r.reason, Bytes: reg.Bytes,
 		PayloadSHA256: reg.PayloadSHA256, SourceService: reg.SourceService,
 	}
 	if len(reg.Keys) > 0 {
@@ -28,14 +28,14 @@ func (s *session) learned(v ledger.Verdict, r rec, first time.Time) ledger.Recov
 
 func (s *session) learn(to int64, seq int64, learned ...ledger.RecoveredOutput) (int64, ledger.Position) {
 	s.b.Helper()
-	newSeq, d, err := s.b.l.Learn(s.b.Context(), s.lesson(to, seq, learned...))
+	newSeq, d, err := s.b.l.Recover(s.b.Context(), s.lesson(to, seq, learned...))
 	require.NoError(s.b, err)
 	return newSeq, d
 }
 
 func (s *session) lesson(to int64, seq int64, learned ...ledger.RecoveredOutput) *ledger.RecoveryBatch {
 	return &ledger.RecoveryBatch{
-		Partition: s.key.Partition, Claim: s.claim, Learned: learned, Seq: seq, KnownSeq: s.seq, KnownD: s.d,
+		Partition: s.key.Partition, Token: s.claim, Recovered: learned, Seq: seq, KnownSeq: s.seq, KnownD: s.d,
 		To: ledger.Position{Offset: to}, Outputs: ledger.Outputs{"clean": {3: 9}},
 	}
 }
@@ -58,7 +58,7 @@ func TestLearn(t *testing.T) {
 	lesson := s.lesson(8, 41, outputs...)
 	lesson.Gaps = []ledger.Range{{From: ledger.Position{Offset: 2}, To: ledger.Position{Offset: 4}}}
 	for range 2 { // a lost answer
-		_, d, err := b.l.Learn(t.Context(), lesson)
+		_, d, err := b.l.Recover(t.Context(), lesson)
 		require.NoError(t, err)
 		require.Equal(t, ledger.Position{Offset: 8}, d)
 	}
@@ -161,7 +161,7 @@ func TestLearnUnderALostClaim(t *testing.T) {
 	b := setup(t)
 	s := b.session(1, 0)
 	s.take()
-	_, _, err := b.l.Learn(t.Context(), s.lesson(1, 0, s.learned(ledger.New, rec{offset: 0, key: "k"}, ago(0))))
+	_, _, err := b.l.Recover(t.Context(), s.lesson(1, 0, s.learned(ledger.New, rec{offset: 0, key: "k"}, ago(0))))
 	require.ErrorIs(t, err, ledger.ErrFenced)
 	require.Equal(t, "0", b.one(`select count(*) from dedup_ledger`))
 }
@@ -254,10 +254,10 @@ func TestRejectUnderALostClaimOrUndecided(t *testing.T) {
 func TestCountWitnesses(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	was := ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{7}, Partition: 3, Offset: 12}
-	fact := ledger.CacheEntry{Origin: ledger.Origin{Gate: ledger.IngressKafka}, PayloadSHA256: sha256.Sum256(nil)}
+	was := ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{7}, Partition: 3, Offset: 12}
+	fact := ledger.CacheEntry{Origin: ledger.Origin{Ingress: ledger.IngressKafka}, PayloadSHA256: sha256.Sum256(nil)}
 	for range 2 {
-		require.NoError(t, b.l.CountWitnesses(t.Context(), []ledger.CacheMismatch{{Fact: fact, Was: was}, {Fact: fact, Was: was}}))
+		require.NoError(t, b.l.CountMismatches(t.Context(), []ledger.CacheMismatch{{Entry: fact, Was: was}, {Entry: fact, Was: was}}))
 	}
 	require.Equal(t, "4 0", b.one(`select witness_kafka || ' ' || witness_api from dedup_meta`))
 	require.Contains(t, b.one(`select witness_last from dedup_meta`), "/3/0/12")

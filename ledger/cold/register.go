@@ -144,10 +144,10 @@ func readStored(e *ledger.Entry, f *fields) {
 	f.raw() // place
 	e.FirstSeenAt, e.ExpiresAt, e.RetryCount, e.DriftCount = f.time(), f.time(), f.int64(), f.int64()
 	o := &e.Origin
-	o.Gate = ledger.Ingress(f.int64()) //nolint:gosec // 1 to 3
+	o.Ingress = ledger.Ingress(f.int64()) //nolint:gosec // 1 to 3
 	copy(o.Topic[:], f.raw())
 	o.Partition, o.Epoch, o.Offset, o.Client, o.Attempt = f.int32(), f.int32(), f.int64(), f.text(), f.text()
-	if o.Gate == ledger.IngressAPI {
+	if o.Ingress == ledger.IngressAPI {
 		o.Offset = 0 // only an ordinal within the statement
 	}
 	copy(e.PayloadSHA256[:], f.raw())
@@ -181,7 +181,7 @@ func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 			a.matches[repeat].fill(n.res)
 			switch {
 			case fresh.add(n, row, a.matches[repeat].counted):
-			case n.res.Repeat > 0:
+			case n.res.CountDuplicates > 0:
 				again = append(again, n)
 			}
 			if a.ends != nil && n.res.Entry.Origin == n.reg.Origin {

@@ -50,7 +50,7 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 
 	c.bool(k.hasRecordClock(i))
 	c.bool(k.observed(i))
-	c.bool(r.HashRevised && k.Gate != ledger.IngressImport)
+	c.bool(r.HashRevised && k.Ingress != ledger.IngressImport)
 	c.text(k.onDrift(i))
 
 	c.optional(document.Accounts)
@@ -67,7 +67,7 @@ func (k *chunk) addKeyAndOrigin(c *composites, ref keyRef) {
 	i := ref.of
 	r := &k.Registrations[i]
 	keyed := k.keyed(i)
-	kafka := k.Gate == ledger.IngressKafka
+	kafka := k.Ingress == ledger.IngressKafka
 
 	var key, primary ledger.Key
 	if len(r.Keys) > 0 {
@@ -82,13 +82,13 @@ func (k *chunk) addKeyAndOrigin(c *composites, ref keyRef) {
 	c.int8If(keyed, key.Digest())
 
 	c.int8(r.Bytes)
-	c.int8If(k.Gate != ledger.IngressAPI || k.calls, k.offsetOf(i))
+	c.int8If(k.Ingress != ledger.IngressAPI || k.calls, k.offsetOf(i))
 	c.int4If(keyed, seconds(key.Window))
 	c.int4If(kafka, r.Origin.Epoch)
 	c.int4If(kafka, r.Origin.Partition)
 	c.rawIf(kafka, pgtype.UUIDOID, r.Origin.Topic[:])
 
-	c.text(r.Account)
+	c.text(r.TenantFlow)
 	c.textIf(keyed, key.Scope)
 	c.textIf(len(r.Keys) > 0, key.Key) // the event of a refused record names its key
 
@@ -122,7 +122,7 @@ func (k *chunk) documentOf(ref keyRef) ledger.Document {
 
 // copyKey returns the key that the ledger may give a file in place of its own, or "".
 func (k *chunk) copyKey(ref keyRef) string {
-	if ref.key > 0 || !k.keyed(ref.of) || k.Gate == ledger.IngressImport {
+	if ref.key > 0 || !k.keyed(ref.of) || k.Ingress == ledger.IngressImport {
 		return ""
 	}
 	return k.Registrations[ref.of].CopyKey()
@@ -153,7 +153,7 @@ func (k *chunk) hasRecordClock(i int) bool {
 // observed reports whether observe mode sends a record to clean. It sends neither an imported
 // file nor a record that clean has refused.
 func (k *chunk) observed(i int) bool {
-	return k.Registrations[i].Observe && k.Gate != ledger.IngressImport && k.refused[i] != codeOutputRejected
+	return k.Registrations[i].Observe && k.Ingress != ledger.IngressImport && k.refused[i] != codeOutputRejected
 }
 
 // onDrift returns a record's on_drift as SQL spells it. A record without a row never passes.

@@ -65,10 +65,10 @@ func (k *chunk) check() error {
 	}
 	for i := range k.Registrations {
 		r := &k.Registrations[i]
-		if r.Origin.Gate != k.Gate {
-			return fmt.Errorf("registration %d has ingress %d in a chunk with ingress %d", i, r.Origin.Gate, k.Gate)
+		if r.Origin.Ingress != k.Ingress {
+			return fmt.Errorf("registration %d has ingress %d in a chunk with ingress %d", i, r.Origin.Ingress, k.Ingress)
 		}
-		if k.Gate == ledger.IngressKafka && (r.Origin.Client != "" || r.Origin.Attempt != "") {
+		if k.Ingress == ledger.IngressKafka && (r.Origin.Client != "" || r.Origin.Attempt != "") {
 			return fmt.Errorf("registration %d is a Kafka record and has a client or an attempt", i)
 		}
 		if len(r.Keys) >= 1 && r.HashMode == "" {
@@ -222,7 +222,7 @@ func (k *chunk) layAdvances() error {
 		return cmp.Or(bytes.Compare(p.Topic[:], q.Topic[:]), cmp.Compare(p.Partition, q.Partition))
 	})
 	k.advance = make([]int32, len(k.Registrations))
-	if k.Gate != ledger.IngressKafka {
+	if k.Ingress != ledger.IngressKafka {
 		return nil
 	}
 	numbers := make(map[ledger.Partition]int32, len(k.Advances))
@@ -250,7 +250,7 @@ func (k *chunk) layAdvances() error {
 func (k *chunk) wasRefused(scopes, lines []int32) refusals {
 	now := slices.Clone(k.refused)
 	code := codeFedByAPI
-	if k.Gate == ledger.IngressAPI {
+	if k.Ingress == ledger.IngressAPI {
 		code = codeFedByKafka
 	}
 	for i := range k.Registrations {

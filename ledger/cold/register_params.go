@@ -16,7 +16,7 @@ func (k *chunk) params(keep int) (*params, error) {
 	const most = 16 // arguments of either statement
 	p := &params{values: make([][]byte, 0, most), oids: make([]uint32, 0, most)}
 
-	p.int2(int16(k.Gate))
+	p.int2(int16(k.Ingress))
 	p.int4(int32(keep)) //nolint:gosec // a small setting
 
 	p.arrays(textArray(k.scopes))
@@ -111,9 +111,9 @@ func (k *chunk) addAdvances(p *params) error {
 		c.begin()
 		c.raw(pgtype.UUIDOID, a.Partition.Topic[:])
 		c.int4(a.Partition.Partition)
-		c.raw(pgtype.UUIDOID, a.Claim[:])
+		c.raw(pgtype.UUIDOID, a.Token[:])
 		c.int8(a.Seq)
-		for _, at := range [...]ledger.Position{a.D, a.NewD, a.W, first} {
+		for _, at := range [...]ledger.Position{a.Decided, a.NewD, a.Committed, first} {
 			c.int4(at.Epoch)
 			c.int8(at.Offset)
 		}
@@ -160,12 +160,12 @@ func (k *chunk) addTotals(p *params) {
 	var t *total
 	for i := range k.Registrations {
 		r := &k.Registrations[i]
-		if i == 0 || r.Account != k.Registrations[i-1].Account {
-			t = totals[r.Account]
+		if i == 0 || r.TenantFlow != k.Registrations[i-1].TenantFlow {
+			t = totals[r.TenantFlow]
 		}
 		if t == nil {
 			t = &total{}
-			totals[r.Account] = t
+			totals[r.TenantFlow] = t
 		}
 		t.records++
 		t.bytes += r.Bytes

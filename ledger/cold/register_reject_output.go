@@ -16,8 +16,8 @@ var reject = newFunction("dedup_reject_3", "1", 18)
 // the record's rows, corrects the hourly counts and opens a review item. It is idempotent.
 // A stale token or an undecided record gives ledger.ErrFenced.
 func (l *Ledger) Reject(ctx context.Context, claim ledger.FencingToken, r *ledger.Registration, reason string) error {
-	if r.Origin.Gate != ledger.IngressKafka {
-		return fmt.Errorf("rejecting a record: ingress %d is not Kafka", r.Origin.Gate)
+	if r.Origin.Ingress != ledger.IngressKafka {
+		return fmt.Errorf("rejecting a record: ingress %d is not Kafka", r.Origin.Ingress)
 	}
 	if err := checkAliases(r.Keys); err != nil {
 		return fmt.Errorf("rejecting a record that %w", err)
@@ -28,7 +28,7 @@ func (l *Ledger) Reject(ctx context.Context, claim ledger.FencingToken, r *ledge
 	p.uuid(claim)
 	p.int4(r.Origin.Epoch)
 	p.int8(r.Origin.Offset)
-	p.text(r.Account)
+	p.text(r.TenantFlow)
 	if len(r.Keys) == 0 {
 		p.add(pgtype.TextOID, nil)
 		p.add(pgtype.TextOID, nil)

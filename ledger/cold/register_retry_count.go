@@ -44,7 +44,7 @@ func (c counts) add(n numbered, row *ledger.Entry, counted bool) (kept bool) {
 		return true
 	}
 	// A redelivery was counted before. If its event was not stored, the row's counters are an upper bound.
-	n.res.Repeat, n.res.Copy = max(row.RetryCount, 1), max(row.RetryCount-row.DriftCount, 1)
+	n.res.CountDuplicates, n.res.Copy = max(row.RetryCount, 1), max(row.RetryCount-row.DriftCount, 1)
 	if verdict == ledger.Drift {
 		n.res.Copy = max(row.DriftCount, 1)
 	}
@@ -66,7 +66,7 @@ func (c counts) number() {
 		}
 		for _, n := range all {
 			retry++
-			n.res.Repeat, n.res.Copy = retry, retry-drift
+			n.res.CountDuplicates, n.res.Copy = retry, retry-drift
 			if v, _ := ledger.JudgeResult(n.reg, n.res); v == ledger.Drift {
 				drift++
 				n.res.Copy = drift
@@ -126,7 +126,7 @@ func (l *Ledger) number(ctx context.Context, again []numbered) error {
 		rows, _ := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys, payloads, l.config.KeepPerKey+ledger.MaxKafkaChunk) // ForEachRow returns the error
 		_, err := pgx.ForEachRow(rows, []any{&i, &repeat, &kind}, func() error {
 			if repeat <= int64(l.config.KeepPerKey) { // later DRIFT events have uncounted duplicates before them
-				again[i-1].res.Repeat, again[i-1].res.Copy = repeat, kind
+				again[i-1].res.CountDuplicates, again[i-1].res.Copy = repeat, kind
 			}
 			return nil
 		})

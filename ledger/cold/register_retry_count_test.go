@@ -12,7 +12,7 @@ import (
 
 // chunkOf lays the records of several sessions into one chunk, in that order.
 func chunkOf(sessions []*session, records ...[]rec) *ledger.Chunk {
-	all := &ledger.Chunk{Gate: ledger.IngressKafka}
+	all := &ledger.Chunk{Ingress: ledger.IngressKafka}
 	for i, s := range sessions {
 		c := s.chunk(records[i]...)
 		all.Registrations, all.Advances = append(all.Registrations, c.Registrations...), append(all.Advances, c.Advances...)
@@ -33,7 +33,7 @@ func (b *bundle) registerAll(sessions []*session, records ...[]rec) *ledger.Answ
 
 func numbers(a *ledger.Answer) (all []string) {
 	for _, r := range a.Results {
-		all = append(all, fmt.Sprintf("%d/%d", r.Repeat, r.Copy))
+		all = append(all, fmt.Sprintf("%d/%d", r.CountDuplicates, r.Copy))
 	}
 	return all
 }

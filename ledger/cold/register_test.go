@@ -37,10 +37,10 @@ func (b *bundle) session(topic byte, partition int32) *session {
 func (s *session) take() *session {
 	s.b.Helper()
 	n := &session{b: s.b, key: s.key, claim: ledger.NewFencingToken()}
-	row, found, err := s.b.l.Claim(s.b.Context(), n.key, n.claim)
+	row, found, err := s.b.l.Fence(s.b.Context(), n.key, n.claim)
 	require.NoError(s.b, err)
 	require.True(s.b, found)
-	n.seq, n.d, n.w = row.Seq, row.D, row.W
+	n.seq, n.d, n.w = row.Seq, row.Decided, row.Committed
 	return n
 }
 
@@ -72,9 +72,9 @@ func (s *session) registration(r rec) ledger.Registration {
 	}
 	reg := ledger.Registration{
 		Origin: ledger.Origin{
-			Gate: ledger.IngressKafka, Topic: s.key.Partition.Topic, Partition: s.key.Partition.Partition, Offset: r.offset,
+			Ingress: ledger.IngressKafka, Topic: s.key.Partition.Topic, Partition: s.key.Partition.Partition, Offset: r.offset,
 		},
-		Account: r.scope, Bytes: int64(len(r.payload)), Reason: r.reason,
+		TenantFlow: r.scope, Bytes: int64(len(r.payload)), Reason: r.reason,
 		PayloadSHA256: sha256.Sum256([]byte(r.payload)), HashMode: ledger.HashRaw,
 		SourceService: "gateway", OnDrift: r.onDrift, Observe: r.observe, HashRevised: r.revised, RecordTime: r.time, RecordClock: r.timed, Document: r.doc,
 	}
@@ -90,7 +90,7 @@ func (s *session) registration(r rec) ledger.Registration {
 }
 
 func (s *session) chunk(records ...rec) *ledger.Chunk {
-	c := &ledger.Chunk{Gate: ledger.IngressKafka}
+	c := &ledger.Chunk{Ingress: ledger.IngressKafka}
 	next := s.d
 	for _, r := range records {
 		reg := s.registration(r)
@@ -98,7 +98,7 @@ func (s *session) chunk(records ...rec) *ledger.Chunk {
 		next = next.Max(reg.Origin.Next())
 	}
 	c.Advances = []ledger.Advance{{
-		Partition: s.key.Partition, Claim: s.claim, Seq: s.seq, D: s.d, NewD: next, W: s.w,
+		Partition: s.key.Partition, Token: s.claim, Seq: s.seq, Decided: s.d, NewD: next, Committed: s.w,
 		Outputs: ledger.Outputs{"clean": {0: s.w.Offset}},
 	}}
 	return c
@@ -187,7 +187,7 @@ func TestRegisterAnswersTheRow(t *testing.T) {
 	a = s.register(rec{offset: 1, key: "k1", payload: "b", mode: "edifact", canon: "c"})
 	met := a.Results[0]
 	require.False(t, met.Inserted)
-	require.Equal(t, int64(1), met.Repeat)
+	require.Equal(t, int64(1), met.CountDuplicates)
 	made.Entry.RetryCount = 1
 	require.Equal(t, made.Entry, met.Entry)
 }

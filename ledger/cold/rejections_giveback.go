@@ -74,9 +74,9 @@ func scanDelivery(from pgx.CollectableRow) (d delivery, err error) {
 	var payload []byte
 	var first, raw uuid.NullUUID
 	e, o := &d.row, &d.row.Origin
-	err = from.Scan(&e.Scope, &e.Key, &e.FirstSeenAt, &e.ExpiresAt, &payload, &e.HashMode, &o.Gate, &first, &o.Partition, &o.Epoch, &o.Offset, &o.Attempt,
+	err = from.Scan(&e.Scope, &e.Key, &e.FirstSeenAt, &e.ExpiresAt, &payload, &e.HashMode, &o.Ingress, &first, &o.Partition, &o.Epoch, &o.Offset, &o.Attempt,
 		&d.name, &raw, &d.raw.Partition, &d.raw.Epoch, &d.raw.Offset, &d.topic, &d.live, &d.committed)
-	o.Topic, d.raw.Topic, d.raw.Gate = ledger.TopicID(first.UUID), ledger.TopicID(raw.UUID), ledger.IngressKafka
+	o.Topic, d.raw.Topic, d.raw.Ingress = ledger.TopicID(first.UUID), ledger.TopicID(raw.UUID), ledger.IngressKafka
 	copy(e.PayloadSHA256[:], payload)
 	return d, err
 }
@@ -124,14 +124,14 @@ func (s ActionStore) GiveBack(ctx context.Context, r *state.Rejection) (*state.R
 		return nil, ledger.ErrUncommitted
 	}
 
-	done := &state.RejectionResult{ID: d.id(), Place: d.place(), Row: d.row}
-	answer := s.pool.QueryRow(ctx, giveBackSQL, r.DryRun, r.Actor, r.Reason, d.row.Scope, d.row.Key, d.row.FirstSeenAt, d.name, done.Place)
+	done := &state.RejectionResult{ID: d.id(), Address: d.place(), Row: d.row}
+	answer := s.pool.QueryRow(ctx, giveBackSQL, r.DryRun, r.Actor, r.Reason, d.row.Scope, d.row.Key, d.row.FirstSeenAt, d.name, done.Address)
 	var id uuid.UUID
 	if err := answer.Scan(&done.Action, &done.Repeated, &done.Item, &id); err != nil {
 		return nil, s.failed(ctx, "rejecting a delivery", err)
 	}
 	if d.imported() {
-		done.Place = ledger.RejectedImport + id.String()
+		done.Address = ledger.RejectedImport + id.String()
 	}
 
 	const itemSQL = `select coalesce(item_state, '') from dedup_decision where id = $1`

@@ -65,7 +65,7 @@ func (s ActionStore) findFile(ctx context.Context, r *state.Rejection) (*deliver
 		listed[id] = true
 	}
 	if len(places) > 1 {
-		return nil, &state.SeveralDeliveriesError{Places: slices.Compact(places)}
+		return nil, &state.SeveralDeliveriesError{Addresses: slices.Compact(places)}
 	}
 	return &all[0], nil
 }

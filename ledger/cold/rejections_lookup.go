@@ -130,7 +130,7 @@ func (l *Ledger) nameRepeated(ctx context.Context, q *repeatLookup) error {
 	_, err := pgx.ForEachRow(rows, []any{&i, &release, &topic, &raw.Partition, &raw.Epoch, &raw.Offset}, func() error {
 		first := ledger.Entry{Scope: q.rows.scopes[i], Key: q.rows.keys[i], FirstSeenAt: *q.rows.firsts[i], FactID: release.UUID}
 		if topic.Valid && !release.Valid {
-			raw.Gate, raw.Topic = ledger.IngressKafka, ledger.TopicID(topic.UUID)
+			raw.Ingress, raw.Topic = ledger.IngressKafka, ledger.TopicID(topic.UUID)
 			first.Origin = raw
 		}
 		*q.into[i] = first.FirstID()

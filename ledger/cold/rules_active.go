@@ -154,7 +154,7 @@ func storeRules(ctx context.Context, tx pgx.Tx, a *ledger.Action, was, r *ledger
 	if tag.RowsAffected() != 1 {
 		return ledger.ErrRulesChanged
 	}
-	_, err = tx.Exec(ctx, actionSQL, a.Actor, a.Kind, a.Place, a.Reason, string(detail))
+	_, err = tx.Exec(ctx, actionSQL, a.Actor, a.Kind, a.Target, a.Reason, string(detail))
 	return err
 }
 

@@ -56,7 +56,7 @@ func TestActivateRules(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	l := b.open(cold.Config{})
-	act := ledger.Action{Actor: "maria", Kind: "config.activate", Place: "new", Reason: "because", Detail: map[string]int{"lost": 7}}
+	act := ledger.Action{Actor: "maria", Kind: "config.activate", Target: "new", Reason: "because", Detail: map[string]int{"lost": 7}}
 	now := ledger.Rules{Fingerprint: "new", Text: []byte(`[1]`)}
 	require.ErrorIs(t, l.ActivateRules(t.Context(), act, "other", now), ledger.ErrRulesChanged)
 	require.Equal(t, "0", b.one("select count(*)::text from dedup_action"))
@@ -100,7 +100,7 @@ func TestActivationFencesTheFilters(t *testing.T) {
 	b := setup(t)
 	s := b.session(1, 0)
 	s.run(as(0, "x", "key"))
-	act := ledger.Action{Actor: "maria", Kind: "config.activate", Place: "a", Reason: "because", Detail: struct{}{}}
+	act := ledger.Action{Actor: "maria", Kind: "config.activate", Target: "a", Reason: "because", Detail: struct{}{}}
 	replace := func(was ledger.Rules) error {
 		return b.l.ReplaceRules(t.Context(), was, func(now, expiry time.Time) (ledger.Action, ledger.Rules, error) {
 			require.Equal(t, "true", b.one("select bool_and(first_seen_at < $1 and expires_at <= $2)::text from dedup_ledger", now, expiry))

@@ -17,10 +17,10 @@ func (s *session) writes() map[string]func() error {
 	return map[string]func() error{
 		"Register": func() error { _, err := b.l.Register(ctx, s.chunk(next)); return err },
 		"Flush": func() error {
-			return b.l.Flush(ctx, []ledger.Advance{{Partition: s.key.Partition, Claim: s.claim, Seq: s.seq, D: s.d, NewD: s.d, W: s.d}})
+			return b.l.Flush(ctx, []ledger.Advance{{Partition: s.key.Partition, Token: s.claim, Seq: s.seq, Decided: s.d, NewD: s.d, Committed: s.d}})
 		},
-		"Learn": func() error {
-			_, _, err := b.l.Learn(ctx, s.lesson(2, 0, s.learned(ledger.New, next, ago(0))))
+		"Recover": func() error {
+			_, _, err := b.l.Recover(ctx, s.lesson(2, 0, s.learned(ledger.New, next, ago(0))))
 			return err
 		},
 		"RecordGap": func() error {
@@ -29,8 +29,8 @@ func (s *session) writes() map[string]func() error {
 			})
 			return err
 		},
-		"Vouch": func() error {
-			_, refused, err := b.l.Vouch(ctx, []ledger.Advance{*s.known()})
+		"MarkInSync": func() error {
+			_, refused, err := b.l.MarkInSync(ctx, []ledger.Advance{*s.known()})
 			if err == nil && len(refused) > 0 {
 				err = ledger.ErrFenced
 			}
@@ -51,13 +51,13 @@ func TestReadOnlyIsNoSuccess(t *testing.T) {
 	b.exec(`select pg_terminate_backend(pid) from pg_stat_activity where datname = current_database() and usename = 'dedup_app'`)
 	_ = b.l.Ping(t.Context()) // its connection is gone; the next one cannot write
 	writes := s.writes()
-	writes["Claim"] = func() error { _, _, err := b.l.Claim(t.Context(), s.key, ledger.NewFencingToken()); return err }
+	writes["Fence"] = func() error { _, _, err := b.l.Fence(t.Context(), s.key, ledger.NewFencingToken()); return err }
 	writes["OpenPosition"] = func() error {
 		_, err := b.l.OpenPosition(t.Context(), ledger.PositionKey{Partition: ledger.Partition{Partition: 9}}, s.claim, ledger.Position{}, nil)
 		return err
 	}
-	writes["Hold"] = func() error { _, err := b.l.Hold(t.Context(), s.key.Partition, s.claim, "topics", ""); return err }
-	writes["CountWitnesses"] = func() error { return b.l.CountWitnesses(t.Context(), []ledger.CacheMismatch{{}}) }
+	writes["Hold"] = func() error { _, err := b.l.Block(t.Context(), s.key.Partition, s.claim, "topics", ""); return err }
+	writes["CountWitnesses"] = func() error { return b.l.CountMismatches(t.Context(), []ledger.CacheMismatch{{}}) }
 	for name, write := range writes {
 		require.ErrorIs(t, write(), ledger.ErrUnavailable, name)
 	}

@@ -97,7 +97,7 @@ func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched
 	var all []ledger.Resent
 	var r ledger.Resent
 	known := map[[2]string]bool{}
-	if _, err := pgx.ForEachRow(rows, []any{&r.Scope, &r.Key, &r.Flow, &r.First, &r.Sightings, &r.Oldest, &r.Newest, &r.Sender}, func() error {
+	if _, err := pgx.ForEachRow(rows, []any{&r.Scope, &r.Key, &r.Flow, &r.First, &r.Events, &r.Oldest, &r.Newest, &r.Sender}, func() error {
 		known[[2]string{r.Scope, r.Key}] = true
 		all = append(all, r)
 		return nil
@@ -128,14 +128,14 @@ func (l *Ledger) addDelivered(ctx context.Context, all []ledger.Resent, now time
 	var r ledger.Resent
 	_, err := pgx.ForEachRow(rows, []any{&r.Scope, &r.Key, &r.Flow, &r.Sender, &r.Count, &r.First, &r.Last}, func() error {
 		r.First, r.Last = r.First.UTC(), r.Last.UTC()
-		r.Sightings = r.Count
+		r.Events = r.Count
 		r.Oldest = r.First
 		r.Newest = r.Last
 
 		i := slices.IndexFunc(all, func(known ledger.Resent) bool { return known.Scope == r.Scope && known.Key == r.Key })
 		if i < 0 {
 			all = append(all, r)
-		} else if all[i].Sightings < r.Sightings {
+		} else if all[i].Events < r.Events {
 			all[i] = r
 		}
 		return nil
@@ -195,7 +195,7 @@ func (l *Ledger) FlowHours(ctx context.Context, now time.Time, least int64) ([]l
 	rows, _ := l.pool.Query(ctx, flowHoursSQL, hour, hour.Add(-time.Hour), hour.AddDate(0, 0, -7), rest, float64(least), maxFlows) // ForEachRow returns the error
 	var all []ledger.FlowHours
 	var h ledger.FlowHours
-	if _, err := pgx.ForEachRow(rows, []any{&h.Account, &h.Repeats, &h.All, &h.WasRepeats, &h.Were}, func() error {
+	if _, err := pgx.ForEachRow(rows, []any{&h.TenantFlow, &h.Duplicates, &h.All, &h.EarlierDuplicates, &h.Were}, func() error {
 		all = append(all, h)
 		return nil
 	}); err != nil {

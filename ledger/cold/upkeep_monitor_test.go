@@ -80,13 +80,13 @@ func TestResent(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, seen, 1)
 	r := seen[0]
-	require.Equal(t, []any{"t1:as2", "loop", "as2", int64(5), int64(23)}, []any{r.Scope, r.Key, r.Flow, r.Sightings, r.Count})
+	require.Equal(t, []any{"t1:as2", "loop", "as2", int64(5), int64(23)}, []any{r.Scope, r.Key, r.Flow, r.Events, r.Count})
 	require.WithinDuration(t, now, r.First, time.Minute)
 	require.WithinDuration(t, now, r.Last, time.Minute)
 	require.False(t, r.Newest.Before(r.Oldest))
 	loops, watch := ledger.JudgeLoops(now, 20, nil, seen)
 	require.Len(t, loops, 1, "the row is of this hour, so all its repeats are")
-	require.Equal(t, int64(23), loops[0].Repeats)
+	require.Equal(t, int64(23), loops[0].Duplicates)
 
 	// Long after, when no sighting of the hour is left, the row still counts.
 	b.exec(`update dedup_sighting set seen_at = seen_at - interval '70 minutes'`)
@@ -94,7 +94,7 @@ func TestResent(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, seen, 1, "a row that is gone is left out")
 	require.Equal(t, int64(23), seen[0].Count)
-	require.Zero(t, seen[0].Sightings)
+	require.Zero(t, seen[0].Events)
 
 	seen, err = b.l.Resent(t.Context(), now, 20, nil)
 	require.NoError(t, err)
@@ -129,8 +129,8 @@ func TestFlowHours(t *testing.T) {
 	hours, err := b.l.FlowHours(t.Context(), now, 100)
 	require.NoError(t, err)
 	require.Equal(t, []ledger.FlowHours{
-		{Account: "a:as2", Repeats: 60 + 60, All: 200 + 75, WasRepeats: 3, Were: 1000},
-		{Account: "c:as2", Repeats: 60 + 60, All: 200 + 75, WasRepeats: 3, Were: 1000},
+		{TenantFlow: "a:as2", Duplicates: 60 + 60, All: 200 + 75, EarlierDuplicates: 3, Were: 1000},
+		{TenantFlow: "c:as2", Duplicates: 60 + 60, All: 200 + 75, EarlierDuplicates: 3, Were: 1000},
 	}, hours)
 }
 
@@ -204,5 +204,5 @@ func TestResentCountsAKeyAcrossItsRows(t *testing.T) {
 	seen, err := b.l.Resent(t.Context(), b.now(), 3, nil)
 	require.NoError(t, err)
 	require.Len(t, seen, 1)
-	require.Equal(t, []any{"t1:as2", int64(3)}, []any{seen[0].Scope, seen[0].Sightings})
+	require.Equal(t, []any{"t1:as2", int64(3)}, []any{seen[0].Scope, seen[0].Events})
 }

@@ -23,8 +23,8 @@ with recursive a(scope) as (
     union all select (select min(h.scope) from dedup_hour h where h.scope > a.scope) from a where a.scope is not null)
 select scope from a where scope is not null union select scope from dedup_scope`
 
-// Accounts lists every tenant:flow that may have rows or events.
-func (s PurgeStore) Accounts(ctx context.Context) ([]string, error) {
+// TenantFlows lists every tenant:flow that may have rows or events.
+func (s PurgeStore) TenantFlows(ctx context.Context) ([]string, error) {
 	return collect(ctx, s.Ledger, "listing flows", pgx.RowTo[string], accountsSQL)
 }
 
@@ -94,7 +94,7 @@ func (s PurgeStore) CaughtUp(ctx context.Context, group string, at time.Time) er
 // Purged tells how far each flow was purged.
 func (l *Ledger) Purged(ctx context.Context) ([]ledger.Purged, error) {
 	return collect(ctx, l, "reading what was purged", func(r pgx.CollectableRow) (p ledger.Purged, err error) {
-		err = r.Scan(&p.Scope, &p.Account, (*[16]byte)(&p.Partition.Topic), &p.Partition.Partition, &p.Offset, &p.Until)
+		err = r.Scan(&p.Scope, &p.TenantFlow, (*[16]byte)(&p.Partition.Topic), &p.Partition.Partition, &p.Offset, &p.Until)
 		return p, err
 	}, `select scope, split_part(scope, ':', 1) || ':' || flow, topic_id, partition, to_offset, purged_to from dedup_purged`)
 }

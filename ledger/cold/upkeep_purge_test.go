@@ -64,7 +64,7 @@ func TestPurgeKeepsWhatIsStillNeeded(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, purged, 1)
 	require.WithinDuration(t, then, purged[0].Until, time.Millisecond)
-	require.Equal(t, ledger.Purged{Scope: "t1:as2", Account: "t1:as2", Partition: s.key.Partition, Offset: 3, Until: purged[0].Until}, purged[0])
+	require.Equal(t, ledger.Purged{Scope: "t1:as2", TenantFlow: "t1:as2", Partition: s.key.Partition, Offset: 3, Until: purged[0].Until}, purged[0])
 
 	b.exec(`update dedup_sighting set state = 'dismissed' where state = 'open'; update dedup_position set w_offset = d_offset`)
 	b.purge(24*time.Hour, time.Now())

@@ -67,7 +67,7 @@ func (l *Ledger) firstIDs(ctx context.Context, n *rowNames) ([]uuid.UUID, error)
 	var topic, released uuid.NullUUID
 	ids, o := make([]uuid.UUID, len(n.keys)), &e.Origin
 	rows, _ := l.pool.Query(ctx, firstVersionSQL, n.scopes, n.keys, n.firsts) // ForEachRow returns the error
-	_, err := pgx.ForEachRow(rows, []any{&i, &e.Scope, &e.Key, &e.FirstSeenAt, &o.Gate, &topic, &o.Partition, &o.Epoch, &o.Offset, &released}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&i, &e.Scope, &e.Key, &e.FirstSeenAt, &o.Ingress, &topic, &o.Partition, &o.Epoch, &o.Offset, &released}, func() error {
 		// FactID is the dedup-id of a row that a release made, which FirstID cannot derive from the origin.
 		o.Topic, e.FactID = ledger.TopicID(topic.UUID), released.UUID
 		ids[i] = e.FirstID()

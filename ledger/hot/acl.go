@@ -32,7 +32,7 @@ func Grant(user, prefix string, cluster bool) string {
 // checkValue is long enough for the script to parse, because a concurrent check may read it.
 const checkValue = "check of the rights"
 
-// Check writes a short-lived key as Remember would and updates the circuit breaker. It
+// Check writes a short-lived key as PutEntries would and updates the circuit breaker. It
 // reveals ACL errors at startup and recovery while idle.
 func (h *Hot) Check(ctx context.Context) error {
 	probe, ok := h.circuit.allow()

@@ -37,7 +37,7 @@ func TestLeastRights(t *testing.T) {
 	f := fact(now, "k", 1)
 	remember(t, h, now, f)
 	requireStored(t, h, f)
-	_, err := h.Recall(t.Context(), keysOf(f, f))
+	_, err := h.GetEntry(t.Context(), keysOf(f, f))
 	require.NoError(t, err)
 	_, err = h.Stats(t.Context())
 	require.NoError(t, err)
@@ -89,7 +89,7 @@ func TestRefusedThenGranted(t *testing.T) {
 	now := clock()
 	f := fact(now, "k", 1)
 	for range 20 {
-		_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
+		_, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{f})
 		require.True(t, redis.IsPermissionError(err), err)
 	}
 	require.True(t, h.CircuitOpen())

@@ -92,11 +92,11 @@ func (h *Hot) AddAttempts(ctx context.Context, now ledger.Clock, keep int, dupli
 	return ordinals
 }
 
-// RecallAttempt implements ledger.AttemptReader. In a Cluster it only reads, because the entry and
+// GetAttempt implements ledger.AttemptReader. In a Cluster it only reads, because the entry and
 // the list are in different hash slots.
-func (h *Hot) RecallAttempt(ctx context.Context, now ledger.Clock, keep int, known int64, c *ledger.Request) (ledger.CacheEntry, int64, error) {
+func (h *Hot) GetAttempt(ctx context.Context, now ledger.Clock, keep int, known int64, c *ledger.Request) (ledger.CacheEntry, int64, error) {
 	if !h.IsCluster() && !h.oneKeyScripts.Load() {
-		value, ordinal, err := h.runRecall(ctx, h.recallCall(now, keep, known, c))
+		value, ordinal, err := h.runGet(ctx, h.getCall(now, keep, known, c))
 		if !isReply(err) {
 			return h.entryOf(c.Keys[0], value), ordinal, err
 		}
@@ -106,14 +106,14 @@ func (h *Hot) RecallAttempt(ctx context.Context, now ledger.Clock, keep int, kno
 	}
 
 	// A Redis that refuses the script, as a full one does, may still answer reads.
-	entries, err := h.Recall(ctx, c.Keys[:1])
+	entries, err := h.GetEntry(ctx, c.Keys[:1])
 	if err != nil {
 		return ledger.CacheEntry{}, 0, err
 	}
 	return entries[0], 0, nil
 }
 
-func (h *Hot) recallCall(now ledger.Clock, keep int, known int64, c *ledger.Request) invocation {
+func (h *Hot) getCall(now ledger.Clock, keep int, known int64, c *ledger.Request) invocation {
 	key := c.Keys[0]
 	attempt := shortOrigin(c.Origin, uuid.Nil)
 	elapsed := now.Elapsed(h.now())
@@ -126,8 +126,8 @@ func (h *Hot) recallCall(now ledger.Clock, keep int, known int64, c *ledger.Requ
 	}
 }
 
-// runRecall runs recallSource behind the circuit breaker.
-func (h *Hot) runRecall(ctx context.Context, call invocation) (value string, ordinal int64, err error) {
+// runGet runs recallSource behind the circuit breaker.
+func (h *Hot) runGet(ctx context.Context, call invocation) (value string, ordinal int64, err error) {
 	probe, err := h.enter(ctx)
 	if err != nil {
 		return "", 0, err

@@ -12,14 +12,14 @@ import (
 // apiFact is a row that attempt 1 has made.
 func apiFact(now ledger.Clock, key string) ledger.CacheEntry {
 	f := fact(now, key, 0)
-	f.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "1"}
+	f.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: "1"}
 	f.Sole = true
 	return f
 }
 
 func copyOf(f ledger.CacheEntry, attempt string) *ledger.Request {
 	return &ledger.Request{Named: true, Registration: ledger.Registration{
-		Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: attempt},
+		Origin: ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt},
 		Keys:   keysOf(f), PayloadSHA256: f.PayloadSHA256,
 	}}
 }
@@ -27,7 +27,7 @@ func copyOf(f ledger.CacheEntry, attempt string) *ledger.Request {
 // recallAttempt requires the entry, and returns the ordinal in a list of at most three.
 func recallAttempt(t *testing.T, h *Hot, now ledger.Clock, f ledger.CacheEntry, attempt string) int64 {
 	t.Helper()
-	got, ordinal, err := h.RecallAttempt(t.Context(), now, 3, 0, copyOf(f, attempt))
+	got, ordinal, err := h.GetAttempt(t.Context(), now, 3, 0, copyOf(f, attempt))
 	require.NoError(t, err)
 	require.Equal(t, stored(f), got)
 	return ordinal
@@ -70,7 +70,7 @@ func TestRecallAttemptListsOnlyDuplicates(t *testing.T) {
 	h, raw, now := open(t, addr, nil), rawClient(t, addr), clock()
 	requireUnlisted := func(key string, at ledger.Clock, known int64) {
 		t.Helper()
-		_, ordinal, err := h.RecallAttempt(t.Context(), at, 3, known, copyOf(apiFact(now, key), "2"))
+		_, ordinal, err := h.GetAttempt(t.Context(), at, 3, known, copyOf(apiFact(now, key), "2"))
 		require.NoError(t, err, key)
 		require.Zero(t, ordinal, key)
 		require.Empty(t, raw.Keys(t.Context(), "*+").Val(), key)

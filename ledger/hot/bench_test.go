@@ -30,7 +30,7 @@ func benchmarkRemember(b *testing.B, change func(*Config)) {
 		}
 		_, err := h.Lookup(b.Context(), keysOf(entries...))
 		require.NoError(b, err)
-		_, err = h.Remember(b.Context(), now, entries)
+		_, err = h.PutEntries(b.Context(), now, entries)
 		require.NoError(b, err)
 	}
 	for unit, total := range usage(b, h) {

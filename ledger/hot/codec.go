@@ -41,18 +41,18 @@ var errOrigin = errors.New("hot: a cache entry with an ID must have a shortened 
 // origins are unchanged. Others keep the ingress and, as Attempt, the hex SHA-256(client ‖
 // 0 ‖ attempt), cut to 16 bytes for the API.
 func Short(o ledger.Origin) ledger.Origin {
-	if o.Gate == ledger.IngressKafka {
+	if o.Ingress == ledger.IngressKafka {
 		o.Client, o.Attempt = "", ""
 		return o
 	}
 	b := shortOrigin(o, uuid.Nil)
-	return longOrigin(o.Gate, b[:])
+	return longOrigin(o.Ingress, b[:])
 }
 
 func shortOrigin(o ledger.Origin, id uuid.UUID) (b [32]byte) {
-	if o.Gate != ledger.IngressKafka {
+	if o.Ingress != ledger.IngressKafka {
 		b = sha256.Sum256([]byte(o.Client + "\x00" + o.Attempt))
-		if o.Gate == ledger.IngressAPI {
+		if o.Ingress == ledger.IngressAPI {
 			copy(b[16:], b[:16])
 			copy(b[:16], id[:])
 		}
@@ -69,12 +69,12 @@ func longOrigin(gate ledger.Ingress, b []byte) ledger.Origin {
 	switch gate {
 	case ledger.IngressKafka:
 	case ledger.IngressAPI:
-		return ledger.Origin{Gate: gate, Attempt: hex.EncodeToString(b[16:])}
+		return ledger.Origin{Ingress: gate, Attempt: hex.EncodeToString(b[16:])}
 	case ledger.IngressImport:
-		return ledger.Origin{Gate: gate, Attempt: hex.EncodeToString(b)}
+		return ledger.Origin{Ingress: gate, Attempt: hex.EncodeToString(b)}
 	}
 	o := ledger.Origin{
-		Gate:      gate,
+		Ingress:   gate,
 		Partition: int32(binary.BigEndian.Uint32(b[16:])), //nolint:gosec // lossless round trip
 		Epoch:     int32(binary.BigEndian.Uint32(b[20:])), //nolint:gosec // likewise
 		Offset:    int64(binary.BigEndian.Uint64(b[24:])), //nolint:gosec // likewise
@@ -86,7 +86,7 @@ func longOrigin(gate ledger.Ingress, b []byte) ledger.Origin {
 // dedupID returns the dedup-id of an API entry, which cannot be derived from its shortened
 // origin later. It is zero for other entries.
 func dedupID(ledgerID uuid.UUID, f *ledger.CacheEntry) uuid.UUID {
-	if f.Origin.Gate != ledger.IngressAPI {
+	if f.Origin.Ingress != ledger.IngressAPI {
 		return uuid.Nil
 	}
 	e := ledger.Entry{Scope: f.Scope, Key: f.Key, Origin: f.Origin}
@@ -111,10 +111,10 @@ func encode(dst []byte, f *ledger.CacheEntry, id uuid.UUID) ([]byte, error) {
 	if f.Sole {
 		b[1] |= flagSole
 	}
-	b[3] = byte(f.Origin.Gate)
+	b[3] = byte(f.Origin.Ingress)
 	binary.BigEndian.PutUint64(b[4:], uint64(first))
 	origin := shortOrigin(f.Origin, id)
-	if f.ID != uuid.Nil && f.Origin.Gate == ledger.IngressAPI { // it was read: its origin is short already
+	if f.ID != uuid.Nil && f.Origin.Ingress == ledger.IngressAPI { // it was read: its origin is short already
 		copy(origin[:], f.ID[:])
 		if n, err := hex.Decode(origin[16:], []byte(f.Origin.Attempt)); err != nil || n != 16 {
 			return dst[:len(dst)-valueSize], errOrigin

@@ -33,10 +33,10 @@ func TestEncodeDecode(t *testing.T) {
 		"no epoch":   func(f *ledger.CacheEntry) { f.Origin.Epoch, f.Origin.Partition = -1, -1 },
 		"far offset": func(f *ledger.CacheEntry) { f.Origin.Offset = math.MaxInt64 },
 		"api": func(f *ledger.CacheEntry) {
-			f.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "c", Attempt: "a"}
+			f.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: "c", Attempt: "a"}
 		},
 		"import": func(f *ledger.CacheEntry) {
-			f.Origin = ledger.Origin{Gate: ledger.IngressImport, Attempt: "2024.csv/12"}
+			f.Origin = ledger.Origin{Ingress: ledger.IngressImport, Attempt: "2024.csv/12"}
 		},
 		"longest window": func(f *ledger.CacheEntry) { f.ExpiresAt = f.FirstSeenAt.Add(400 * 24 * time.Hour) },
 	} {
@@ -72,12 +72,12 @@ func TestEncodeRefusesImpossibleTimes(t *testing.T) {
 func TestShortTellsAttemptsApart(t *testing.T) {
 	t.Parallel()
 	api := func(client, attempt string) ledger.Origin {
-		return Short(ledger.Origin{Gate: ledger.IngressAPI, Client: client, Attempt: attempt})
+		return Short(ledger.Origin{Ingress: ledger.IngressAPI, Client: client, Attempt: attempt})
 	}
 	again := api("a", "b")
 	require.Equal(t, api("a", "b"), again)
 	require.NotEqual(t, api("a", "bc"), api("ab", "c"))
-	require.NotEqual(t, api("a", "b").Gate, Short(ledger.Origin{Gate: ledger.IngressImport}).Gate)
+	require.NotEqual(t, api("a", "b").Ingress, Short(ledger.Origin{Ingress: ledger.IngressImport}).Ingress)
 	require.Equal(t, kafkaOrigin(5), Short(kafkaOrigin(5)))
 }
 
@@ -113,7 +113,7 @@ func FuzzFact(f *testing.F) {
 		require.False(t, got.ExpiresAt.Before(got.FirstSeenAt))
 		if len(b) == compactSize {
 			require.Equal(t, b, encodeCompact(nil, &got))
-		} else if got.Origin.Gate == ledger.IngressKafka { // of the others the hash cannot be turned back
+		} else if got.Origin.Ingress == ledger.IngressKafka { // of the others the hash cannot be turned back
 			again, err := encode(nil, &got, dedupID(uuid.MustParse(ledgerID), &got))
 			require.NoError(t, err)
 			require.Equal(t, b, again)

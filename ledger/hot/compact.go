@@ -24,7 +24,7 @@ const (
 // records' clock it rounds the expiry down, which only sends a lookup to PostgreSQL sooner.
 func fitsCompact(f *ledger.CacheEntry) bool {
 	window := f.ExpiresAt.Sub(f.FirstSeenAt)
-	originFits := f.Origin.Gate == ledger.IngressKafka && f.Origin.Partition >= 0 && f.Origin.Partition <= math.MaxUint16
+	originFits := f.Origin.Ingress == ledger.IngressKafka && f.Origin.Partition >= 0 && f.Origin.Partition <= math.MaxUint16
 	inSeconds := window%time.Second == 0 || f.RecordClock
 	windowFits := window >= 0 && inSeconds && window/time.Second <= math.MaxUint32
 	timesFit := f.FirstSeenAt.UnixMicro() >= 0 && f.ExpiresAt.UnixMicro() <= maxMicros

@@ -28,8 +28,8 @@ func TestWhichEntriesAreCompact(t *testing.T) {
 	addr := realRedis(t).Addr()
 	h, raw, now := open(t, addr, compact), rawClient(t, addr), clock()
 	for name, change := range map[string]func(*ledger.CacheEntry){
-		"api":             func(f *ledger.CacheEntry) { f.Origin = ledger.Origin{Gate: ledger.IngressAPI} },
-		"import":          func(f *ledger.CacheEntry) { f.Origin = ledger.Origin{Gate: ledger.IngressImport} },
+		"api":             func(f *ledger.CacheEntry) { f.Origin = ledger.Origin{Ingress: ledger.IngressAPI} },
+		"import":          func(f *ledger.CacheEntry) { f.Origin = ledger.Origin{Ingress: ledger.IngressImport} },
 		"entry: both":     func(f *ledger.CacheEntry) { f.Both = true },
 		"large partition": func(f *ledger.CacheEntry) { f.Origin.Partition = math.MaxUint16 + 1 },
 		"odd window":      func(f *ledger.CacheEntry) { f.ExpiresAt = f.ExpiresAt.Add(time.Microsecond) },
@@ -82,6 +82,6 @@ func TestScriptRunsOnlyOnConflict(t *testing.T) {
 	require.NotContains(t, stats, "cmdstat_eval")
 	requireRow(t, h, warmed)
 
-	require.Equal(t, []ledger.CacheMismatch{{Fact: other, Was: first.Origin, WasSeen: first.FirstSeenAt}}, remember(t, h, now, other))
+	require.Equal(t, []ledger.CacheMismatch{{Entry: other, Was: first.Origin, WasSeen: first.FirstSeenAt}}, remember(t, h, now, other))
 	requireRow(t, h, other)
 }

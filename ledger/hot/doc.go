@@ -79,7 +79,7 @@
 // then ledger scope, key, tenant:flow, source service, client and attempt, each preceded
 // by a NUL. The same value is appended to the stream <prefix><ledger id>:fast (in a
 // Cluster, the one with the key's tag), whose consumer group is "drain". A key left for
-// PostgreSQL to decide holds the word "reserved". Only Bid understands these two forms,
+// PostgreSQL to decide holds the word "reserved". Only Reserve understands these two forms,
 // so any cache entry replaces them. They and all non-Kafka entries outlive the window
 // and the last reservation attempt by a minute.
 package hot

@@ -21,16 +21,16 @@ func (h *Hot) Live(ctx context.Context, keys []ledger.LiveKey) ([]ledger.LiveRow
 	rows := make([]ledger.LiveRow, len(keys))
 	for i := range keys {
 		full := values[2*i]
-		if _, reserved := decodeClaim(full); reserved {
+		if _, reserved := decodeReservation(full); reserved {
 			full = full[:valueSize]
 		}
 		f, ours := newest(full, values[2*i+1])
 		switch {
 		case !ours, !h.answers(keys[i].Scope, &f):
 			continue
-		case f.Origin.Gate == ledger.IngressKafka:
+		case f.Origin.Ingress == ledger.IngressKafka:
 			f.ID = f.Origin.ID()
-		case f.Origin.Gate == ledger.IngressImport, keys[i].Both:
+		case f.Origin.Ingress == ledger.IngressImport, keys[i].Both:
 			continue
 		}
 		rows[i] = ledger.LiveRow{ID: f.ID, FirstSeenAt: f.FirstSeenAt, ExpiresAt: f.ExpiresAt, Hot: true}

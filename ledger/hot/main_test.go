@@ -71,7 +71,7 @@ func clock() ledger.Clock {
 }
 
 func kafkaOrigin(offset int64) ledger.Origin {
-	return ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1, 2, 3, 15: 9}, Partition: 3, Epoch: 7, Offset: offset}
+	return ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1, 2, 3, 15: 9}, Partition: 3, Epoch: 7, Offset: offset}
 }
 
 // fact is a live row made at now by offset, for an hour.
@@ -115,7 +115,7 @@ func requireAbsent(t *testing.T, h *Hot, f ledger.CacheEntry) {
 
 func remember(t *testing.T, h *Hot, now ledger.Clock, facts ...ledger.CacheEntry) []ledger.CacheMismatch {
 	t.Helper()
-	w, err := h.Remember(t.Context(), now, facts)
+	w, err := h.PutEntries(t.Context(), now, facts)
 	require.NoError(t, err)
 	return w
 }

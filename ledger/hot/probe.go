@@ -31,7 +31,7 @@ func Probe(ctx context.Context, cfg Config) error {
 		keys[i] = ledger.Key{Scope: "dedup-doctor:probe", Key: strconv.Itoa(i)}
 		entries[i] = ledger.CacheEntry{
 			Scope: keys[i].Scope, Key: keys[i].Key, HashMode: ledger.HashRaw, Inserted: i%2 == 0, // SET NX, or the script
-			Origin:      ledger.Origin{Gate: ledger.IngressAPI, Client: "dedup-doctor", Attempt: keys[i].Key},
+			Origin:      ledger.Origin{Ingress: ledger.IngressAPI, Client: "dedup-doctor", Attempt: keys[i].Key},
 			FirstSeenAt: now.Postgres, ExpiresAt: now.Postgres.Add(time.Minute),
 		}
 	}
@@ -46,10 +46,10 @@ func Probe(ctx context.Context, cfg Config) error {
 }
 
 func (h *Hot) probeCache(ctx context.Context, now ledger.Clock, entries []ledger.CacheEntry, keys []ledger.Key) error {
-	if _, err := h.Remember(ctx, now, entries); err != nil {
+	if _, err := h.PutEntries(ctx, now, entries); err != nil {
 		return err
 	}
-	read, err := h.Recall(ctx, keys)
+	read, err := h.GetEntry(ctx, keys)
 	if err != nil {
 		return err
 	}
@@ -66,8 +66,8 @@ func (h *Hot) probeCache(ctx context.Context, now ledger.Clock, entries []ledger
 }
 
 func (h *Hot) probeQueue(ctx context.Context, e *ledger.CacheEntry) error {
-	r := ledger.Reservation{Row: ledger.Queued{CacheEntry: *e, Account: e.Scope}}
-	for _, result := range h.Bid(ctx, []ledger.Reservation{r, r}) {
+	r := ledger.Reservation{Row: ledger.Queued{CacheEntry: *e, TenantFlow: e.Scope}}
+	for _, result := range h.Reserve(ctx, []ledger.Reservation{r, r}) {
 		if result.Err != nil {
 			return result.Err
 		}
@@ -79,7 +79,7 @@ func (h *Hot) probeQueue(ctx context.Context, e *ledger.CacheEntry) error {
 	if len(rows) != 1 {
 		return errors.New("a reserved key was not queued exactly once")
 	}
-	return h.Settle(ctx, []ledger.StreamEntryID{rows[0].Ticket})
+	return h.Acknowledge(ctx, []ledger.StreamEntryID{rows[0].StreamID})
 }
 
 // removeProbe ignores errors, because every key has a TTL.

@@ -37,12 +37,12 @@ type write struct {
 	done   bool
 }
 
-// Remember puts entries into the cache and returns mismatches. now is the
+// PutEntries puts entries into the cache and returns mismatches. now is the
 // batch's clock reading; expired entries are skipped.
 //
 // An error wraps the first failure; other entries may have been written. It is
 // ledger.ErrOver if all had expired.
-func (h *Hot) Remember(ctx context.Context, now ledger.Clock, entries []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
+func (h *Hot) PutEntries(ctx context.Context, now ledger.Clock, entries []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
 	elapsed := now.Elapsed(h.now())
 	writes, bad := h.writes(now, elapsed, entries)
 	if len(writes) == 0 {
@@ -96,7 +96,7 @@ func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, entries []ledger.C
 
 // lifeOf is ttl, except that entries that durability: fast depends on are uncapped and linger.
 func (h *Hot) lifeOf(f *ledger.CacheEntry, now ledger.Clock, elapsed time.Duration) int64 {
-	if h.fastQueue == 0 || f.Origin.Gate == ledger.IngressKafka {
+	if h.fastQueue == 0 || f.Origin.Ingress == ledger.IngressKafka {
 		return ttl(f, now, elapsed, h.cap)
 	}
 	if px := ttl(f, now, elapsed, 0); px > 0 {
@@ -132,7 +132,7 @@ func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) i
 	return left.Milliseconds()
 }
 
-// run is one Remember: its outcome, command by command.
+// run is one PutEntries: its outcome, command by command.
 type run struct {
 	hot        *Hot
 	latest     int64 // highest first-seen that can be true, microseconds
@@ -213,7 +213,7 @@ func (r *run) compare(now *ledger.CacheEntry, value string) {
 	if was.FirstSeenAt.After(now.FirstSeenAt) || !was.ExpiresAt.After(now.FirstSeenAt) {
 		return
 	}
-	r.mismatches = append(r.mismatches, ledger.CacheMismatch{Fact: *now, Was: was.Origin, WasSeen: was.FirstSeenAt})
+	r.mismatches = append(r.mismatches, ledger.CacheMismatch{Entry: *now, Was: was.Origin, WasSeen: was.FirstSeenAt})
 }
 
 // dropSuperseded discards mismatches with rows that a writer of the other format has closed.
@@ -223,16 +223,16 @@ func (r *run) dropSuperseded(ctx context.Context) {
 	}
 	keys := make([]ledger.Key, len(r.mismatches))
 	for i := range keys {
-		keys[i] = ledger.Key{Scope: r.mismatches[i].Fact.Scope, Key: r.mismatches[i].Fact.Key}
+		keys[i] = ledger.Key{Scope: r.mismatches[i].Entry.Scope, Key: r.mismatches[i].Entry.Key}
 	}
 	values, _ := r.hot.getAll(ctx, r.hot.bothNames(keys)) // in doubt, report them
 	for i, value := range values {
 		m := &r.mismatches[i/2]
 		if f, ours := decode([]byte(value)); ours && f.Closed && !f.FirstSeenAt.Before(m.WasSeen) {
-			m.Fact.Inserted = false
+			m.Entry.Inserted = false
 		}
 	}
-	r.mismatches = slices.DeleteFunc(r.mismatches, func(m ledger.CacheMismatch) bool { return !m.Fact.Inserted })
+	r.mismatches = slices.DeleteFunc(r.mismatches, func(m ledger.CacheMismatch) bool { return !m.Entry.Inserted })
 }
 
 // verdict returns the outcome for the circuit breaker. Partial success, as with one

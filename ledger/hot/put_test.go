@@ -132,7 +132,7 @@ func TestWitness(t *testing.T) {
 	was := fact(now, "k", 1)
 	was.FirstSeenAt = now.Postgres.Add(-time.Minute)
 	api := was
-	api.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "7"}
+	api.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: "7"}
 	made := fact(now, "k", 2)
 	for name, c := range map[string]struct {
 		was  ledger.CacheEntry
@@ -160,7 +160,7 @@ func TestWitness(t *testing.T) {
 				require.Empty(t, got)
 				return
 			}
-			require.Equal(t, []ledger.CacheMismatch{{Fact: f, Was: Short(c.was.Origin), WasSeen: c.was.FirstSeenAt}}, got)
+			require.Equal(t, []ledger.CacheMismatch{{Entry: f, Was: Short(c.was.Origin), WasSeen: c.was.FirstSeenAt}}, got)
 			requireStored(t, h, f)
 		})
 	}
@@ -204,7 +204,7 @@ func TestAFactOutOfRangeHarmsNoNeighbour(t *testing.T) {
 	now := clock()
 	bad, good := fact(now, "bad", 1), fact(now, "good", 2)
 	bad.FirstSeenAt = time.Time{}
-	_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{bad, good})
+	_, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{bad, good})
 	require.ErrorIs(t, err, errRange)
 	requireStored(t, h, good)
 	require.False(t, h.CircuitOpen())
@@ -218,7 +218,7 @@ func TestNothingLeftToTell(t *testing.T) {
 	now := clock()
 	over := fact(now, "over", 1)
 	over.FirstSeenAt, over.ExpiresAt = now.Postgres.Add(-2*time.Hour), now.Postgres.Add(-time.Hour)
-	_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{over})
+	_, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{over})
 	require.ErrorIs(t, err, ledger.ErrOver)
 	require.False(t, h.CircuitOpen())
 }

@@ -33,18 +33,18 @@ func (h *Hot) Take(ctx context.Context, most int) (rows []ledger.Queued, queued 
 		entries, failed := cmd.StringSlice()
 		err = cmp.Or(err, failed)
 		for ; len(entries) >= 2; entries = entries[2:] {
-			row, is := decodeClaim(entries[1])
-			if row.Ticket = (ledger.StreamEntryID{Stream: calls[i].keys[0], ID: entries[0]}); is {
+			row, is := decodeReservation(entries[1])
+			if row.StreamID = (ledger.StreamEntryID{Stream: calls[i].keys[0], ID: entries[0]}); is {
 				rows = append(rows, row)
 			} else {
-				foreign = append(foreign, row.Ticket)
+				foreign = append(foreign, row.StreamID)
 			}
 		}
 	}
 	if err != nil {
 		return rows, queued, fmt.Errorf("take rows from the queue in Redis: %w", err)
 	}
-	return rows, queued, h.Settle(ctx, foreign)
+	return rows, queued, h.Acknowledge(ctx, foreign)
 }
 
 // shares counts all streams and divides room among them, in random order so that none starves.
@@ -65,8 +65,8 @@ func (h *Hot) shares(ctx context.Context, room int64) (calls []invocation, queue
 	return calls, queued, err
 }
 
-// Settle implements ledger.Queue: it acknowledges and deletes stream entries.
-func (h *Hot) Settle(ctx context.Context, entryIDs []ledger.StreamEntryID) error {
+// Acknowledge implements ledger.Queue: it acknowledges and deletes stream entries.
+func (h *Hot) Acknowledge(ctx context.Context, entryIDs []ledger.StreamEntryID) error {
 	for some := range slices.Chunk(entryIDs, ackBatchSize*len(h.streams)) {
 		if err := h.ackBatch(ctx, some); err != nil {
 			return err

@@ -17,8 +17,8 @@ import (
 
 func bidFor(key, attempt string) ledger.Reservation {
 	f := fact(clock(), key, 0)
-	f.Origin, f.Inserted = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: attempt}, false
-	return ledger.Reservation{Row: ledger.Queued{CacheEntry: f, Account: "tenant42:rest"}}
+	f.Origin, f.Inserted = ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt}, false
+	return ledger.Reservation{Row: ledger.Queued{CacheEntry: f, TenantFlow: "tenant42:rest"}}
 }
 
 func takeAll(t *testing.T, h *Hot) (rows []ledger.Queued, queued int64) {
@@ -35,10 +35,10 @@ func requireQueued(t *testing.T, h *Hot, n int) {
 	for i := range bids {
 		bids[i] = bidFor(fmt.Sprintf("{queued}%d", i), "été/1")
 	}
-	for i, a := range h.Bid(t.Context(), bids) {
+	for i, a := range h.Reserve(t.Context(), bids) {
 		require.NoError(t, a.Err)
 		want[i] = bids[i].Row
-		want[i].Ticket, tickets[i] = a.Ticket, a.Ticket
+		want[i].StreamID, tickets[i] = a.StreamID, a.StreamID
 	}
 	for _, turn := range []struct {
 		abandoned time.Duration
@@ -49,7 +49,7 @@ func requireQueued(t *testing.T, h *Hot, n int) {
 		require.ElementsMatch(t, turn.want, rows)
 		require.EqualValues(t, n, queued)
 	}
-	require.NoError(t, h.Settle(t.Context(), tickets))
+	require.NoError(t, h.Acknowledge(t.Context(), tickets))
 	_, queued := takeAll(t, h)
 	require.Zero(t, queued)
 }
@@ -74,12 +74,12 @@ func TestQueueOfAFullRedis(t *testing.T) {
 	t.Parallel()
 	addr := realRedis(t).Addr()
 	h := open(t, addr, func(c *Config) { c.FastQueue = 100 })
-	require.NoError(t, h.Bid(t.Context(), []ledger.Reservation{bidFor("k", "1")})[0].Err)
+	require.NoError(t, h.Reserve(t.Context(), []ledger.Reservation{bidFor("k", "1")})[0].Err)
 	require.NoError(t, rawClient(t, addr).ConfigSet(t.Context(), "maxmemory", "1").Err())
-	require.ErrorContains(t, h.Bid(t.Context(), []ledger.Reservation{bidFor("l", "1")})[0].Err, "OOM")
+	require.ErrorContains(t, h.Reserve(t.Context(), []ledger.Reservation{bidFor("l", "1")})[0].Err, "OOM")
 	rows, _ := takeAll(t, h)
 	require.Len(t, rows, 1)
-	require.NoError(t, h.Settle(t.Context(), []ledger.StreamEntryID{rows[0].Ticket}))
+	require.NoError(t, h.Acknowledge(t.Context(), []ledger.StreamEntryID{rows[0].StreamID}))
 }
 
 func TestBid(t *testing.T) {
@@ -88,18 +88,18 @@ func TestBid(t *testing.T) {
 	h, raw := open(t, addr, func(c *Config) { c.FastQueue, c.TTLCap = 1, time.Minute }), rawClient(t, addr)
 	first, strict := bidFor("k", "1"), bidFor("strict", "1")
 	strict.Strict = true
-	awards := h.Bid(t.Context(), []ledger.Reservation{strict, bidFor("strict", "2"), first, bidFor("k", "1"), bidFor("k", "2"), bidFor("full", "1"), bidFor("full", "2")})
-	require.NotEmpty(t, awards[2].Ticket.ID)
+	awards := h.Reserve(t.Context(), []ledger.Reservation{strict, bidFor("strict", "2"), first, bidFor("k", "1"), bidFor("k", "2"), bidFor("full", "1"), bidFor("full", "2")})
+	require.NotEmpty(t, awards[2].StreamID.ID)
 	held := stored(first.Row.CacheEntry)
 	require.Equal(t, []ledger.ReservationResult{
-		{}, {}, {Ticket: awards[2].Ticket}, {Fact: held, Queued: &first.Row, Own: true}, {Fact: held, Queued: &first.Row}, {Full: true}, {},
+		{}, {}, {StreamID: awards[2].StreamID}, {Entry: held, Queued: &first.Row, Own: true}, {Entry: held, Queued: &first.Row}, {Full: true}, {},
 	}, awards)
 	for _, key := range raw.Keys(t.Context(), "*").Val() {
 		require.Positive(t, raw.PTTL(t.Context(), key).Val(), "every key has a TTL: %s", key)
 	}
 
 	remember(t, h, clock(), first.Row.CacheEntry)
-	require.Equal(t, ledger.ReservationResult{Fact: held}, h.Bid(t.Context(), []ledger.Reservation{bidFor("k", "2")})[0], "the fact has replaced the claim")
+	require.Equal(t, ledger.ReservationResult{Entry: held}, h.Reserve(t.Context(), []ledger.Reservation{bidFor("k", "2")})[0], "the fact has replaced the claim")
 	require.Greater(t, raw.PTTL(t.Context(), h.key(held.Scope, "k")).Val(), time.Minute+linger, "and outlives ttl_cap")
 }
 
@@ -112,9 +112,9 @@ func TestLeastRightsOfFast(t *testing.T) {
 		rules := slices.DeleteFunc(slices.Clone(all), func(r string) bool { return r == without })
 		setUser(t, rawClient(t, addr), user, append(Rules(prefix, false), rules...)...)
 		h := open(t, addr, func(c *Config) { c.Username, c.Password, c.Prefix, c.FastQueue = user, password("secret"), prefix, 1 })
-		a := h.Bid(t.Context(), []ledger.Reservation{bidFor("k", "1")})[0]
+		a := h.Reserve(t.Context(), []ledger.Reservation{bidFor("k", "1")})[0]
 		_, _, err := h.Take(t.Context(), 1)
-		if err = cmp.Or(a.Err, err, h.Settle(t.Context(), []ledger.StreamEntryID{a.Ticket})); without == "" {
+		if err = cmp.Or(a.Err, err, h.Acknowledge(t.Context(), []ledger.StreamEntryID{a.StreamID})); without == "" {
 			require.NoError(t, err)
 			continue
 		}

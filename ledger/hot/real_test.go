@@ -43,7 +43,7 @@ func raceTombstone(t *testing.T, h *Hot, now ledger.Clock, row, older ledger.Cac
 	for _, f := range []ledger.CacheEntry{row, older} {
 		wg.Go(func() {
 			for !stop.Load() {
-				if _, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f, f, f}); err != nil {
+				if _, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{f, f, f}); err != nil {
 					late.Add(1)
 				}
 			}
@@ -54,7 +54,7 @@ func raceTombstone(t *testing.T, h *Hot, now ledger.Clock, row, older ledger.Cac
 		tombstone := false
 		for range 60 {
 			if !tombstone {
-				if _, err := h.Remember(t.Context(), now, []ledger.CacheEntry{closed}); err != nil {
+				if _, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{closed}); err != nil {
 					late.Add(1)
 				}
 			}
@@ -113,7 +113,7 @@ func TestRealRedisFull(t *testing.T) {
 	remember(t, h, now, f)
 	require.NoError(t, raw.ConfigSet(t.Context(), "maxmemory", "1").Err())
 	next := fact(now, "k2", 2)
-	w, err := h.Remember(t.Context(), now, []ledger.CacheEntry{next, f})
+	w, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{next, f})
 	require.Error(t, err)
 	require.True(t, redis.HasErrorPrefix(errors.Unwrap(err), "OOM") || strings.Contains(err.Error(), "OOM"), err)
 	require.Empty(t, w)
@@ -166,13 +166,13 @@ func TestRealRedisComesBack(t *testing.T) {
 		f := fact(now, "k"+strconv.Itoa(i), int64(i))
 		require.NoError(t, o.down())
 		requireWithin(t, "the circuit opens", func() bool {
-			_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
+			_, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{f})
 			return errors.Is(err, ErrCircuitOpen)
 		})
 		require.True(t, h.CircuitOpen())
 		require.NoError(t, o.up())
 		requireWithin(t, "it works again", func() bool {
-			_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
+			_, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{f})
 			return err == nil
 		})
 		require.False(t, h.CircuitOpen())
@@ -191,7 +191,7 @@ func TestRealRedisReadOnlyForAWhile(t *testing.T) {
 	remember(t, h, now, f)
 	host, port, _ := strings.Cut(other.Addr(), ":")
 	require.NoError(t, raw.ReplicaOf(t.Context(), host, port).Err())
-	_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
+	_, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{f})
 	require.Error(t, err)
 	require.NoError(t, raw.ReplicaOf(t.Context(), "NO", "ONE").Err())
 	remember(t, h, now, f)
@@ -206,7 +206,7 @@ func TestRealContextCancelled(t *testing.T) {
 	f := fact(now, "k", 1)
 	ctx, cancel := contextCancelled(t)
 	cancel()
-	_, err := h.Remember(ctx, now, []ledger.CacheEntry{f})
+	_, err := h.PutEntries(ctx, now, []ledger.CacheEntry{f})
 	require.Error(t, err)
 	require.False(t, h.CircuitOpen())
 	remember(t, h, now, f)
@@ -228,7 +228,7 @@ func TestRealPasswordIsReadAgain(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte("second"), 0o600))
 	require.NoError(t, raw.ClientKillByFilter(t.Context(), "TYPE", "normal", "SKIPME", "yes").Err())
 	requireWithin(t, "a connection with the new password", func() bool {
-		_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
+		_, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{f})
 		return err == nil
 	})
 	requireStored(t, h, f)
@@ -256,7 +256,7 @@ func TestRealLoginRefused(t *testing.T) {
 	setUser(t, rawClient(t, addr), "dedup", Rules("dedup:", false)...)
 	h := open(t, addr, func(c *Config) { c.Username, c.Password = "dedup", password("wrong") })
 	now := clock()
-	_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{fact(now, "k", 1)})
+	_, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{fact(now, "k", 1)})
 	require.True(t, redis.IsAuthError(err), err)
 }
 
@@ -278,7 +278,7 @@ func TestOpenNeedsNoRedis(t *testing.T) {
 	t.Parallel()
 	h := open(t, "127.0.0.1:1", func(c *Config) { c.Timeout = 50 * time.Millisecond })
 	now := clock()
-	w, err := h.Remember(t.Context(), now, []ledger.CacheEntry{fact(now, "k", 1)})
+	w, err := h.PutEntries(t.Context(), now, []ledger.CacheEntry{fact(now, "k", 1)})
 	require.Error(t, err)
 	require.Empty(t, w)
 	_, ok, err := h.Get(t.Context(), "t:f", "k")

@@ -19,8 +19,8 @@ import (
 //	the next request finds the key free and gets NEW from Redis
 const linger = time.Minute
 
-// Bid implements ledger.Queue: it reserves free keys and queues their rows in one pipeline.
-func (h *Hot) Bid(ctx context.Context, reservations []ledger.Reservation) []ledger.ReservationResult {
+// Reserve implements ledger.Queue: it reserves free keys and queues their rows in one pipeline.
+func (h *Hot) Reserve(ctx context.Context, reservations []ledger.Reservation) []ledger.ReservationResult {
 	probe, err := h.enter(ctx)
 	if err != nil {
 		return slices.Repeat([]ledger.ReservationResult{{Err: err}}, len(reservations))
@@ -51,7 +51,7 @@ func (h *Hot) Bid(ctx context.Context, reservations []ledger.Reservation) []ledg
 func (h *Hot) invocationOf(b *ledger.Reservation) invocation {
 	var claim []byte
 	if !b.Strict {
-		claim = encodeClaim(&b.Row, h.ledger)
+		claim = encodeReservation(&b.Row, h.ledger)
 	}
 	key := h.key(b.Row.Scope, b.Row.Key)
 	life, room := b.Row.ExpiresAt.Sub(b.Row.FirstSeenAt)+linger, max(1, h.fastQueue/len(h.streams))
@@ -61,19 +61,19 @@ func (h *Hot) invocationOf(b *ledger.Reservation) invocation {
 // parseReservation parses the reply of reserveSource.
 func (h *Hot) parseReservation(b *ledger.Reservation, stream, reply string) ledger.ReservationResult {
 	if id, won := strings.CutPrefix(reply, "+"); won {
-		return ledger.ReservationResult{Ticket: ledger.StreamEntryID{Stream: stream, ID: id}}
+		return ledger.ReservationResult{StreamID: ledger.StreamEntryID{Stream: stream, ID: id}}
 	}
 	value, held := strings.CutPrefix(reply, "=")
 	if !held {
 		return ledger.ReservationResult{Full: !b.Strict}
 	}
 	var a ledger.ReservationResult
-	if row, is := decodeClaim(value); is && row.Scope == b.Row.Scope && row.Key == b.Row.Key {
+	if row, is := decodeReservation(value); is && row.Scope == b.Row.Scope && row.Key == b.Row.Key {
 		a.Queued, value = &row, value[:valueSize]
 	}
 	if f, ours := decode([]byte(value)); ours && h.answers(b.Row.Scope, &f) {
 		f.Scope, f.Key = b.Row.Scope, b.Row.Key
-		a.Fact, a.Own = f, f.Origin == Short(b.Row.Origin)
+		a.Entry, a.Own = f, f.Origin == Short(b.Row.Origin)
 	}
 	return a
 }
@@ -81,21 +81,21 @@ func (h *Hot) parseReservation(b *ledger.Reservation, stream, reply string) ledg
 // claimTexts is the number of strings after the cache entry in a reservation.
 const claimTexts = 6
 
-// encodeClaim encodes a reservation and its stream entry. It returns nil for out-of-range
+// encodeReservation encodes a reservation and its stream entry. It returns nil for out-of-range
 // times, which defers to PostgreSQL.
-func encodeClaim(row *ledger.Queued, ledgerID uuid.UUID) []byte {
+func encodeReservation(row *ledger.Queued, ledgerID uuid.UUID) []byte {
 	value, err := encode(make([]byte, 0, 3*valueSize), &row.CacheEntry, dedupID(ledgerID, &row.CacheEntry))
 	if err != nil {
 		return nil
 	}
-	for _, text := range [claimTexts]string{row.Scope, row.Key, row.Account, row.Source, row.Origin.Client, row.Origin.Attempt} {
+	for _, text := range [claimTexts]string{row.Scope, row.Key, row.TenantFlow, row.Source, row.Origin.Client, row.Origin.Attempt} {
 		value = append(append(value, 0), text...)
 	}
 	return value
 }
 
-// decodeClaim decodes a reservation and reports whether value is one.
-func decodeClaim(value string) (ledger.Queued, bool) {
+// decodeReservation decodes a reservation and reports whether value is one.
+func decodeReservation(value string) (ledger.Queued, bool) {
 	if len(value) <= valueSize {
 		return ledger.Queued{}, false
 	}
@@ -105,6 +105,6 @@ func decodeClaim(value string) (ledger.Queued, bool) {
 		return ledger.Queued{}, false
 	}
 	f.Scope, f.Key, f.ID = texts[0], texts[1], uuid.Nil
-	f.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: texts[4], Attempt: texts[5]}
-	return ledger.Queued{CacheEntry: f, Account: texts[2], Source: texts[3]}, true
+	f.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: texts[4], Attempt: texts[5]}
+	return ledger.Queued{CacheEntry: f, TenantFlow: texts[2], Source: texts[3]}, true
 }

@@ -56,7 +56,7 @@ func TestRealCluster(t *testing.T) {
 	for i := range facts {
 		requireStored(t, h, facts[i])
 	}
-	got, err := h.Recall(t.Context(), keysOf(facts...)) // over both nodes, in one pipeline
+	got, err := h.GetEntry(t.Context(), keysOf(facts...)) // over both nodes, in one pipeline
 	require.NoError(t, err)
 	for i := range facts {
 		require.Equal(t, stored(facts[i]), got[i])
@@ -75,7 +75,7 @@ func TestRealCluster(t *testing.T) {
 	// The second client has one address, and does not know yet that this is a Cluster.
 	unaware := open(t, nodes[0], nil)
 	for _, client := range []*Hot{h, unaware} {
-		_, _, err := client.RecallAttempt(t.Context(), now, 3, 0, copyOf(apiFact(now, "unknown"), "2"))
+		_, _, err := client.GetAttempt(t.Context(), now, 3, 0, copyOf(apiFact(now, "unknown"), "2"))
 		require.NoError(t, err)
 
 		f := apiFact(now, "named")

@@ -212,7 +212,7 @@ func (a *Activation) store(ctx context.Context, l Adder, c *change, active *ledg
 	err := l.ChangeRules(ctx, *active, func(u *ledger.Usage) (ledger.Action, ledger.Rules, error) {
 		c.usage = u
 		stored, err := a.plan(c)
-		return ledger.Action{Actor: actor, Kind: "config.activate", Place: a.Fingerprint, Reason: reason, Detail: a}, stored, err
+		return ledger.Action{Actor: actor, Kind: "config.activate", Target: a.Fingerprint, Reason: reason, Detail: a}, stored, err
 	})
 	a.Activated = err == nil
 	return err

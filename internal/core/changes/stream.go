@@ -92,7 +92,7 @@ func (s *Stream) Add(rec *kgo.Record, r *ledger.Registration) (complete bool) {
 	for len(s.deletes) > 0 && s.deletes[0].offset < rec.Offset-Reach {
 		s.deletes = s.deletes[1:]
 	}
-	row := maphash.Bytes(s.seed, rec.Key) + 31*maphash.String(s.seed, r.Account)
+	row := maphash.Bytes(s.seed, rec.Key) + 31*maphash.String(s.seed, r.TenantFlow)
 	switch complete = true; {
 	case IsTombstone(r):
 		complete = s.followDelete(rec.Offset, row, r)

@@ -29,10 +29,10 @@ func TestWhichDeleteATombstoneFollows(t *testing.T) {
 		"a delete under key version 3": {"debezium/1", "a:b", []int64{1}, ledger.ReasonHeldTombstone},
 	} {
 		s := changes.From(0)
-		r := ledger.Registration{Account: c.account, HashMode: c.mode, Keys: []ledger.Key{{Key: "debezium:d/" + hash}}}
+		r := ledger.Registration{TenantFlow: c.account, HashMode: c.mode, Keys: []ledger.Key{{Key: "debezium:d/" + hash}}}
 		require.True(t, s.Add(&kgo.Record{Key: []byte("1"), Value: []byte("{}")}, &r))
 		for _, offset := range c.tombstones {
-			r = ledger.Registration{Account: "a:b", Keys: []ledger.Key{{Key: lone}}}
+			r = ledger.Registration{TenantFlow: "a:b", Keys: []ledger.Key{{Key: lone}}}
 			require.True(t, s.Add(&kgo.Record{Key: []byte("1"), Offset: offset}, &r))
 		}
 		got := r.Reason

@@ -81,11 +81,11 @@ type Subject struct {
 	Contents     string // as in Answer; "" for an empty file
 	Sender, Name string
 	Envelope     string
-	AfterPause   bool // as in ledger.Sighting
+	AfterPause   bool // as in ledger.RecordEvent
 }
 
 // HeldSubject describes a copy that is held or waits.
-func HeldSubject(x *ledger.Sighting) Subject {
+func HeldSubject(x *ledger.RecordEvent) Subject {
 	return Subject{
 		Feed: x.Feed, Scope: ledger.Tenant(x.Scope) + ":" + x.Flow, LedgerScope: x.Scope, Key: x.Key, Contents: ContentsOf(x),
 		Sender: x.Sender, Name: x.SourceName, Envelope: x.Envelope, AfterPause: x.AfterPause,
@@ -139,7 +139,7 @@ func CopiesUntil(copies []Copy, answered time.Time) []Copy {
 	return slices.DeleteFunc(slices.Clone(copies), func(c Copy) bool { return c.Registered.After(answered) })
 }
 
-// AdviseAfterPause is the advice for an item with ledger.Sighting.AfterPause.
+// AdviseAfterPause is the advice for an item with ledger.RecordEvent.AfterPause.
 func AdviseAfterPause() Advice {
 	return Advice{
 		"May be a new order: the same file again, after its loop had ended",

@@ -28,7 +28,7 @@ type HeldQuery struct {
 
 // WaitingFeeds is a page with the newest open item of each feed.
 type WaitingFeeds struct {
-	ledger.Sightings
+	ledger.RecordEvents
 	Copies map[string]int64 // open items, by feed
 }
 
@@ -40,7 +40,7 @@ type Contents struct {
 }
 
 // ContentsOf returns the hash of a held file's contents in hex, or "" if the file is empty.
-func ContentsOf(x *ledger.Sighting) string {
+func ContentsOf(x *ledger.RecordEvent) string {
 	if x.CanonicalSHA256 != [32]byte{} {
 		return hex.EncodeToString(x.CanonicalSHA256[:])
 	}
@@ -50,17 +50,17 @@ func ContentsOf(x *ledger.Sighting) string {
 // FeedFiles are a feed's newest files.
 type FeedFiles struct {
 	Delivered []ledger.Found
-	Others    []ledger.Sighting
+	Others    []ledger.RecordEvent
 	More      bool // of either kind
 }
 
 // IsEmptyFile reports whether an event is that of a feed's empty file.
-func IsEmptyFile(x *ledger.Sighting) bool {
+func IsEmptyFile(x *ledger.RecordEvent) bool {
 	return x.Feed != "" && x.Key == "" && (x.Reason == string(msgkey.EmptyPayload) || x.Reason == ledger.ReasonFeedRepeats)
 }
 
 // WhyNoAnswer says why no answer can be given for the feed of a held copy, or returns "".
-func WhyNoAnswer(x *ledger.Sighting) string {
+func WhyNoAnswer(x *ledger.RecordEvent) string {
 	switch {
 	case IsEmptyFile(x):
 	case x.Verdict == ledger.Invalid:

@@ -12,7 +12,7 @@ const comparePayloads = "Release it if the receiver needs this payload, as with 
 
 // AdviseOn is Advise for one item. A reason's group can mix documents and other messages, but
 // an item's key tells which it is.
-func AdviseOn(x *ledger.Sighting) Advice {
+func AdviseOn(x *ledger.RecordEvent) Advice {
 	if x.AfterPause {
 		return AdviseAfterPause()
 	}
@@ -59,7 +59,7 @@ type Kinds struct {
 }
 
 // Add notes an item.
-func (k *Kinds) Add(x *ledger.Sighting) {
+func (k *Kinds) Add(x *ledger.RecordEvent) {
 	k.Documents = k.Documents || !HasProducersKey(x)
 	k.Payments = k.Payments || k.Documents && isPaymentFile(x)
 }
@@ -78,7 +78,7 @@ func AdviseOnGroup(g *Group) Advice {
 }
 
 // WhenChanged returns the general advice for a copy whose payload differs.
-func WhenChanged(x *ledger.Sighting) string {
+func WhenChanged(x *ledger.RecordEvent) string {
 	switch {
 	case IsChangedPaymentFile(x):
 		return ChangedPayments
@@ -90,7 +90,7 @@ func WhenChanged(x *ledger.Sighting) string {
 
 // HasProducersKey reports whether a copy is known by a header or a field that its flow names, and
 // not as a document or a file.
-func HasProducersKey(x *ledger.Sighting) bool {
+func HasProducersKey(x *ledger.RecordEvent) bool {
 	if DocumentNumbers(DocumentKey(x)) != nil || DocumentNumbers(x.Matched) != nil {
 		return false
 	}
@@ -98,6 +98,6 @@ func HasProducersKey(x *ledger.Sighting) bool {
 }
 
 // IsWholeBatch reports whether a held copy is a batch that was not split into its documents.
-func IsWholeBatch(x *ledger.Sighting) bool {
+func IsWholeBatch(x *ledger.RecordEvent) bool {
 	return x.Verdict == ledger.Drift && docalias.IsBatch(DocumentKey(x))
 }

@@ -19,7 +19,7 @@ func TestAGroupsAdviceFitsItsItems(t *testing.T) {
 	advise := func(reason string, keys ...string) string {
 		g := review.Group{Reason: reason}
 		for _, key := range keys {
-			g.Add(&ledger.Sighting{Key: key})
+			g.Add(&ledger.RecordEvent{Key: key})
 		}
 		advice := review.AdviseOnGroup(&g)
 		return advice.Summary + ". " + advice.Action

@@ -54,7 +54,7 @@ func PartnerOrSender(key, sender, flow string) string {
 }
 
 // PartnerOf returns the partner of a held copy.
-func PartnerOf(x *ledger.Sighting) string { return PartnerOrSender(x.Key, x.Sender, x.Flow) }
+func PartnerOf(x *ledger.RecordEvent) string { return PartnerOrSender(x.Key, x.Sender, x.Flow) }
 
 // TypedPartner returns a partner as the ledger stores it, also if a person has typed it as it is shown: Müller GmbH.
 func TypedPartner(text string) string {
@@ -87,7 +87,7 @@ func Document(key string) string {
 }
 
 // DocumentOf prefers a copy's document number to the control number in its key.
-func DocumentOf(x *ledger.Sighting) string {
+func DocumentOf(x *ledger.RecordEvent) string {
 	for _, key := range []string{DocumentKey(x), x.Matched} {
 		if DocumentNumbers(key) != nil {
 			return Document(key)
@@ -101,7 +101,7 @@ func DocumentOf(x *ledger.Sighting) string {
 }
 
 // DocumentKey returns the first of a copy's own keys that names a business document, or its primary key.
-func DocumentKey(x *ledger.Sighting) string {
+func DocumentKey(x *ledger.RecordEvent) string {
 	keys := append([]string{x.Key}, strings.Fields(x.Aliases)...)
 	return keys[max(0, slices.IndexFunc(keys, func(key string) bool { return DocumentNumbers(key) != nil }))]
 }

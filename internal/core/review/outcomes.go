@@ -27,7 +27,7 @@ func OutcomesOf(hours ...ledger.Hour) client.Outcomes {
 	var first, unknown int64
 	for i := range hours {
 		h := &hours[i]
-		t.add(Tally{Resends: h.Seen.Count, Drifts: h.Drift.Count - h.Unknown, DeadLetters: h.Invalid.Count, Versions: h.Versions, Repeats: h.Repeats})
+		t.add(Tally{Resends: h.Seen.Count, Drifts: h.Drift.Count - h.Unknown, DeadLetters: h.Invalid.Count, Versions: h.Versions, Repeats: h.Duplicates})
 		first, unknown = first+h.New.Count, unknown+h.Unknown
 	}
 	o := t.Outcomes()

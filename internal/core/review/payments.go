@@ -22,11 +22,11 @@ const paymentsInGroup = " Open each payment file first, because its release send
 var paymentTypes = []string{"nacha", "pain.001", "pain.008"}
 
 // IsChangedPaymentFile reports whether a held copy is another version of a known payment file.
-func IsChangedPaymentFile(x *ledger.Sighting) bool {
+func IsChangedPaymentFile(x *ledger.RecordEvent) bool {
 	return isPaymentFile(x) && sendsAnotherVersion(cmp.Or(x.Reason, Changed))
 }
 
-func isPaymentFile(x *ledger.Sighting) bool {
+func isPaymentFile(x *ledger.RecordEvent) bool {
 	document, _ := docalias.Parse(DocumentKey(x))
 	return slices.Contains(paymentTypes, document.Type)
 }

@@ -67,19 +67,19 @@ func TestAnItemWithoutADocumentSpeaksOfKeyAndPayload(t *testing.T) {
 	const invoice = "document:A/B/INVOIC:380/INV-1/2026/9"
 	for _, reason := range []string{"", "hash.body/1", "hash.json/1"} {
 		for _, key := range []string{"hdr:order-1", "json:17", "ce:shop/17"} {
-			advice := review.AdviseOn(&ledger.Sighting{Key: key, Reason: reason})
+			advice := review.AdviseOn(&ledger.RecordEvent{Key: key, Reason: reason})
 			require.Regexp(t, "key.*payload", advice.Summary, key)
 			require.NotRegexp(t, "number|document|file|envelope", advice.Summary+advice.Action, key)
 		}
-		require.Contains(t, review.Summary(&ledger.Sighting{Key: invoice, Reason: reason}), "Same number")
-		require.Contains(t, review.Summary(&ledger.Sighting{Key: "hdr:7", Aliases: invoice, Reason: reason}), "Same number")
+		require.Contains(t, review.Summary(&ledger.RecordEvent{Key: invoice, Reason: reason}), "Same number")
+		require.Contains(t, review.Summary(&ledger.RecordEvent{Key: "hdr:7", Aliases: invoice, Reason: reason}), "Same number")
 	}
 }
 
 func TestDocumentNumberComesFromAnAlias(t *testing.T) {
 	t.Parallel()
 	const control = "edifact:A/B/77"
-	for want, x := range map[string]ledger.Sighting{
+	for want, x := range map[string]ledger.RecordEvent{
 		"77":         {Key: control, Aliases: "as2:A/1@x"},
 		"INV-1":      {Key: control, Aliases: "as2:A/1@x document:A/B/INVOIC:380/INV-1:2/2026/9", Matched: "document:A/B/INVOIC:380/OTHER/2026/9"},
 		"INV-2":      {Key: control, Matched: "document:A/B/INVOIC:380/INV-2/2026/9"},

@@ -16,6 +16,6 @@ type Trail struct {
 
 // Redrive is a dead letter, and the record as which it was checked again.
 type Redrive struct {
-	Rejected ledger.Sighting
+	Rejected ledger.RecordEvent
 	As       ledger.Origin
 }

@@ -11,7 +11,7 @@ import (
 const UnsentSource = "watcher, %d bytes"
 
 // Summary says in a line why an item is held.
-func Summary(x *ledger.Sighting) string {
+func Summary(x *ledger.RecordEvent) string {
 	if x.Reason == "file.too_large" { // the ledger imports this package, and must not draw in package topics
 		var size int64
 		if _, err := fmt.Sscanf(x.SourceService, UnsentSource, &size); err == nil {

@@ -8,8 +8,8 @@ import (
 
 // ItemGroup selects the open items of one flow that are known to differ under the same rules.
 type ItemGroup struct {
-	Account   string `json:"account"`   // tenant:flow
-	HashRules string `json:"hashRules"` // a hash mode, a name from rules.Set.HashRules, or ""
+	TenantFlow string `json:"account"`   // tenant:flow
+	HashRules  string `json:"hashRules"` // a hash mode, a name from rules.Set.HashRules, or ""
 }
 
 // ItemID identifies the review item of a raw record.

@@ -28,8 +28,8 @@ type Decision struct {
 	Actor  string    `json:"actor"`
 	Reason string    `json:"reason,omitempty"`
 
-	Place string          `json:"place,omitempty"` // the fingerprint of an activation; the tenant of an erasure
-	Rules json.RawMessage `json:"rules,omitempty"`
+	Target string          `json:"place,omitempty"` // the fingerprint of an activation; the tenant of an erasure
+	Rules  json.RawMessage `json:"rules,omitempty"`
 
 	// The row that a reopen closed. A reinstatement takes back the erasures after FirstSeenAt.
 	Scope       string    `json:"scope,omitempty"`

@@ -30,7 +30,7 @@ type RejectionResult struct {
 	Action    int64 // in dedup_action; 0 after a first dry run
 	Repeated  bool
 	ID        uuid.UUID    // the dedup-id of the delivery
-	Place     string       // its raw record
+	Address   string       // its raw record
 	Item      string       // the raw record that got a review item, "api" for an API request, or ""
 	ItemState string       // of its own review item, as in ledger.Rejection
 	Row       ledger.Entry // with what its tombstone needs
@@ -46,7 +46,7 @@ var (
 
 // SeveralDeliveriesError means that a file's content and name do not say which delivery it is.
 type SeveralDeliveriesError struct {
-	Places []string // newest first; nil if there are too many to list
+	Addresses []string // newest first; nil if there are too many to list
 }
 
 func (*SeveralDeliveriesError) Error() string { return "several deliveries have the file's content" }

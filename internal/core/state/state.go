@@ -35,16 +35,16 @@ type Address struct {
 
 // Resend is the release or redrive of one held record.
 type Resend struct {
-	ID     uuid.UUID `json:"id"` // the same for every request that names this record
-	Kind   string    `json:"kind"`
-	Actor  string    `json:"actor"`
-	Reason string    `json:"reason"`
-	Place  string    `json:"place"` // as the operator typed it
-	Held   Address   `json:"held"`  // in duplicates or dead-letter
-	Raw    Address   `json:"raw"`
-	SHA256 string    `json:"sha256"`
-	Scope  string    `json:"scope"` // ledger scope
-	Key    string    `json:"key"`
+	ID      uuid.UUID `json:"id"` // the same for every request that names this record
+	Kind    string    `json:"kind"`
+	Actor   string    `json:"actor"`
+	Reason  string    `json:"reason"`
+	Address string    `json:"place"` // as the operator typed it
+	Held    Address   `json:"held"`  // in duplicates or dead-letter
+	Raw     Address   `json:"raw"`
+	SHA256  string    `json:"sha256"`
+	Scope   string    `json:"scope"` // ledger scope
+	Key     string    `json:"key"`
 
 	// Release 0.2.0 wrote none of these.
 	RawTopicID  uuid.UUID `json:"rawTopicId,omitzero"`
@@ -70,7 +70,7 @@ type Resend struct {
 	KeyedAt   time.Time `json:"-"`                  // the rules of this time judge the document's versions; zero means today's
 	HeldKeys  []string  `json:"-"`                  // the held copy's aliases and matched key
 
-	Account string `json:"account,omitempty"` // tenant:flow; 0.5.0 did not write it
+	TenantFlow string `json:"account,omitempty"` // tenant:flow; 0.5.0 did not write it
 
 	// EqualFile says that the copy was held as an equal file. Its release is a message of its
 	// own, for which no equal delivery stands in.
@@ -208,9 +208,9 @@ type Replay struct {
 // Replayed counts what one transaction of a replay sent to a clean topic. It is a receipt of its
 // own, because a total for each of a hub's scopes would not fit into every receipt of the Replay.
 type Replayed struct {
-	ID       string           `json:"id"` // the replay's ID and Seq
-	At       time.Time        `json:"at"`
-	Accounts map[string]int64 `json:"accounts"` // by tenant:flow
+	ID          string           `json:"id"` // the replay's ID and Seq
+	At          time.Time        `json:"at"`
+	TenantFlows map[string]int64 `json:"accounts"` // by tenant:flow
 }
 
 // ReplayStatus is a row of dedup_replay.
@@ -257,7 +257,7 @@ type Verdict struct {
 	Uncommitted bool // the filter's committed offset has not passed the record
 	Correction  bool // a DRIFT that went to clean
 	// The record's row, if it was NEW or a correction.
-	Account, Key           string
+	TenantFlow, Key        string
 	FirstSeenAt, ExpiresAt time.Time
 	VersionOf              uuid.UUID // the dedup-id that a correction named
 	RepeatedID             uuid.UUID // as in ledger.Entry

@@ -13,7 +13,7 @@ type Delivered struct {
 type Version struct {
 	Raw        Address   `json:"raw"`
 	SHA256     string    `json:"sha256"`
-	Account    string    `json:"account"`
+	TenantFlow string    `json:"account"`
 	Keys       []string  `json:"keys"`
 	RecordTime time.Time `json:"recordTime"` // zero if unknown
 }

@@ -38,7 +38,7 @@ func TestHotNamedDuplicates(t *testing.T) {
 func TestHotNamedBeyondKeptEvents(t *testing.T) {
 	t.Parallel()
 	s := openStores(t)
-	d := s.desk(t, func(c *ledger.RepeatsConfig) { c.Keep = 2 })
+	d := s.desk(t, func(c *ledger.DuplicateBufferConfig) { c.Keep = 2 })
 	require.Equal(t, "NEW 0", d.ask("k", "a", "first"))
 	d.known("k", 0)
 	for n := 1; n <= 5; n++ {
@@ -65,7 +65,7 @@ func TestHotLive(t *testing.T) {
 	keys = append(keys, ledger.LiveKey{Key: ledger.Key{Scope: "t2:api", Key: "live"}})
 	short := question("expired", "a", "1")
 	short.Keys[0].Window = time.Second // too short for the cache to answer
-	a, err := d.Call(t.Context(), []ledger.Request{question("live", "a", "1"), question("withdrawn", "a", "1"), short})
+	a, err := d.RegisterRequests(t.Context(), []ledger.Request{question("live", "a", "1"), question("withdrawn", "a", "1"), short})
 	require.NoError(t, err)
 	require.NoError(t, d.tiers.Close(t.Context()))
 	_, err = d.Withdraw(t.Context(), ledger.Withdrawal{Key: keys[1].Key, Client: "gw", Attempt: "1"})
@@ -73,7 +73,7 @@ func TestHotLive(t *testing.T) {
 	_, err = s.pool.Exec(t.Context(), `update dedup_ledger set expires_at = clock_timestamp() where key = 'expired'`)
 	require.NoError(t, err)
 
-	e := a.Called[0].Entry
+	e := a.Results[0].Entry
 	check := func(fresh, hot bool) {
 		t.Helper()
 		rows, err := d.Live(t.Context(), d.cold, keys, fresh)

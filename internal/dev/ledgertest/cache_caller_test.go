@@ -32,7 +32,7 @@ type desk struct {
 	pool    *pgxpool.Pool
 	hot     *hot.Hot
 	tiers   *ledger.Tiers
-	repeats *ledger.Repeats
+	repeats *ledger.DuplicateBuffer
 	drain   *ledger.Drain // nil: no call is fast
 	close   func() error
 }
@@ -84,13 +84,13 @@ func fill(t *testing.T, s *stores, d *devservices.Database) *stores {
 
 // desk opens one. Repeats wait for Close or for a call of their key, unless every
 // says otherwise.
-func (s *stores) desk(t *testing.T, change func(*ledger.RepeatsConfig)) *desk {
+func (s *stores) desk(t *testing.T, change func(*ledger.DuplicateBufferConfig)) *desk {
 	t.Helper()
 	return s.deskWith(t, change, nil)
 }
 
 // deskWith takes calls of durability: fast too, unless fast is nil.
-func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast func(*ledger.DrainConfig)) *desk {
+func (s *stores) deskWith(t *testing.T, change func(*ledger.DuplicateBufferConfig), fast func(*ledger.DrainConfig)) *desk {
 	t.Helper()
 	connection := cold.Config{
 		URL: s.url, MaxConns: 6,
@@ -100,8 +100,8 @@ func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	d := &desk{t: t, cold: c, pool: s.pool, hot: openHot(t, c, s.redis.Addr(), 10*time.Second)}
-	d.tiers = ledger.NewTiers(ledger.TiersConfig{Cold: c, Hot: d.hot, Witnesses: c, Queue: 1024})
-	cfg := ledger.RepeatsConfig{Cold: c, Confirm: d.tiers.Confirm, Every: time.Hour, Wait: 30 * time.Second}
+	d.tiers = ledger.NewTiers(ledger.TiersConfig{Cold: c, Hot: d.hot, Mismatches: c, Queue: 1024})
+	cfg := ledger.DuplicateBufferConfig{Cold: c, Confirm: d.tiers.Confirm, Every: time.Hour, Wait: 30 * time.Second}
 	if change != nil {
 		change(&cfg)
 	}
@@ -111,9 +111,9 @@ func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast
 		d.drain = ledger.NewDrain(drain)
 		cfg.Cold = d.drain.Ahead(c)
 	}
-	d.repeats = ledger.NewRepeats(cfg)
+	d.repeats = ledger.NewDuplicateBuffer(cfg)
 	d.HotCaller = ledger.NewHotCaller(ledger.HotCallerConfig{
-		Next: ledger.NewBatcher(ledger.BatcherConfig{Next: c, Timeout: 30 * time.Second}), Hot: d.hot, Repeats: d.repeats,
+		Next: ledger.NewBatcher(ledger.BatcherConfig{Next: c, Timeout: 30 * time.Second}), Hot: d.hot, Duplicates: d.repeats,
 		Drain: d.drain, Withdraw: c, Tombs: d.hot, Confirm: d.tiers.Confirm,
 	})
 	d.close = sync.OnceValue(func() error {
@@ -137,8 +137,8 @@ var attempts atomic.Int64
 func question(key, payload, attempt string) ledger.Request {
 	c := ledger.Request{
 		Registration: ledger.Registration{
-			Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: attempt},
-			Account: "t1:api", Keys: []ledger.Key{{Scope: "t1:api", Key: key, Window: time.Hour}},
+			Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt},
+			TenantFlow: "t1:api", Keys: []ledger.Key{{Scope: "t1:api", Key: key, Window: time.Hour}},
 			PayloadSHA256: sha256.Sum256([]byte(payload)), HashMode: ledger.HashRaw, SourceService: "as4-gw", Bytes: 10,
 		},
 		Named: attempt != "",
@@ -151,7 +151,7 @@ func question(key, payload, attempt string) ledger.Request {
 
 // said is an answer as "SEEN 2 hot".
 func said(c *ledger.RequestResult) string {
-	s := fmt.Sprintf("%s %d", c.Verdict, c.Repeat)
+	s := fmt.Sprintf("%s %d", c.Verdict, c.CountDuplicates)
 	if c.SameAttempt {
 		s += " again"
 	}
@@ -164,10 +164,10 @@ func said(c *ledger.RequestResult) string {
 // asks is one call's answer.
 func asks(t *testing.T, caller ledger.Caller, c ledger.Request) string {
 	t.Helper()
-	a, err := caller.Call(t.Context(), []ledger.Request{c})
+	a, err := caller.RegisterRequests(t.Context(), []ledger.Request{c})
 	require.NoError(t, err)
 	require.WithinDuration(t, time.Now(), a.Now, time.Minute)
-	return said(&a.Called[0])
+	return said(&a.Results[0])
 }
 
 func (d *desk) ask(key, payload, attempt string) string {
@@ -201,19 +201,19 @@ func booksOf(t *testing.T, pool *pgxpool.Pool, key string) (s string) {
 func TestHotSeen(t *testing.T) {
 	t.Parallel()
 	d := openStores(t).desk(t, nil)
-	first, err := d.Call(t.Context(), []ledger.Request{question("k", "a", "1")})
+	first, err := d.RegisterRequests(t.Context(), []ledger.Request{question("k", "a", "1")})
 	require.NoError(t, err)
-	require.Equal(t, "NEW 0", said(&first.Called[0]))
+	require.Equal(t, "NEW 0", said(&first.Results[0]))
 	d.known("k", 0)
 	for i := range 3 {
-		a, err := d.Call(t.Context(), []ledger.Request{question("k", "a", "")})
+		a, err := d.RegisterRequests(t.Context(), []ledger.Request{question("k", "a", "")})
 		require.NoError(t, err)
-		c := &a.Called[0]
+		c := &a.Results[0]
 		require.Equal(t, fmt.Sprintf("SEEN %d hot", i+1), said(c))
-		require.Equal(t, first.Called[0].Entry.ID(d.cold.ID()), c.Entry.ID(d.cold.ID()))
-		require.Equal(t, first.Called[0].Entry.FirstSeenAt, c.Entry.FirstSeenAt)
-		require.Equal(t, first.Called[0].Entry.ExpiresAt, c.Entry.ExpiresAt)
-		require.Equal(t, first.Called[0].Entry.PayloadSHA256, c.Entry.PayloadSHA256)
+		require.Equal(t, first.Results[0].Entry.ID(d.cold.ID()), c.Entry.ID(d.cold.ID()))
+		require.Equal(t, first.Results[0].Entry.FirstSeenAt, c.Entry.FirstSeenAt)
+		require.Equal(t, first.Results[0].Entry.ExpiresAt, c.Entry.ExpiresAt)
+		require.Equal(t, first.Results[0].Entry.PayloadSHA256, c.Entry.PayloadSHA256)
 	}
 	require.Equal(t, "0/0; 0; NEW 1", d.books("k"), "they wait")
 
@@ -241,14 +241,14 @@ func TestHotBatch(t *testing.T) {
 		require.Equal(t, "NEW 0", d.ask(key, "a", ""))
 		d.known(key, 0)
 	}
-	a, err := d.Call(t.Context(), []ledger.Request{
+	a, err := d.RegisterRequests(t.Context(), []ledger.Request{
 		question("a", "a", ""), question("b", "a", ""), question("n", "a", ""), question("b", "x", ""), question("a", "a", ""),
 		question("c", "a", "named"), question("c", "a", ""), question("b", "a", ""),
 	})
 	require.NoError(t, err)
 	var got []string
-	for i := range a.Called {
-		got = append(got, said(&a.Called[i]))
+	for i := range a.Results {
+		got = append(got, said(&a.Results[i]))
 	}
 	require.Equal(t, []string{"SEEN 1 hot", "SEEN 1", "NEW 0", "DRIFT 2", "SEEN 2 hot", "SEEN 1", "SEEN 2", "SEEN 3"}, got)
 	require.NoError(t, d.close())
@@ -314,7 +314,7 @@ func TestHotWithdrawnWhileRedisIsAway(t *testing.T) {
 func TestHotRace(t *testing.T) {
 	t.Parallel()
 	s := openStores(t)
-	change := func(c *ledger.RepeatsConfig) { c.Every, c.Lines, c.Keep = 10*time.Millisecond, 60, 20 }
+	change := func(c *ledger.DuplicateBufferConfig) { c.Every, c.Lines, c.Keep = 10*time.Millisecond, 60, 20 }
 	desks := []*desk{s.desk(t, change), s.desk(t, change)}
 	const keys, rounds, callers = 5, 120, 6
 	var hots, news, drifts atomic.Int64
@@ -327,12 +327,12 @@ func TestHotRace(t *testing.T) {
 				if n%40 == 39 {
 					payload = fmt.Sprintf("changed-%d-%d", i, n)
 				}
-				a, err := d.Call(t.Context(), []ledger.Request{question(fmt.Sprint("k", (i+n)%keys), payload, "")})
+				a, err := d.RegisterRequests(t.Context(), []ledger.Request{question(fmt.Sprint("k", (i+n)%keys), payload, "")})
 				if err != nil {
 					t.Error(err)
 					return
 				}
-				c := &a.Called[0]
+				c := &a.Results[0]
 				switch {
 				case c.Hot:
 					hots.Add(1)
@@ -374,8 +374,8 @@ func TestHotRedisStopped(t *testing.T) {
 	}
 	require.NoError(t, s.redis.Start(t.Context()))
 	require.Eventually(t, func() bool {
-		a, err := d.Call(t.Context(), []ledger.Request{question("k", "a", "")})
-		return err == nil && a.Called[0].Verdict == ledger.Seen && a.Called[0].Hot
+		a, err := d.RegisterRequests(t.Context(), []ledger.Request{question("k", "a", "")})
+		return err == nil && a.Results[0].Verdict == ledger.Seen && a.Results[0].Hot
 	}, hung.Limit, 20*time.Millisecond)
 	require.NoError(t, d.close())
 	var retry, seen int64
@@ -389,7 +389,7 @@ func TestHotRedisStopped(t *testing.T) {
 func TestHotPostgresStopped(t *testing.T) {
 	t.Parallel()
 	s := ownStores(t)
-	d := s.desk(t, func(c *ledger.RepeatsConfig) {
+	d := s.desk(t, func(c *ledger.DuplicateBufferConfig) {
 		c.Every, c.Lines, c.Wait = 20*time.Millisecond, 30, 100*time.Millisecond
 	})
 	require.Equal(t, "NEW 0", d.ask("k", "a", "1"))
@@ -401,7 +401,7 @@ func TestHotPostgresStopped(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	for _, c := range []ledger.Request{question("k", "a", ""), question("n", "a", ""), question("k", "b", "")} {
-		_, err := d.Call(ctx, []ledger.Request{c})
+		_, err := d.RegisterRequests(ctx, []ledger.Request{c})
 		require.ErrorIs(t, err, ledger.ErrUnavailable)
 	}
 	require.NoError(t, s.postgres.Start(t.Context()))
@@ -413,36 +413,36 @@ func TestHotPostgresStopped(t *testing.T) {
 func TestHotBatchPostgresStopped(t *testing.T) {
 	t.Parallel()
 	s := ownStores(t)
-	d := s.desk(t, func(c *ledger.RepeatsConfig) { c.Wait = 100 * time.Millisecond })
+	d := s.desk(t, func(c *ledger.DuplicateBufferConfig) { c.Wait = 100 * time.Millisecond })
 	require.Equal(t, "NEW 0", d.ask("k", "a", "1"))
 	d.known("k", 0)
 	require.NoError(t, s.postgres.Stop(t.Context()))
-	a, err := d.Call(t.Context(), []ledger.Request{question("n", "a", ""), question("k", "a", "")})
+	a, err := d.RegisterRequests(t.Context(), []ledger.Request{question("n", "a", ""), question("k", "a", "")})
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
 	require.NotNil(t, a)
-	require.Equal(t, ledger.Verdict(0), a.Called[0].Verdict)
-	require.Equal(t, "SEEN 1 hot", said(&a.Called[1]))
+	require.Equal(t, ledger.Verdict(0), a.Results[0].Verdict)
+	require.Equal(t, "SEEN 1 hot", said(&a.Results[1]))
 	require.NoError(t, s.postgres.Start(t.Context()))
 }
 
 // renamed gives calls their names back, before PostgreSQL sees them.
 type renamed struct{ ledger.Caller }
 
-func (r renamed) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
+func (r renamed) RegisterRequests(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	for i := range calls {
 		calls[i].Named = true
 	}
-	return r.Caller.Call(ctx, calls)
+	return r.Caller.RegisterRequests(ctx, calls)
 }
 
 // unnamed is a HotCaller that lets facts answer attempts which the client named.
 type unnamed struct{ *ledger.HotCaller }
 
-func (u unnamed) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
+func (u unnamed) RegisterRequests(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	for i := range calls {
 		calls[i].Named = false
 	}
-	return u.HotCaller.Call(ctx, calls)
+	return u.HotCaller.RegisterRequests(ctx, calls)
 }
 
 // A named attempt of a reused key goes to PostgreSQL. Attempt 1 is NEW and its
@@ -459,7 +459,7 @@ func TestHotNamed(t *testing.T) {
 			want := "NEW 0 again"
 			if control {
 				caller = unnamed{ledger.NewHotCaller(ledger.HotCallerConfig{
-					Next: renamed{d.cold}, Hot: d.hot, Repeats: d.repeats, Confirm: d.tiers.Confirm,
+					Next: renamed{d.cold}, Hot: d.hot, Duplicates: d.repeats, Confirm: d.tiers.Confirm,
 				})}
 				want = "SEEN 1 hot"
 			}
@@ -483,12 +483,12 @@ func TestHotNamed(t *testing.T) {
 
 // A flush whose answer was lost comes again under its number.
 type forgetful struct {
-	ledger.Repeater
+	ledger.DuplicateCounter
 	lose atomic.Int64
 }
 
-func (f *forgetful) Repeat(ctx context.Context, r *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
-	a, err := f.Repeater.Repeat(ctx, r)
+func (f *forgetful) CountDuplicates(ctx context.Context, r *ledger.DuplicateFlush) (*ledger.DuplicateAnswer, error) {
+	a, err := f.DuplicateCounter.CountDuplicates(ctx, r)
 	if err == nil && f.lose.Add(-1) >= 0 {
 		return nil, fmt.Errorf("lost: %w", ledger.ErrUnavailable)
 	}
@@ -497,8 +497,8 @@ func (f *forgetful) Repeat(ctx context.Context, r *ledger.RepeatFlush) (*ledger.
 
 func TestHotFlushAnswerLost(t *testing.T) {
 	t.Parallel()
-	d := openStores(t).desk(t, func(c *ledger.RepeatsConfig) {
-		f := &forgetful{Repeater: c.Cold}
+	d := openStores(t).desk(t, func(c *ledger.DuplicateBufferConfig) {
+		f := &forgetful{DuplicateCounter: c.Cold}
 		f.lose.Store(3)
 		c.Cold = f
 	})

@@ -47,7 +47,7 @@ func (l seenFlag) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 	if err == nil {
 		for i := range a.Results {
 			if !a.Results[i].Inserted && a.Results[i].Entry.Key != "" {
-				a.Results[i].Entry.Origin = ledger.Origin{Gate: ledger.IngressKafka}
+				a.Results[i].Entry.Origin = ledger.Origin{Ingress: ledger.IngressKafka}
 			}
 		}
 	}

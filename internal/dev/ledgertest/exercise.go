@@ -18,15 +18,15 @@ import (
 // Ledger is the implementation under test.
 type Ledger interface {
 	Register(ctx context.Context, chunk *ledger.Chunk) (*ledger.Answer, error)
-	Claim(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken) (ledger.PositionRow, bool, error)
+	Fence(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken) (ledger.PositionRow, bool, error)
 	OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error)
 	Confirm(facts []ledger.CacheEntry, now ledger.Clock)
-	Accounts(ctx context.Context) (Accounts, error)
+	Counts(ctx context.Context) (Counts, error)
 }
 
-// Accounts is the number of records by account (tenant:flow) and verdict, over
+// Counts is the number of records by account (tenant:flow) and verdict, over
 // all hours.
-type Accounts map[string]map[ledger.Verdict]int64
+type Counts map[string]map[ledger.Verdict]int64
 
 // EnvSeed names the variable that repeats a run.
 const EnvSeed = "DEDUP_TEST_SEED"
@@ -83,11 +83,11 @@ func (l Load) Check(ctx context.Context, under Ledger) (int, error) {
 		return n, errors.Join(err, h.err())
 	}
 	h.finish()
-	accounts, err := under.Accounts(ctx)
+	accounts, err := under.Counts(ctx)
 	if err != nil {
 		return n, fmt.Errorf("read the accounts: %w", err)
 	}
-	h.compareAccounts(accounts)
+	h.compareCounts(accounts)
 	return n, h.err()
 }
 

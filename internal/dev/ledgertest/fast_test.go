@@ -32,7 +32,7 @@ func sweeping(c *ledger.DrainConfig) { c.Every = 5 * time.Millisecond }
 
 func fastQuestion(key, payload, attempt string) ledger.Request {
 	c := question(key, payload, attempt)
-	c.Entry, c.Claimed, c.Fast = "api", true, true
+	c.AllowedIngress, c.Reserved, c.Fast = "api", true, true
 	return c
 }
 
@@ -55,9 +55,9 @@ func TestFast(t *testing.T) {
 	t.Parallel()
 	s := openStores(t)
 	d, other := s.fastDesk(t, nil), s.fastDesk(t, nil)
-	told, err := d.Call(t.Context(), []ledger.Request{fastQuestion("k", "a", "1")})
+	told, err := d.RegisterRequests(t.Context(), []ledger.Request{fastQuestion("k", "a", "1")})
 	require.NoError(t, err)
-	require.Equal(t, "NEW 0 hot", said(&told.Called[0]))
+	require.Equal(t, "NEW 0 hot", said(&told.Results[0]))
 	require.Equal(t, "NEW 0 again hot", other.fast("k", "a", "1"))
 	require.Equal(t, "SEEN 1 hot", other.fast("k", "a", ""))
 	require.Equal(t, "0; NEW 1", d.books("k"), "PostgreSQL knows nothing of it")
@@ -68,10 +68,10 @@ func TestFast(t *testing.T) {
 	require.Equal(t, "1/0; 1; NEW 2, SEEN 1", d.books("k"), "and it is entered once")
 	d.drained()
 
-	kept, err := d.cold.Call(t.Context(), []ledger.Request{question("k", "a", "1")})
+	kept, err := d.cold.RegisterRequests(t.Context(), []ledger.Request{question("k", "a", "1")})
 	require.NoError(t, err)
-	kept.Called[0].Entry.RetryCount = 0
-	require.Equal(t, told.Called[0].Entry, kept.Called[0].Entry)
+	kept.Results[0].Entry.RetryCount = 0
+	require.Equal(t, told.Results[0].Entry, kept.Results[0].Entry)
 }
 
 // What only PostgreSQL answers finds the row that another process has not drained yet.
@@ -101,7 +101,7 @@ func TestFastWithdrawn(t *testing.T) {
 	d, other := s.fastDesk(t, nil), s.fastDesk(t, nil)
 	require.Equal(t, "NEW 0 hot", d.fast("k", "a", "1"))
 	_, err := other.Withdraw(t.Context(), ledger.Withdrawal{
-		Key: ledger.Key{Scope: "t1:api", Key: "k"}, Client: "gw", Attempt: "1", Entry: "api", Claimed: true,
+		Key: ledger.Key{Scope: "t1:api", Key: "k"}, Client: "gw", Attempt: "1", AllowedIngress: "api", Reserved: true,
 	})
 	require.NoError(t, err)
 	require.NoError(t, d.close()) // its copy of the row comes behind the withdrawal
@@ -112,13 +112,13 @@ func TestFastWithdrawn(t *testing.T) {
 func TestFastBatchInOrder(t *testing.T) {
 	t.Parallel()
 	d := openStores(t).fastDesk(t, nil)
-	a, err := d.Call(t.Context(), []ledger.Request{
+	a, err := d.RegisterRequests(t.Context(), []ledger.Request{
 		fastQuestion("k", "a", ""), fastQuestion("l", "a", ""), question("m", "a", ""),
 		fastQuestion("k", "a", ""), fastQuestion("l", "a", ""), fastQuestion("k", "b", ""),
 	})
 	require.NoError(t, err)
 	for i, want := range []string{"NEW 0 hot", "NEW 0 hot", "NEW 0", "SEEN 1", "SEEN 1 hot", "DRIFT 2"} {
-		require.Equal(t, want, said(&a.Called[i]), "item %d", i)
+		require.Equal(t, want, said(&a.Results[i]), "item %d", i)
 	}
 }
 
@@ -136,8 +136,8 @@ func TestFastBesideStrict(t *testing.T) {
 				c := fastQuestion(fmt.Sprint("k", k), "a", "")
 				c.Fast = (i+k)%3 > 0
 				var a *ledger.Response
-				if a, errs[i] = desks[i%2].Call(t.Context(), []ledger.Request{c}); errs[i] == nil {
-					answers[i] = said(&a.Called[0])
+				if a, errs[i] = desks[i%2].RegisterRequests(t.Context(), []ledger.Request{c}); errs[i] == nil {
+					answers[i] = said(&a.Results[0])
 				}
 			})
 		}
@@ -168,7 +168,7 @@ func TestFastRedisEmptied(t *testing.T) {
 func TestFastDrainedByAnother(t *testing.T) {
 	t.Parallel()
 	s := openStores(t)
-	d := s.fastDesk(t, func(c *ledger.DrainConfig) { c.Held = 2 })
+	d := s.fastDesk(t, func(c *ledger.DrainConfig) { c.Buffered = 2 })
 	for i := range 2*ledger.MaxChunk + 1 {
 		require.Equal(t, "NEW 0 hot", d.fast(fmt.Sprint("k", i), "a", ""))
 	}
@@ -186,8 +186,8 @@ type deaf struct {
 	meanwhile func()
 }
 
-func (q deaf) Bid(ctx context.Context, bids []ledger.Reservation) []ledger.ReservationResult {
-	awards := q.Queue.Bid(ctx, bids)
+func (q deaf) Reserve(ctx context.Context, bids []ledger.Reservation) []ledger.ReservationResult {
+	awards := q.Queue.Reserve(ctx, bids)
 	q.meanwhile()
 	for i := range awards {
 		awards[i] = ledger.ReservationResult{Err: context.DeadlineExceeded}

@@ -35,7 +35,7 @@ func (d *desk) strict(key string) string {
 
 func (d *desk) withdrawFast(key, attempt string) error {
 	_, err := d.Withdraw(d.t.Context(), ledger.Withdrawal{
-		Key: ledger.Key{Scope: "t1:api", Key: key}, Client: "gw", Attempt: attempt, Entry: "api", Claimed: true,
+		Key: ledger.Key{Scope: "t1:api", Key: key}, Client: "gw", Attempt: attempt, AllowedIngress: "api", Reserved: true,
 	})
 	return err
 }

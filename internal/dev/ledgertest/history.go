@@ -45,14 +45,14 @@ type history struct {
 	mu       sync.Mutex
 	rows     map[rowID]*row
 	met      []met
-	accounts Accounts         // verdicts as first counted
+	accounts Counts           // verdicts as first counted
 	changed  map[string]int64 // by account: records whose redelivery came to another verdict
 	bad      []error
 	more     int
 }
 
 func newHistory() *history {
-	return &history{rows: map[rowID]*row{}, accounts: Accounts{}, changed: map[string]int64{}}
+	return &history{rows: map[rowID]*row{}, accounts: Counts{}, changed: map[string]int64{}}
 }
 
 func (h *history) wrong(format string, args ...any) {
@@ -90,9 +90,9 @@ func (h *history) answer(r *record, now time.Time, res *ledger.Result, fresh boo
 			h.note("%s: first registered below D", r.reg.Origin.At())
 		}
 		r.counted = r.verdict
-		h.count(r.reg.Account, r.counted)
+		h.count(r.reg.TenantFlow, r.counted)
 	} else if r.counted != r.verdict {
-		h.changed[r.reg.Account]++
+		h.changed[r.reg.TenantFlow]++
 	}
 	if owned != nil && owned != r.row && owned.entry.Origin == r.reg.Origin {
 		h.note("%s %s: the owner's redelivery at %s met another row than its own, live until %s",
@@ -110,13 +110,13 @@ func (h *history) count(account string, v ledger.Verdict) {
 func (h *history) verdict(r *record, now time.Time, fresh bool) ledger.Verdict {
 	res := &r.result
 	if len(r.reg.Keys) == 0 {
-		if res.Inserted || res.Repeat != 0 || res.Refused != "" || res.Entry != (ledger.Entry{}) {
+		if res.Inserted || res.CountDuplicates != 0 || res.Refused != "" || res.Entry != (ledger.Entry{}) {
 			h.note("an INVALID record was answered %s", describe(res))
 		}
 		return ledger.Invalid
 	}
 	k := r.reg.Keys[0]
-	if refused := k.Scope == apiScope && r.reg.Origin.Gate == ledger.IngressKafka; refused || res.Refused != "" {
+	if refused := k.Scope == apiScope && r.reg.Origin.Ingress == ledger.IngressKafka; refused || res.Refused != "" {
 		if !refused || res.Refused != ledger.CodeFedByAPI || res.Entry != (ledger.Entry{}) {
 			h.note("%s %s: answered %s in a scope where refused is %t", k.Scope, k.Key, describe(res), refused)
 		}
@@ -188,7 +188,7 @@ func sameRow(a, b *ledger.Entry) bool {
 }
 
 func (h *history) repeat(r *record, v ledger.Verdict, fresh bool) {
-	n := r.result.Repeat
+	n := r.result.CountDuplicates
 	switch {
 	case v == ledger.New && n != 0:
 		h.note("%s %s: the first copy is repeat %d", r.row.scope, r.row.key, n)
@@ -222,9 +222,9 @@ func describe(r *ledger.Result) string {
 		return fmt.Sprintf("no row, refused %q", r.Refused)
 	}
 	return fmt.Sprintf("row of gate %d %x/%d %s from %s to %s, %x %s %x, inserted %t, repeat %d",
-		e.Origin.Gate, e.Origin.Topic[:1], e.Origin.Partition, e.Origin.At(),
+		e.Origin.Ingress, e.Origin.Topic[:1], e.Origin.Partition, e.Origin.At(),
 		e.FirstSeenAt.Format(clockFormat), e.ExpiresAt.Format(clockFormat),
-		e.PayloadSHA256[:3], e.HashMode, e.CanonicalSHA256[:3], r.Inserted, r.Repeat)
+		e.PayloadSHA256[:3], e.HashMode, e.CanonicalSHA256[:3], r.Inserted, r.CountDuplicates)
 }
 
 // finish checks what needs the whole history.
@@ -281,9 +281,9 @@ func (h *history) compareMet(m *met, byKey map[[2]string][]*row) {
 	}
 }
 
-// compareAccounts checks that each record is counted once. A redelivery after expiry may
+// compareCounts checks that each record is counted once. A redelivery after expiry may
 // move between verdicts, but the total must hold.
-func (h *history) compareAccounts(got Accounts) {
+func (h *history) compareCounts(got Counts) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for account := range got {

@@ -19,11 +19,11 @@ func (l Load) sequential(ctx context.Context, under Ledger, h *history) (int, er
 	if err != nil {
 		return n, err
 	}
-	accounts, err := under.Accounts(ctx)
+	accounts, err := under.Counts(ctx)
 	if err != nil {
 		return n, fmt.Errorf("read the accounts: %w", err)
 	}
-	s.also.compareAccounts(h, accounts)
+	s.also.compareCounts(h, accounts)
 	return n, nil
 }
 
@@ -104,12 +104,12 @@ func (f *follower) open(ctx context.Context, p *partition) error {
 	if _, err := f.ref.OpenPosition(ctx, p.key, p.claim, p.w, nil); err != nil {
 		return err
 	}
-	row, _, err := f.ref.Claim(ctx, p.key, p.claim)
+	row, _, err := f.ref.Fence(ctx, p.key, p.claim)
 	if err != nil {
 		return err
 	}
-	if row.D != p.d {
-		return fmt.Errorf("%s: D is %s, by the reference %s", p.key.Partition, p.d, row.D)
+	if row.Decided != p.d {
+		return fmt.Errorf("%s: D is %s, by the reference %s", p.key.Partition, p.d, row.Decided)
 	}
 	return nil
 }
@@ -138,8 +138,8 @@ func (f *follower) compare(ctx context.Context, h *history, c *ledger.Chunk, a *
 	}
 }
 
-// compareAccounts requires exact counts, because a single session is deterministic.
-func (f *follower) compareAccounts(h *history, got Accounts) {
+// compareCounts requires exact counts, because a single session is deterministic.
+func (f *follower) compareCounts(h *history, got Counts) {
 	for account, want := range f.ref.accounts {
 		for _, v := range []ledger.Verdict{ledger.New, ledger.Seen, ledger.Drift, ledger.Invalid} {
 			if got[account][v] != want[v] {
@@ -157,6 +157,6 @@ func sameResult(a, b *ledger.Result, fresh bool) bool {
 	if !sameEntry || !sameOutcome {
 		return false
 	}
-	sameCounts := a.Repeat == b.Repeat && a.Copy == b.Copy && a.Entry.DriftCount == b.Entry.DriftCount
+	sameCounts := a.CountDuplicates == b.CountDuplicates && a.Copy == b.Copy && a.Entry.DriftCount == b.Entry.DriftCount
 	return !fresh || sameCounts
 }

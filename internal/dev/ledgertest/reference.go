@@ -30,7 +30,7 @@ type Reference struct {
 	owners    map[*ledger.Entry]string    // the first key with an issuer that has met a row
 	documents []ledger.Key                // the inserted aliases of documents, in order
 	transfers map[[3]string]*ledger.Entry // see transferOf
-	accounts  Accounts
+	accounts  Counts
 }
 
 // refCounted is what a record was counted as, and with which row.
@@ -62,7 +62,7 @@ func NewReference(clock func() time.Time) *Reference {
 		copies:    map[*ledger.Entry]refCopies{},
 		owners:    map[*ledger.Entry]string{},
 		transfers: map[[3]string]*ledger.Entry{},
-		accounts:  Accounts{},
+		accounts:  Counts{},
 	}
 }
 
@@ -84,11 +84,11 @@ func (r *Reference) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 		old, known := before[ledger.Partition{Topic: reg.Origin.Topic, Partition: reg.Origin.Partition}]
 		fresh := !known || !reg.Origin.At().Less(old)
 		res := &a.Results[i]
-		v, row := r.register(c.Gate, reg, a.Now, fresh, res)
+		v, row := r.register(c.Ingress, reg, a.Now, fresh, res)
 		if fresh {
-			r.count(reg.Account, v, 1)
+			r.count(reg.TenantFlow, v, 1)
 		}
-		if res.Repeat > 0 {
+		if res.CountDuplicates > 0 {
 			repeats[row] = append(repeats[row], numbered{reg.Origin, v, res})
 		}
 	}
@@ -117,7 +117,7 @@ func number(row *ledger.Entry, all []numbered) {
 	}
 	for _, n := range all {
 		of[n.verdict]++
-		n.result.Repeat, n.result.Copy = of[ledger.Drift]+of[ledger.Seen], of[n.verdict]
+		n.result.CountDuplicates, n.result.Copy = of[ledger.Drift]+of[ledger.Seen], of[n.verdict]
 	}
 }
 
@@ -126,17 +126,17 @@ func (r *Reference) advance(advances []ledger.Advance) (map[ledger.Partition]led
 	before := map[ledger.Partition]ledger.Position{}
 	for _, adv := range advances {
 		p := r.positions[adv.Partition]
-		if p == nil || p.claim != adv.Claim || p.Seq < adv.Seq || p.D.Less(adv.D) {
+		if p == nil || p.claim != adv.Token || p.Seq < adv.Seq || p.Decided.Less(adv.Decided) {
 			return nil, fmt.Errorf("advance %s: %w", adv.Partition, ledger.ErrFenced)
 		}
-		before[adv.Partition] = p.D
+		before[adv.Partition] = p.Decided
 	}
 	for _, adv := range advances {
 		p := r.positions[adv.Partition]
 		p.Seq++
-		p.D = p.D.Max(adv.NewD)
-		if p.W.Less(adv.W) {
-			p.W, p.Outputs = adv.W, adv.Outputs
+		p.Decided = p.Decided.Max(adv.NewD)
+		if p.Committed.Less(adv.Committed) {
+			p.Committed, p.Outputs = adv.Committed, adv.Outputs
 		}
 	}
 	return before, nil
@@ -175,9 +175,9 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 	out.Entry, out.Drift = *row, r.onDrift(reg, row, by)
 	v, _ := ledger.JudgeResult(reg, out)
 	if fresh {
-		out.Repeat = r.first(reg, row, v)
+		out.CountDuplicates = r.first(reg, row, v)
 	} else {
-		out.Repeat = r.correct(reg, row, v)
+		out.CountDuplicates = r.correct(reg, row, v)
 	}
 	if s := r.counted[reg.Origin]; s != nil {
 		s.by = by
@@ -283,8 +283,8 @@ func (r *Reference) correct(reg *ledger.Registration, row *ledger.Entry, v ledge
 	if s == nil || s.row == row {
 		return 0
 	}
-	r.count(reg.Account, s.verdict, -1)
-	r.count(reg.Account, v, 1)
+	r.count(reg.TenantFlow, s.verdict, -1)
+	r.count(reg.TenantFlow, v, 1)
 	s.verdict, s.row = v, row
 	if v == ledger.New {
 		return 0
@@ -299,8 +299,8 @@ func (r *Reference) count(account string, v ledger.Verdict, n int64) {
 	r.accounts[account][v] += n
 }
 
-// Claim stores the fencing token and returns the row, if it exists.
-func (r *Reference) Claim(_ context.Context, key ledger.PositionKey, claim ledger.FencingToken) (ledger.PositionRow, bool, error) {
+// Fence stores the fencing token and returns the row, if it exists.
+func (r *Reference) Fence(_ context.Context, key ledger.PositionKey, claim ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := r.positions[key.Partition]
@@ -322,7 +322,7 @@ func (r *Reference) OpenPosition(_ context.Context, key ledger.PositionKey, clai
 		return false, nil
 	}
 	r.positions[key.Partition] = &refPosition{
-		PositionRow: ledger.PositionRow{Group: key.Group, D: start, W: start, Outputs: out},
+		PositionRow: ledger.PositionRow{Group: key.Group, Decided: start, Committed: start, Outputs: out},
 		claim:       claim,
 	}
 	return true, nil
@@ -331,11 +331,11 @@ func (r *Reference) OpenPosition(_ context.Context, key ledger.PositionKey, clai
 // Confirm does nothing: the reference has no cache.
 func (r *Reference) Confirm([]ledger.CacheEntry, ledger.Clock) {}
 
-// Accounts is a copy.
-func (r *Reference) Accounts(context.Context) (Accounts, error) {
+// Counts is a copy.
+func (r *Reference) Counts(context.Context) (Counts, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	out := Accounts{}
+	out := Counts{}
 	for account, counts := range r.accounts {
 		out[account] = maps.Clone(counts)
 	}

@@ -158,7 +158,7 @@ func (all refCopies) drift(reg *ledger.Registration, by string, now time.Time) s
 	}
 
 	on, difference := all.treatment(reg, by)
-	kafka := reg.Origin.Gate == ledger.IngressKafka
+	kafka := reg.Origin.Ingress == ledger.IngressKafka
 	covered := reg.Document.Kind != "" && !all.otherDocument(reg, by) && all.covers(reg)
 	if since := all.reverted(reg, by); kafka && since != nil && !covered {
 		sameEnvelope := func(c *refCopy) bool { return c.equals(reg) && c.Document.Envelope == reg.Document.Envelope }

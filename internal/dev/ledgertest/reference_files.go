@@ -10,7 +10,7 @@ import (
 
 // sameTransfer reports whether two files came on one flow under one transport ID.
 func (c *refCopy) sameTransfer(reg *ledger.Registration) bool {
-	return reg.Document.Envelope != "" && c.Document.Envelope == reg.Document.Envelope && c.Account == reg.Account
+	return reg.Document.Envelope != "" && c.Document.Envelope == reg.Document.Envelope && c.TenantFlow == reg.TenantFlow
 }
 
 // transmissions returns the first copy of a file, and the equal ones that were no resends.
@@ -30,18 +30,18 @@ func (all refCopies) equalFile(reg *ledger.Registration) bool {
 		return !slices.ContainsFunc(all.transmissions(), func(c *refCopy) bool { return c.sameTransfer(reg) })
 	}
 
-	sender := docalias.SenderOn(reg.Account, reg.Document.Sender, reg.Document.Envelope)
+	sender := docalias.SenderOn(reg.TenantFlow, reg.Document.Sender, reg.Document.Envelope)
 	sameSender := func(c *refCopy) bool { return c.sender().ID() == sender.ID() }
 	return sender.Differs(all[0].sender()) && !slices.ContainsFunc(all.transmissions(), sameSender)
 }
 
 func (c *refCopy) sender() docalias.Sender {
-	return docalias.SenderOn(c.Account, c.Document.Sender, c.Document.Envelope)
+	return docalias.SenderOn(c.TenantFlow, c.Document.Sender, c.Document.Envelope)
 }
 
 // transferOf names a file's transport ID within its ledger scope and flow.
 func transferOf(reg *ledger.Registration) [3]string {
-	return [3]string{reg.Keys[0].Scope, reg.Account, reg.Document.Envelope}
+	return [3]string{reg.Keys[0].Scope, reg.TenantFlow, reg.Document.Envelope}
 }
 
 // meetTransfer returns the live row of the first file with reg's transport ID, and that row's key.

@@ -66,7 +66,7 @@ func (l seenFlag) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 	if err == nil {
 		for i := range a.Results {
 			if !a.Results[i].Inserted && a.Results[i].Entry.Key != "" {
-				a.Results[i].Entry.Origin = ledger.Origin{Gate: ledger.IngressKafka}
+				a.Results[i].Entry.Origin = ledger.Origin{Ingress: ledger.IngressKafka}
 			}
 		}
 	}
@@ -123,7 +123,7 @@ func newSplit() Ledger {
 func (l split) of(p ledger.Partition) *Reference { return l[p.Topic[0]%2] }
 
 func (l split) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
-	if c.Gate != ledger.IngressKafka {
+	if c.Ingress != ledger.IngressKafka {
 		if _, err := l[1].Register(ctx, c); err != nil {
 			return nil, err
 		}
@@ -132,8 +132,8 @@ func (l split) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, e
 	return l.of(c.Advances[0].Partition).Register(ctx, c)
 }
 
-func (l split) Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
-	return l.of(k.Partition).Claim(ctx, k, c)
+func (l split) Fence(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
+	return l.of(k.Partition).Fence(ctx, k, c)
 }
 
 func (l split) OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error) {
@@ -142,9 +142,9 @@ func (l split) OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.
 
 func (l split) Confirm([]ledger.CacheEntry, ledger.Clock) {}
 
-func (l split) Accounts(ctx context.Context) (Accounts, error) {
-	sum, _ := l[0].Accounts(ctx)
-	other, _ := l[1].Accounts(ctx)
+func (l split) Counts(ctx context.Context) (Counts, error) {
+	sum, _ := l[0].Counts(ctx)
+	other, _ := l[1].Counts(ctx)
 	for account, counts := range other {
 		if sum[account] == nil {
 			sum[account] = map[ledger.Verdict]int64{}
@@ -164,9 +164,9 @@ type unclaimed struct {
 
 func newUnclaimed() Ledger { return unclaimed{NewReference(running()), new(sync.Map)} }
 
-func (l unclaimed) Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
+func (l unclaimed) Fence(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	l.claims.Store(k.Partition, c)
-	return l.Reference.Claim(ctx, k, c)
+	return l.Reference.Fence(ctx, k, c)
 }
 
 func (l unclaimed) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
@@ -174,8 +174,8 @@ func (l unclaimed) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 	same.Advances = slices.Clone(c.Advances)
 	for i := range same.Advances {
 		claim, _ := l.claims.Load(same.Advances[i].Partition)
-		same.Advances[i].Claim, _ = claim.(ledger.FencingToken)
-		same.Advances[i].Seq, same.Advances[i].D = 0, ledger.Position{}
+		same.Advances[i].Token, _ = claim.(ledger.FencingToken)
+		same.Advances[i].Seq, same.Advances[i].Decided = 0, ledger.Position{}
 	}
 	return l.Reference.Register(ctx, &same)
 }
@@ -184,11 +184,11 @@ func (l unclaimed) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 type countedTwice struct {
 	*Reference
 	mu    *sync.Mutex
-	extra Accounts
+	extra Counts
 }
 
 func newCountedTwice() Ledger {
-	return countedTwice{NewReference(running()), new(sync.Mutex), Accounts{}}
+	return countedTwice{NewReference(running()), new(sync.Mutex), Counts{}}
 }
 
 func (l countedTwice) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
@@ -204,15 +204,15 @@ func (l countedTwice) Register(ctx context.Context, c *ledger.Chunk) (*ledger.An
 		if a.Results[i].Entry.Key != "" {
 			v, _ = ledger.Judge(r, &a.Results[i].Entry)
 		}
-		if l.extra[r.Account] == nil {
-			l.extra[r.Account] = map[ledger.Verdict]int64{}
+		if l.extra[r.TenantFlow] == nil {
+			l.extra[r.TenantFlow] = map[ledger.Verdict]int64{}
 		}
-		l.extra[r.Account][v]++
+		l.extra[r.TenantFlow][v]++
 	}
 	return a, nil
 }
 
-func (l countedTwice) Accounts(context.Context) (Accounts, error) {
+func (l countedTwice) Counts(context.Context) (Counts, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return maps.Clone(l.extra), nil
@@ -234,7 +234,7 @@ func (l collapsed) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 		id := [2]string{e.Scope, e.Key}
 		if made[id] {
 			e.Origin, e.PayloadSHA256 = c.Registrations[i].Origin, c.Registrations[i].PayloadSHA256
-			a.Results[i].Inserted, a.Results[i].Repeat = true, 0
+			a.Results[i].Inserted, a.Results[i].CountDuplicates = true, 0
 		}
 		made[id] = made[id] || a.Results[i].Inserted
 	}
@@ -322,7 +322,7 @@ func (l extended) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 	defer l.mu.Unlock()
 	for i := range a.Results {
 		e := &a.Results[i].Entry
-		if row := l.rows[[2]string{e.Scope, e.Key}]; row != nil && a.Results[i].Repeat > 0 {
+		if row := l.rows[[2]string{e.Scope, e.Key}]; row != nil && a.Results[i].CountDuplicates > 0 {
 			row.ExpiresAt = a.Now.Add(c.Registrations[i].Keys[0].Window)
 			e.ExpiresAt = row.ExpiresAt
 		}

@@ -45,19 +45,19 @@ func newPartition(rng *rand.Rand, topic byte, number int32) *partition {
 // open starts a new session: it sets a new fencing token and rewinds to the committed offset.
 func (p *partition) open(ctx context.Context, under Ledger) error {
 	p.claim = ledger.NewFencingToken()
-	row, found, err := under.Claim(ctx, p.key, p.claim)
+	row, found, err := under.Fence(ctx, p.key, p.claim)
 	if err == nil && !found {
 		if _, err = under.OpenPosition(ctx, p.key, p.claim, p.w, nil); err == nil {
-			row, found, err = under.Claim(ctx, p.key, p.claim)
+			row, found, err = under.Fence(ctx, p.key, p.claim)
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("open %s: %w", p.key.Partition, err)
 	}
-	if !found || row.Group != group || p.w.Less(row.W) || row.D.Less(p.d) || row.Seq < p.seq {
+	if !found || row.Group != group || p.w.Less(row.Committed) || row.Decided.Less(p.d) || row.Seq < p.seq {
 		return fmt.Errorf("open %s: row %+v, left seq %d D %s W %s", p.key.Partition, row, p.seq, p.d, p.w)
 	}
-	p.seq, p.d, p.next = row.Seq, row.D, 0
+	p.seq, p.d, p.next = row.Seq, row.Decided, 0
 	return nil
 }
 
@@ -92,7 +92,7 @@ type recordRef struct {
 // chunk polls about n records of some partitions, interleaved, in order within
 // each.
 func (s *session) chunk(n int, chosen []*partition) (ledger.Chunk, []recordRef) {
-	c := ledger.Chunk{Gate: ledger.IngressKafka}
+	c := ledger.Chunk{Ingress: ledger.IngressKafka}
 	var refs []recordRef
 	for _, p := range chosen {
 		from, to := p.poll(max(1, n/len(chosen)))
@@ -100,7 +100,7 @@ func (s *session) chunk(n int, chosen []*partition) (ledger.Chunk, []recordRef) 
 			refs = append(refs, recordRef{p, i})
 		}
 		c.Advances = append(c.Advances, ledger.Advance{
-			Partition: p.key.Partition, Claim: p.claim, Seq: p.seq, D: p.d, W: p.w,
+			Partition: p.key.Partition, Token: p.claim, Seq: p.seq, Decided: p.d, Committed: p.w,
 			NewD: p.log[to-1].reg.Origin.Next(),
 		})
 	}
@@ -222,17 +222,17 @@ func (s *session) takeOver(ctx context.Context, p *partition) error {
 	if err := s.open(ctx, p); err != nil {
 		return err
 	}
-	return s.refused(ctx, p, ledger.Advance{Claim: zombie.claim, Seq: zombie.seq, D: zombie.d})
+	return s.refused(ctx, p, ledger.Advance{Token: zombie.claim, Seq: zombie.seq, Decided: zombie.d})
 }
 
 // ahead simulates lost commits by sending a seq or decided offset past the row's, which
 // must be refused.
 func (s *session) ahead(ctx context.Context, p *partition) error {
-	adv := ledger.Advance{Claim: p.claim, Seq: p.seq, D: p.d}
+	adv := ledger.Advance{Token: p.claim, Seq: p.seq, Decided: p.d}
 	if s.rng.IntN(2) == 0 {
 		adv.Seq++
 	} else {
-		adv.D.Offset++
+		adv.Decided.Offset++
 	}
 	return s.refused(ctx, p, adv)
 }
@@ -250,8 +250,8 @@ func (s *session) open(ctx context.Context, p *partition) error {
 func (s *session) refused(ctx context.Context, p *partition, adv ledger.Advance) error {
 	before := p.next
 	from, to := p.poll(1 + s.rng.IntN(5))
-	adv.Partition, adv.W, adv.NewD = p.key.Partition, p.w, p.log[to-1].reg.Origin.Next()
-	c := ledger.Chunk{Gate: ledger.IngressKafka, Advances: []ledger.Advance{adv}}
+	adv.Partition, adv.Committed, adv.NewD = p.key.Partition, p.w, p.log[to-1].reg.Origin.Next()
+	c := ledger.Chunk{Ingress: ledger.IngressKafka, Advances: []ledger.Advance{adv}}
 	for i := from; i < to; i++ {
 		c.Registrations = append(c.Registrations, p.log[i].reg)
 	}

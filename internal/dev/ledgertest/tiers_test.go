@@ -96,15 +96,15 @@ type twoTiers struct {
 	pool *pgxpool.Pool // the owner's: to read accounts, and to play a Postgres that forgets
 }
 
-func (l *twoTiers) Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
-	return l.cold.Claim(ctx, k, c)
+func (l *twoTiers) Fence(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
+	return l.cold.Fence(ctx, k, c)
 }
 
 func (l *twoTiers) OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error) {
 	return l.cold.OpenPosition(ctx, k, c, start, out)
 }
 
-func (l *twoTiers) Accounts(ctx context.Context) (ledgertest.Accounts, error) {
+func (l *twoTiers) Counts(ctx context.Context) (ledgertest.Counts, error) {
 	rows, err := l.pool.Query(ctx, "select scope, status, sum(count)::bigint from dedup_hour group by 1, 2")
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (l *twoTiers) Accounts(ctx context.Context) (ledgertest.Accounts, error) {
 	for _, v := range []ledger.Verdict{ledger.New, ledger.Seen, ledger.Drift, ledger.Invalid} {
 		verdicts[v.String()] = v
 	}
-	out := ledgertest.Accounts{}
+	out := ledgertest.Counts{}
 	for rows.Next() {
 		var scope, status string
 		var n int64
@@ -180,7 +180,7 @@ func openTiers(t *testing.T, open func(*testing.T, *cold.Ledger) memory) (*twoTi
 	c, pool := openCold(t)
 	m := open(t, c)
 	// A nil *hot.Hot in the interface would not be nil.
-	cfg := ledger.TiersConfig{Cold: c, Witnesses: c}
+	cfg := ledger.TiersConfig{Cold: c, Mismatches: c}
 	if m.hot != nil {
 		cfg.Hot = m.hot
 	}
@@ -213,9 +213,9 @@ func TestTwoTiersRedisUp(t *testing.T) {
 	})
 	require.NoError(t, l.Close(t.Context()))
 	stats := l.Stats()
-	require.Empty(t, stats.Witnesses, "a Redis that is never wrong was taken for a witness")
+	require.Empty(t, stats.Mismatches, "a Redis that is never wrong was taken for a witness")
 	require.Zero(t, stats.Failed)
-	require.Positive(t, stats.Remembered)
+	require.Positive(t, stats.Written)
 }
 
 func TestTwoTiersRedisDown(t *testing.T) {
@@ -231,7 +231,7 @@ func TestTwoTiersRedisDown(t *testing.T) {
 	require.NoError(t, l.Close(t.Context()))
 	// Remembered and over are two: on a slow machine the windows of a whole batch
 	// end before it is told of.
-	require.Zero(t, l.Stats().Remembered)
+	require.Zero(t, l.Stats().Written)
 	require.Positive(t, l.Stats().Failed)
 }
 
@@ -244,7 +244,7 @@ func TestTwoTiersRedisEmptied(t *testing.T) {
 		disturb(t, m.raw, empty)
 		return l
 	})
-	require.Empty(t, l.Stats().Witnesses)
+	require.Empty(t, l.Stats().Mismatches)
 }
 
 func TestTwoTiersRedisStale(t *testing.T) {
@@ -301,17 +301,17 @@ func TestWitnessOfARowPostgresForgot(t *testing.T) {
 	require.NoError(t, err)
 	register := func(offset int64) ledger.Result {
 		r := ledger.Registration{
-			Origin:        ledger.Origin{Gate: ledger.IngressKafka, Topic: key.Partition.Topic, Offset: offset},
-			Account:       "tenant1:as2",
+			Origin:        ledger.Origin{Ingress: ledger.IngressKafka, Topic: key.Partition.Topic, Offset: offset},
+			TenantFlow:    "tenant1:as2",
 			Keys:          []ledger.Key{{Scope: "tenant1:as2", Key: "hdr:1", Window: time.Hour}},
 			PayloadSHA256: [32]byte{1}, HashMode: ledger.HashRaw,
 		}
 		local := time.Now()
 		a, err := l.Register(t.Context(), &ledger.Chunk{
-			Gate: ledger.IngressKafka, Registrations: []ledger.Registration{r},
+			Ingress: ledger.IngressKafka, Registrations: []ledger.Registration{r},
 			Advances: []ledger.Advance{{
-				Partition: key.Partition, Claim: claim, Seq: offset,
-				D: ledger.Position{Offset: offset}, NewD: ledger.Position{Offset: offset + 1},
+				Partition: key.Partition, Token: claim, Seq: offset,
+				Decided: ledger.Position{Offset: offset}, NewD: ledger.Position{Offset: offset + 1},
 			}},
 		})
 		require.NoError(t, err)
@@ -323,7 +323,7 @@ func TestWitnessOfARowPostgresForgot(t *testing.T) {
 		_, known, err := m.hot.Get(t.Context(), "tenant1:as2", "hdr:1")
 		return err == nil && known
 	}, hung.Limit, 5*time.Millisecond)
-	require.Equal(t, int64(1), register(1).Repeat)
+	require.Equal(t, int64(1), register(1).CountDuplicates)
 	_, err = l.pool.Exec(t.Context(), "delete from dedup_ledger")
 	require.NoError(t, err)
 
@@ -331,7 +331,7 @@ func TestWitnessOfARowPostgresForgot(t *testing.T) {
 	require.True(t, again.Inserted, "PostgreSQL decides")
 	require.Equal(t, int64(2), again.Entry.Origin.Offset)
 	require.NoError(t, l.Close(t.Context()))
-	require.Equal(t, map[ledger.Ingress]int64{ledger.IngressKafka: 1}, l.Stats().Witnesses)
+	require.Equal(t, map[ledger.Ingress]int64{ledger.IngressKafka: 1}, l.Stats().Mismatches)
 	var kept int64
 	require.NoError(t, l.pool.QueryRow(t.Context(), "select witness_kafka from dedup_meta").Scan(&kept))
 	require.Equal(t, int64(1), kept)

@@ -54,24 +54,24 @@ func (t *traffic) record() ledger.Registration {
 	flow := flows[t.rng.IntN(len(flows))]
 	r := ledger.Registration{
 		Origin: ledger.Origin{
-			Gate: ledger.IngressKafka, Topic: t.at.Topic, Partition: t.at.Partition,
+			Ingress: ledger.IngressKafka, Topic: t.at.Topic, Partition: t.at.Partition,
 			Epoch: t.next.Epoch, Offset: t.next.Offset,
 		},
-		Account:  flow.account,
-		Bytes:    t.rng.Int64N(2000),
-		HashMode: ledger.HashRaw,
+		TenantFlow: flow.account,
+		Bytes:      t.rng.Int64N(2000),
+		HashMode:   ledger.HashRaw,
 	}
 	t.next.Offset++
 	switch n := t.rng.IntN(1000); {
 	case n < 10:
-		r.Account, r.Reason = ledger.UnreadableScope, "scope.malformed"
+		r.TenantFlow, r.Reason = ledger.UnreadableScope, "scope.malformed"
 		return r
 	case n < 30:
 		r.Reason = "key.missing"
 		return r
 	case n < 35:
 		flow.account, flow.scope = apiScope, apiScope
-		r.Account = apiScope
+		r.TenantFlow = apiScope
 	}
 	if t.rng.IntN(4) == 0 {
 		r.SourceService = "gateway-1"
@@ -151,13 +151,13 @@ func hash(key string, content, form int) [32]byte {
 // feedByAPI makes apiScope API-fed.
 func (l Load) feedByAPI(ctx context.Context, under Ledger, h *history) error {
 	r := ledger.Registration{
-		Origin:        ledger.Origin{Gate: ledger.IngressAPI, Client: "local", Attempt: "1"},
-		Account:       apiScope,
+		Origin:        ledger.Origin{Ingress: ledger.IngressAPI, Client: "local", Attempt: "1"},
+		TenantFlow:    apiScope,
 		Keys:          []ledger.Key{{Scope: apiScope, Key: "hdr:1", Window: day}},
 		PayloadSHA256: hash("hdr:1", 0, 0),
 		HashMode:      ledger.HashRaw,
 	}
-	a, err := under.Register(ctx, &ledger.Chunk{Gate: ledger.IngressAPI, Registrations: []ledger.Registration{r}})
+	a, err := under.Register(ctx, &ledger.Chunk{Ingress: ledger.IngressAPI, Registrations: []ledger.Registration{r}})
 	if err != nil {
 		return fmt.Errorf("register by API: %w", err)
 	}

@@ -49,7 +49,7 @@ type Store interface {
 	Held(ctx context.Context, r *state.Resend, step string) (state.Held, error)
 	HeldRepeats(ctx context.Context, repeats []*state.Resend, step string) ([]state.Held, error)
 	ReleaseWindow(ctx context.Context, topic uuid.UUID, r *state.Resend) (first, expires time.Time, err error)
-	DeadLetters(ctx context.Context, q *ledger.SightingsQuery) (places []string, next string, err error)
+	DeadLetters(ctx context.Context, q *ledger.RecordEventsQuery) (places []string, next string, err error)
 	StartReplay(ctx context.Context, r *state.Replay, rate int, background bool) error
 	StopReplay(ctx context.Context, id, outcome, why, actor, reason string) error
 	Purged(ctx context.Context) ([]ledger.Purged, error)

@@ -53,7 +53,7 @@ func (s *Service) checkAsIs(ctx context.Context, h *held, raw *kgo.Record, r *st
 		return refuse(client.CodeActionConflict, "the hub can read or split this file now; redrive it, so that its documents are checked")
 	case !review.Unopened(today.Reason):
 		return notAsIs(today.Reason)
-	case today.Account != r.Account: // only today's settings give it that scope
+	case today.TenantFlow != r.TenantFlow: // only today's settings give it that scope
 		return notAsIs(topics.CodeScopeMalformed)
 	case !bytes.Equal(file.Value, raw.Value):
 		return refuse(client.CodeActionConflict, "the file is larger than the topics allow; ask the partner for smaller files")
@@ -81,7 +81,7 @@ func notAsIs(reason string) error {
 // keyByBytes gives the release of a dead letter a row under the hash of its bytes. So an equal dead
 // letter is not delivered as well, and the consumer can reject this one.
 func (s *Service) keyByBytes(h *held, r *state.Resend) error {
-	flow, known := s.cfg.Planner.Rules.Flow(r.Account)
+	flow, known := s.cfg.Planner.Rules.Flow(r.TenantFlow)
 	if !known {
 		return notAsIs(topics.CodeFlowUnknown)
 	}

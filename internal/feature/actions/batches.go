@@ -26,7 +26,7 @@ func (s *Service) readerOf(r *state.Resend) container.Reader {
 	if s.cfg.Planner == nil {
 		return container.Reader{}
 	}
-	return s.cfg.Planner.Rules.Reader(r.Account)
+	return s.cfg.Planner.Rules.Reader(r.TenantFlow)
 }
 
 // checkBatch refuses the release of a batch that would deliver one of its documents again.

@@ -98,7 +98,7 @@ func arrivalOf(r *state.Resend, d *state.Delivery, raw topics.RecordAddress) rec
 	id, _ := uuid.Parse(raw.Topic) // a release has the topic's name
 	a := records.Arrival{
 		Scope: topics.Scope{Tenant: ledger.Tenant(r.Scope), Flow: r.Document.Flow}, Topic: d.Topic,
-		Origin:  ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID(id), Partition: raw.Partition, Offset: raw.Offset},
+		Origin:  ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID(id), Partition: raw.Partition, Offset: raw.Offset},
 		Verdict: ledger.New, DecidedAt: d.At, RecordTime: d.RecordTime,
 	}
 	if !d.Original {

@@ -67,7 +67,7 @@ func (c *Comparer) closeEqualItems(ctx context.Context, groups []state.ItemGroup
 		return err
 	}
 
-	groups = slices.DeleteFunc(groups, func(g state.ItemGroup) bool { return activated.Set.HashesAs(g.Account, g.HashRules) })
+	groups = slices.DeleteFunc(groups, func(g state.ItemGroup) bool { return activated.Set.HashesAs(g.TenantFlow, g.HashRules) })
 	if len(groups) == 0 {
 		return nil
 	}

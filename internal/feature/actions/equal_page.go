@@ -97,7 +97,7 @@ func (p *itemPage) note(ctx context.Context, item *state.OpenItem, equal bool, e
 		return
 	}
 
-	result := state.ItemResult{ItemID: item.ItemID, HashRules: p.activated.Set.HashRules(item.Account)}
+	result := state.ItemResult{ItemID: item.ItemID, HashRules: p.activated.Set.HashRules(item.TenantFlow)}
 	if equal && err == nil {
 		result.Equals = item.Last.Name
 	}
@@ -127,10 +127,10 @@ func (p *itemPage) readCopy(ctx context.Context, item *state.OpenItem) (itemCopy
 }
 
 func arrivalOfItem(item *state.OpenItem) records.Arrival {
-	scope, _ := topics.ParseScope(item.Account) // a DRIFT has a valid one
+	scope, _ := topics.ParseScope(item.TenantFlow) // a DRIFT has a valid one
 	return records.Arrival{
 		Scope: scope, Topic: item.Topic, Verdict: ledger.Drift, DecidedAt: item.SeenAt, RecordTime: item.RecordTime, OwnOutput: true,
-		Origin: ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID(item.TopicID), Partition: item.Partition, Offset: item.Offset},
+		Origin: ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID(item.TopicID), Partition: item.Partition, Offset: item.Offset},
 	}
 }
 
@@ -149,7 +149,7 @@ func asSent(rec *records.Record) *kgo.Record {
 
 // equalsDelivery reports whether the consumer has what an item would bring.
 func (p *itemPage) equalsDelivery(ctx context.Context, held *itemCopy) (bool, error) {
-	r := &state.Resend{Scope: held.Account, Raw: state.Address{Topic: held.Topic}, Document: &state.Document{Flow: held.Last.Flow}}
+	r := &state.Resend{Scope: held.TenantFlow, Raw: state.Address{Topic: held.Topic}, Document: &state.Document{Flow: held.Last.Flow}}
 	found, err := p.readDelivered(ctx, r, &held.Last.Delivery)
 	if err != nil {
 		return false, err
@@ -196,7 +196,7 @@ func shareKey(a, b []ledger.Key) bool {
 // keepsAccounts looks at the fields that hash_ignore leaves out too. It is false if not all fields can be read.
 func (p *itemPage) keepsAccounts(ctx context.Context, held *itemCopy, delivered *kgo.Record) bool {
 	avro := diff.Avro(func(payload []byte) []byte { return p.Avro(ctx, payload) })
-	reader := p.activated.Set.Reader(held.Account)
+	reader := p.activated.Set.Reader(held.TenantFlow)
 
 	changes := diff.Compare(avro.Open(reader, delivered.Value), avro.Open(reader, held.record.Value))
 	if changes.Bank == client.BankUnchecked {

@@ -50,7 +50,7 @@ func (s *selection) hasFacts(reg *ledger.Registration) (has, known bool) {
 	partners := []string{sender, cmp.Or(facts.Partner, sender, reg.Document.Sender)}
 	named := partners[1] != ""
 	if sender == "" && docalias.TransportSender(reg.Document.Envelope) == "" { // as in the review queue
-		_, flow, _ := strings.Cut(reg.Account, ":")
+		_, flow, _ := strings.Cut(reg.TenantFlow, ":")
 		partners = append(partners, review.FlowPartner+flow)
 	}
 	if s.partner != "" && !slices.Contains(partners, s.partner) {

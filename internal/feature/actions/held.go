@@ -66,7 +66,7 @@ func (s *Service) identify(h *held, r *state.Resend) {
 	r.Held, r.Raw = state.Address(addressOf(h.Record.Record)), state.Address(h.out.Origin)
 	r.RawTopicID = cmp.Or(uuid.UUID(h.out.TopicID), r.RawTopicID)
 	if h.out.Scope != (topics.Scope{}) {
-		r.Account = h.out.Scope.String()
+		r.TenantFlow = h.out.Scope.String()
 		r.Scope, r.Key = cmp.Or(h.out.LedgerScope, s.cfg.LedgerScope(h.out.Scope, h.out.Key, h.out.FirstSeenAt)), h.out.Key
 	}
 	if h.Kind == topics.KindDuplicates {
@@ -199,7 +199,7 @@ func (s *Service) withAnswer(ctx context.Context, rec *kgo.Record, reg *ledger.R
 // keyAsSent gives a redrive the key that its record has at its new offset. The key of a record without an ID
 // depends on that address, and the redrive's verdict is looked up by the key.
 func (s *Service) keyAsSent(ctx context.Context, rec *kgo.Record, r *state.Resend) {
-	at := ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID(r.ToTopicID), Partition: rec.Partition, Offset: rec.Offset}
+	at := ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID(r.ToTopicID), Partition: rec.Partition, Offset: rec.Offset}
 	reg, err := s.withAnswer(ctx, rec, new(s.cfg.Decoder(rec.Topic)(rec, at)), at)
 	if err != nil { // only the report suffers, so the record is still sent
 		s.cfg.Log.Warn("looking up the key of a redriven record failed", "error", err)

@@ -128,7 +128,7 @@ func (s *Service) readRejected(ctx context.Context, r *state.RejectedRecord, raw
 	}
 	arrival := records.Arrival{
 		Scope: topics.Scope{Tenant: ledger.Tenant(r.Scope), Flow: facts.Flow}, Topic: rawTopic,
-		Origin:  ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID(facts.Topic), Partition: facts.Partition, Offset: facts.Offset},
+		Origin:  ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID(facts.Topic), Partition: facts.Partition, Offset: facts.Offset},
 		Verdict: ledger.Drift, Reason: ledger.ReasonCorrection, // any record of clean, found by its offset
 		DecidedAt: r.FirstSeenAt, OwnOutput: true,
 	}
@@ -154,7 +154,7 @@ func identifyRejected(h *held, r *state.Resend) error {
 	}
 
 	r.Held, r.Raw = state.Address(addressOf(h.Record.Record)), state.Address(out.Origin)
-	r.Account, r.Key, r.Matched = out.Scope.String(), out.Key, out.Matched
+	r.TenantFlow, r.Key, r.Matched = out.Scope.String(), out.Key, out.Matched
 	r.ExpiresAt, r.KeyedAt = out.ExpiresAt, r.FirstSeenAt
 
 	r.VersionOf = out.ID

@@ -74,7 +74,7 @@ func (s *Service) addDocument(ctx context.Context, payload *kgo.Record, r *state
 
 // documentOf takes the keys and hashes of a registration that has a key.
 func documentOf(reg *ledger.Registration) *state.Document {
-	_, flow, _ := strings.Cut(reg.Account, ":")
+	_, flow, _ := strings.Cut(reg.TenantFlow, ":")
 	d := &state.Document{
 		Scope: reg.Keys[0].Scope, Flow: flow, Seconds: int64(reg.Keys[0].Window / time.Second), Mode: reg.HashMode,
 		Kind: reg.Document.Kind, Envelope: reg.Document.Envelope,

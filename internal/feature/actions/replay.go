@@ -40,7 +40,7 @@ func (s *Service) StartReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 	if err != nil {
 		event.Detail = map[string]any{"outcome": client.ReplayFailed, "error": err.Error()}
 	} else {
-		event.Place, event.Detail = r.Selection.Topic, map[string]any{"outcome": "started", "id": r.ID, "selection": r.Selected()}
+		event.Target, event.Detail = r.Selection.Topic, map[string]any{"outcome": "started", "id": r.ID, "selection": r.Selected()}
 		s.wake()
 	}
 	_, auditErr := s.cfg.Store.Record(ctx, ledger.Key{}, event)

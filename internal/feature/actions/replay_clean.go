@@ -63,7 +63,7 @@ func (c *cleanSource) headersOf(rec *kgo.Record) topics.Output {
 func (c *cleanSource) register(rec *kgo.Record) (reg ledger.Registration, counts bool) {
 	out := c.headersOf(rec)
 	if out.ID == uuid.Nil {
-		return ledger.Registration{Account: ledger.UnreadableScope}, true
+		return ledger.Registration{TenantFlow: ledger.UnreadableScope}, true
 	}
 	release := c.byID[out.ID]
 	repeatsRejected := release != nil && release.Replay == out.ReplayID
@@ -73,7 +73,7 @@ func (c *cleanSource) register(rec *kgo.Record) (reg ledger.Registration, counts
 		return reg, false
 	}
 
-	reg = ledger.Registration{Account: today, PayloadSHA256: out.PayloadSHA256}
+	reg = ledger.Registration{TenantFlow: today, PayloadSHA256: out.PayloadSHA256}
 	if release != nil {
 		reg.Origin.Topic = ledger.TopicID(release.RawTopicID)
 	}
@@ -118,10 +118,10 @@ func (c *cleanSource) lookUp(ctx context.Context, recs []*kgo.Record, _ []ledger
 // verdictOf also returns the release that sent the record, or nil. A record whose rejections and
 // versions the ledger cannot know gets neither.
 func (c *cleanSource) verdictOf(out *topics.Output, written time.Time, positions []ledger.PartitionState, purged []ledger.Purged) (state.Verdict, *state.Resend) {
-	v := state.Verdict{Account: out.Scope.String(), Key: out.Key, FirstSeenAt: out.FirstSeenAt}
+	v := state.Verdict{TenantFlow: out.Scope.String(), Key: out.Key, FirstSeenAt: out.FirstSeenAt}
 
 	position := positionOf(positions, out.Origin)
-	unknownToLedger := position == nil || c.erased.Cover(v.Account, out.FirstSeenAt, written) || isPurged(purged, position.Partition, out)
+	unknownToLedger := position == nil || c.erased.Cover(v.TenantFlow, out.FirstSeenAt, written) || isPurged(purged, position.Partition, out)
 	if unknownToLedger {
 		return v, nil
 	}
@@ -153,15 +153,15 @@ func positionOf(positions []ledger.PartitionState, raw topics.RecordAddress) (fo
 }
 
 func hasPassed(p *ledger.PartitionState, raw topics.RecordAddress) bool {
-	if p.Unfiltered && p.D.Offset > raw.Offset {
+	if p.Unfiltered && p.Decided.Offset > raw.Offset {
 		return true // nobody saves the committed offset of a removed topic
 	}
-	return p.W.Offset > raw.Offset
+	return p.Committed.Offset > raw.Offset
 }
 
 func isPurged(purged []ledger.Purged, raw ledger.Partition, out *topics.Output) bool {
 	return slices.ContainsFunc(purged, func(p ledger.Purged) bool {
-		return p.Partition == raw && out.Origin.Offset < p.Offset && p.Account == out.Scope.String()
+		return p.Partition == raw && out.Origin.Offset < p.Offset && p.TenantFlow == out.Scope.String()
 	})
 }
 

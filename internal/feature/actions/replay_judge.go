@@ -145,7 +145,7 @@ func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Re
 		if !counts {
 			continue
 		}
-		if !j.sel.fromClean && reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
+		if !j.sel.fromClean && reg.TenantFlow != ledger.UnreadableScope && !j.sel.scope(reg.TenantFlow) {
 			continue
 		}
 		if reg.Reason == topics.CodeRegistryUnavailable {
@@ -188,7 +188,7 @@ type candidate struct {
 }
 
 func (j *judge) newCandidate(rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) candidate {
-	return candidate{rec: rec, reg: reg, verdict: v, released: j.released.of(addressOf(rec), reg), scopeToday: reg.Account}
+	return candidate{rec: rec, reg: reg, verdict: v, released: j.released.of(addressOf(rec), reg), scopeToday: reg.TenantFlow}
 }
 
 // forwarded reports whether the filter itself sent the record to clean.
@@ -201,28 +201,28 @@ func (c candidate) hasVerdict() bool { return c.verdict.Verdict != 0 }
 // useStoredScopeAndKey writes into reg and verdict what the record was delivered under, because
 // today's rules may give it another scope or key.
 func (c candidate) useStoredScopeAndKey() {
-	if c.verdict.Account != "" {
-		c.reg.Account = c.verdict.Account
+	if c.verdict.TenantFlow != "" {
+		c.reg.TenantFlow = c.verdict.TenantFlow
 	}
 	if !c.forwarded() && len(c.released) > 0 {
 		c.verdict.Key = c.released[0].Key
-		if c.reg.Account == ledger.UnreadableScope {
-			c.reg.Account = c.released[0].Scope
+		if c.reg.TenantFlow == ledger.UnreadableScope {
+			c.reg.TenantFlow = c.released[0].Scope
 		}
 	}
 }
 
 // selects reports whether the replay covers a record. It notes those of which it cannot tell.
 func (j *judge) selects(c candidate) bool {
-	if !j.sel.hasKey(c.reg, c.verdict.Key) || !j.selectsScope(c.rec.Topic, c.reg.Account, c.scopeToday) {
+	if !j.sel.hasKey(c.reg, c.verdict.Key) || !j.selectsScope(c.rec.Topic, c.reg.TenantFlow, c.scopeToday) {
 		return false
 	}
 	// An erasure of the owner leaves the rows of the delivered scope.
-	if j.isOtherOwner(c.rec.Topic, c.reg.Account, c.scopeToday) && j.isErased(c.scopeToday, c.rec, c.verdict) {
+	if j.isOtherOwner(c.rec.Topic, c.reg.TenantFlow, c.scopeToday) && j.isErased(c.scopeToday, c.rec, c.verdict) {
 		return false
 	}
 	hasOwnRow := c.forwarded() && !c.reg.IsTombstone() // an erasure would have deleted it
-	if !hasOwnRow && j.isErased(c.reg.Account, c.rec, c.verdict) {
+	if !hasOwnRow && j.isErased(c.reg.TenantFlow, c.rec, c.verdict) {
 		return false
 	}
 
@@ -255,7 +255,7 @@ func (j *judge) add(ctx context.Context, c candidate, undone *state.Version) err
 		if err != nil {
 			return err
 		}
-		j.send(c.reg.Account, c.rec, out)
+		j.send(c.reg.TenantFlow, c.rec, out)
 	}
 	j.count(c.verdict, forwardedAndKept)
 	return j.addReleases(ctx, c.rec, c.reg, keptReleases)
@@ -304,7 +304,7 @@ func (j *judge) addReleases(ctx context.Context, rec *kgo.Record, reg *ledger.Re
 			j.unjudged("%s was released, but the ledger no longer has its window", rec)
 		default:
 			if counts.Released++; j.to.target != nil {
-				j.send(reg.Account, rec, out)
+				j.send(reg.TenantFlow, rec, out)
 			}
 		}
 	}
@@ -326,7 +326,7 @@ func (j *judge) unjudged(note string, rec *kgo.Record) {
 // decision has the key and window of the record's row, not those of the current rules.
 func decision(reg *ledger.Registration, v *state.Verdict) *topics.Decision {
 	d := &topics.Decision{
-		Origin: reg.Origin, Scope: v.Account, Key: v.Key, Verdict: ledger.New, PayloadSHA256: reg.PayloadSHA256,
+		Origin: reg.Origin, Scope: v.TenantFlow, Key: v.Key, Verdict: ledger.New, PayloadSHA256: reg.PayloadSHA256,
 		Entry: ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt, FactID: v.VersionOf, RepeatedID: v.RepeatedID},
 		Facts: topics.FactsOf(reg),
 	}

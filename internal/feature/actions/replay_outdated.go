@@ -54,8 +54,8 @@ func (j *judge) wouldUndo(ctx context.Context, recs []*kgo.Record, regs []ledger
 // delivered names the row of a record that went to clean.
 func (j *judge) delivered(rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) (d state.Delivered, is bool) {
 	if v.Verdict == ledger.New || v.Correction {
-		d = state.Delivered{Scope: v.Account, Keys: []string{v.Key}, FirstSeenAt: v.FirstSeenAt}
-		if len(reg.Keys) > 0 && ledger.Tenant(reg.Keys[0].Scope) == ledger.Tenant(v.Account) { // else its tenants were separated
+		d = state.Delivered{Scope: v.TenantFlow, Keys: []string{v.Key}, FirstSeenAt: v.FirstSeenAt}
+		if len(reg.Keys) > 0 && ledger.Tenant(reg.Keys[0].Scope) == ledger.Tenant(v.TenantFlow) { // else its tenants were separated
 			d.Scope = reg.Keys[0].Scope
 		}
 		return d, v.Key != ""

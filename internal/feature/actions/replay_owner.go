@@ -38,7 +38,7 @@ func (c *cleanSource) scopeToday(rec *kgo.Record, out *topics.Output) string {
 	}
 
 	// Only the rules know whether the record key counts, or a header before it.
-	today := c.cfg.Decoder(route.Raw)(c.asRaw(rec), ledger.Origin{Gate: ledger.IngressKafka}).Account
+	today := c.cfg.Decoder(route.Raw)(c.asRaw(rec), ledger.Origin{Ingress: ledger.IngressKafka}).TenantFlow
 	if today != named.String() {
 		return delivered
 	}

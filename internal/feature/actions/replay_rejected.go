@@ -94,7 +94,7 @@ func (j *judge) addRejected(ctx context.Context, rec *kgo.Record, reg *ledger.Re
 	if j.to.target == nil {
 		return nil
 	}
-	j.send(reg.Account, rec, out)
+	j.send(reg.TenantFlow, rec, out)
 	if j.cfg.Router.Kind(out.Topic) == topics.KindClean {
 		r.ToTopicID = j.to.id
 		j.repeats = append(j.repeats, repeat{r, out})
@@ -111,7 +111,7 @@ func (j *judge) repeatOf(ctx context.Context, raw, out *kgo.Record, rejected *st
 
 	r := &state.Resend{
 		ID: h.out.ID, Kind: state.KindRelease, Actor: j.replay.Actor, Reason: j.replay.Reason,
-		Place: addressOf(raw).String(), Replay: j.replay.ID, Again: j.replay.Selection.Again,
+		Address: addressOf(raw).String(), Replay: j.replay.ID, Again: j.replay.Selection.Again,
 	}
 	rejected.Repeat(r)
 	if err := identifyRejected(h, r); err != nil {

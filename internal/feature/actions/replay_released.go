@@ -34,13 +34,13 @@ func (all releases) of(at topics.RecordAddress, reg *ledger.Registration) []*sta
 		if r.RawTopicID != uuid.Nil {
 			return r.RawTopicID != uuid.UUID(reg.Origin.Topic)
 		}
-		return reg.Account != ledger.UnreadableScope && ledger.Tenant(r.Scope) != ledger.Tenant(reg.Account)
+		return reg.TenantFlow != ledger.UnreadableScope && ledger.Tenant(r.Scope) != ledger.Tenant(reg.TenantFlow)
 	})
 }
 
 // releaseDecision returns what a released record's headers said, or nil if its window is unknown.
 func (j *judge) releaseDecision(ctx context.Context, reg *ledger.Registration, r *state.Resend) (d *topics.Decision, err error) {
-	v := state.Verdict{Account: reg.Account, Key: r.CleanKey(), FirstSeenAt: r.FirstSeenAt, ExpiresAt: r.ExpiresAt, VersionOf: r.VersionOf}
+	v := state.Verdict{TenantFlow: reg.TenantFlow, Key: r.CleanKey(), FirstSeenAt: r.FirstSeenAt, ExpiresAt: r.ExpiresAt, VersionOf: r.VersionOf}
 	if v.FirstSeenAt.IsZero() {
 		v.FirstSeenAt, v.ExpiresAt, err = j.cfg.Store.ReleaseWindow(ctx, j.replay.TopicID, r)
 	}

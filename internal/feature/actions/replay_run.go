@@ -120,7 +120,7 @@ func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progr
 func (p *sender) commitStep(ctx context.Context, st *step, perSecond int, progress func(*client.Replay)) error {
 	receipts, batch := []receipt{{Replay: &st.after}}, &state.Receipts{Replays: []state.Replay{st.after}}
 	if len(st.recs) > 0 && p.cfg.Router.Kind(st.recs[0].Topic) == topics.KindClean {
-		batch.Replayed = []state.Replayed{{ID: fmt.Sprintf("%s/%d", st.after.ID, st.after.Seq), At: time.Now(), Accounts: st.accounts}}
+		batch.Replayed = []state.Replayed{{ID: fmt.Sprintf("%s/%d", st.after.ID, st.after.Seq), At: time.Now(), TenantFlows: st.accounts}}
 		receipts = append(receipts, receipt{Replayed: &batch.Replayed[0]})
 	}
 	err := p.commit(ctx, st.recs, func() []receipt {

@@ -38,7 +38,7 @@ type rawSource struct {
 
 func (r *rawSource) register(rec *kgo.Record) (ledger.Registration, bool) {
 	return r.decoder(rec, ledger.Origin{
-		Gate: ledger.IngressKafka, Topic: r.topic, Partition: rec.Partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
+		Ingress: ledger.IngressKafka, Topic: r.topic, Partition: rec.Partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
 	}), true
 }
 
@@ -78,7 +78,7 @@ func (r *rawSource) sendsAfter(ctx context.Context, v *state.Version, rec *kgo.R
 	if !follows || !inRange || !selected {
 		return false, nil
 	}
-	if r.sel.scope(v.Account) && r.sel.partner == "" && r.sel.kind == "" {
+	if r.sel.scope(v.TenantFlow) && r.sel.partner == "" && r.sel.kind == "" {
 		return true, nil
 	}
 
@@ -90,5 +90,5 @@ func (r *rawSource) sendsAfter(ctx context.Context, v *state.Version, rec *kgo.R
 	}
 	reg, _ := r.register(later.Record)
 	has, _ := r.sel.hasFacts(&reg)
-	return has && r.selectsScope(rec.Topic, v.Account, reg.Account), nil
+	return has && r.selectsScope(rec.Topic, v.TenantFlow, reg.TenantFlow), nil
 }

@@ -145,7 +145,7 @@ func (s *Service) plan(ctx context.Context, q *Request, erased state.Erasures) [
 	items := make([]Item, len(q.Places))
 	for i, place := range q.Places {
 		it := &items[i]
-		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place, Again: q.Again, AsIs: q.AsIs, ExpectState: q.ExpectState}
+		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Address: place, Again: q.Again, AsIs: q.AsIs, ExpectState: q.ExpectState}
 		var err error
 		if strings.HasPrefix(place, "api:") {
 			it.Err = refuse(client.CodeQueryMalformed, "an API request has no record to send; `dedup explain` says what to do instead")
@@ -273,6 +273,6 @@ func unsent(items []Item) (fresh []state.Resend) {
 }
 
 // DeadLetters returns a page of the raw addresses of open dead letters, oldest first.
-func (s *Service) DeadLetters(ctx context.Context, q *ledger.SightingsQuery) (places []string, next string, err error) {
+func (s *Service) DeadLetters(ctx context.Context, q *ledger.RecordEventsQuery) (places []string, next string, err error) {
 	return s.cfg.Store.DeadLetters(ctx, q)
 }

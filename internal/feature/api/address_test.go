@@ -102,7 +102,7 @@ func TestDismissByACopy(t *testing.T) {
 	} {
 		b.ask.acts = nil
 		require.Equal(t, "17", act("all", place)["action"], place)
-		require.Equal(t, ledger.RecordAddress{Topic: want.Topic, Partition: want.Partition, Offset: want.Offset, Text: place}, b.ask.acts[0].Place)
+		require.Equal(t, ledger.RecordAddress{Topic: want.Topic, Partition: want.Partition, Offset: want.Offset, Text: place}, b.ask.acts[0].Address)
 	}
 	b.ask.acts, kafka.asked = nil, nil
 	problem := act("all", "clean.as2/3/2")["problem"].(map[string]any)

@@ -25,7 +25,7 @@ const (
 var errCopyGone = errors.New("the held copy's payload has expired")
 
 // deadlines returns those of the open items among events, by index.
-func (s *server) deadlines(ctx context.Context, events ...ledger.Sighting) (all map[int]*client.Deadline, err error) {
+func (s *server) deadlines(ctx context.Context, events ...ledger.RecordEvent) (all map[int]*client.Deadline, err error) {
 	if s.cfg.Console.Deadlines != nil && len(events) > 0 {
 		all, err = s.cfg.Console.Deadlines(ctx, events)
 	}
@@ -33,7 +33,7 @@ func (s *server) deadlines(ctx context.Context, events ...ledger.Sighting) (all 
 }
 
 // advise adds what to do with an open item, and until when.
-func (s *server) advise(ctx context.Context, x *ledger.Sighting, out *client.RecordExplanation) error {
+func (s *server) advise(ctx context.Context, x *ledger.RecordEvent, out *client.RecordExplanation) error {
 	records.EndTurn(ctx)
 	deadlines, err := s.deadlines(ctx, *x)
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *server) advise(ctx context.Context, x *ledger.Sighting, out *client.Rec
 }
 
 // bypassedIntake returns the topic that would have split a held batch, or "" for any other item.
-func (s *server) bypassedIntake(x *ledger.Sighting) string {
+func (s *server) bypassedIntake(x *ledger.RecordEvent) string {
 	if !review.IsWholeBatch(x) || x.Rejection != nil || s.cfg.Intake == nil || s.cfg.Flows.Set == nil {
 		return ""
 	}
@@ -64,11 +64,11 @@ func (s *server) bypassedIntake(x *ledger.Sighting) string {
 }
 
 // nextStep goes by the reason code if the records cannot be read.
-func (s *server) nextStep(ctx context.Context, x *ledger.Sighting) explain.NextStep {
+func (s *server) nextStep(ctx context.Context, x *ledger.RecordEvent) explain.NextStep {
 	ctx, cancel := context.WithTimeout(records.KeepBatches(ctx), adviceTime)
 	defer cancel()
 	switch {
-	case x.Origin.Gate != ledger.IngressKafka:
+	case x.Origin.Ingress != ledger.IngressKafka:
 		facts, _ := s.inspector.ByRejection(ctx, clientOf(ctx), x)
 		remedy := "tell that client to apply it"
 		if ledger.IsShared(x.Scope) {
@@ -87,8 +87,8 @@ func (s *server) nextStep(ctx context.Context, x *ledger.Sighting) explain.NextS
 	return explain.ByReason(x)
 }
 
-func (s *server) driftStep(ctx context.Context, x *ledger.Sighting) explain.NextStep {
-	step, a := explain.ByReason(x), explain.ArrivalOf(&ledger.Event{Sighting: x})
+func (s *server) driftStep(ctx context.Context, x *ledger.RecordEvent) explain.NextStep {
+	step, a := explain.ByReason(x), explain.ArrivalOf(&ledger.Event{Record: x})
 	if held, err := s.cfg.Actions.Look(ctx, &a.Arrival, a.SHA256); err == nil {
 		step = explain.ByDelivery(x, &held)
 	}

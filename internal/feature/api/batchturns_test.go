@@ -25,12 +25,12 @@ type slowScope struct {
 	arrived atomic.Int64
 }
 
-func (s *slowScope) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
+func (s *slowScope) RegisterRequests(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	if calls[0].Keys[0].Scope == s.scope {
 		s.arrived.Add(1)
 		<-s.open
 	}
-	return s.fakeLedger.Call(ctx, calls)
+	return s.fakeLedger.RegisterRequests(ctx, calls)
 }
 
 func largeBatch(t *testing.T, scope string) (items []string) {

@@ -26,8 +26,8 @@ type Console struct {
 	TopicLines    func(set *rules.Set, names ...string) []config.TopicLine // optional
 	Reviews       Reviews
 	Feeds         Feeds
-	Trail         func(context.Context, []ledger.Event) (*review.Trail, error)               // optional
-	Deadlines     func(context.Context, []ledger.Sighting) (map[int]*client.Deadline, error) // optional
+	Trail         func(context.Context, []ledger.Event) (*review.Trail, error)                  // optional
+	Deadlines     func(context.Context, []ledger.RecordEvent) (map[int]*client.Deadline, error) // optional
 	LoopThreshold int64
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 func originOf(o *ledger.Origin, topic string) client.Origin {
-	switch o.Gate {
+	switch o.Ingress {
 	case ledger.IngressKafka:
 		return client.Origin{
 			Gate: "kafka", Topic: topic, TopicID: o.Topic.String(), Partition: &o.Partition, Epoch: &o.Epoch,
@@ -31,11 +31,11 @@ const apiPlacePrefix = "api:"
 // placeOf returns the address that explain and dismiss accept.
 func placeOf(o *ledger.Origin, topic string, nameReused bool) string {
 	switch {
-	case o.Gate == ledger.IngressKafka && (topic == "" || nameReused):
+	case o.Ingress == ledger.IngressKafka && (topic == "" || nameReused):
 		return topics.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}.String()
-	case o.Gate == ledger.IngressKafka:
+	case o.Ingress == ledger.IngressKafka:
 		return topics.RecordAddress{Topic: topic, Partition: o.Partition, Offset: o.Offset}.String()
-	case o.Gate == ledger.IngressAPI:
+	case o.Ingress == ledger.IngressAPI:
 		return apiPlacePrefix + o.Client + "/" + o.Attempt
 	case o.Client == ledger.RejectedImport:
 		return o.Client + o.Attempt
@@ -66,7 +66,7 @@ func (s *server) registrationOf(f *ledger.Found) client.Registration {
 	return r
 }
 
-func sightingOf(x *ledger.Sighting) client.Sighting {
+func sightingOf(x *ledger.RecordEvent) client.Sighting {
 	return client.Sighting{
 		SeenAt: client.Time(x.SeenAt), Scope: x.Scope, Key: x.Key, Flow: x.Flow, Status: x.Verdict.String(), State: x.State,
 		Action: idText(x.Action), Reason: x.Reason, PayloadSHA256: hex.EncodeToString(x.PayloadSHA256[:]),
@@ -89,7 +89,7 @@ func idText(id int64) string {
 
 func actionOf(a *ledger.AuditEvent) client.Action {
 	return client.Action{
-		ID: idText(a.ID), At: client.Time(a.At), Actor: a.Actor, Kind: a.Kind, Scope: a.Scope, Key: a.Key, Place: a.Place,
+		ID: idText(a.ID), At: client.Time(a.At), Actor: a.Actor, Kind: a.Kind, Scope: a.Scope, Key: a.Key, Place: a.Target,
 		Reason: a.Reason, Detail: a.Detail,
 	}
 }

@@ -16,8 +16,8 @@ const quickCopies = time.Second
 
 // copiesQuery asks for the duplicates and dead letters that q describes. scope is the
 // request's: tenant:flow, a flow or "". found is q's first page.
-func copiesQuery(q *ledger.RegistrationsQuery, scope string, found *ledger.Registrations) *ledger.SightingsQuery {
-	return &ledger.SightingsQuery{
+func copiesQuery(q *ledger.RegistrationsQuery, scope string, found *ledger.Registrations) *ledger.RecordEventsQuery {
+	return &ledger.RecordEventsQuery{
 		Tenants: q.Tenants, Scope: q.Scope, Flow: scope[strings.IndexByte(scope, ':')+1:], Span: q.Span, Page: q.Page,
 		Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, PayloadSHA256: q.PayloadSHA256, Found: found,
 	}
@@ -34,13 +34,13 @@ func firstPage(ctx context.Context, ask ledger.Querier, q ledger.RegistrationsQu
 
 // addCopies adds the first page of copies. If that times out, the registrations are still
 // returned, and the months count as not covered.
-func addCopies(ctx context.Context, ask ledger.Querier, q *ledger.SightingsQuery, patient bool, page *client.RegistrationPage) error {
+func addCopies(ctx context.Context, ask ledger.Querier, q *ledger.RecordEventsQuery, patient bool, page *client.RegistrationPage) error {
 	if !patient {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, quickCopies)
 		defer cancel()
 	}
-	a, err := ask.Sightings(ctx, q)
+	a, err := ask.RecordEvents(ctx, q)
 	if errors.Is(err, ledger.ErrTimeout) {
 		page.Searched.NotCovered = monthsOf(&page.Searched)
 		return nil

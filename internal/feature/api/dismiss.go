@@ -116,7 +116,7 @@ func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text, expec
 		return client.DismissResult{Place: excerpt(text), Problem: problem}
 	}
 	var err error
-	d.Place, err = s.inspector.RawPlace(ctx, d.Tenants, place)
+	d.Address, err = s.inspector.RawPlace(ctx, d.Tenants, place)
 	if records.EndTurn(ctx); err != nil {
 		return client.DismissResult{Place: excerpt(text), Problem: s.inspectProblem(ctx, err)}
 	}

@@ -52,7 +52,7 @@ func (s *server) readRequest(ctx context.Context, in *registerInput) (request, *
 	}
 	r, problem := s.decode(ctx, q.scope, rec, q.call.Origin)
 	r.SourceService = cmp.Or(it.source, r.SourceService)
-	q.call = ledger.Request{Registration: r, Named: q.call.Named, Entry: q.call.Entry, Shared: true, ByDocument: true}
+	q.call = ledger.Request{Registration: r, Named: q.call.Named, AllowedIngress: q.call.AllowedIngress, Shared: true, ByDocument: true}
 	return q, problem
 }
 
@@ -150,7 +150,7 @@ func deadLetter(code string) *Problem {
 func heldEmptyFile(r *ledger.Request) client.Verdict {
 	now := client.Time(time.Now())
 	return client.Verdict{
-		Status: client.StatusSeen, Reason: r.Reason, Process: new(r.Observe), Scope: r.Account,
+		Status: client.StatusSeen, Reason: r.Reason, Process: new(r.Observe), Scope: r.TenantFlow,
 		FirstSeenAt: now, ExpiresAt: now, AnsweredBy: answeredCold,
 	}
 }

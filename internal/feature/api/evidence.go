@@ -90,7 +90,7 @@ func (s *server) evidenceSubject(ctx context.Context, in *explainInput, ask requ
 	}
 	report = s.followRedrives(ctx, *in, ask, report)
 	if x := report.Sighting; x != nil && (report.Key == "" || x.Key == "" && x.State != client.StateRedriven) {
-		return &evidence.Source{Scope: x.Scope, Events: []ledger.Event{{At: x.SeenAt, Sighting: x}}}, nil
+		return &evidence.Source{Scope: x.Scope, Events: []ledger.Event{{At: x.SeenAt, Record: x}}}, nil
 	}
 	return &evidence.Source{Scope: report.Scope, Key: report.Key, Asked: report.Sighting}, nil
 }
@@ -151,14 +151,14 @@ func (s *server) loadTrail(ctx context.Context, source *evidence.Source) error {
 	source.Trail = *trail
 	for i := range trail.Failures {
 		a := &trail.Failures[i]
-		if !slices.ContainsFunc(source.Events, func(e ledger.Event) bool { return e.Act != nil && e.Act.ID == a.ID }) {
-			source.Events = append(source.Events, ledger.Event{At: a.At, Act: a})
+		if !slices.ContainsFunc(source.Events, func(e ledger.Event) bool { return e.Audit != nil && e.Audit.ID == a.ID }) {
+			source.Events = append(source.Events, ledger.Event{At: a.At, Audit: a})
 		}
 	}
 	for i := range trail.Redrives {
 		x := &trail.Redrives[i].Rejected
-		if !slices.ContainsFunc(source.Events, func(e ledger.Event) bool { return e.Sighting != nil && e.Sighting.Origin == x.Origin }) {
-			source.Events = append(source.Events, ledger.Event{At: x.SeenAt, Sighting: x})
+		if !slices.ContainsFunc(source.Events, func(e ledger.Event) bool { return e.Record != nil && e.Record.Origin == x.Origin }) {
+			source.Events = append(source.Events, ledger.Event{At: x.SeenAt, Record: x})
 		}
 	}
 	return nil
@@ -180,18 +180,18 @@ func loadHistory(ctx context.Context, ask ledger.Querier, source *evidence.Sourc
 func loadDecisions(ctx context.Context, ask ledger.Querier, source *evidence.Source) error {
 	known := map[int64]bool{0: true}
 	for _, e := range source.Events {
-		if e.Act != nil {
-			known[e.Act.ID] = true
+		if e.Audit != nil {
+			known[e.Audit.ID] = true
 		}
 	}
 	for _, e := range source.Events {
-		if e.Sighting == nil || known[e.Sighting.Action] {
+		if e.Record == nil || known[e.Record.Action] {
 			continue
 		}
-		known[e.Sighting.Action] = true
-		a, err := ask.Action(ctx, clientOf(ctx), e.Sighting.Action)
+		known[e.Record.Action] = true
+		a, err := ask.Action(ctx, clientOf(ctx), e.Record.Action)
 		if err == nil {
-			source.Events = append(source.Events, ledger.Event{At: a.At, Act: a})
+			source.Events = append(source.Events, ledger.Event{At: a.At, Audit: a})
 		} else if !errors.Is(err, ledger.ErrNotFound) { // the page says that it is missing
 			return err
 		}
@@ -211,7 +211,7 @@ func (s *server) evidenceContent(ctx context.Context, a *explain.Arrival, events
 		err = records.TakeTurn(ctx) // for the comparison
 	}
 	switch {
-	case errors.As(err, new(explain.ExpiredError)) && a.Origin.Gate != ledger.IngressKafka:
+	case errors.As(err, new(explain.ExpiredError)) && a.Origin.Ingress != ledger.IngressKafka:
 		return nil, "only the checksum was recorded"
 	case errors.As(err, new(explain.ExpiredError)):
 		return nil, "the content is no longer stored"

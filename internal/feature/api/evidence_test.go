@@ -36,7 +36,7 @@ func withDrift(t *testing.T) (*testBundle, *fakeRecords, *fakeRecorder) {
 	b.handler = New(b.cfg)
 	row := accepted(1, "amount 5")
 	drift := repeat(2, ledger.Drift, "amount 6", row)
-	b.recorded(nil, []ledger.Sighting{*drift}, ledger.Event{Row: row}, ledger.Event{Sighting: drift})
+	b.recorded(nil, []ledger.RecordEvent{*drift}, ledger.Event{Row: row}, ledger.Event{Record: drift})
 	kafka.put(t, "raw-ingest.as2/3/2", "acme:as4", "amount 6", topics.HeaderKey, "1@x")
 	kafka.put(t, ledger.TopicID{1}.String()+"/3/1", "acme:as4", "another message").Kind = topics.KindRaw
 	kafka.put(t, "clean.as2/3/9", "acme:as4", "amount 5")

@@ -131,7 +131,7 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*output[cl
 			return nil, s.queryProblem(ctx, err)
 		}
 	}
-	if r := explain.RejectionOf(&ledger.Event{Row: report.Row, Sighting: report.Sighting}); r != nil {
+	if r := explain.RejectionOf(&ledger.Event{Row: report.Row, Record: report.Sighting}); r != nil {
 		if err := s.adviseOnRejection(ctx, &report.Origin, r, &out.Body); err != nil {
 			return nil, s.queryProblem(ctx, err)
 		}
@@ -153,7 +153,7 @@ func (s *server) describeRecord(place string, q *explain.Report) *client.RecordE
 	if out.Summary = q.Summary(); verdict != 0 {
 		out.Status = verdict.String()
 	}
-	if q.Origin.Gate != 0 {
+	if q.Origin.Ingress != 0 {
 		out.Origin = new(originOf(&q.Origin, q.Topic))
 	}
 	if q.Row != nil {
@@ -166,7 +166,7 @@ func (s *server) describeRecord(place string, q *explain.Report) *client.RecordE
 	}
 	if t := q.Today; t != nil {
 		out.Today = &client.Evaluation{
-			Status: t.Verdict.String(), Reason: t.Reason, Differs: q.Differs(), Scope: t.Registration.Account, Key: t.Key,
+			Status: t.Verdict.String(), Reason: t.Reason, Differs: q.Differs(), Scope: t.Registration.TenantFlow, Key: t.Key,
 			PayloadSHA256: hex.EncodeToString(t.Registration.PayloadSHA256[:]), Tried: t.Tried,
 		}
 		if len(t.Registration.Keys) > 0 {

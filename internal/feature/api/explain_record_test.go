@@ -31,7 +31,7 @@ func setupWithRecords(t *testing.T) (*testBundle, *fakeRecords) {
 }
 
 func originAt(offset int64) ledger.Origin {
-	return ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1}, Partition: 3, Epoch: 2, Offset: offset}
+	return ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1}, Partition: 3, Epoch: 2, Offset: offset}
 }
 
 // accepted is the row of the record at an offset, with that payload.
@@ -43,16 +43,16 @@ func accepted(offset int64, payload string) *ledger.Found {
 	return &f
 }
 
-func repeat(offset int64, v ledger.Verdict, payload string, of *ledger.Found) *ledger.Sighting {
-	return &ledger.Sighting{
+func repeat(offset int64, v ledger.Verdict, payload string, of *ledger.Found) *ledger.RecordEvent {
+	return &ledger.RecordEvent{
 		SeenAt: of.FirstSeenAt.Add(time.Minute), Scope: of.Scope, Key: of.Key, Flow: "as4", Verdict: v, Topic: "raw-ingest.as2",
 		Origin: originAt(offset), PayloadSHA256: sha256.Sum256([]byte(payload)), RowKey: of.Key, RowFirstSeenAt: of.FirstSeenAt,
 	}
 }
 
-func (b *testBundle) recorded(rows []ledger.Found, sightings []ledger.Sighting, events ...ledger.Event) {
+func (b *testBundle) recorded(rows []ledger.Found, sightings []ledger.RecordEvent, events ...ledger.Event) {
 	b.ask.asked = nil
-	b.ask.at, b.ask.past = &ledger.At{Rows: rows, Sightings: sightings}, &ledger.History{Events: events}
+	b.ask.at, b.ask.past = &ledger.At{Rows: rows, Events: sightings}, &ledger.History{Events: events}
 }
 
 func explainedPlace(t *testing.T, a answer) (out map[string]any, words string) {
@@ -93,20 +93,20 @@ func TestExplainARawPlace(t *testing.T) {
 	require.Contains(t, words, "Its clean record is committed.\nUnder the current rules it is NEW, with the key hdr:1@x, as recorded.")
 	q := b.ask.asked[0].(*ledger.AtQuery)
 	require.Equal(t, []ledger.Key{{Scope: "acme:as4", Key: "hdr:1@x", Window: rules.DefaultWindow}}, q.Keys)
-	require.Equal(t, ledger.TopicID{1}.String(), q.Place.Topic, "by the id: the name may have been another's")
+	require.Equal(t, ledger.TopicID{1}.String(), q.Address.Topic, "by the id: the name may have been another's")
 
-	b.recorded(nil, []ledger.Sighting{*repeat(2, ledger.Seen, "one", row)}, first)
+	b.recorded(nil, []ledger.RecordEvent{*repeat(2, ledger.Seen, "one", row)}, first)
 	out, words = ask("2")
 	require.Equal(t, []any{"SEEN", false}, today(out))
 	require.Contains(t, words, "SEEN: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1")
-	b.recorded(nil, []ledger.Sighting{*repeat(3, ledger.Drift, "two", row)}, first)
+	b.recorded(nil, []ledger.RecordEvent{*repeat(3, ledger.Drift, "two", row)}, first)
 	out, words = ask("3")
 	require.Equal(t, []any{"DRIFT", false}, today(out))
 	require.Contains(t, words, "differs from")
 
 	invalid := repeat(4, ledger.Invalid, "no message at all", row)
 	invalid.Key, invalid.RowKey, invalid.RowFirstSeenAt, invalid.Reason, invalid.State = "", "", time.Time{}, "key.not_found", "open"
-	b.recorded(nil, []ledger.Sighting{*invalid})
+	b.recorded(nil, []ledger.RecordEvent{*invalid})
 	out, words = ask("4")
 	require.Equal(t, []any{"INVALID", "key.not_found"}, []any{out["status"], out["reason"]})
 	require.Equal(t, []any{"INVALID", false}, today(out))
@@ -114,11 +114,11 @@ func TestExplainARawPlace(t *testing.T) {
 	require.Contains(t, words, "Extractor results: header: ")
 
 	// The control: what is recorded and what the rules say now are compared.
-	b.recorded(nil, []ledger.Sighting{*repeat(3, ledger.Seen, "two", row)}, first)
+	b.recorded(nil, []ledger.RecordEvent{*repeat(3, ledger.Seen, "two", row)}, first)
 	out, words = ask("3")
 	require.Equal(t, []any{"DRIFT", true}, today(out))
 	require.Contains(t, words, "which is not what is recorded")
-	b.recorded(nil, []ledger.Sighting{*repeat(2, ledger.Seen, "one", row)})
+	b.recorded(nil, []ledger.RecordEvent{*repeat(2, ledger.Seen, "one", row)})
 	out, words = ask("2")
 	require.Equal(t, []any{"SEEN", false}, today(out), "its row is gone")
 	require.Contains(t, words, "row was removed")
@@ -144,7 +144,7 @@ func TestExplainACopy(t *testing.T) {
 	first := ledger.Event{At: row.FirstSeenAt, Row: row}
 	kafka.put(t, "raw-ingest.as2/3/2", "acme:as4", "one", topics.HeaderKey, "1@x")
 	kafka.put(t, "duplicates/3/9", "acme:as4", "one", copyHeaders("SEEN", "acme:as4", "raw-ingest.as2/3/2", "one")...)
-	b.recorded(nil, []ledger.Sighting{*repeat(2, ledger.Seen, "one", row)}, first)
+	b.recorded(nil, []ledger.RecordEvent{*repeat(2, ledger.Seen, "one", row)}, first)
 	out, words := explainedPlace(t, b.get(t, "/v1/explain?place=duplicates/3/9"))
 	require.Equal(t, []any{"SEEN", false}, today(out))
 	require.Equal(t, map[string]any{"place": "duplicates/3/9", "status": "SEEN"}, out["copy"])
@@ -166,13 +166,13 @@ func TestExplainACopy(t *testing.T) {
 		require.Contains(t, words, step.why)
 	}
 	q := b.ask.asked[len(b.ask.asked)-2].(*ledger.AtQuery)
-	require.Equal(t, []any{"raw-ingest.as2", []ledger.Key{{Scope: "acme:as4", Key: "hdr:1@x"}}}, []any{q.Place.Topic, q.Keys})
+	require.Equal(t, []any{"raw-ingest.as2", []ledger.Key{{Scope: "acme:as4", Key: "hdr:1@x"}}}, []any{q.Address.Topic, q.Keys})
 
 	// Of a dead letter the copy's bytes are judged.
 	kafka.put(t, "dead-letter/3/1", "acme:as4", "no message", copyHeaders("INVALID", "acme:as4", "raw-ingest.as2/3/2", "no message")...)
 	invalid := repeat(2, ledger.Invalid, "no message", row)
 	invalid.Key, invalid.RowKey, invalid.Reason = "", "", "edifact.no_unz"
-	b.recorded(nil, []ledger.Sighting{*invalid})
+	b.recorded(nil, []ledger.RecordEvent{*invalid})
 	out, words = explainedPlace(t, b.get(t, "/v1/explain?place=dead-letter/3/1"))
 	require.Equal(t, []any{"INVALID", true}, today(out), "no rule finds edifact here")
 	require.Contains(t, words, "evaluated from the output record")
@@ -184,14 +184,14 @@ func TestExplainWithoutTheRecord(t *testing.T) {
 	b, kafka := setupWithRecords(t)
 	kafka.fail["raw-ingest.as2/3/2"] = &records.AbsentError{Why: records.Gone, Start: 5}
 	row := accepted(1, "one")
-	b.recorded(nil, []ledger.Sighting{*repeat(2, ledger.Seen, "one", row)}, ledger.Event{At: row.FirstSeenAt, Row: row})
+	b.recorded(nil, []ledger.RecordEvent{*repeat(2, ledger.Seen, "one", row)}, ledger.Event{At: row.FirstSeenAt, Row: row})
 	out, words := explainedPlace(t, b.get(t, "/v1/explain?place=raw-ingest.as2/3/2&since=2026-11-01T00:00:00Z"))
 	require.Equal(t, "SEEN", out["status"])
 	require.Contains(t, words, "The raw record was not read: the record has expired")
 	require.Equal(t, "2026-11-01", b.ask.asked[0].(*ledger.AtQuery).Since.Format("2006-01-02"))
 	out, _ = explainedPlace(t, b.get(t, "/v1/explain?place=api:gw/sqs/1"))
 	require.Equal(t, "SEEN", out["status"])
-	require.Equal(t, ledger.RecordAddress{Client: "gw", Attempt: "sqs/1", Text: "api:gw/sqs/1"}, b.ask.asked[len(b.ask.asked)-2].(*ledger.AtQuery).Place)
+	require.Equal(t, ledger.RecordAddress{Client: "gw", Attempt: "sqs/1", Text: "api:gw/sqs/1"}, b.ask.asked[len(b.ask.asked)-2].(*ledger.AtQuery).Address)
 
 	b.recorded(nil, nil)
 	b.ask.at.Unfinished = true
@@ -237,7 +237,7 @@ func TestExplainShowsAMalformedRecordKey(t *testing.T) {
 	} {
 		b, kafka := setupWithRecords(t)
 		kafka.put(t, "raw-ingest.as2/3/1", key, "one")
-		b.recorded(nil, []ledger.Sighting{{Scope: ledger.UnreadableScope, Verdict: ledger.Invalid, Reason: topics.CodeScopeMalformed, Origin: originAt(1)}})
+		b.recorded(nil, []ledger.RecordEvent{{Scope: ledger.UnreadableScope, Verdict: ledger.Invalid, Reason: topics.CodeScopeMalformed, Origin: originAt(1)}})
 		const path = "/v1/explain?place=raw-ingest.as2/3/1"
 		_, words := explainedPlace(t, b.get(t, path))
 		require.Contains(t, words, want+"; expected tenant:flow")

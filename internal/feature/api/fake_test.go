@@ -32,7 +32,7 @@ func newFakeLedger() *fakeLedger { return &fakeLedger{rows: map[[2]string]*fakeR
 
 func testNow() time.Time { return time.Date(2026, 11, 29, 14, 2, 11, 480_999_000, time.UTC) }
 
-func (f *fakeLedger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
+func (f *fakeLedger) RegisterRequests(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.chunks = append(f.chunks, calls)
@@ -52,17 +52,17 @@ func (f *fakeLedger) Call(ctx context.Context, calls []ledger.Request) (*ledger.
 	}
 	answer := &ledger.Response{Now: testNow()}
 	for i := range calls {
-		answer.Called = append(answer.Called, f.one(&calls[i]))
+		answer.Results = append(answer.Results, f.one(&calls[i]))
 	}
 	return answer, nil
 }
 
 // known returns only the cache hits.
 func (f *fakeLedger) known(calls []ledger.Request) *ledger.Response {
-	answer := &ledger.Response{Called: make([]ledger.RequestResult, len(calls))}
+	answer := &ledger.Response{Results: make([]ledger.RequestResult, len(calls))}
 	for i := range calls {
 		if k := calls[i].Keys[0]; k.Key == f.hot {
-			answer.Called[i] = ledger.RequestResult{Hot: true, Verdict: ledger.Seen, Result: ledger.Result{Entry: ledger.Entry{Scope: k.Scope, Key: k.Key, PayloadSHA256: calls[i].PayloadSHA256}, Repeat: 1}}
+			answer.Results[i] = ledger.RequestResult{Hot: true, Verdict: ledger.Seen, Result: ledger.Result{Entry: ledger.Entry{Scope: k.Scope, Key: k.Key, PayloadSHA256: calls[i].PayloadSHA256}, CountDuplicates: 1}}
 		}
 	}
 	return answer
@@ -89,7 +89,7 @@ func (f *fakeLedger) one(c *ledger.Request) ledger.RequestResult {
 	if verdict != ledger.New {
 		row.entry.RetryCount++
 	}
-	called := ledger.RequestResult{Result: ledger.Result{Entry: row.entry, Repeat: row.entry.RetryCount}, Verdict: verdict, Reason: reason}
+	called := ledger.RequestResult{Result: ledger.Result{Entry: row.entry, CountDuplicates: row.entry.RetryCount}, Verdict: verdict, Reason: reason}
 	row.answers[c.Origin] = called
 	return called
 }

@@ -21,7 +21,7 @@ type Feeds interface {
 	Waiting(context.Context, *review.ItemsQuery) (*review.WaitingFeeds, error)
 	WaitingContents(ctx context.Context, feed string) ([]review.Contents, error)
 	Copies(ctx context.Context, feed, contents string) ([]review.Copy, error)
-	Held(context.Context, *review.HeldQuery) (*ledger.Sightings, error)
+	Held(context.Context, *review.HeldQuery) (*ledger.RecordEvents, error)
 	Files(ctx context.Context, tenants ledger.Tenants, feed string) (*review.FeedFiles, error)
 	Answers(context.Context, *review.AnswersQuery) (*review.Answers, error)
 	Answer(ctx context.Context, a *review.Answer, ledgerScope string) error
@@ -77,7 +77,7 @@ func (s *server) waitingFeeds(ctx context.Context, in *waitingFeedsInput) (*outp
 		return nil, s.queryProblem(ctx, err)
 	}
 
-	page, err := s.itemsPage(ctx, &feeds.Sightings)
+	page, err := s.itemsPage(ctx, &feeds.RecordEvents)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +179,7 @@ func deliveredFileOf(row *ledger.Found) client.FeedFile {
 	}
 }
 
-func heldFileOf(x *ledger.Sighting) client.FeedFile {
+func heldFileOf(x *ledger.RecordEvent) client.FeedFile {
 	file := client.FeedFile{
 		At: client.Time(cmp.Or(x.RecordTime, x.SeenAt)), Name: review.SourceName(x.SourceName),
 		Place: placeOf(&x.Origin, x.Topic, x.NameReused), Contents: review.ContentsOf(x),

@@ -48,7 +48,7 @@ func gapOf(g *ledger.FoundGap) client.Gap {
 		Kind: string(g.Kind), State: "known", Note: g.Note, FoundAt: client.Time(g.FoundAt), Action: idText(g.Action),
 	}
 	if g.Topic != "" {
-		start := ledger.Origin{Gate: ledger.IngressKafka, Topic: g.Partition.Topic, Partition: g.Partition.Partition, Offset: g.From.Offset}
+		start := ledger.Origin{Ingress: ledger.IngressKafka, Topic: g.Partition.Topic, Partition: g.Partition.Partition, Offset: g.From.Offset}
 		item.Place = placeOf(&start, g.Topic, g.NameReused)
 	}
 	switch {

@@ -53,10 +53,10 @@ func (s *server) eventOf(e *ledger.Event) client.HistoryEvent {
 	switch {
 	case e.Row != nil:
 		out.Registration = new(s.registrationOf(e.Row))
-	case e.Sighting != nil:
-		out.Sighting = new(sightingOf(e.Sighting))
-	case e.Act != nil:
-		out.Action = new(actionOf(e.Act))
+	case e.Record != nil:
+		out.Sighting = new(sightingOf(e.Record))
+	case e.Audit != nil:
+		out.Action = new(actionOf(e.Audit))
 	}
 	return out
 }

@@ -201,15 +201,15 @@ func (s *server) newRequest(c *auth.Client, it item, scope topics.Scope, resolve
 	if it.window > 0 {
 		key.Window = it.window
 	}
-	call := ledger.Request{Named: it.attempt != "", Entry: resolved.Entry, Shared: resolved.Shared, Fresh: it.fresh, Claimed: resolved.Claimed}
+	call := ledger.Request{Named: it.attempt != "", AllowedIngress: resolved.Entry, Shared: resolved.Shared, Fresh: it.fresh, Reserved: resolved.Claimed}
 	call.Fast = resolved.Durability == rules.DurabilityFast && it.durability != rules.DurabilityStrict
 	attempt := it.attempt
 	if !call.Named {
 		attempt = uuid.NewString()
 	}
 	call.Registration = ledger.Registration{
-		Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: c.Name, Attempt: attempt},
-		Account: scope.String(), Keys: []ledger.Key{key},
+		Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: c.Name, Attempt: attempt},
+		TenantFlow: scope.String(), Keys: []ledger.Key{key},
 		PayloadSHA256: it.sha256, HashMode: ledger.HashRaw, SourceService: it.source, OnDrift: resolved.OnDrift,
 	}
 	return request{call: call, scope: scope, fresh: it.fresh}

@@ -80,9 +80,9 @@ func FuzzReadItem(f *testing.F) {
 		var other struct{ Scope, Key, PayloadSHA256 string }
 		require.NoError(t, json.Unmarshal(raw, &other))
 		require.Equal(t, other.Key, it.key)
-		_, err := topics.ParseScope(q.call.Account)
+		_, err := topics.ParseScope(q.call.TenantFlow)
 		require.NoError(t, err)
-		require.True(t, strings.HasPrefix(q.call.Account, "acme:"))
+		require.True(t, strings.HasPrefix(q.call.TenantFlow, "acme:"))
 		key := q.call.Keys[0]
 		require.LessOrEqual(t, len(key.Key), 200)
 		require.GreaterOrEqual(t, key.Window, rules.MinWindow)

@@ -65,7 +65,7 @@ func messagesOf(ctx context.Context, ask ledger.Querier, k ledger.Key) (found []
 		return nil, err
 	}
 	flow := k.Scope[len(ledger.Tenant(k.Scope))+1:]
-	copies, err := ask.Sightings(ctx, &ledger.SightingsQuery{Tenants: clientOf(ctx), Scope: k.Scope, Flow: flow, Key: k.Key, Span: ever})
+	copies, err := ask.RecordEvents(ctx, &ledger.RecordEventsQuery{Tenants: clientOf(ctx), Scope: k.Scope, Flow: flow, Key: k.Key, Span: ever})
 	if err != nil {
 		return nil, err
 	}

@@ -93,7 +93,7 @@ func (s *server) payloadAt(ctx context.Context, place string, likely ledger.Key)
 func (s *server) auditPayload(ctx context.Context, place string, b *explain.Payload) (id int64, problem *Problem) {
 	c := clientOf(ctx)
 	id, err := s.cfg.Record.Record(ctx, b.Key, &ledger.Action{
-		Actor: actor(c), Kind: ActPayload, Place: place, Reason: "read by " + c.Name,
+		Actor: actor(c), Kind: ActPayload, Target: place, Reason: "read by " + c.Name,
 		Detail: map[string]any{"from": b.From.String(), "sha256": hex.EncodeToString(b.SHA256[:]), "bytes": len(b.Value)},
 	})
 	if err != nil {

@@ -65,7 +65,7 @@ func TestPayload(t *testing.T) {
 			require.Equal(t, want, a.header.Get(name), name)
 		}
 		require.Regexp(t, `^attachment; filename="[A-Za-z0-9._-]+\.bin"$`, a.header.Get("Content-Disposition"))
-		require.Equal(t, []string{"all", "payload", place}, []string{recorder.acts[0].Actor, recorder.acts[0].Kind, recorder.acts[0].Place})
+		require.Equal(t, []string{"all", "payload", place}, []string{recorder.acts[0].Actor, recorder.acts[0].Kind, recorder.acts[0].Target})
 		require.Equal(t, from, recorder.acts[0].Detail.(map[string]any)["from"])
 		require.Equal(t, "acme:as4", recorder.of[0].Scope)
 	}

@@ -22,9 +22,9 @@ func (s *server) purgedUntil(ctx context.Context, scope string) *client.Time {
 	asked, problem := s.scopeOf(c, scope, "query.scope")
 	var until time.Time
 	for _, p := range all {
-		tenant := ledger.Tenant(p.Account)
-		inNamespace := p.Scope != p.Account && tenant == asked.Tenant
-		if c.MayTenant(tenant) && (problem != nil || inNamespace || p.Account == asked.String()) && p.Until.After(until) {
+		tenant := ledger.Tenant(p.TenantFlow)
+		inNamespace := p.Scope != p.TenantFlow && tenant == asked.Tenant
+		if c.MayTenant(tenant) && (problem != nil || inNamespace || p.TenantFlow == asked.String()) && p.Until.After(until) {
 			until = p.Until
 		}
 	}

@@ -31,7 +31,7 @@ func (f *fakeQuerier) note(q any) error {
 }
 
 func fakeOrigin() ledger.Origin {
-	return ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1}, Partition: 3, Epoch: 2, Offset: math.MaxInt64 - 1}
+	return ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1}, Partition: 3, Epoch: 2, Offset: math.MaxInt64 - 1}
 }
 
 func fakeFound() ledger.Found {
@@ -44,17 +44,17 @@ func fakeFound() ledger.Found {
 	}
 }
 
-func fakeSighting() ledger.Sighting {
-	return ledger.Sighting{
+func fakeSighting() ledger.RecordEvent {
+	return ledger.RecordEvent{
 		SeenAt: testNow(), Scope: "acme:shared", Key: "hdr:1@x", Flow: "as2", Verdict: ledger.Drift, State: "open",
-		Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "sqs/1"}, RowKey: "hdr:1@x", RowFirstSeenAt: testNow(),
+		Origin: ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: "sqs/1"}, RowKey: "hdr:1@x", RowFirstSeenAt: testNow(),
 	}
 }
 
 func fakeAct() ledger.AuditEvent {
 	return ledger.AuditEvent{
 		ID: math.MaxInt64, At: testNow(), Scope: "beta:as4", Key: "k", Detail: []byte(`{"what":"drift"}`),
-		Action: ledger.Action{Actor: "maria", Kind: "dismiss", Place: "raw/0/1", Reason: "why"},
+		Action: ledger.Action{Actor: "maria", Kind: "dismiss", Target: "raw/0/1", Reason: "why"},
 	}
 }
 
@@ -67,7 +67,7 @@ func (f *fakeQuerier) History(_ context.Context, q *ledger.HistoryQuery) (*ledge
 		return f.past, f.note(q)
 	}
 	row, sighting, act := fakeFound(), fakeSighting(), fakeAct()
-	return &ledger.History{Events: []ledger.Event{{At: testNow(), Row: &row}, {At: testNow(), Sighting: &sighting}, {At: testNow(), Act: &act}}}, f.note(q)
+	return &ledger.History{Events: []ledger.Event{{At: testNow(), Row: &row}, {At: testNow(), Record: &sighting}, {At: testNow(), Audit: &act}}}, f.note(q)
 }
 
 // At returns the entries that the test set.
@@ -78,12 +78,12 @@ func (f *fakeQuerier) At(_ context.Context, q *ledger.AtQuery) (*ledger.At, erro
 	return f.at, f.note(q)
 }
 
-func (f *fakeQuerier) Sightings(_ context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
-	return &ledger.Sightings{Items: []ledger.Sighting{fakeSighting()}}, f.note(q)
+func (f *fakeQuerier) RecordEvents(_ context.Context, q *ledger.RecordEventsQuery) (*ledger.RecordEvents, error) {
+	return &ledger.RecordEvents{Items: []ledger.RecordEvent{fakeSighting()}}, f.note(q)
 }
 
 func (f *fakeQuerier) Loops(_ context.Context, q *ledger.LoopsQuery) (*ledger.Loops, error) {
-	return &ledger.Loops{Items: []ledger.Loop{{Scope: "acme:as2", Key: "k", Repeats: 20, FirstSeenAt: testNow(), LastSeenAt: testNow().Add(10 * time.Minute)}}}, f.note(q)
+	return &ledger.Loops{Items: []ledger.Loop{{Scope: "acme:as2", Key: "k", Duplicates: 20, FirstSeenAt: testNow(), LastSeenAt: testNow().Add(10 * time.Minute)}}}, f.note(q)
 }
 
 func fakeGap() ledger.FoundGap {
@@ -123,9 +123,9 @@ func (f *fakeQuerier) Dismiss(_ context.Context, d *ledger.Dismissal) (*ledger.D
 	switch {
 	case f.fail != nil:
 		return nil, f.fail
-	case !d.Tenants.MayTenant("beta") || d.Place.Offset == 404:
+	case !d.Tenants.MayTenant("beta") || d.Address.Offset == 404:
 		return nil, ledger.ErrNotFound
-	case d.Place.Offset == 409:
+	case d.Address.Offset == 409:
 		return &ledger.Dismissed{State: ledger.ActReleased}, nil
 	case d.DryRun:
 		return &ledger.Dismissed{State: ledger.ActOpen, What: ledger.WhatDrift}, nil
@@ -204,7 +204,7 @@ func TestQueryTenants(t *testing.T) {
 			switch q := q.(type) {
 			case *ledger.RegistrationsQuery:
 				return q.Tenants
-			case *ledger.SightingsQuery:
+			case *ledger.RecordEventsQuery:
 				return q.Tenants
 			case *ledger.LoopsQuery:
 				return q.Tenants
@@ -239,12 +239,12 @@ func TestListResponses(t *testing.T) {
 	requireProblem(t, b.get(t, "/v1/history?scope=acme:as2"), client.CodeQueryMalformed)
 
 	a = b.get(t, "/v1/sightings?status=DRIFT&state=open&reason=x&scope=acme:as2")
-	q := b.ask.asked[1].(*ledger.SightingsQuery)
+	q := b.ask.asked[1].(*ledger.RecordEventsQuery)
 	require.Equal(t, []any{ledger.Drift, "open", "x", "acme:as2"}, []any{q.Verdict, q.State, q.Reason, q.Scope})
 	require.Equal(t, []any{"DRIFT", "open"}, []any{first(a)["status"], first(a)["state"]})
 
 	a = b.get(t, "/v1/sightings?groupBy=key")
-	require.Equal(t, int64(20), b.ask.asked[2].(*ledger.LoopsQuery).MinRepeats)
+	require.Equal(t, int64(20), b.ask.asked[2].(*ledger.LoopsQuery).MinDuplicates)
 	require.Empty(t, items(a))
 	require.Equal(t, []any{20.0, 30.0}, []any{a.body["groups"].([]any)[0].(map[string]any)["repeats"], a.body["groups"].([]any)[0].(map[string]any)["intervalSeconds"]})
 	for _, query := range []string{"status=NEW", "state=closed", "groupBy=scope", "minRepeats=2", "groupBy=key&state=open", "groupBy=key&minRepeats=0"} {
@@ -299,8 +299,8 @@ func TestDismiss(t *testing.T) {
 	require.Equal(t, http.StatusOK, a.status, a.raw)
 	require.Equal(t, "17", a.body["action"])
 	require.Equal(t, map[string]any{"place": "raw-ingest.as2/3/8831", "state": "dismissed", "action": "17", "what": "drift", "scope": "beta:as4", "key": "k"}, first(a))
-	require.Equal(t, ledger.RecordAddress{Topic: "raw-ingest.as2", Partition: 3, Offset: 8831, Text: "raw-ingest.as2/3/8831"}, b.ask.acts[0].Place)
-	require.Equal(t, ledger.RecordAddress{Client: "gw", Attempt: "sqs/1", Text: "api:gw/sqs/1"}, b.ask.acts[1].Place)
+	require.Equal(t, ledger.RecordAddress{Topic: "raw-ingest.as2", Partition: 3, Offset: 8831, Text: "raw-ingest.as2/3/8831"}, b.ask.acts[0].Address)
+	require.Equal(t, ledger.RecordAddress{Client: "gw", Attempt: "sqs/1", Text: "api:gw/sqs/1"}, b.ask.acts[1].Address)
 	require.Equal(t, []string{"all", "partner informed"}, []string{b.ask.acts[0].Actor, b.ask.acts[0].Reason})
 
 	a = act(`{"places":["raw/0/1"],"reason":"x","dryRun":true}`)

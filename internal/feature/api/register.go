@@ -105,7 +105,7 @@ func (s *server) call(ctx context.Context, requests []request) []client.BatchRes
 		default:
 			results[i].Verdict = s.verdictOf(&requests[i], o.Result)
 			if !o.Result.SameAttempt {
-				s.cfg.Count(calls[i].Account, o.Result.Verdict, o.Result.Reason)
+				s.cfg.Count(calls[i].TenantFlow, o.Result.Verdict, o.Result.Reason)
 			}
 		}
 	}

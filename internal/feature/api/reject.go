@@ -44,7 +44,7 @@ func (s *server) reject(ctx context.Context, in *actionBody) (*output[client.Rej
 		return nil, problem
 	}
 	out := &output[client.RejectResponse]{client.RejectResponse{
-		State: client.StateRejected, Repeated: done.Repeated, Action: idText(done.Action), ID: done.ID.String(), Place: done.Place,
+		State: client.StateRejected, Repeated: done.Repeated, Action: idText(done.Action), ID: done.ID.String(), Place: done.Address,
 		Scope: done.Row.Scope, Key: done.Row.Key, Item: done.Item, ItemState: done.ItemState,
 	}}
 	if done.Action == 0 {
@@ -131,7 +131,7 @@ func (s *server) identify(ctx context.Context, place string, r *state.Rejection)
 
 func (s *server) rejectProblem(ctx context.Context, err error) *Problem {
 	if several, is := errors.AsType[*state.SeveralDeliveriesError](err); is {
-		return severalDeliveries(several.Places)
+		return severalDeliveries(several.Addresses)
 	}
 	switch {
 	case err == nil:

@@ -30,7 +30,7 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reo
 	} else if problem != nil {
 		return nil, s.acted(ctx, state.KindReopen, who, ledger.Key{}, "", problem)
 	}
-	r := &ledger.Reopening{Key: resolved.Key, Actor: who.Actor, Reason: who.Reason, DryRun: who.DryRun, Claimed: resolved.Claimed}
+	r := &ledger.Reopening{Key: resolved.Key, Actor: who.Actor, Reason: who.Reason, DryRun: who.DryRun, Reserved: resolved.Claimed}
 	// A disconnect must not separate closing the row from invalidating the cache.
 	work, stop := context.WithTimeout(context.WithoutCancel(ctx), commitWait+s.cfg.CallTimeout)
 	defer stop()
@@ -38,13 +38,13 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reo
 		done, err := s.cfg.Reopen(ctx, r)
 		for _, other := range s.documentScopes(scope, r.Key.Key) {
 			if errors.Is(err, ledger.ErrNotFound) && ledger.IsDocumentKey(r.Key.Key) { // any other key is another message there
-				r.Key.Scope, r.Claimed = other, false
+				r.Key.Scope, r.Reserved = other, false
 				done, err = s.cfg.Reopen(ctx, r)
 			}
 		}
 		if row, shared := s.sharedUnnumbered(scope, r.Key.Key); shared && errors.Is(err, ledger.ErrNotFound) {
 			other := *r
-			other.Key, other.Claimed = row, false
+			other.Key, other.Reserved = row, false
 			done, err = s.cfg.Reopen(ctx, &other)
 		}
 		return done, err

@@ -98,7 +98,7 @@ func (s *server) redrive(ctx context.Context, in *actionBody) (*resendOutput, er
 	o := readObject(in.RawBody, "body")
 	q := &actions.Request{Kind: state.KindRedrive, Operator: o.operator(clientOf(ctx), "places", "reasonCode", "tenant", "since", "until", "cursor", "writeToSource", "expectState")}
 	q.WriteToSource, q.ExpectState = o.boolean("writeToSource"), o.expectState()
-	open := &ledger.SightingsQuery{
+	open := &ledger.RecordEventsQuery{
 		Verdict: ledger.Invalid, State: ledger.ActOpen, Reason: o.optional("reasonCode", 64),
 		Page: ledger.Page{Limit: maxPlaces, Cursor: o.optional("cursor", 6000)},
 	}
@@ -127,7 +127,7 @@ func (s *server) redrive(ctx context.Context, in *actionBody) (*resendOutput, er
 }
 
 // redriveOpen redrives one page of open dead letters, oldest first.
-func (s *server) redriveOpen(ctx context.Context, q *actions.Request, open *ledger.SightingsQuery) (*resendOutput, error) {
+func (s *server) redriveOpen(ctx context.Context, q *actions.Request, open *ledger.RecordEventsQuery) (*resendOutput, error) {
 	if open.Since.IsZero() {
 		open.Since = time.Unix(0, 0)
 	}
@@ -230,7 +230,7 @@ func (s *server) acted(ctx context.Context, kind string, o actions.Operator, key
 		return nil
 	}
 	detail := map[string]string{"outcome": state.Failed, "code": p.Code, "error": p.Detail}
-	if _, err := s.cfg.Record.Record(ctx, key, &ledger.Action{Actor: o.Actor, Kind: kind, Place: place, Reason: o.Reason, Detail: detail}); err != nil {
+	if _, err := s.cfg.Record.Record(ctx, key, &ledger.Action{Actor: o.Actor, Kind: kind, Target: place, Reason: o.Reason, Detail: detail}); err != nil {
 		s.log.ErrorContext(ctx, "Auditing a failed action failed", "request_id", requestInfoOf(ctx).id, "kind", kind, "actor", o.Actor, "error", err)
 	}
 	return p

@@ -16,7 +16,7 @@ import (
 
 // Reviews is the ledger's side of the review queue and the partner report.
 type Reviews interface {
-	Items(context.Context, *review.ItemsQuery) (*ledger.Sightings, error)
+	Items(context.Context, *review.ItemsQuery) (*ledger.RecordEvents, error)
 	Counts(ctx context.Context, f *review.Filter, groups bool) (*review.Counts, error)
 	Dismiss(context.Context, *review.Dismissal) (*review.Dismissed, error)
 	Substitute(context.Context, ledger.Tenants, *ledger.RecordAddress) (review.Substitute, error)
@@ -108,7 +108,7 @@ func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*output[
 	return s.itemsPage(ctx, a)
 }
 
-func (s *server) itemsPage(ctx context.Context, a *ledger.Sightings) (*output[client.ReviewPage], error) {
+func (s *server) itemsPage(ctx context.Context, a *ledger.RecordEvents) (*output[client.ReviewPage], error) {
 	deadlines, err := s.deadlines(ctx, a.Items...)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
@@ -121,7 +121,7 @@ func (s *server) itemsPage(ctx context.Context, a *ledger.Sightings) (*output[cl
 	return &output[client.ReviewPage]{page}, nil
 }
 
-func (s *server) summaryOf(x *ledger.Sighting) string {
+func (s *server) summaryOf(x *ledger.RecordEvent) string {
 	if intake := s.bypassedIntake(x); intake != "" {
 		return "A batch, held whole: write batches to " + intake
 	}

@@ -15,8 +15,8 @@ import (
 // fakeReviews has no items, and keeps the last dismissal.
 type fakeReviews struct{ dismissal *review.Dismissal }
 
-func (*fakeReviews) Items(context.Context, *review.ItemsQuery) (*ledger.Sightings, error) {
-	return &ledger.Sightings{}, nil
+func (*fakeReviews) Items(context.Context, *review.ItemsQuery) (*ledger.RecordEvents, error) {
+	return &ledger.RecordEvents{}, nil
 }
 
 func (*fakeReviews) Counts(context.Context, *review.Filter, bool) (*review.Counts, error) {

@@ -61,7 +61,7 @@ func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[
 	reading, cancel := context.WithTimeout(records.KeepBatches(ctx), accountsTime)
 	defer cancel()
 
-	var found []ledger.Sighting
+	var found []ledger.RecordEvent
 	q := &review.ItemsQuery{Filter: f, Page: ledger.Page{Limit: ledger.MaxPage}}
 	for range maxAccountChecks / ledger.MaxPage {
 		page, err := s.cfg.Console.Reviews.Items(ctx, q)
@@ -82,7 +82,7 @@ func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[
 		}
 	}
 
-	listed, err := s.itemsPage(ctx, &ledger.Sightings{Items: found})
+	listed, err := s.itemsPage(ctx, &ledger.RecordEvents{Items: found})
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[
 
 // hasChangedAccount fails only if a retry may tell more.
 func (s *server) hasChangedAccount(ctx context.Context, o ledger.Origin) (bool, error) {
-	if changed, known := s.accounts.get(o); known || o.Gate != ledger.IngressKafka || s.cfg.Actions == nil {
+	if changed, known := s.accounts.get(o); known || o.Ingress != ledger.IngressKafka || s.cfg.Actions == nil {
 		return changed, nil
 	}
 	result, err := s.compareWithOriginal(ctx, topics.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset})

@@ -163,10 +163,10 @@ func TestWhatTheLedgerIsAsked(t *testing.T) {
 	require.Equal(t, []any{"acme:b2b", "acme:shared", "hdr:a%00b"}, []any{a.body["scope"], a.body["ledgerScope"], a.body["key"]})
 	call := b.ledger.chunks[0][0]
 	require.Equal(t, "acme:shared", call.Keys[0].Scope)
-	require.Equal(t, "acme:b2b", call.Account)
+	require.Equal(t, "acme:b2b", call.TenantFlow)
 	require.Equal(t, "1m0s", call.Keys[0].Window.String())
 	require.Equal(t, "two/a1", call.Origin.Client+"/"+call.Origin.Attempt)
-	require.Equal(t, []any{true, "auto", "gw-1"}, []any{call.Named, call.Entry, call.SourceService})
+	require.Equal(t, []any{true, "auto", "gw-1"}, []any{call.Named, call.AllowedIngress, call.SourceService})
 
 	b.check(t, "gw", requestBody(t))
 	b.check(t, "gw", requestBody(t))

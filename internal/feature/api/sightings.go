@@ -54,7 +54,7 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*output[cli
 	if problem != nil {
 		return nil, problem
 	}
-	q := &ledger.SightingsQuery{Tenants: tenants, Scope: scope, Page: in.page()}
+	q := &ledger.RecordEventsQuery{Tenants: tenants, Scope: scope, Page: in.page()}
 	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	var keys, notCovered []string
 	if in.MessageInput != (MessageInput{}) {
@@ -74,7 +74,7 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*output[cli
 		q, notCovered = copiesQuery(search, in.Scope, found), searched(found.Searched, found.NotCovered).NotCovered
 	}
 	if in.GroupBy != "" {
-		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Span: span, Page: in.page(), MinRepeats: in.MinRepeats})
+		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Span: span, Page: in.page(), MinDuplicates: in.MinRepeats})
 	}
 	if in.MinRepeats != 0 {
 		return nil, invalidField(client.CodeQueryMalformed, "query.minRepeats", "requires groupBy=key")
@@ -83,7 +83,7 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*output[cli
 		span.Since = time.Unix(0, 0)
 	}
 	q.Verdict, q.State, q.Reason, q.Span = verdictNamed(in.Status), in.State, in.Reason, span
-	a, err := ask.Sightings(ctx, q)
+	a, err := ask.RecordEvents(ctx, q)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
@@ -110,7 +110,7 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	if in.Status != "" || in.State != "" || in.Reason != "" {
 		return nil, invalidField(client.CodeQueryMalformed, "query.groupBy", "cannot be combined with status, state or reason")
 	}
-	q.MinRepeats = cmp.Or(q.MinRepeats, defaultRepeats)
+	q.MinDuplicates = cmp.Or(q.MinDuplicates, defaultRepeats)
 	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	a, err := ask.Loops(ctx, q)
 	if err != nil {
@@ -121,7 +121,7 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	for i := range a.Items {
 		l := &a.Items[i]
 		loop := client.RetryLoop{
-			Scope: l.Scope, Key: l.Key, Flow: l.Flow, SourceService: l.SourceService, Sender: review.SourceName(l.Sender), Repeats: l.Repeats, Drifts: l.Drifts,
+			Scope: l.Scope, Key: l.Key, Flow: l.Flow, SourceService: l.SourceService, Sender: review.SourceName(l.Sender), Repeats: l.Duplicates, Drifts: l.Drifts,
 			FirstSeenAt: client.Time(l.FirstSeenAt), LastSeenAt: client.Time(l.LastSeenAt), IntervalSeconds: l.Interval().Seconds(), Open: l.Open,
 			SourceName: review.SourceName(l.SourceName),
 		}

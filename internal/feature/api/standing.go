@@ -49,13 +49,13 @@ func (s *server) adviseOnRejection(ctx context.Context, origin *ledger.Origin, r
 	if r.Item != ledger.ActOpen {
 		return nil
 	}
-	if origin.Gate != ledger.IngressKafka {
+	if origin.Ingress != ledger.IngressKafka {
 		out.Place.Advice = "It was imported, so the hub has no file to send. Ask the partner to send it again, or dismiss it if the receiver no longer needs it."
 		return nil
 	}
 
 	records.EndTurn(ctx)
-	deadlines, err := s.deadlines(ctx, ledger.Sighting{Origin: *origin, SeenAt: r.By.At})
+	deadlines, err := s.deadlines(ctx, ledger.RecordEvent{Origin: *origin, SeenAt: r.By.At})
 	out.Place.Deadline = deadlines[0]
 
 	const advice = "The partner has its receipt, and may never resend. Once the cause is fixed, send it again with a release. Dismiss it if the receiver no longer needs it."

@@ -92,11 +92,11 @@ func (betasFeeds) Files(context.Context, ledger.Tenants, string) (*review.FeedFi
 	return &review.FeedFiles{}, nil
 }
 
-func (betasFeeds) Held(_ context.Context, q *review.HeldQuery) (*ledger.Sightings, error) {
+func (betasFeeds) Held(_ context.Context, q *review.HeldQuery) (*ledger.RecordEvents, error) {
 	if !q.Tenants.MayTenant("beta") {
-		return &ledger.Sightings{}, nil
+		return &ledger.RecordEvents{}, nil
 	}
-	return &ledger.Sightings{Items: []ledger.Sighting{{Scope: "beta:as4"}}}, nil
+	return &ledger.RecordEvents{Items: []ledger.RecordEvent{{Scope: "beta:as4"}}}, nil
 }
 
 func (betasFeeds) Waiting(context.Context, *review.ItemsQuery) (*review.WaitingFeeds, error) {

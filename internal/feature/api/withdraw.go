@@ -50,11 +50,11 @@ func (s *server) withdraw(ctx context.Context, in *withdrawInput) (*withdrawOutp
 	}
 	work, stop := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.CallTimeout)
 	defer stop()
-	w := ledger.Withdrawal{Key: resolved.Key, Client: c.Name, Attempt: it.attempt, Entry: resolved.Entry, Shared: resolved.Shared, Claimed: resolved.Claimed}
+	w := ledger.Withdrawal{Key: resolved.Key, Client: c.Name, Attempt: it.attempt, AllowedIngress: resolved.Entry, Shared: resolved.Shared, Reserved: resolved.Claimed}
 	e, err := s.cfg.Withdraw.Withdraw(work, w)
 	for _, other := range s.documentScopes(scope, w.Key.Key) {
 		if errors.Is(err, ledger.ErrNotFound) {
-			w.Key.Scope, w.Shared, w.Claimed = other, true, false
+			w.Key.Scope, w.Shared, w.Reserved = other, true, false
 			e, err = s.cfg.Withdraw.Withdraw(work, w)
 		}
 	}

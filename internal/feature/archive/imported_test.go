@@ -27,7 +27,7 @@ func TestFileNameAndAccountsAreArchivedAndErased(t *testing.T) {
 			found = append(found, row.SourceName+" "+row.Accounts)
 		}
 
-		events, err := q.Sightings(t.Context(), &ledger.SightingsQuery{Tenants: everyone, Key: "hdr:alias", Span: ever})
+		events, err := q.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: everyone, Key: "hdr:alias", Span: ever})
 		require.NoError(t, err)
 		for _, event := range events.Items {
 			if event.RowKey == "hdr:6" {

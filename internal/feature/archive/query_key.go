@@ -91,7 +91,7 @@ func (c *cursor) merge(online *ledger.History, archived []ledger.Event, limit in
 // At finds an archived record through its keys. Addresses are not indexed.
 func (v *view) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) {
 	at, err := v.Querier.At(ctx, q)
-	if err != nil || len(at.Rows)+len(at.Sightings) > 0 {
+	if err != nil || len(at.Rows)+len(at.Events) > 0 {
 		return at, err
 	}
 	s := &search{tenants: q.Tenants}
@@ -103,10 +103,10 @@ func (v *view) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) {
 	}
 	events, err := v.eventsOf(ctx, s, q.Keys...)
 	for _, e := range events {
-		if e.Row != nil && isAt(&q.Place, &e.Row.Origin, e.Row.Topic) {
+		if e.Row != nil && isAt(&q.Address, &e.Row.Origin, e.Row.Topic) {
 			at.Rows = append(at.Rows, *e.Row)
-		} else if e.Sighting != nil && isAt(&q.Place, &e.Sighting.Origin, e.Sighting.Topic) {
-			at.Sightings = append(at.Sightings, *e.Sighting)
+		} else if e.Record != nil && isAt(&q.Address, &e.Record.Origin, e.Record.Topic) {
+			at.Events = append(at.Events, *e.Record)
 		}
 	}
 	return at, err
@@ -114,7 +114,7 @@ func (v *view) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) {
 
 func isAt(p *ledger.RecordAddress, o *ledger.Origin, topic string) bool {
 	if p.Topic == "" {
-		return o.Gate == ledger.IngressAPI && o.Client == p.Client && o.Attempt == p.Attempt
+		return o.Ingress == ledger.IngressAPI && o.Client == p.Client && o.Attempt == p.Attempt
 	}
 	return (p.Topic == topic || p.Topic == o.Topic.String()) && o.Partition == p.Partition && o.Offset == p.Offset
 }

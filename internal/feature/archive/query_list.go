@@ -129,14 +129,14 @@ func registrationSearch(q *ledger.RegistrationsQuery) *search {
 	return s
 }
 
-// Sightings lists the online events, then the archived ones.
-func (v *view) Sightings(ctx context.Context, asked *ledger.SightingsQuery) (page *ledger.Sightings, err error) {
+// RecordEvents lists the online events, then the archived ones.
+func (v *view) RecordEvents(ctx context.Context, asked *ledger.RecordEventsQuery) (page *ledger.RecordEvents, err error) {
 	if asked.State == ledger.ActOpen { // a month with open items is never dropped
-		return v.Querier.Sightings(ctx, asked)
+		return v.Querier.RecordEvents(ctx, asked)
 	}
-	q, page := *asked, &ledger.Sightings{}
+	q, page := *asked, &ledger.RecordEvents{}
 	if v.widen(&q.Span); !v.pastOnline(q.Page) {
-		if page, err = v.Querier.Sightings(ctx, &q); err != nil {
+		if page, err = v.Querier.RecordEvents(ctx, &q); err != nil {
 			return nil, err
 		}
 	}
@@ -145,12 +145,12 @@ func (v *view) Sightings(ctx context.Context, asked *ledger.SightingsQuery) (pag
 	id := queryID(q.Scope, q.Flow, q.State, q.Reason, q.Verdict, q.Prefix, s.pattern, s.terms)
 	events, err := v.continueListing(ctx, withOriginals(s, &q), id, q.Page, &page.Next, &page.Searched)
 	for _, e := range events {
-		page.Items = append(page.Items, *e.Sighting)
+		page.Items = append(page.Items, *e.Record)
 	}
 	return page, err
 }
 
-func sightingSearch(q *ledger.SightingsQuery) *search {
+func sightingSearch(q *ledger.RecordEventsQuery) *search {
 	s := &search{tenants: q.Tenants, span: q.Span}
 	selects := func(r *record) bool { return r.inScope(q.Scope) && r.is("flow", q.Flow) }
 	if q.Key != "" || q.Prefix != "" || q.Pattern != nil || q.PayloadSHA256 != nil {
@@ -169,7 +169,7 @@ func sightingSearch(q *ledger.SightingsQuery) *search {
 }
 
 // withOriginals extends s to all copies of the originals whose aliases q.Found lists.
-func withOriginals(s *search, q *ledger.SightingsQuery) *search {
+func withOriginals(s *search, q *ledger.RecordEventsQuery) *search {
 	if q.Found == nil {
 		return s
 	}
@@ -186,7 +186,7 @@ func withOriginals(s *search, q *ledger.SightingsQuery) *search {
 	return &wide
 }
 
-func hasState(r *record, q *ledger.SightingsQuery) bool {
+func hasState(r *record, q *ledger.RecordEventsQuery) bool {
 	return r.is("state", q.State) && r.is("reason", q.Reason) && (q.Verdict == 0 || r.is("status", q.Verdict.String()))
 }
 

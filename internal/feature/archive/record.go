@@ -47,11 +47,11 @@ func (r *record) event() ledger.Event {
 	if r.kind == kindLedger {
 		return ledger.Event{At: r.time("first_seen_at"), Row: r.found()}
 	}
-	return ledger.Event{At: r.time("seen_at"), Sighting: r.sighting()}
+	return ledger.Event{At: r.time("seen_at"), Record: r.sighting()}
 }
 
 func (r *record) origin() ledger.Origin {
-	o := ledger.Origin{Gate: ledger.Ingress(r.value("origin_gate").Byte()), Client: r.text("origin_client"), Attempt: r.text("origin_attempt")}
+	o := ledger.Origin{Ingress: ledger.Ingress(r.value("origin_gate").Byte()), Client: r.text("origin_client"), Attempt: r.text("origin_attempt")}
 	if copy(o.Topic[:], r.bytes("origin_topic")) > 0 {
 		o.Partition, o.Epoch, o.Offset = r.value("origin_partition").Int32(), r.value("origin_epoch").Int32(), r.value("origin_offset").Int64()
 	}
@@ -76,8 +76,8 @@ func (r *record) found() *ledger.Found {
 	return f
 }
 
-func (r *record) sighting() *ledger.Sighting {
-	s := &ledger.Sighting{
+func (r *record) sighting() *ledger.RecordEvent {
+	s := &ledger.RecordEvent{
 		SeenAt: r.time("seen_at"), Scope: r.text("scope"), Key: r.text("key"), Flow: r.text("flow"), State: r.text("state"),
 		Action: r.value("action").Int64(), Reason: r.text("reason"), SourceService: r.text("source_service"), Origin: r.origin(),
 		RowFirstSeenAt: r.time("row_first_seen_at"), Matched: r.text("matched"), RecordTime: r.time("record_time"),

@@ -199,7 +199,7 @@ func TestRecordAddressNamesSkippedMonths(t *testing.T) {
 	f.run(RunOptions{})
 	for include, reason := range map[bool]string{true: "unsupported", false: "excluded"} {
 		q, skipped := f.searcher().Querier(include)
-		_, err := q.At(t.Context(), &ledger.AtQuery{Tenants: everyone, Place: ledger.RecordAddress{Topic: "raw", Partition: 2, Offset: 6}})
+		_, err := q.At(t.Context(), &ledger.AtQuery{Tenants: everyone, Address: ledger.RecordAddress{Topic: "raw", Partition: 2, Offset: 6}})
 		require.NoError(t, err)
 		require.Len(t, skipped(), 1)
 		require.Equal(t, reason, skipped()[0].Reason)

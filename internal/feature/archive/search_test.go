@@ -47,7 +47,7 @@ func listings(t *testing.T, q ledger.Querier, who access) (all []any) {
 			return page.Items, page.Next
 		}))
 	}
-	for _, s := range []*ledger.SightingsQuery{
+	for _, s := range []*ledger.RecordEventsQuery{
 		{},
 		{Verdict: ledger.Invalid},
 		{Scope: "acme:as2"},
@@ -57,14 +57,14 @@ func listings(t *testing.T, q ledger.Querier, who access) (all []any) {
 		{PayloadSHA256: new(sha256.Sum256(nil))},
 	} {
 		s.Tenants = who
-		all = append(all, pages(t, &s.Page, func() ([]ledger.Sighting, string) {
-			page, err := q.Sightings(t.Context(), s)
+		all = append(all, pages(t, &s.Page, func() ([]ledger.RecordEvent, string) {
+			page, err := q.RecordEvents(t.Context(), s)
 			require.NoError(t, err)
 			return page.Items, page.Next
 		}))
 	}
 	at, err := q.At(t.Context(), &ledger.AtQuery{
-		Tenants: who, Place: ledger.RecordAddress{Topic: "raw", Partition: 2, Offset: 18}, Keys: []ledger.Key{{Scope: "acme:as2", Key: "hdr:18"}},
+		Tenants: who, Address: ledger.RecordAddress{Topic: "raw", Partition: 2, Offset: 18}, Keys: []ledger.Key{{Scope: "acme:as2", Key: "hdr:18"}},
 	})
 	require.NoError(t, err)
 	require.Len(t, at.Rows, 1)
@@ -106,7 +106,7 @@ func TestArchiveAnswersLikePostgreSQL(t *testing.T) {
 func TestQueriesHaveNoCriterionThatTheArchiveIgnores(t *testing.T) {
 	t.Parallel()
 	for query, fields := range map[reflect.Type]int{
-		reflect.TypeFor[ledger.RegistrationsQuery](): 10, reflect.TypeFor[ledger.SightingsQuery](): 13, reflect.TypeFor[ledger.HistoryQuery](): 6,
+		reflect.TypeFor[ledger.RegistrationsQuery](): 10, reflect.TypeFor[ledger.RecordEventsQuery](): 13, reflect.TypeFor[ledger.HistoryQuery](): 6,
 	} {
 		require.Equal(t, fields, query.NumField(), "apply the new field of %s to archived rows too", query)
 	}
@@ -122,7 +122,7 @@ func TestAnArchivedAliasListsTheCopiesOfItsOriginal(t *testing.T) {
 	require.Len(t, rows.Items, 1)
 	for original, want := range map[string]int{"": 0, "hdr:6": 1, "hdr:9": 0} {
 		rows.Items[0].AliasOf = original // hdr:9 was first seen at another time
-		copies, err := q.Sightings(t.Context(), &ledger.SightingsQuery{Tenants: everyone, Scope: "acme:as2", Key: "hdr:other", Found: rows})
+		copies, err := q.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: everyone, Scope: "acme:as2", Key: "hdr:other", Found: rows})
 		require.NoError(t, err)
 		require.Len(t, copies.Items, want, original)
 	}
@@ -207,7 +207,7 @@ func TestDefaultRangeNamesArchivedMonths(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, skipped(), want)
 		q, skipped = f.searcher().Querier(false)
-		_, err = q.Sightings(t.Context(), &ledger.SightingsQuery{Tenants: everyone, Span: span})
+		_, err = q.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: everyone, Span: span})
 		require.NoError(t, err)
 		require.Len(t, skipped(), want)
 	}

@@ -104,7 +104,7 @@ func (x *session) startWaiting(ctx context.Context) (busy bool) {
 			} else if errors.Is(r.err, errUnsettled) || errors.Is(r.err, ledger.ErrFenced) {
 				x.suspend(p, pauseTime/10)
 			} else {
-				p.Claim = r.Claim
+				p.Token = r.Token
 				x.block(ctx, p, r.Partition, r.err)
 			}
 		default:
@@ -128,8 +128,8 @@ func (x *session) suspend(p *part, wait time.Duration) {
 func (x *session) block(ctx context.Context, p *part, id ledger.Partition, why error) {
 	x.suspend(p, pauseTime)
 	x.warn("files wait in an intake topic", p.topic, "topic", p.topic, "partition", p.number, "why", why)
-	token := p.Claim
-	x.background.Go(func() { _, _ = x.Positions.Hold(ctx, id, token, "split", why.Error()) }) // the next try repeats it
+	token := p.Token
+	x.background.Go(func() { _, _ = x.Positions.Block(ctx, id, token, "split", why.Error()) }) // the next try repeats it
 }
 
 // pause blocks the partition of rec, and aborts the transaction. A wait for the ledger's recovery
@@ -151,7 +151,7 @@ func (x *session) save(ctx context.Context) {
 	var parts []*part
 	var advances []ledger.Advance
 	for _, p := range x.mine {
-		if p.running && (p.D != p.W || time.Now().After(p.due)) {
+		if p.running && (p.Decided != p.Committed || time.Now().After(p.due)) {
 			parts, advances = append(parts, p), append(advances, p.Advance)
 		}
 	}
@@ -162,7 +162,7 @@ func (x *session) save(ctx context.Context) {
 	defer cancel()
 	err := x.Positions.Flush(ctx, advances)
 	for _, p := range parts {
-		if p.D, p.due = p.W, time.Now().Add(saveEvery); err != nil {
+		if p.Decided, p.due = p.Committed, time.Now().Add(saveEvery); err != nil {
 			x.suspend(p, 0)
 		}
 	}

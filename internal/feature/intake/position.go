@@ -20,11 +20,11 @@ import (
 type Positions interface {
 	ID() uuid.UUID
 	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
-	Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error)
+	Fence(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error)
 	OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error)
 	Flush(ctx context.Context, as []ledger.Advance) error
 	RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap) (fresh bool, err error)
-	Hold(ctx context.Context, p ledger.Partition, c ledger.FencingToken, reason, why string) (kept bool, err error)
+	Block(ctx context.Context, p ledger.Partition, c ledger.FencingToken, reason, why string) (kept bool, err error)
 }
 
 // position is how far an intake partition is split. W is committed in Kafka, and D is saved.
@@ -47,9 +47,9 @@ func (x *session) locate(ctx context.Context, w partition, was position) (p posi
 		return p, err
 	}
 	id, _ := l.ID(w.topic)
-	p.Partition, p.Claim = ledger.Partition{Topic: id, Partition: w.number}, ledger.NewFencingToken()
+	p.Partition, p.Token = ledger.Partition{Topic: id, Partition: w.number}, ledger.NewFencingToken()
 	key := ledger.PositionKey{Partition: p.Partition, Topic: w.topic, Group: x.Kafka.SplitGroup(), Intake: true}
-	row, found, claimErr := x.Positions.Claim(asking, key, p.Claim)
+	row, found, claimErr := x.Positions.Fence(asking, key, p.Token)
 	offsets, offsetsErr := resume.Offsets(asking, x.cl, key.Group, map[ledger.Partition]string{p.Partition: w.topic})
 	bounds, boundsErr := resume.ListBounds(asking, x.adm, w.topic)
 	start, end, err := bounds.Of(w.topic, w.number)
@@ -62,23 +62,23 @@ func (x *session) locate(ctx context.Context, w partition, was position) (p posi
 	}
 	at, exact := resume.OfStage(x.Positions.ID(), id, key.Group, offset)
 	if was.Partition == p.Partition {
-		at, exact = at.Max(was.W), true
+		at, exact = at.Max(was.Committed), true
 	}
 	p.Outputs = row.Outputs
-	if p.W = row.W.Max(at); !found {
+	if p.Committed = row.Committed.Max(at); !found {
 		if err = x.checkNew(asking, key, l, offset, end.Offset > 0); err == nil && !exact {
-			p.W, err = resume.Resolve(asking, x.adm, start.Offset, start, end)
+			p.Committed, err = resume.Resolve(asking, x.adm, start.Offset, start, end)
 		}
 	}
 	if err == nil && !exact {
-		p.W, err = x.afterLastOutput(ctx, l, &p.Advance, start, end)
+		p.Committed, err = x.afterLastOutput(ctx, l, &p.Advance, start, end)
 		// Only the next file replaces the offset, so an idle partition would repeat this at each start.
-		if offset.At >= 0 && max(offset.At, p.W.Offset) > start.Offset && offset.At != p.W.Offset {
+		if offset.At >= 0 && max(offset.At, p.Committed.Offset) > start.Offset && offset.At != p.Committed.Offset {
 			x.Log.Warn("the group's offset was set by another tool and is ignored; to skip files use dedup skip", "topic", w.topic, "partition", w.number, "offset", offset.At)
 		}
 	}
 	if err == nil && !found { // if another session was first, the token is refused below
-		_, err = x.Positions.OpenPosition(ctx, key, p.Claim, p.W, nil)
+		_, err = x.Positions.OpenPosition(ctx, key, p.Token, p.Committed, nil)
 	}
 	if err != nil {
 		return p, err
@@ -107,7 +107,7 @@ func (x *session) checkNew(ctx context.Context, key ledger.PositionKey, l *topic
 		if s := &all[i]; s.Topic == key.Topic && s.Partition.Partition == key.Partition.Partition && s.Partition != key.Partition && !s.Retired {
 			x.lost.Inc() // the number is unknown
 			x.Log.Error("an intake topic was created again; any files that waited in it are lost", "topic", s.Topic, "partition", s.Partition.Partition,
-				"from", s.W.Offset, "settle", "dedup topics retire "+s.Topic+"@"+s.Partition.Topic.String())
+				"from", s.Committed.Offset, "settle", "dedup topics retire "+s.Topic+"@"+s.Partition.Topic.String())
 		}
 	}
 	return err
@@ -137,8 +137,8 @@ func (x *session) fitLog(ctx context.Context, p *position, start, end kadm.Liste
 	if err := x.Positions.Flush(ctx, []ledger.Advance{p.Advance}); err != nil {
 		return err
 	}
-	p.D = p.W
-	switch p.next, err = resume.AfterTruncation(ctx, x.adm, p.W, end); {
+	p.Decided = p.Committed
+	switch p.next, err = resume.AfterTruncation(ctx, x.adm, p.Committed, end); {
 	case err == nil && p.next.Offset > end.Offset:
 		return fmt.Errorf("position %d is past the log end %d: the log was truncated", p.next.Offset, end.Offset)
 	case err != nil, p.next.Offset >= start.Offset:
@@ -149,7 +149,7 @@ func (x *session) fitLog(ctx context.Context, p *position, start, end kadm.Liste
 		return err
 	}
 	fresh, err := x.Positions.RecordGap(ctx, &p.Advance, gap)
-	if p.W, p.next = p.W.Max(gap.To), gap.To; fresh {
+	if p.Committed, p.next = p.Committed.Max(gap.To), gap.To; fresh {
 		x.lost.Add(float64(gap.Offsets()))
 		x.Log.Error("files were deleted from an intake topic before they were split; ask their senders to resend",
 			"topic", start.Topic, "partition", start.Partition, "from", gap.From.Offset, "offsets", gap.Offsets(), "before", x.oldestFile(ctx, start))

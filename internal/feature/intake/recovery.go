@@ -23,7 +23,7 @@ import (
 // afterLastOutput returns the position after the last file that the raw topic has, or else the saved one.
 // A part's address may be that of a deleted topic or a truncated log, so its file must match too.
 func (x *session) afterLastOutput(ctx context.Context, l *topics.Layout, saved *ledger.Advance, start, end kadm.ListedOffset) (ledger.Position, error) {
-	from := saved.W
+	from := saved.Committed
 	next, err := resume.AfterTruncation(ctx, x.adm, from, end)
 	if err != nil {
 		return from, err

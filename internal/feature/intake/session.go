@@ -96,7 +96,7 @@ func (x *session) end(ctx context.Context, ends map[*part]ledger.Position, commi
 	committed, err := x.gts.End(ctx, commit)
 	if committed {
 		for p, at := range ends {
-			p.W, p.next = at, at
+			p.Committed, p.next = at, at
 		}
 	} else if marks != nil && err == nil {
 		err = errors.New("a commit was not confirmed")
@@ -145,7 +145,7 @@ func (x *session) plan(ctx context.Context, fetches kgo.Fetches) (files []*File,
 			if p != nil && p.running && t.TopicID != p.Partition.Topic {
 				x.suspend(p, pauseTime)
 			}
-			if p == nil || !p.running || work > maxWork || !p.W.Less(after(rec)) {
+			if p == nil || !p.running || work > maxWork || !p.Committed.Less(after(rec)) {
 				return
 			}
 			if !rec.Attrs.IsControl() {

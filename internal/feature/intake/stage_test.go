@@ -30,11 +30,11 @@ type zeroPositions struct{ Positions }
 func (zeroPositions) ID() uuid.UUID                                 { return uuid.Max }
 func (zeroPositions) Flush(context.Context, []ledger.Advance) error { return nil }
 
-func (zeroPositions) Claim(context.Context, ledger.PositionKey, ledger.FencingToken) (ledger.PositionRow, bool, error) {
+func (zeroPositions) Fence(context.Context, ledger.PositionKey, ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	return ledger.PositionRow{}, true, nil
 }
 
-func (zeroPositions) Hold(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
+func (zeroPositions) Block(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
 	return true, nil
 }
 
@@ -92,7 +92,7 @@ type countedHolds struct {
 	holds atomic.Int32
 }
 
-func (p *countedHolds) Hold(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
+func (p *countedHolds) Block(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
 	p.holds.Add(1)
 	return true, nil
 }

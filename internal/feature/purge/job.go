@@ -36,7 +36,7 @@ const (
 type Store interface {
 	Lease(ctx context.Context, name string, holder uuid.UUID, ttl time.Duration) (bool, error)
 	Horizon(ctx context.Context) (now, horizon time.Time, err error)
-	Accounts(ctx context.Context) ([]string, error)
+	TenantFlows(ctx context.Context) ([]string, error)
 	PrepareMonths(ctx context.Context) error
 	Tables(ctx context.Context) ([]sweep.Table, error)
 	Purge(ctx context.Context, t sweep.Table, page, pages int64, after map[string]int64) (sweep.Step, error)
@@ -136,7 +136,7 @@ func (j *Job) archived(ctx context.Context, t sweep.Table) bool {
 
 // flows returns purge_after in seconds for each flow that sets it.
 func (j *Job) flows(ctx context.Context) (map[string]int64, error) {
-	accounts, err := j.store.Accounts(ctx)
+	accounts, err := j.store.TenantFlows(ctx)
 	after := map[string]int64{}
 	for _, account := range accounts {
 		if flow, known := j.rules.Flow(account); known && flow.PurgeAfter > 0 {

@@ -27,7 +27,7 @@ type emptyStore struct {
 
 func (*emptyStore) PrepareMonths(context.Context) error { return nil }
 
-func (s *emptyStore) Accounts(context.Context) ([]string, error) { return nil, s.err }
+func (s *emptyStore) TenantFlows(context.Context) ([]string, error) { return nil, s.err }
 
 func (s *emptyStore) Horizon(context.Context) (now, horizon time.Time, err error) {
 	return time.Now(), s.horizon, nil
@@ -63,7 +63,7 @@ type twoMonths struct {
 	swept   int
 }
 
-func (*twoMonths) Accounts(context.Context) ([]string, error) { return []string{"a:b"}, nil }
+func (*twoMonths) TenantFlows(context.Context) ([]string, error) { return []string{"a:b"}, nil }
 
 func (s *twoMonths) Tables(context.Context) ([]sweep.Table, error) { return s.tables, nil }
 
@@ -109,7 +109,7 @@ type slowStore struct {
 	pages map[string]int64 // purged, by flow
 }
 
-func (*slowStore) Accounts(context.Context) ([]string, error) {
+func (*slowStore) TenantFlows(context.Context) ([]string, error) {
 	return []string{"a:locked", "a:slow", "b:quick"}, nil
 }
 

@@ -59,12 +59,12 @@ func TestLagWatchReportsOnlyWhatIsCommitted(t *testing.T) {
 	all, err := w.Kafka.ListTopics(t.Context())
 	require.NoError(t, err)
 	p.states = []ledger.PartitionState{{Partition: ledger.Partition{Topic: ledger.TopicID(all["raw"].ID)}, Topic: "raw"}}
-	p.states[0].Group, p.states[0].W.Offset = "dedup", 1
+	p.states[0].Group, p.states[0].Committed.Offset = "dedup", 1
 	send()
 	require.NoError(t, w.Check(t.Context()))
 	require.EqualValues(t, 1, p.caughtUp, "the second record came later")
 	require.Error(t, w.Check(t.Context()))
-	p.states[0].W.Offset = 3
+	p.states[0].Committed.Offset = 3
 	require.NoError(t, w.Check(t.Context()))
 	require.EqualValues(t, 2, p.caughtUp)
 

@@ -77,7 +77,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	}
 	gate := ledger.IngressAPI
 	tiers := ledger.NewTiers(ledger.TiersConfig{
-		Cold: a.cold, Hot: a.cache(), Witnesses: a.cold, Queue: apiQueue, Facts: apiCacheEntries, Paced: true,
+		Cold: a.cold, Hot: a.cache(), Mismatches: a.cold, Queue: apiQueue, MaxEntries: apiCacheEntries, Paced: true,
 		Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})
 	a.metrics.RegisterMismatches(gate, tiers)

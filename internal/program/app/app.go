@@ -216,7 +216,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 func (a *app) openTiers() {
 	gate := ledger.IngressKafka
 	a.tiers = ledger.NewTiers(ledger.TiersConfig{
-		Cold: a.cold, Hot: a.cache(), Witnesses: a.cold, Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
+		Cold: a.cold, Hot: a.cache(), Mismatches: a.cold, Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})
 	a.metrics.RegisterMismatches(gate, a.tiers)
 	a.cleanup.onStop("cache writes", a.tiers.Close)

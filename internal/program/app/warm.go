@@ -81,9 +81,9 @@ func openCacheWriter(cfg *config.Config, ledgerID string, log *slog.Logger) (*ca
 	return &cacheWriter{h, cfg.Redis}, nil
 }
 
-// Remember implements ledger.CacheWriter.
-func (w *cacheWriter) Remember(ctx context.Context, now ledger.Clock, facts []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
-	witnesses, err := w.hot.Remember(ctx, now, facts)
+// PutEntries implements ledger.CacheWriter.
+func (w *cacheWriter) PutEntries(ctx context.Context, now ledger.Clock, facts []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
+	witnesses, err := w.hot.PutEntries(ctx, now, facts)
 	return witnesses, w.explain(ctx, err)
 }
 

@@ -37,7 +37,7 @@ func peek(ctx context.Context, server *apiClient, req *client.CheckRequest, answ
 // predictVerdict applies ledger.Judge to the row that is live by the server's clock.
 func predictVerdict(req *client.CheckRequest, rows *client.RegistrationPage) client.Verdict {
 	v := client.Verdict{Status: client.StatusNew, Scope: req.Scope, Key: req.Key, AnsweredBy: "cold"}
-	incoming := ledger.Registration{Origin: ledger.Origin{Gate: ledger.IngressAPI}, PayloadSHA256: decodeHash(req.PayloadSHA256), HashMode: ledger.HashRaw}
+	incoming := ledger.Registration{Origin: ledger.Origin{Ingress: ledger.IngressAPI}, PayloadSHA256: decodeHash(req.PayloadSHA256), HashMode: ledger.HashRaw}
 	for i := range rows.Items {
 		row := &rows.Items[i]
 		entry := ledger.Entry{PayloadSHA256: decodeHash(row.PayloadSHA256), HashMode: row.HashMode, ExpiresAt: time.Time(row.ExpiresAt)}

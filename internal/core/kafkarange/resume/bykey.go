@@ -40,6 +40,6 @@ func (d Deliveries) Carry(row *ledger.PositionRow, outs ledger.Outputs) {
 
 	_, hasCounts := row.Outputs[d.Clean][ledger.OutputCount]
 	if hasCounts && !d.KeepNumber(row.Outputs) {
-		d.NoteByKey(outs, row.D.Offset)
+		d.NoteByKey(outs, row.Decided.Offset)
 	}
 }

@@ -31,6 +31,6 @@ func TestAPositionRemembersWhichDeliveriesWentByKey(t *testing.T) {
 		require.Equal(t, start.byKeyUntil, deliveries.ByKeyUntil(outs), i)
 
 		row.Outputs = outs
-		row.D.Offset += 10
+		row.Decided.Offset += 10
 	}
 }

@@ -173,7 +173,7 @@ func (c *Calculator) topicsOf(g *group, route *topics.Route) map[string]time.Dur
 }
 
 // Of returns the deadlines of the open items among events, by index.
-func (c *Calculator) Of(ctx context.Context, events []ledger.Sighting) (map[int]*client.Deadline, error) {
+func (c *Calculator) Of(ctx context.Context, events []ledger.RecordEvent) (map[int]*client.Deadline, error) {
 	n := len(events)
 	ids, partitions, offsets, times := make([][16]byte, n), make([]int32, n), make([]int64, n), make([]time.Time, n)
 	clients, attempts := make([]string, n), make([]string, n)

@@ -221,17 +221,17 @@ func valid(d *state.Decision) bool {
 	}
 	switch d.Kind {
 	case state.KindActivate:
-		return d.Place != "" && len(d.Place) <= 64 && len(d.Rules) > 0
+		return d.Target != "" && len(d.Target) <= 64 && len(d.Rules) > 0
 	case state.KindReopen:
-		return d.Place == "" && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970
+		return d.Target == "" && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970
 	case state.KindReject:
-		return len(d.Place) <= 300 && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970 && d.Rejected.Valid()
+		return len(d.Target) <= 300 && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970 && d.Rejected.Valid()
 	case state.KindAnswer:
-		return len(d.Place) <= 300 && d.Scope != "" && d.Key != "" && d.Reason != ""
+		return len(d.Target) <= 300 && d.Scope != "" && d.Key != "" && d.Reason != ""
 	case state.KindDismiss:
-		return utf8.RuneCountInString(d.Place) <= 300 && d.Dismissed.Valid()
+		return utf8.RuneCountInString(d.Target) <= 300 && d.Dismissed.Valid()
 	case state.KindErase, state.KindReinstate:
-		_, err := topics.ParseScope(d.Place + ":flow")
+		_, err := topics.ParseScope(d.Target + ":flow")
 		return err == nil && (d.Kind == state.KindErase || d.FirstSeenAt.Year() >= 1970)
 	}
 	return false

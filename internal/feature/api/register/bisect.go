@@ -25,17 +25,17 @@ func (b Batch) bisect(ctx context.Context, timeout time.Duration, requests []led
 
 // fill sets the outcomes of one ledger call.
 func (b Batch) fill(ctx context.Context, requests []ledger.Request, outcomes []Outcome, response *ledger.Response, err error) {
-	complete := response != nil && len(response.Called) == len(requests)
+	complete := response != nil && len(response.Results) == len(requests)
 	for i := range outcomes {
-		if err == nil || complete && response.Called[i].Verdict != 0 { // such as cache hits despite a PostgreSQL error
-			outcomes[i].Result = &response.Called[i]
+		if err == nil || complete && response.Results[i].Verdict != 0 { // such as cache hits despite a PostgreSQL error
+			outcomes[i].Result = &response.Results[i]
 			continue
 		}
 		if goesAlone(&requests[i], err) {
 			continue
 		}
 		outcomes[i].Err = err
-		if requests[i].Claimed || outcomes[i].unavailable() && !errors.Is(err, ledger.ErrNotWritten) {
+		if requests[i].Reserved || outcomes[i].unavailable() && !errors.Is(err, ledger.ErrNotWritten) {
 			b.Undelivered.add(ctx, &requests[i])
 		}
 	}
@@ -47,8 +47,8 @@ func (b Batch) fill(ctx context.Context, requests []ledger.Request, outcomes []O
 func (b Batch) call(ctx context.Context, timeout time.Duration, requests []ledger.Request) (*ledger.Response, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
-	response, err := b.Ledger.Call(ctx, slices.Clone(requests))
-	if err == nil && len(response.Called) != len(requests) {
+	response, err := b.Ledger.RegisterRequests(ctx, slices.Clone(requests))
+	if err == nil && len(response.Results) != len(requests) {
 		err = errResultCount
 	}
 	if err != nil && !goesAlone(&requests[0], err) {

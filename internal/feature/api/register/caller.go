@@ -24,7 +24,7 @@ const earlyWithin = 80 * time.Millisecond
 // Store is PostgreSQL.
 type Store interface {
 	ledger.Caller
-	ledger.Repeater
+	ledger.DuplicateCounter
 	ledger.Withdrawer
 	ledger.Drainer
 	ledger.LiveReader
@@ -78,19 +78,19 @@ func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
 	var h *ledger.HotCaller
 	o.OnStop("tombstone retry queue", func(ctx context.Context) error { return h.Close(ctx) })
 
-	var counter ledger.Repeater = o.Store
+	var counter ledger.DuplicateCounter = o.Store
 	drain := o.drain(log)
 	if drain != nil {
 		counter = drain.Ahead(counter)
 	}
-	repeats := ledger.NewRepeats(ledger.RepeatsConfig{
+	repeats := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{
 		Early: earlyFlush, EarlyKeys: earlyKeys, EarlyWithin: earlyWithin,
 		Cold: counter, Confirm: o.Tiers.Confirm, Keep: o.Config.Sightings.KeepPerKey, Log: log, Wait: o.Config.HTTP.CallTimeout / 4,
 	})
 	o.OnStop("repeats that Redis answered", repeats.Close)
 	h = ledger.NewHotCaller(ledger.HotCallerConfig{
 		Next: ledger.NewBatcher(ledger.BatcherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout}),
-		Hot:  o.Cache, Repeats: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Outdate: outdater, Confirm: o.Tiers.Confirm,
+		Hot:  o.Cache, Duplicates: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Outdate: outdater, Confirm: o.Tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { o.Observe(ledger.TierHot, took, err) },
 	})
 	registerDuplicateMetrics(o.Registry, repeats, h)
@@ -111,10 +111,10 @@ type measuredCaller struct {
 	observe func(tier string, took time.Duration, err error)
 }
 
-// Call implements ledger.Caller.
-func (o *measuredCaller) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
+// RegisterRequests implements ledger.Caller.
+func (o *measuredCaller) RegisterRequests(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	start := time.Now()
-	answer, err := o.next.Call(ctx, calls)
+	answer, err := o.next.RegisterRequests(ctx, calls)
 	if !errors.Is(err, ledger.ErrLocked) { // no failure: the requests follow scope by scope
 		o.observe(ledger.TierCold, time.Since(start), err)
 	}

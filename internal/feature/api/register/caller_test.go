@@ -16,7 +16,7 @@ import (
 // callerFunc is ledger.Caller.
 type callerFunc func(context.Context, []ledger.Request) (*ledger.Response, error)
 
-func (f callerFunc) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
+func (f callerFunc) RegisterRequests(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	return f(ctx, calls)
 }
 
@@ -27,16 +27,16 @@ func TestTimely(t *testing.T) {
 		goOn := make(chan struct{})
 		b := ledger.NewBatcher(ledger.BatcherConfig{Next: callerFunc(func(context.Context, []ledger.Request) (*ledger.Response, error) {
 			<-goOn
-			return &ledger.Response{Called: make([]ledger.RequestResult, 1)}, nil
+			return &ledger.Response{Results: make([]ledger.RequestResult, 1)}, nil
 		})})
 		requests := []ledger.Request{{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "a:b"}}}}}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err := b.Call(ctx, requests)
+		_, err := b.RegisterRequests(ctx, requests)
 		require.ErrorIs(t, err, ledger.ErrUnavailable)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		close(goOn)
-		answer, err := b.Call(t.Context(), requests)
+		answer, err := b.RegisterRequests(t.Context(), requests)
 		require.NoError(t, err)
 		require.NotNil(t, answer)
 	})
@@ -52,7 +52,7 @@ func TestObserved(t *testing.T) {
 			next:    callerFunc(func(context.Context, []ledger.Request) (*ledger.Response, error) { return nil, want }),
 			observe: func(tier string, _ time.Duration, err error) { seen = append(seen, fmt.Sprint(tier, " ", err)) },
 		}
-		_, err := o.Call(t.Context(), nil)
+		_, err := o.RegisterRequests(t.Context(), nil)
 		require.ErrorIs(t, err, want)
 	}
 	require.Equal(t, []string{"cold <nil>", "cold lost"}, seen)

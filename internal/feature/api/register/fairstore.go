@@ -31,10 +31,10 @@ func inTurn[In, Out any](ctx context.Context, s fairStore, scope string, do func
 	return do(ctx, in)
 }
 
-// Call implements ledger.Caller.
-func (s fairStore) Call(ctx context.Context, requests []ledger.Request) (*ledger.Response, error) {
+// RegisterRequests implements ledger.Caller.
+func (s fairStore) RegisterRequests(ctx context.Context, requests []ledger.Request) (*ledger.Response, error) {
 	if requests[0].LockWait == 0 {
-		return inTurn(ctx, s, requests[0].Keys[0].Scope, s.Store.Call, requests)
+		return inTurn(ctx, s, requests[0].Keys[0].Scope, s.Store.RegisterRequests, requests)
 	}
 	client, before := "client "+requests[0].Origin.Client, s.locked.Load() // no tenant or scope has a space
 	release, err := s.slots.Acquire(ctx, client, client)
@@ -45,7 +45,7 @@ func (s fairStore) Call(ctx context.Context, requests []ledger.Request) (*ledger
 	if s.locked.Load() != before { // or the queued statements would each wait for that scope in turn
 		return nil, ledger.ErrLocked
 	}
-	answer, err := s.Store.Call(ctx, requests)
+	answer, err := s.Store.RegisterRequests(ctx, requests)
 	if errors.Is(err, ledger.ErrLocked) {
 		s.locked.Add(1)
 	}
@@ -57,12 +57,12 @@ func (s fairStore) Withdraw(ctx context.Context, w ledger.Withdrawal) (*ledger.E
 	return inTurn(ctx, s, w.Key.Scope, s.Store.Withdraw, w)
 }
 
-// Repeat implements ledger.Repeater.
-func (s fairStore) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
+// CountDuplicates implements ledger.DuplicateCounter.
+func (s fairStore) CountDuplicates(ctx context.Context, f *ledger.DuplicateFlush) (*ledger.DuplicateAnswer, error) {
 	if f.LockWait > 0 {
-		return inTurn(ctx, s, "shared counts", s.Store.Repeat, f)
+		return inTurn(ctx, s, "shared counts", s.Store.CountDuplicates, f)
 	}
-	return inTurn(ctx, s, f.Rows[0].Key.Scope, s.Store.Repeat, f)
+	return inTurn(ctx, s, f.Rows[0].Key.Scope, s.Store.CountDuplicates, f)
 }
 
 // Drain implements ledger.Drainer.

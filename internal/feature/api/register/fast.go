@@ -41,7 +41,7 @@ func registerDrainMetrics(reg prometheus.Registerer, stats func() ledger.DrainSt
 	byOutcome(reg, prometheus.CounterOpts{
 		Name: "dedup_fast_calls_total", Help: "Requests with durability: fast that Redis answered NEW or passed to PostgreSQL.",
 	}, map[string]func() int64{
-		"claimed": func() int64 { return stats().Claimed },
+		"claimed": func() int64 { return stats().Reserved },
 		"full":    func() int64 { return stats().Full },
 		"failed":  func() int64 { return stats().Failed },
 	})

@@ -7,7 +7,7 @@ import (
 )
 
 // registerDuplicateMetrics exports the duplicate buffer and the tombstone retry queue.
-func registerDuplicateMetrics(reg prometheus.Registerer, r *ledger.Repeats, h *ledger.HotCaller) {
+func registerDuplicateMetrics(reg prometheus.Registerer, r *ledger.DuplicateBuffer, h *ledger.HotCaller) {
 	byOutcome(reg, prometheus.CounterOpts{
 		Name: "dedup_hot_repeats_total", Help: "API duplicates answered from Redis, by outcome.",
 	}, map[string]func() int64{

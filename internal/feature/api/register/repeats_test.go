@@ -15,9 +15,9 @@ import (
 // flushTimes records when duplicates reach the ledger.
 type flushTimes chan time.Time
 
-func (f flushTimes) Repeat(_ context.Context, flush *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
+func (f flushTimes) CountDuplicates(_ context.Context, flush *ledger.DuplicateFlush) (*ledger.DuplicateAnswer, error) {
 	f <- time.Now()
-	return &ledger.RepeatAnswer{Now: time.Now(), Retry: make([]int64, len(flush.Rows))}, nil
+	return &ledger.DuplicateAnswer{Now: time.Now(), Retry: make([]int64, len(flush.Rows))}, nil
 }
 
 // Duplicate counts are buffered for at most a second, which bounds what a crash loses.
@@ -25,7 +25,7 @@ func TestRepeatsAreHeldForASecond(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		flushed := make(flushTimes, 1)
-		r := ledger.NewRepeats(ledger.RepeatsConfig{Cold: flushed, Log: slog.New(slog.DiscardHandler)})
+		r := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{Cold: flushed, Log: slog.New(slog.DiscardHandler)})
 		fact := ledger.CacheEntry{Scope: "acme:as4", Key: "hdr:k", FirstSeenAt: time.Now(), ExpiresAt: time.Now().Add(time.Hour)}
 		for range 3 {
 			answered := time.Now()

@@ -28,7 +28,7 @@ func (b Batch) pack(requests []ledger.Request, scopes map[string][]int) (packs [
 	for _, scope := range slices.Sorted(maps.Keys(scopes)) {
 		indexes := scopes[scope]
 		if len(indexes) >= manyRequests || b.Running(scope) >= sharedLockWait ||
-			slices.ContainsFunc(indexes, func(i int) bool { return requests[i].Claimed }) {
+			slices.ContainsFunc(indexes, func(i int) bool { return requests[i].Reserved }) {
 			continue
 		}
 		if len(packs) == 0 || len(packs[len(packs)-1])+len(indexes) > ledger.MaxChunk {

@@ -41,7 +41,7 @@ func newSharingBatch() (Batch, *lockingStore) {
 	}, s
 }
 
-func (s *lockingStore) Call(_ context.Context, requests []ledger.Request) (*ledger.Response, error) {
+func (s *lockingStore) RegisterRequests(_ context.Context, requests []ledger.Request) (*ledger.Response, error) {
 	s.statements.Add(1)
 	held := map[string]bool{}
 	for _, r := range requests {
@@ -64,11 +64,11 @@ func (s *lockingStore) Call(_ context.Context, requests []ledger.Request) (*ledg
 		}
 	}
 	<-time.After(statementTime)
-	answer := &ledger.Response{Called: make([]ledger.RequestResult, len(requests))}
+	answer := &ledger.Response{Results: make([]ledger.RequestResult, len(requests))}
 	for i, r := range requests {
-		answer.Called[i].Verdict = ledger.New
+		answer.Results[i].Verdict = ledger.New
 		if _, known := s.registered.LoadOrStore(r.Keys[0], time.Now()); known {
-			answer.Called[i].Verdict = ledger.Seen
+			answer.Results[i].Verdict = ledger.Seen
 		}
 	}
 	return answer, nil

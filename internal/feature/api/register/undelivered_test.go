@@ -24,7 +24,7 @@ type oneKey struct {
 
 func (l *oneKey) PendingTombstones() int { return int(l.tombstones.Load()) }
 
-func (l *oneKey) Call(_ context.Context, requests []ledger.Request) (*ledger.Response, error) {
+func (l *oneKey) RegisterRequests(_ context.Context, requests []ledger.Request) (*ledger.Response, error) {
 	r := &requests[0]
 	l.row.CompareAndSwap(nil, &ledger.Entry{Scope: r.Keys[0].Scope, Key: r.Keys[0].Key, Origin: r.Origin})
 	if l.down.Load() {
@@ -32,7 +32,7 @@ func (l *oneKey) Call(_ context.Context, requests []ledger.Request) (*ledger.Res
 	}
 	row := l.row.Load()
 	verdict, _ := ledger.Judge(&r.Registration, row)
-	return &ledger.Response{Called: []ledger.RequestResult{{Result: ledger.Result{Entry: *row}, Verdict: verdict}}}, nil
+	return &ledger.Response{Results: []ledger.RequestResult{{Result: ledger.Result{Entry: *row}, Verdict: verdict}}}, nil
 }
 
 func (l *oneKey) Withdraw(_ context.Context, w ledger.Withdrawal) (*ledger.Entry, error) {
@@ -57,7 +57,7 @@ func TestRetryOvertakesTheWithdrawal(t *testing.T) {
 			u := newUndelivered(l, uuid.Nil, time.Second, slog.New(slog.DiscardHandler))
 			register := func(attempt string) Outcome {
 				r := ledger.Request{Named: named}
-				r.Origin, r.Keys = ledger.Origin{Gate: ledger.IngressAPI, Attempt: attempt}, []ledger.Key{{Scope: "a:b", Key: "k"}}
+				r.Origin, r.Keys = ledger.Origin{Ingress: ledger.IngressAPI, Attempt: attempt}, []ledger.Key{{Scope: "a:b", Key: "k"}}
 				return Batch{Ledger: l, Undelivered: u, Timeout: time.Second, OnError: func(error) {}}.Register(t.Context(), []ledger.Request{r})[0]
 			}
 			l.down.Store(true)
@@ -75,7 +75,7 @@ func TestRetryOvertakesTheWithdrawal(t *testing.T) {
 
 func anonymousRequest() *ledger.Request {
 	r := &ledger.Request{}
-	r.Origin, r.Keys = ledger.Origin{Gate: ledger.IngressAPI, Attempt: "1"}, []ledger.Key{{Scope: "a:b", Key: "k"}}
+	r.Origin, r.Keys = ledger.Origin{Ingress: ledger.IngressAPI, Attempt: "1"}, []ledger.Key{{Scope: "a:b", Key: "k"}}
 	return r
 }
 
@@ -83,9 +83,9 @@ func TestSuspectOutlivesItsCacheEntry(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l, r := &oneKey{}, anonymousRequest()
-		first, err := l.Call(t.Context(), []ledger.Request{*r})
+		first, err := l.RegisterRequests(t.Context(), []ledger.Request{*r})
 		require.NoError(t, err)
-		hit := &ledger.RequestResult{Result: first.Called[0].Result, Verdict: ledger.Seen}
+		hit := &ledger.RequestResult{Result: first.Results[0].Result, Verdict: ledger.Seen}
 		l.tombstones.Store(1)
 		u := newUndelivered(l, uuid.Nil, time.Second, slog.New(slog.DiscardHandler))
 		u.add(t.Context(), r)
@@ -117,8 +117,8 @@ func TestDropsAreLoggedOnceAMinute(t *testing.T) {
 // repeating holds every request as the repeat of a version.
 type repeating struct{}
 
-func (repeating) Call(context.Context, []ledger.Request) (*ledger.Response, error) {
-	return &ledger.Response{Called: []ledger.RequestResult{{Verdict: ledger.Drift, Reason: ledger.ReasonRepeated}}}, nil
+func (repeating) RegisterRequests(context.Context, []ledger.Request) (*ledger.Response, error) {
+	return &ledger.Response{Results: []ledger.RequestResult{{Verdict: ledger.Drift, Reason: ledger.ReasonRepeated}}}, nil
 }
 
 func TestNoDocumentRepeatsAnUndeliveredVersion(t *testing.T) {

@@ -32,7 +32,7 @@ func (v *version) content(s *Source) (*diff.Document, string) {
 func (p *page) compare(s *Source) {
 	done := map[[2]*version]bool{}
 	for _, c := range p.Copies {
-		if x := c.event.Sighting; c.before == nil && x != nil && x.Verdict == ledger.Drift && !c.foreign && c.Result != heldResult {
+		if x := c.event.Record; c.before == nil && x != nil && x.Verdict == ledger.Drift && !c.foreign && c.Result != heldResult {
 			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared, because its accepted copy is not listed.", c.Number))
 		}
 		if c.before == nil || c.before.Version == c.Version || done[[2]*version{c.before.Version, c.Version}] {

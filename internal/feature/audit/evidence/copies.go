@@ -57,14 +57,14 @@ func (p *page) listCopies(s *Source) {
 			c.Came = explain.Came(e.Row.Scope, e.Row.Flow, e.Row.SourceName)
 			c.Result, c.Detail = describeAccepted(e.Row, s.Now)
 		} else {
-			c.Through, c.Came = e.Sighting.SourceService, explain.Came(s.Scope, e.Sighting.Flow, e.Sighting.SourceName)
-			c.Result, c.Detail = describeRepeat(e.Sighting, c.original)
+			c.Through, c.Came = e.Record.SourceService, explain.Came(s.Scope, e.Record.Flow, e.Record.SourceName)
+			c.Result, c.Detail = describeRepeat(e.Record, c.original)
 		}
 		c.before = c.original
-		if e.Sighting != nil && e.Sighting.Verdict == ledger.Drift {
+		if e.Record != nil && e.Record.Verdict == ledger.Drift {
 			c.before = cmp.Or(p.copyOf(explain.Predecessor(a, s.Events)), c.original)
 		}
-		if isOther(e.Sighting) {
+		if isOther(e.Record) {
 			c.describeOther(s)
 		}
 		p.linkRedrive(s, c, a.Origin)
@@ -72,7 +72,7 @@ func (p *page) listCopies(s *Source) {
 	}
 	p.summarize(s)
 	for _, c := range p.Copies {
-		if r, x := c.event.Row, c.event.Sighting; r != nil && r.Rejected != "" || x != nil && x.Rejected != "" && !c.foreign && c.Result != heldResult {
+		if r, x := c.event.Row, c.event.Record; r != nil && r.Rejected != "" || x != nil && x.Rejected != "" && !c.foreign && c.Result != heldResult {
 			p.Summary += fmt.Sprintf(" The receiver rejected copy %d.", c.Number)
 		}
 	}
@@ -93,7 +93,7 @@ func (p *page) linkRedrive(s *Source, c *arrival, o ledger.Origin) {
 	for i := range s.Trail.Redrives {
 		r := &s.Trail.Redrives[i]
 		for _, first := range p.Copies {
-			if x := first.event.Sighting; r.As == o && x != nil && x.Origin == r.Rejected.Origin {
+			if x := first.event.Record; r.As == o && x != nil && x.Origin == r.Rejected.Origin {
 				first.redriven, c.Received = true, first.Received
 				c.Detail = fmt.Sprintf("This is copy %d, checked again. %s", first.Number, c.Detail)
 			}
@@ -104,15 +104,15 @@ func (p *page) linkRedrive(s *Source, c *arrival, o ledger.Origin) {
 // copiesIn orders the duplicates that were checked together by their time of receipt.
 func copiesIn(events []ledger.Event) (copies []*ledger.Event) {
 	for i := range events {
-		if events[i].Act == nil {
+		if events[i].Audit == nil {
 			copies = append(copies, &events[i])
 		}
 	}
 	received := func(e *ledger.Event) time.Time {
-		if e.Sighting == nil {
+		if e.Record == nil {
 			return time.Time{} // an original precedes its duplicates
 		}
-		return e.Sighting.RecordTime
+		return e.Record.RecordTime
 	}
 	slices.SortStableFunc(copies, func(a, b *ledger.Event) int { return cmp.Or(a.At.Compare(b.At), received(a).Compare(received(b))) })
 	return copies
@@ -147,7 +147,7 @@ func (p *page) summarize(s *Source) {
 	var sent, versions, accepted, resent, held, rejected, redriven, foreign, unlisted int64
 	var last time.Time
 	for _, c := range p.Copies {
-		switch r, x := c.event.Row, c.event.Sighting; {
+		switch r, x := c.event.Row, c.event.Record; {
 		case r != nil:
 			if delivered(r) {
 				sent++
@@ -209,7 +209,7 @@ func (p *page) summarize(s *Source) {
 
 func (p *page) listedFor(original *arrival) (duplicates int64) {
 	for _, c := range p.Copies {
-		if x := c.event.Sighting; x != nil && x.Verdict != ledger.Invalid && c.original == original {
+		if x := c.event.Record; x != nil && x.Verdict != ledger.Invalid && c.original == original {
 			duplicates++
 		}
 	}

@@ -24,12 +24,12 @@ const Policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; 
 
 // Source is what is known about a message.
 type Source struct {
-	Scope, Key string           // Key is "" for a record that was rejected without one
-	Asked      *ledger.Sighting // the copy that the reader named, or nil
-	Events     []ledger.Event   // oldest first
-	Truncated  bool             // later events exist
-	Unsearched []string         // archived months, such as 2026-11
-	Trail      review.Trail     // its rejected copies are among Events
+	Scope, Key string              // Key is "" for a record that was rejected without one
+	Asked      *ledger.RecordEvent // the copy that the reader named, or nil
+	Events     []ledger.Event      // oldest first
+	Truncated  bool                // later events exist
+	Unsearched []string            // archived months, such as 2026-11
+	Trail      review.Trail        // its rejected copies are among Events
 	// SeesReplays shows who ran a replay, and why. One may concern several tenants.
 	SeesReplays bool
 	// PurgedUntil is zero if the flow was never purged.

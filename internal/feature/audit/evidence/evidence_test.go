@@ -34,7 +34,7 @@ func accepted(key, payload string) *history {
 	}
 	h.row = &ledger.Found{Forwarded: ledger.ForwardedCommitted}
 	h.row.Scope, h.row.Key, h.row.PayloadSHA256, h.row.FirstSeenAt = h.Scope, key, h.keep(payload), h.next()
-	h.row.Origin.Gate, h.row.RecordTime = ledger.IngressKafka, h.next().Add(-time.Hour)
+	h.row.Origin.Ingress, h.row.RecordTime = ledger.IngressKafka, h.next().Add(-time.Hour)
 	h.Events = []ledger.Event{{At: h.next(), Row: h.row}}
 	return h
 }
@@ -46,14 +46,14 @@ func (h *history) keep(payload string) [32]byte {
 	return sha256.Sum256([]byte(payload))
 }
 
-func (h *history) resend(v ledger.Verdict, payload string) *ledger.Sighting {
-	x := &ledger.Sighting{SeenAt: h.next(), RecordTime: h.next(), Scope: h.Scope, Key: h.Key, RowKey: h.Key, Verdict: v, PayloadSHA256: h.keep(payload), RowFirstSeenAt: h.row.FirstSeenAt}
-	h.Events = append(h.Events, ledger.Event{At: x.SeenAt, Sighting: x})
+func (h *history) resend(v ledger.Verdict, payload string) *ledger.RecordEvent {
+	x := &ledger.RecordEvent{SeenAt: h.next(), RecordTime: h.next(), Scope: h.Scope, Key: h.Key, RowKey: h.Key, Verdict: v, PayloadSHA256: h.keep(payload), RowFirstSeenAt: h.row.FirstSeenAt}
+	h.Events = append(h.Events, ledger.Event{At: x.SeenAt, Record: x})
 	return x
 }
 
 func (h *history) act(a *ledger.AuditEvent) {
-	h.Events = append(h.Events, ledger.Event{At: h.next(), Act: a})
+	h.Events = append(h.Events, ledger.Event{At: h.next(), Audit: a})
 }
 
 func (h *history) write(t *testing.T, complete bool, want ...string) string {
@@ -77,7 +77,7 @@ func TestCopiesDifferencesAndDecisions(t *testing.T) {
 	x.State, x.Action = "released", 7
 	h.act(&ledger.AuditEvent{ID: 7, Action: ledger.Action{Actor: "maria", Kind: "release", Reason: "INC-88"}})
 	h.act(&ledger.AuditEvent{ID: 8, Action: ledger.Action{Actor: "onlooker", Kind: "payload"}})
-	h.act(&ledger.AuditEvent{ID: 9, Action: ledger.Action{Actor: "maria", Kind: "release", Place: "raw/0/1"}, Detail: []byte(`{"outcome":"failed"}`)})
+	h.act(&ledger.AuditEvent{ID: 9, Action: ledger.Action{Actor: "maria", Kind: "release", Target: "raw/0/1"}, Detail: []byte(`{"outcome":"failed"}`)})
 	page := h.write(t, true, "Pass on the copy at raw/0/1 (failed)", "Document R1", "arrived 4 times: 2 delivered, 1 resent and held, 1 held for review",
 		"2026-11-02 08:00:00", "2026-11-02 09:00:00", fmt.Sprintf("%x", x.PayloadSHA256), "<del>5</del>", "<ins>6</ins>", "Pass on copy 3", "maria", "INC-88")
 	require.Equal(t, 2, h.reads, "one for each version")
@@ -88,20 +88,20 @@ func TestCopiesDifferencesAndDecisions(t *testing.T) {
 func TestSaysWhatIsUnknownOrMissing(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]struct {
-		change   func(*history, *ledger.Sighting)
+		change   func(*history, *ledger.RecordEvent)
 		complete bool
 	}{
-		"time of receipt is unknown":           {func(h *history, _ *ledger.Sighting) { h.row.RecordTime = time.Time{} }, true},
-		"499 further copies were only counted": {func(h *history, _ *ledger.Sighting) { h.row.RetryCount = 500 }, true},
-		"arrived 501 times":                    {func(h *history, _ *ledger.Sighting) { h.row.RetryCount, h.row.DriftCount = 500, 1 }, true},
-		"Not known: the sender":                {func(*history, *ledger.Sighting) {}, true},
-		"copy 1 is missing: expired":           {func(h *history, _ *ledger.Sighting) { delete(h.payloads, h.row.PayloadSHA256) }, false},
-		"The copy is binary":                   {func(h *history, x *ledger.Sighting) { x.PayloadSHA256 = h.keep("\x00") }, false},
-		"at least 2 times":                     {func(h *history, _ *ledger.Sighting) { h.Truncated = true }, false},
-		"further copies: 2025-01":              {func(h *history, _ *ledger.Sighting) { h.Unsearched = []string{"2025-01"} }, false},
-		"Who decided on copy 2":                {func(_ *history, x *ledger.Sighting) { x.State, x.Action = "dismissed", 9 }, false},
-		"accepted copy is not listed":          {func(h *history, _ *ledger.Sighting) { h.Events = h.Events[1:] }, false},
-		"not the 3 others": {func(h *history, _ *ledger.Sighting) {
+		"time of receipt is unknown":           {func(h *history, _ *ledger.RecordEvent) { h.row.RecordTime = time.Time{} }, true},
+		"499 further copies were only counted": {func(h *history, _ *ledger.RecordEvent) { h.row.RetryCount = 500 }, true},
+		"arrived 501 times":                    {func(h *history, _ *ledger.RecordEvent) { h.row.RetryCount, h.row.DriftCount = 500, 1 }, true},
+		"Not known: the sender":                {func(*history, *ledger.RecordEvent) {}, true},
+		"copy 1 is missing: expired":           {func(h *history, _ *ledger.RecordEvent) { delete(h.payloads, h.row.PayloadSHA256) }, false},
+		"The copy is binary":                   {func(h *history, x *ledger.RecordEvent) { x.PayloadSHA256 = h.keep("\x00") }, false},
+		"at least 2 times":                     {func(h *history, _ *ledger.RecordEvent) { h.Truncated = true }, false},
+		"further copies: 2025-01":              {func(h *history, _ *ledger.RecordEvent) { h.Unsearched = []string{"2025-01"} }, false},
+		"Who decided on copy 2":                {func(_ *history, x *ledger.RecordEvent) { x.State, x.Action = "dismissed", 9 }, false},
+		"accepted copy is not listed":          {func(h *history, _ *ledger.RecordEvent) { h.Events = h.Events[1:] }, false},
+		"not the 3 others": {func(h *history, _ *ledger.RecordEvent) {
 			for i := range maxComparisons + 2 {
 				h.resend(ledger.Drift, fmt.Sprint(i))
 			}

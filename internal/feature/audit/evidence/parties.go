@@ -117,7 +117,7 @@ func (p *page) collectFacts(s *Source) (facts factList, whyUnknown string) {
 	}
 	document, whyNoContent := first.Version.content(s)
 	facts = facts.withNew(contentFacts(document)...)
-	if x := first.event.Sighting; x != nil && x.Sender != "" {
+	if x := first.event.Record; x != nil && x.Sender != "" {
 		facts = facts.withNew(fact{sender, review.Decoded(x.Sender)})
 	}
 

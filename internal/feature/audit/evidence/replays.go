@@ -53,8 +53,8 @@ func isReplayable(e *ledger.Event, started time.Time) bool {
 	if e.Row != nil {
 		return e.Row.Forwarded != ledger.ForwardedNever
 	}
-	outcome := e.Sighting.Outcome()
-	return outcome == client.OutcomeCorrection || outcome == client.OutcomeReleased && e.Sighting.DeliveredAt().Before(started)
+	outcome := e.Record.Outcome()
+	return outcome == client.OutcomeCorrection || outcome == client.OutcomeReleased && e.Record.DeliveredAt().Before(started)
 }
 
 // conditionsOf words the parts of a selection that the ledger cannot test.
@@ -73,12 +73,12 @@ func hasRead(r *state.Replay, e *ledger.Event, o ledger.Origin) bool {
 	if slices.Contains(r.RawTopics, uuid.UUID(o.Topic)) { // it has read clean
 		return e.At.Before(r.StartedAt)
 	}
-	return o.Gate == ledger.IngressKafka && o.Topic == ledger.TopicID(r.TopicID) &&
+	return o.Ingress == ledger.IngressKafka && o.Topic == ledger.TopicID(r.TopicID) &&
 		slices.ContainsFunc(r.Ranges, func(g state.Range) bool { return g.Partition == o.Partition && g.From <= o.Offset && o.Offset < g.Next })
 }
 
 func keysOf(s *Source, e *ledger.Event) []string {
-	if x := e.Sighting; x != nil {
+	if x := e.Record; x != nil {
 		return append([]string{s.Key, x.Key}, strings.Fields(x.Aliases)...)
 	}
 	return append([]string{s.Key}, s.Trail.Aliases...)

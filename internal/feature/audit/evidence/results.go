@@ -17,11 +17,11 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 		return "Announced", "The sending system announced the next copy in this list. Both count as one."
 	}
 	switch {
-	case r.Origin.Gate == ledger.IngressAPI:
+	case r.Origin.Ingress == ledger.IngressAPI:
 		detail = r.Origin.Client + " asked and was told that it is new."
-	case r.Origin.Gate == ledger.IngressImport && r.Origin.Client == ledger.ReleaseClient:
+	case r.Origin.Ingress == ledger.IngressImport && r.Origin.Client == ledger.ReleaseClient:
 		detail = "It was held as a copy of another message, and a reviewer released it. This row records the release, not a further arrival."
-	case r.Origin.Gate != ledger.IngressKafka:
+	case r.Origin.Ingress != ledger.IngressKafka:
 		detail = "Imported from an earlier system."
 	default:
 		detail = explain.Delivery(r.Forwarded)
@@ -48,7 +48,7 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 
 // delivered is false for an API request and an import, which send nothing.
 func delivered(r *ledger.Found) bool {
-	return r.Origin.Gate == ledger.IngressKafka && r.Forwarded != ledger.ForwardedNever || r.Origin.Gate == ledger.IngressImport && r.Origin.Client == ledger.ReleaseClient
+	return r.Origin.Ingress == ledger.IngressKafka && r.Forwarded != ledger.ForwardedNever || r.Origin.Ingress == ledger.IngressImport && r.Origin.Client == ledger.ReleaseClient
 }
 
 func whyClosed(code string) string {
@@ -61,7 +61,7 @@ func whyClosed(code string) string {
 	}[code], code)
 }
 
-func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail string) {
+func describeRepeat(x *ledger.RecordEvent, original *arrival) (result, detail string) {
 	of := "an accepted copy of " + formatTime(x.RowFirstSeenAt) + ", which is not listed"
 	if original != nil {
 		of = fmt.Sprint("copy ", original.Number)
@@ -114,7 +114,7 @@ func (d decision) At() string { return formatTime(d.at) }
 func (p *page) listDecisions(s *Source) {
 	listed := map[int64]bool{}
 	for _, e := range s.Events {
-		if a := e.Act; a != nil && a.Kind != "payload" {
+		if a := e.Audit; a != nil && a.Kind != "payload" {
 			listed[a.ID] = true
 			p.Decisions = append(p.Decisions, decision{a.At, a.Actor, p.describeDecision(a), a.Reason})
 		}
@@ -122,7 +122,7 @@ func (p *page) listDecisions(s *Source) {
 	p.listReplays(s)
 	slices.SortStableFunc(p.Decisions, func(a, b decision) int { return a.at.Compare(b.at) })
 	for _, c := range p.Copies {
-		if x := c.event.Sighting; x != nil && x.State != "" && x.State != "open" && x.DeliveredAs != ledger.DeliveredObserved && !listed[x.Action] {
+		if x := c.event.Record; x != nil && x.State != "" && x.State != "open" && x.DeliveredAs != ledger.DeliveredObserved && !listed[x.Action] {
 			p.Missing = append(p.Missing, fmt.Sprintf("Who decided on copy %d, and why, is not available to this reader.", c.Number))
 		}
 	}
@@ -130,12 +130,12 @@ func (p *page) listDecisions(s *Source) {
 
 func (p *page) describeDecision(a *ledger.AuditEvent) string {
 	what := "a copy"
-	if a.Place != "" { // a failed decision has closed no item
-		what = "the copy at " + a.Place
+	if a.Target != "" { // a failed decision has closed no item
+		what = "the copy at " + a.Target
 	}
 	for _, c := range p.Copies {
 		// A release also closes the items of equal copies, which it does not send.
-		if x := c.event.Sighting; x != nil && x.Action == a.ID && (a.Kind != "release" || x.Outcome() != client.OutcomeDelivered) {
+		if x := c.event.Record; x != nil && x.Action == a.ID && (a.Kind != "release" || x.Outcome() != client.OutcomeDelivered) {
 			what = fmt.Sprint("copy ", c.Number)
 			break
 		}

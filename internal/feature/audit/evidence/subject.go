@@ -15,7 +15,7 @@ func (s *Source) PrimaryKey() (primary string) {
 		if e.Row != nil {
 			return e.Row.AliasOf
 		}
-		if x := e.Sighting; x != nil && primary == "" && x.RowKey != s.Key && x.Reason != ledger.ReasonOtherDocument {
+		if x := e.Record; x != nil && primary == "" && x.RowKey != s.Key && x.Reason != ledger.ReasonOtherDocument {
 			primary = x.RowKey
 		}
 	}
@@ -24,14 +24,14 @@ func (s *Source) PrimaryKey() (primary string) {
 
 // otherDocuments returns a test for the copies that share only a control number or transport ID
 // with their original. A repeat of such a copy has another reason code.
-func (s *Source) otherDocuments() func(*ledger.Sighting) bool {
+func (s *Source) otherDocuments() func(*ledger.RecordEvent) bool {
 	keys := map[string]bool{}
 	for _, e := range s.Events {
-		if x := e.Sighting; x != nil && x.Reason == ledger.ReasonOtherDocument {
+		if x := e.Record; x != nil && x.Reason == ledger.ReasonOtherDocument {
 			keys[review.DocumentKey(x)] = true
 		}
 	}
-	return func(x *ledger.Sighting) bool {
+	return func(x *ledger.RecordEvent) bool {
 		return x != nil && x.Verdict == ledger.Drift && (x.Reason == ledger.ReasonOtherDocument || keys[review.DocumentKey(x)] && review.DocumentKey(x) != x.RowKey)
 	}
 }
@@ -44,14 +44,14 @@ func (s *Source) KeepOtherDocument() bool {
 	}
 	s.Key = review.DocumentKey(s.Asked)
 	s.Events = slices.DeleteFunc(s.Events, func(e ledger.Event) bool {
-		return e.Sighting == nil || review.DocumentKey(e.Sighting) != s.Key || e.Sighting.Key == s.Key // that history has these
+		return e.Record == nil || review.DocumentKey(e.Record) != s.Key || e.Record.Key == s.Key // that history has these
 	})
 	return true
 }
 
 // describeOther is for a copy that was held under the number of another document.
 func (c *arrival) describeOther(s *Source) {
-	x := c.event.Sighting
+	x := c.event.Record
 	if c.foreign = review.DocumentKey(x) != s.Key; c.foreign {
 		c.Result, c.Detail = "Another document", "It has its own number, "+review.Decoded(review.DocumentOf(x))+", and shares only the transmission's."
 	} else {

@@ -59,7 +59,7 @@ func TestOnlyReplaysThatSentTheCopyAreListed(t *testing.T) {
 	} {
 		h := accepted("hdr:1", "a")
 		h.row.Origin.Offset = 5
-		h.resend(ledger.Seen, "a").Origin = ledger.Origin{Gate: ledger.IngressKafka, Offset: 6}
+		h.resend(ledger.Seen, "a").Origin = ledger.Origin{Ingress: ledger.IngressKafka, Offset: 6}
 		r := state.Replay{Actor: "maria", StartedAt: h.next().Add(time.Hour), Ranges: []state.Range{{From: 5, Next: 9, To: 9}}, Selection: client.ReplaySelection{}}
 		c.change(&r)
 		h.Trail.Aliases, h.Trail.Replays = []string{"as2:A/1"}, []state.Replay{r}

@@ -15,7 +15,7 @@ import (
 func TestAdviceFitsTheChanges(t *testing.T) {
 	t.Parallel()
 	advice := func(reason, bank string, changes int) string {
-		x := &ledger.Sighting{Key: "hdr:1", Verdict: ledger.Drift, Reason: reason}
+		x := &ledger.RecordEvent{Key: "hdr:1", Verdict: ledger.Drift, Reason: reason}
 		return explain.ByChanges(explain.ByReason(x).Advice, x, &diff.Result{Bank: bank, ChangeCount: changes})
 	}
 	require.NotContains(t, advice("hash.body", client.BankUnchanged, 0), "Release")
@@ -29,7 +29,7 @@ func TestAdviceOnAChangedPaymentFile(t *testing.T) {
 	const warning = "all its payments"
 	for _, kind := range []string{"nacha", "pain.001", "pain.008"} {
 		for _, reason := range []string{"", "hash.body/4", ledger.ReasonAlias, ledger.ReasonNotComparable, ledger.ReasonReverted} {
-			x := &ledger.Sighting{Key: "document:TARN/-/" + kind + "/7//9", Verdict: ledger.Drift, Reason: reason}
+			x := &ledger.RecordEvent{Key: "document:TARN/-/" + kind + "/7//9", Verdict: ledger.Drift, Reason: reason}
 			for _, how := range []string{"", "unknown", "document", "later"} {
 				advice := explain.ByDelivery(x, &state.Held{How: how}).Advice
 				advice = explain.ByChanges(advice, x, &diff.Result{Bank: client.BankUnchanged, ChangeCount: 1})
@@ -39,6 +39,6 @@ func TestAdviceOnAChangedPaymentFile(t *testing.T) {
 		}
 	}
 
-	other := &ledger.Sighting{Key: "document:TARN/-/nacha/7//9", Verdict: ledger.Drift, Reason: ledger.ReasonOtherDocument}
+	other := &ledger.RecordEvent{Key: "document:TARN/-/nacha/7//9", Verdict: ledger.Drift, Reason: ledger.ReasonOtherDocument}
 	require.NotContains(t, explain.ByReason(other).Advice, warning, "none of its payments was delivered")
 }

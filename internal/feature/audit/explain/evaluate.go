@@ -90,7 +90,7 @@ func (in *Inspector) reevaluate(q *inspection) {
 	if len(q.reg.Keys) > 0 {
 		t.Key = q.reg.Keys[0].Key
 	}
-	if scope, err := topics.ParseScope(q.reg.Account); err == nil && q.reg.Reason != topics.CodeRecordTooLarge && !q.reg.IsTombstone() {
+	if scope, err := topics.ParseScope(q.reg.TenantFlow); err == nil && q.reg.Reason != topics.CodeRecordTooLarge && !q.reg.IsTombstone() {
 		if _, known := in.Flows.Set.Flow(scope.String()); known {
 			header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(q.raw.Record, name, back) }
 			t.Tried = in.flowsOn(q.raw.Record.Topic).Key(scope, in.Evaluator.Value(q.raw.Record), header).Flow.Tried
@@ -113,7 +113,7 @@ func (in *Inspector) flowsOn(topic string) Flows {
 
 // recordedDrift returns ledger.Result.Drift for an event. It depends on the copies that came
 // before, so it is taken from the record unless the current rules could not have given it.
-func recordedDrift(x *ledger.Sighting, reg *ledger.Registration, row *ledger.Entry) string {
+func recordedDrift(x *ledger.RecordEvent, reg *ledger.Registration, row *ledger.Entry) string {
 	v, reason := ledger.Judge(reg, row)
 	switch {
 	case v == ledger.Seen && x.Matched == "" && reg.Document.Kind == "": // only a change back equals its row, and that needs a document's key
@@ -133,7 +133,7 @@ func recordedDrift(x *ledger.Sighting, reg *ledger.Registration, row *ledger.Ent
 // followsRejection reports whether a rejection, and not the rules, may have decided about a copy.
 func (q *inspection) followsRejection() bool {
 	return slices.Contains([]string{ledger.ReasonRejected, ledger.ReasonCorrection, ledger.ReasonRepeated}, q.Sighting.Reason) &&
-		(q.Sighting.Reason == ledger.ReasonRejected || slices.ContainsFunc(q.Events, func(e ledger.Event) bool { return e.Act != nil && e.Act.Kind == state.KindReject }))
+		(q.Sighting.Reason == ledger.ReasonRejected || slices.ContainsFunc(q.Events, func(e ledger.Event) bool { return e.Audit != nil && e.Audit.Kind == state.KindReject }))
 }
 
 func (q *inspection) comparedRow() *ledger.Found {

@@ -35,7 +35,7 @@ func byAnswer(feed, answer string) string {
 }
 
 // equalFile starts the summary of a file that equals an earlier one.
-func equalFile(x *ledger.Sighting) string {
+func equalFile(x *ledger.RecordEvent) string {
 	on := " was accepted on " + plainTime(x.RowFirstSeenAt) + "."
 	if x.OtherSender != "" {
 		return "A file with the same content from another sender, " + review.SourceName(x.OtherSender) + "," + on

@@ -68,10 +68,10 @@ func History(events []ledger.Event, now time.Time, windows Windows) []Sentence {
 			if !e.Row.ClosedAt.IsZero() && e.Row.ClosedBy != ledger.ClosedDoubled {
 				all = append(all, Sentence{At: e.Row.ClosedAt, Words: describeClosed(e.Row)})
 			}
-		case e.Sighting != nil:
-			all = append(all, Sentence{At: e.At, Words: describeSighting(e.Sighting, events[:i])})
-		case e.Act != nil:
-			all = append(all, Sentence{At: e.At, Words: describeAction(e.Act)})
+		case e.Record != nil:
+			all = append(all, Sentence{At: e.At, Words: describeSighting(e.Record, events[:i])})
+		case e.Audit != nil:
+			all = append(all, Sentence{At: e.At, Words: describeAction(e.Audit)})
 		}
 	}
 	// A row may have been closed after later events.
@@ -110,7 +110,7 @@ func Next(events []ledger.Event, now time.Time) string {
 // changeBack qualifies the prediction once a later version has reached clean.
 func changeBack(events []ledger.Event, row *ledger.Found) string {
 	for i := range events {
-		x := events[i].Sighting
+		x := events[i].Record
 		if x != nil && stands(x.Rejection) && !RepeatsRejected(x) && x.RowFirstSeenAt.Equal(row.FirstSeenAt) && (ledger.IsCorrection(x.Verdict, x.Reason) || x.Verdict == ledger.Drift && !x.ReleasedAt.IsZero()) {
 			return " A later version was delivered. If the first version comes again in a new envelope, it may be a change back, which is DRIFT."
 		}
@@ -123,7 +123,7 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 		return describeDoubled(row)
 	}
 	text := "NEW: " + whyNew(row, before) + "; " + origin(&row.Origin, row.Topic, row.NameReused) + " registered it at " + formatTime(row.FirstSeenAt)
-	if row.Origin.Gate == ledger.IngressKafka && row.Forwarded != ledger.ForwardedNever {
+	if row.Origin.Ingress == ledger.IngressKafka && row.Forwarded != ledger.ForwardedNever {
 		text = lead(ledger.New, "") + text
 	}
 	if row.AliasOf != "" {
@@ -190,7 +190,7 @@ func describeClosed(row *ledger.Found) string {
 		" ended early, and the first copy after that is NEW."
 }
 
-func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
+func describeSighting(x *ledger.RecordEvent, before []ledger.Event) string {
 	from := origin(&x.Origin, x.Topic, x.NameReused)
 	if x.Verdict == ledger.Invalid {
 		return lead(x.Verdict, x.Reason) + "INVALID " + x.Reason + ": " + from + " was not accepted" + ending(x)
@@ -236,7 +236,7 @@ func lead(v ledger.Verdict, reason string) string {
 // stamp gives a Kafka record's own time. All other times are those of processing.
 func stamp(from *ledger.Origin, at time.Time) string {
 	switch {
-	case from.Gate != ledger.IngressKafka:
+	case from.Ingress != ledger.IngressKafka:
 		return ""
 	case at.IsZero():
 		return " Its timestamp is unknown."
@@ -245,9 +245,9 @@ func stamp(from *ledger.Origin, at time.Time) string {
 }
 
 // repeated returns the last version or held copy of which x is a resend, or nil.
-func repeated(x *ledger.Sighting, events []ledger.Event) *ledger.Sighting {
+func repeated(x *ledger.RecordEvent, events []ledger.Event) *ledger.RecordEvent {
 	for _, e := range slices.Backward(events) {
-		if v := e.Sighting; x.Reason == ledger.ReasonRepeated && v != nil && v.Verdict == ledger.Drift && v.Reason != x.Reason &&
+		if v := e.Record; x.Reason == ledger.ReasonRepeated && v != nil && v.Verdict == ledger.Drift && v.Reason != x.Reason &&
 			v.RowFirstSeenAt.Equal(x.RowFirstSeenAt) && !v.SeenAt.After(x.SeenAt) && contentOf(v) == contentOf(x) {
 			return v
 		}
@@ -255,9 +255,9 @@ func repeated(x *ledger.Sighting, events []ledger.Event) *ledger.Sighting {
 	return nil
 }
 
-func contentOf(x *ledger.Sighting) [32]byte { return cmp.Or(x.CanonicalSHA256, x.PayloadSHA256) }
+func contentOf(x *ledger.RecordEvent) [32]byte { return cmp.Or(x.CanonicalSHA256, x.PayloadSHA256) }
 
-func comparedWith(x *ledger.Sighting, before []ledger.Event) *ledger.Found {
+func comparedWith(x *ledger.RecordEvent, before []ledger.Event) *ledger.Found {
 	for i := range before {
 		if row := before[i].Row; row != nil && row.Key == x.RowKey && row.FirstSeenAt.Equal(x.RowFirstSeenAt) {
 			return row
@@ -266,7 +266,7 @@ func comparedWith(x *ledger.Sighting, before []ledger.Event) *ledger.Found {
 	return nil
 }
 
-func payloads(x *ledger.Sighting, row *ledger.Found) string {
+func payloads(x *ledger.RecordEvent, row *ledger.Found) string {
 	switch same := bytes.Equal(x.PayloadSHA256[:], row.PayloadSHA256[:]); {
 	case same:
 		return "same payload " + shortHash(&x.PayloadSHA256)
@@ -282,26 +282,26 @@ func payloads(x *ledger.Sighting, row *ledger.Found) string {
 }
 
 // ending closes the sentence about a copy, and says what became of it.
-func ending(x *ledger.Sighting) string {
+func ending(x *ledger.RecordEvent) string {
 	return strings.TrimSuffix(". "+Fate(x), " ") + heldByObserved(x) + Came(x.Scope, x.Flow, x.SourceName) + stamp(&x.Origin, x.RecordTime)
 }
 
 func describeAction(a *ledger.AuditEvent) string {
 	if a.Kind == "payload" {
-		return a.Actor + " read the payload at " + a.Place
+		return a.Actor + " read the payload at " + a.Target
 	}
 	text := a.Actor + " ran " + a.Kind
 	if (&client.Action{Detail: a.Detail}).Outcome() == "failed" {
 		text = a.Actor + " failed to run " + a.Kind
 	}
-	if a.Place != "" {
-		text += " at " + a.Place
+	if a.Target != "" {
+		text += " at " + a.Target
 	}
 	return text + ": " + a.Reason
 }
 
 func origin(o *ledger.Origin, topic string, nameReused bool) string {
-	switch o.Gate {
+	switch o.Ingress {
 	case ledger.IngressKafka:
 		if topic == "" || nameReused {
 			topic = o.Topic.String()

@@ -13,7 +13,7 @@ import (
 func day(n int) time.Time { return time.Date(2026, 11, n, 12, 0, 0, 0, time.UTC) }
 
 func kafka(offset int64) ledger.Origin {
-	return ledger.Origin{Gate: ledger.IngressKafka, Partition: 3, Offset: offset}
+	return ledger.Origin{Ingress: ledger.IngressKafka, Partition: 3, Offset: offset}
 }
 
 // row was registered on a day of November, for ten days.
@@ -31,15 +31,15 @@ func row(n int, change func(*ledger.Found)) ledger.Event {
 	return ledger.Event{At: f.FirstSeenAt, Row: &f}
 }
 
-func sighting(n int, verdict ledger.Verdict, payload byte, change func(*ledger.Sighting)) ledger.Event {
-	x := ledger.Sighting{
+func sighting(n int, verdict ledger.Verdict, payload byte, change func(*ledger.RecordEvent)) ledger.Event {
+	x := ledger.RecordEvent{
 		SeenAt: day(n), Scope: "acme:edifact", Key: "k", Verdict: verdict, PayloadSHA256: [32]byte{payload, 0x2c}, Origin: kafka(int64(n)),
 		Topic: "raw-ingest.as2", RowKey: "k", RowFirstSeenAt: day(1),
 	}
 	if change != nil {
 		change(&x)
 	}
-	return ledger.Event{At: x.SeenAt, Sighting: &x}
+	return ledger.Event{At: x.SeenAt, Record: &x}
 }
 
 func withdrawn(f *ledger.Found) { f.ClosedAt, f.ClosedBy = day(3), "withdrawn" }
@@ -66,13 +66,13 @@ func TestHistory(t *testing.T) {
 		{"seen by a canonical hash", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Seen, 0x41, nil)}, repeats, []string{
 			open, "Resend, SEEN: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, payload 412c0000… counts as 9f2c0000… of the first (hash raw).",
 		}},
-		{"drift", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Drift, 0x41, func(x *ledger.Sighting) { x.State, x.Action = "dismissed", 17 })}, repeats, []string{
+		{"drift", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Drift, 0x41, func(x *ledger.RecordEvent) { x.State, x.Action = "dismissed", 17 })}, repeats, []string{
 			open, "Review, DRIFT: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, same key, payload 412c0000… differs from 9f2c0000… of the first. A reviewer dismissed it, so it was not passed on.",
 		}},
-		{"the row is not among it", day(5), []ledger.Event{sighting(2, ledger.Drift, 0x41, func(x *ledger.Sighting) { x.RowKey, x.Matched = "p", "k" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"the row is not among it", day(5), []ledger.Event{sighting(2, ledger.Drift, 0x41, func(x *ledger.RecordEvent) { x.RowKey, x.Matched = "p", "k" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"Review, DRIFT: raw-ingest.as2/3/2 is a duplicate of the message registered under p at 2026-11-01T12:00:00.000Z; its payload is 412c0000…; found by the key k. An earlier copy with the same content went to review, and that decision covers this one.",
 		}},
-		{"invalid", day(5), []ledger.Event{sighting(2, ledger.Invalid, 0, func(x *ledger.Sighting) { x.Reason, x.State = "edifact.no_unz", "open" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"invalid", day(5), []ledger.Event{sighting(2, ledger.Invalid, 0, func(x *ledger.RecordEvent) { x.Reason, x.State = "edifact.no_unz", "open" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"Unreadable, INVALID edifact.no_unz: raw-ingest.as2/3/2 was not accepted. It awaits a decision.",
 		}},
 		{"closed", day(5), []ledger.Event{row(1, withdrawn), sighting(2, ledger.Seen, 0x9f, nil)}, "The next copy is NEW: the window was closed by withdrawn at 2026-11-03T12:00:00.000Z.", []string{
@@ -84,10 +84,10 @@ func TestHistory(t *testing.T) {
 		}},
 		{"expired", day(20), []ledger.Event{row(1, nil)}, "The next copy is NEW: the window ended at 2026-11-11T12:00:00.000Z.", []string{first + "ended at 2026-11-11T12:00:00.000Z."}},
 		{"an orphan", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.Forwarded = ledger.ForwardedNever })}, "The next copy is NEW: the record registered at 2026-11-01T12:00:00.000Z will never reach the clean topic.", []string{open[len("Delivered, "):]}},
-		{"an act", day(5), []ledger.Event{{At: day(1), Act: &ledger.AuditEvent{Action: ledger.Action{Actor: "maria", Kind: "dismiss", Place: "raw/0/1", Reason: "why"}}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"an act", day(5), []ledger.Event{{At: day(1), Audit: &ledger.AuditEvent{Action: ledger.Action{Actor: "maria", Kind: "dismiss", Target: "raw/0/1", Reason: "why"}}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"maria ran dismiss at raw/0/1: why",
 		}},
-		{"a failed action", day(5), []ledger.Event{{At: day(1), Act: &ledger.AuditEvent{Action: ledger.Action{Actor: "maria", Kind: "reopen", Reason: "why"}, Detail: []byte(`{"outcome":"failed"}`)}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"a failed action", day(5), []ledger.Event{{At: day(1), Audit: &ledger.AuditEvent{Action: ledger.Action{Actor: "maria", Kind: "reopen", Reason: "why"}, Detail: []byte(`{"outcome":"failed"}`)}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"maria failed to run reopen: why",
 		}},
 	} {
@@ -116,15 +116,15 @@ func TestDoubled(t *testing.T) {
 func TestHistoryNamesTimestampAndOutcome(t *testing.T) {
 	t.Parallel()
 	row := &ledger.Found{Entry: ledger.Entry{Origin: kafka(1)}}
-	passed := &ledger.Sighting{Origin: kafka(2), Verdict: ledger.Drift, Reason: ledger.ReasonCorrection, RecordTime: day(2)}
-	all := History([]ledger.Event{{At: day(1), Row: row}, {At: day(3), Sighting: passed}}, day(5), func(*ledger.Found) string { return "" })
+	passed := &ledger.RecordEvent{Origin: kafka(2), Verdict: ledger.Drift, Reason: ledger.ReasonCorrection, RecordTime: day(2)}
+	all := History([]ledger.Event{{At: day(1), Row: row}, {At: day(3), Record: passed}}, day(5), func(*ledger.Found) string { return "" })
 	require.Contains(t, all[0].Words, "timestamp is unknown")
 	require.Regexp(t, "^New version.*timestamp is 2026-11-02", all[1].Words)
 }
 
 func TestNextMentionsAChangeBackAfterACorrection(t *testing.T) {
 	t.Parallel()
-	corrected := sighting(2, ledger.Drift, 1, func(x *ledger.Sighting) { x.Reason = "correction" })
+	corrected := sighting(2, ledger.Drift, 1, func(x *ledger.RecordEvent) { x.Reason = "correction" })
 	require.Contains(t, Next([]ledger.Event{row(1, nil), corrected}, day(5)), "change back")
 	require.NotContains(t, Next([]ledger.Event{row(1, nil), sighting(2, ledger.Drift, 1, nil)}, day(5)), "change back")
 }

@@ -30,8 +30,8 @@ func ImportOf(e *ledger.Event) *ImportedError {
 	switch {
 	case e.Row != nil:
 		return importOf(&e.Row.Origin, e.Row.SourceName, e.Row.Accounts)
-	case e.Sighting != nil:
-		return importOf(&e.Sighting.Origin, e.Sighting.SourceName, e.Sighting.Accounts)
+	case e.Record != nil:
+		return importOf(&e.Record.Origin, e.Record.SourceName, e.Record.Accounts)
 	}
 	return nil
 }
@@ -39,7 +39,7 @@ func ImportOf(e *ledger.Event) *ImportedError {
 func importOf(origin *ledger.Origin, name, accounts string) *ImportedError {
 	// Release 0.7.0 stored the file's name only as the attempt.
 	file := cmp.Or(review.SourceName(name), visible.Text(origin.Attempt))
-	if origin.Gate != ledger.IngressImport || origin.Client == ledger.ReleaseClient || file == "" {
+	if origin.Ingress != ledger.IngressImport || origin.Client == ledger.ReleaseClient || file == "" {
 		return nil
 	}
 	return &ImportedError{File: file, Accounts: accounts}

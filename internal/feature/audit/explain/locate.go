@@ -67,7 +67,7 @@ func goneReason(err error) string {
 // findByRaw reruns the extractors and looks the record up in the ledger.
 func (in *Inspector) findByRaw(ctx context.Context, q *inspection, rec *records.Record) (err error) {
 	reg := in.Evaluator.Registration(rec.Record, rec.Origin())
-	if scope, _ := topics.ParseScope(reg.Account); !maySee(q.tenants, scope) {
+	if scope, _ := topics.ParseScope(reg.TenantFlow); !maySee(q.tenants, scope) {
 		return ErrHidden
 	}
 	q.raw, q.reg = rec, &reg
@@ -156,7 +156,7 @@ func (in *Inspector) findByHeaders(ctx context.Context, q *inspection, rec *reco
 		keys[0].Scope = cmp.Or(out.LedgerScope, keys[0].Scope)
 	}
 	place := rawPlace(out)
-	q.Origin = ledger.Origin{Gate: ledger.IngressKafka, Partition: place.Partition, Offset: place.Offset}
+	q.Origin = ledger.Origin{Ingress: ledger.IngressKafka, Partition: place.Partition, Offset: place.Offset}
 	if id, err := uuid.Parse(place.Topic); err == nil {
 		q.Origin.Topic = ledger.TopicID(id)
 	}
@@ -173,13 +173,13 @@ func (in *Inspector) findByHeaders(ctx context.Context, q *inspection, rec *reco
 // findRecorded queries the ledger. If the topic was recreated, the origin or payload hash
 // selects the right entry.
 func (in *Inspector) findRecorded(ctx context.Context, q *inspection, place ledger.RecordAddress, keys []ledger.Key) error {
-	at, err := in.Ledger.At(ctx, &ledger.AtQuery{Tenants: q.tenants, Place: place, Keys: keys, Span: q.span})
+	at, err := in.Ledger.At(ctx, &ledger.AtQuery{Tenants: q.tenants, Address: place, Keys: keys, Span: q.span})
 	if err != nil {
 		return err
 	}
 	q.Searched, q.Unfinished = at.Searched, at.Unfinished
-	for i := range at.Sightings {
-		if x := &at.Sightings[i]; q.matches(&x.Origin, &x.PayloadSHA256) {
+	for i := range at.Events {
+		if x := &at.Events[i]; q.matches(&x.Origin, &x.PayloadSHA256) {
 			q.Sighting = x
 		}
 	}

@@ -92,10 +92,10 @@ func (in *Inspector) sameAs(ctx context.Context, tenants ledger.Tenants, b *Payl
 
 func (in *Inspector) rawPayload(tenants ledger.Tenants, rec *records.Record) (*Payload, error) {
 	reg := in.Evaluator.Registration(rec.Record, rec.Origin())
-	if scope, _ := topics.ParseScope(reg.Account); !maySee(tenants, scope) {
+	if scope, _ := topics.ParseScope(reg.TenantFlow); !maySee(tenants, scope) {
 		return nil, ErrHidden
 	}
-	b := &Payload{Key: ledger.Key{Scope: reg.Account}, Scope: reg.Account, Value: rec.Value, SHA256: reg.PayloadSHA256, From: placeOfRecord(rec)}
+	b := &Payload{Key: ledger.Key{Scope: reg.TenantFlow}, Scope: reg.TenantFlow, Value: rec.Value, SHA256: reg.PayloadSHA256, From: placeOfRecord(rec)}
 	b.raw = ledger.RecordAddress{Topic: rec.TopicID.String(), Partition: rec.Partition, Offset: rec.Offset}
 	if len(reg.Keys) > 0 {
 		b.Key = ledger.Key{Scope: reg.Keys[0].Scope, Key: reg.Keys[0].Key}

@@ -18,7 +18,7 @@ import (
 // The sentences of this file are for a clerk, who knows invoices but neither Kafka nor the ledger.
 
 // Fate says what became of a copy, or "" for a duplicate about which there is nothing to add.
-func Fate(x *ledger.Sighting) string {
+func Fate(x *ledger.RecordEvent) string {
 	switch outcome := x.Outcome(); {
 	case x.Rejection != nil:
 		return GivenBack(x.Rejection)
@@ -55,7 +55,7 @@ func onlyObserved(row *ledger.Found) string {
 }
 
 // heldByObserved says the same of the first copy that holds a duplicate back.
-func heldByObserved(x *ledger.Sighting) string {
+func heldByObserved(x *ledger.RecordEvent) string {
 	if x.Scope != ledger.ObservedScope(x.Scope) || x.Verdict == ledger.Invalid || !x.DeliveredAt().IsZero() {
 		return ""
 	}
@@ -102,7 +102,7 @@ func (p *Report) Summary() string {
 		return "It was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + GivenBack(p.Row.Rejection)
 	case x == nil && p.Row.ByAnswer:
 		return "It is empty or equals an earlier file, but " + byAnswer(p.Row.Feed, client.AnswerCounts) + ". It was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
-	case x == nil && p.Row.Origin.Gate == ledger.IngressKafka:
+	case x == nil && p.Row.Origin.Ingress == ledger.IngressKafka:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded) + onlyObserved(p.Row)
 	case x == nil:
 		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
@@ -148,7 +148,7 @@ type NextStep struct {
 }
 
 // ByReason advises from the reason code alone.
-func ByReason(x *ledger.Sighting) NextStep {
+func ByReason(x *ledger.RecordEvent) NextStep {
 	if docalias.IsFile(x.Key) && x.Reason == ledger.ReasonOtherDocument {
 		return NextStep{Advice: "Compare the two files. If the earlier one is an upload that had stalled, have the receiver discard it, and then release this one. " +
 			"If this is another file, release it, or the receiver never gets it."}
@@ -164,7 +164,7 @@ func ByReason(x *ledger.Sighting) NextStep {
 }
 
 // ByChanges fits the general advice for a changed copy to what its comparison shows.
-func ByChanges(advice string, x *ledger.Sighting, d *diff.Result) string {
+func ByChanges(advice string, x *ledger.RecordEvent, d *diff.Result) string {
 	facts, general := strings.CutSuffix(advice, review.WhenChanged(x))
 	switch {
 	case !general || d.Bank != client.BankUnchanged:
@@ -180,7 +180,7 @@ func ByChanges(advice string, x *ledger.Sighting, d *diff.Result) string {
 }
 
 // ByDelivery advises from what a release would find.
-func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
+func ByDelivery(x *ledger.RecordEvent, held *state.Held) NextStep {
 	on := plainTime(held.DeliveredAt)
 	if held.How == "later" && x.Reason == ledger.ReasonLate {
 		return ByReason(x)
@@ -219,7 +219,7 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 
 // ByBatch adds to the advice for a batch that was written to raw, although its flow is split.
 // intake is the topic that splits it.
-func ByBatch(step NextStep, x *ledger.Sighting, intake string) NextStep {
+func ByBatch(step NextStep, x *ledger.RecordEvent, intake string) NextStep {
 	step.Advice = "This file is a batch that was written straight to the raw topic, so all its documents are held together. " + step.Advice +
 		" Have an administrator make the gateway write to " + intake + ", where batches are split."
 	if !docalias.IsBatch(x.RowKey) && step.Settled == "" { // the parts of a batch that passed whole would pass again
@@ -229,7 +229,7 @@ func ByBatch(step NextStep, x *ledger.Sighting, intake string) NextStep {
 }
 
 // ByLoss advises on a duplicate whose payload Kafka has deleted. resend is the address of an equal copy, or "".
-func ByLoss(x *ledger.Sighting, resend string) NextStep {
+func ByLoss(x *ledger.RecordEvent, resend string) NextStep {
 	if resend != "" {
 		return NextStep{Gone: true, Advice: "Its file is no longer stored, but the same content came again as " + resend + ". A release sends that copy instead. " + ByReason(x).Advice}
 	}

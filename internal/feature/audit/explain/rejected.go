@@ -22,7 +22,7 @@ func GivenBack(r *ledger.Rejection) string {
 func sentence(reason string) string { return strings.TrimSuffix(reason, ".") + "." }
 
 // RepeatsRejected reports whether a DRIFT is no change, but a rejected version once more.
-func RepeatsRejected(x *ledger.Sighting) bool {
+func RepeatsRejected(x *ledger.RecordEvent) bool {
 	return x.Repeats != nil
 }
 
@@ -35,7 +35,7 @@ type delivery struct {
 // deliveries lists those of the row that was first seen at a time, oldest first.
 func deliveries(events []ledger.Event, first time.Time) (all []delivery) {
 	for _, e := range events {
-		if r, x := e.Row, e.Sighting; r != nil && r.FirstSeenAt.Equal(first) {
+		if r, x := e.Row, e.Record; r != nil && r.FirstSeenAt.Equal(first) {
 			all = append(all, delivery{first, cmp.Or(r.CanonicalSHA256, r.PayloadSHA256), !stands(r.Rejection)})
 		} else if x != nil && x.RowFirstSeenAt.Equal(first) && !x.DeliveredAt().IsZero() && x.Reason != ledger.ReasonOtherDocument {
 			d := delivery{x.DeliveredAt(), contentOf(x), !stands(x.Rejection)}
@@ -60,7 +60,7 @@ func awaited(all []delivery) string {
 }
 
 // ByRejection returns what a reviewer must know of a rejection, and advice that replaces the reason code's, or "".
-func (in *Inspector) ByRejection(ctx context.Context, tenants ledger.Tenants, x *ledger.Sighting) (facts, advice string) {
+func (in *Inspector) ByRejection(ctx context.Context, tenants ledger.Tenants, x *ledger.RecordEvent) (facts, advice string) {
 	if x.AfterRejection == "" {
 		return "", ""
 	}

@@ -16,7 +16,7 @@ import (
 // Repaired returns the row of a later record that has brought a dead letter's message to clean, or
 // nil. A reviewer will dismiss the dead letter, so an equal control number is not enough: the later
 // file must have every document that the dead letter shows.
-func (in *Inspector) Repaired(ctx context.Context, tenants ledger.Tenants, x *ledger.Sighting) (*ledger.Found, error) {
+func (in *Inspector) Repaired(ctx context.Context, tenants ledger.Tenants, x *ledger.RecordEvent) (*ledger.Found, error) {
 	keys, damaged, err := in.shownKeys(ctx, x)
 	if records.EndTurn(ctx); err != nil {
 		return nil, err
@@ -38,8 +38,8 @@ func (in *Inspector) Repaired(ctx context.Context, tenants ledger.Tenants, x *le
 }
 
 // shownKeys applies today's rules to a dead letter, completing it first if they find no key.
-func (in *Inspector) shownKeys(ctx context.Context, x *ledger.Sighting) ([]ledger.Key, *diff.Document, error) {
-	b, err := in.Retrieve(ctx, ArrivalOf(&ledger.Event{Sighting: x}), nil)
+func (in *Inspector) shownKeys(ctx context.Context, x *ledger.RecordEvent) ([]ledger.Key, *diff.Document, error) {
+	b, err := in.Retrieve(ctx, ArrivalOf(&ledger.Event{Record: x}), nil)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -63,12 +63,12 @@ func asProduced(rec *records.Record) *kgo.Record {
 }
 
 // passedAfter leaves out an earlier file of the same chunk, which the dead letter may have been meant to correct.
-func passedAfter(row *ledger.Found, x *ledger.Sighting) bool {
+func passedAfter(row *ledger.Found, x *ledger.RecordEvent) bool {
 	a, b := &row.Origin, &x.Origin
 	return row.Forwarded == ledger.ForwardedCommitted && (row.FirstSeenAt.After(x.SeenAt) || a.Topic == b.Topic && a.Partition == b.Partition && a.Offset > b.Offset)
 }
 
-func (in *Inspector) covers(ctx context.Context, accepted *ledger.Event, x *ledger.Sighting, damaged *diff.Document) (bool, error) {
+func (in *Inspector) covers(ctx context.Context, accepted *ledger.Event, x *ledger.RecordEvent, damaged *diff.Document) (bool, error) {
 	if accepted.Row.PayloadSHA256 == x.PayloadSHA256 {
 		return true, nil
 	}

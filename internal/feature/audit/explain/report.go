@@ -16,7 +16,7 @@ type Report struct {
 	Topic  string // the origin's topic name
 	// Row is set for a NEW and Sighting for other verdicts. Both are nil if nothing is recorded.
 	Row        *ledger.Found
-	Sighting   *ledger.Sighting
+	Sighting   *ledger.RecordEvent
 	Events     []ledger.Event       // the key's events, oldest first
 	Scope, Key string               // whose history covers the record; Key may be empty
 	History    *ledger.History      // first page; nil without a key

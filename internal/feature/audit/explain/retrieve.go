@@ -30,7 +30,7 @@ type Arrival struct {
 func ArrivalOf(e *ledger.Event) *Arrival {
 	var a Arrival
 	var flow string
-	switch r, x := e.Row, e.Sighting; {
+	switch r, x := e.Row, e.Record; {
 	case r != nil:
 		a.Arrival = records.Arrival{Topic: r.Topic, Origin: r.Origin, Verdict: ledger.New, DecidedAt: r.FirstSeenAt, RecordTime: r.RecordTime}
 		a.Key, a.SHA256, flow = ledger.Key{Scope: r.Scope, Key: cmp.Or(r.AliasOf, r.Key)}, r.PayloadSHA256, r.Flow
@@ -85,7 +85,7 @@ func (in *Inspector) Retrieve(ctx context.Context, a *Arrival, events []ledger.E
 
 // releasedAs returns the held record whose release has registered a. Its event is under another key.
 func (in *Inspector) releasedAs(ctx context.Context, a *Arrival) ([]records.Arrival, error) {
-	if at, err := topics.ParseRecordAddress(a.Origin.Attempt); err == nil && a.Origin.Gate == ledger.IngressImport && a.Origin.Client == ledger.ReleaseClient {
+	if at, err := topics.ParseRecordAddress(a.Origin.Attempt); err == nil && a.Origin.Ingress == ledger.IngressImport && a.Origin.Client == ledger.ReleaseClient {
 		held, err := in.arrivalAt(ctx, oneTenant(a.Scope.Tenant), ledger.RecordAddress{Topic: at.Topic, Partition: at.Partition, Offset: at.Offset}, ledger.Key{})
 		if held == nil || held.SHA256 != a.SHA256 {
 			return nil, err
@@ -105,14 +105,14 @@ func (t oneTenant) OnlyTenant() (string, bool)   { return string(t), true }
 // and then the oldest first, because only the first duplicates keep their payload.
 func identical(a *Arrival, events []ledger.Event) (copies []records.Arrival) {
 	for i := range events {
-		if c := ArrivalOf(&events[i]); c != nil && c.SHA256 == a.SHA256 && c.Origin.Gate == ledger.IngressKafka && c.Origin != a.Origin {
+		if c := ArrivalOf(&events[i]); c != nil && c.SHA256 == a.SHA256 && c.Origin.Ingress == ledger.IngressKafka && c.Origin != a.Origin {
 			copies = append(copies, c.Arrival)
 		}
 	}
 	if last := len(copies) - 1; last > 0 {
 		copies = slices.Concat(copies[last:], copies[:last])
 	}
-	if a.Origin.Gate == ledger.IngressKafka {
+	if a.Origin.Ingress == ledger.IngressKafka {
 		copies = slices.Insert(copies, 0, a.Arrival)
 	}
 	return copies
@@ -127,7 +127,7 @@ func Predecessor(a *Arrival, events []ledger.Event) *ledger.Event {
 	passed := false // the copy's own event
 	for i := range events {
 		e := &events[i]
-		switch x := e.Sighting; {
+		switch x := e.Record; {
 		case e.Row != nil && e.Row.FirstSeenAt.Equal(a.OriginalAt) && first == nil:
 			first = e
 		case x == nil || a.Verdict != ledger.Drift || !x.RowFirstSeenAt.Equal(a.OriginalAt):
@@ -150,7 +150,7 @@ func Predecessor(a *Arrival, events []ledger.Event) *ledger.Event {
 }
 
 // isAcceptedVersion leaves out what only observe mode has let through, because nobody has checked its account.
-func isAcceptedVersion(x *ledger.Sighting) bool {
+func isAcceptedVersion(x *ledger.RecordEvent) bool {
 	switch {
 	case x.Verdict != ledger.Drift, x.DeliveredAt().IsZero(), !stands(x.Rejection):
 		return false
@@ -217,7 +217,7 @@ func (in *Inspector) fromLedger(ctx context.Context, tenants ledger.Tenants, pla
 
 // arrivalAt returns the one record that has had an address, or nil. The right key saves a scan.
 func (in *Inspector) arrivalAt(ctx context.Context, tenants ledger.Tenants, place ledger.RecordAddress, likely ledger.Key) (*Arrival, error) {
-	q := &ledger.AtQuery{Tenants: tenants, Place: place}
+	q := &ledger.AtQuery{Tenants: tenants, Address: place}
 	if likely.Key != "" {
 		q.Keys = []ledger.Key{likely}
 	}
@@ -226,8 +226,8 @@ func (in *Inspector) arrivalAt(ctx context.Context, tenants ledger.Tenants, plac
 		return nil, err
 	}
 	var all []*Arrival
-	for i := range at.Sightings {
-		all = append(all, ArrivalOf(&ledger.Event{Sighting: &at.Sightings[i]}))
+	for i := range at.Events {
+		all = append(all, ArrivalOf(&ledger.Event{Record: &at.Events[i]}))
 	}
 	for i := range at.Rows {
 		all = append(all, ArrivalOf(&ledger.Event{Row: &at.Rows[i]}))

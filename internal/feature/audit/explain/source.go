@@ -21,10 +21,10 @@ var partKey = regexp.MustCompile(`^(edifact|x12):(.*~|([^/]*/){3}.*:)|^` + docal
 // which checks tenants.
 func (in *Inspector) SourceOf(ctx context.Context, e *ledger.Event) *split.Source {
 	a := ArrivalOf(e)
-	if a == nil || in.Records == nil || a.Origin.Gate != ledger.IngressKafka {
+	if a == nil || in.Records == nil || a.Origin.Ingress != ledger.IngressKafka {
 		return nil
 	}
-	if !partKey.MatchString(a.Key.Key) && (e.Sighting == nil || !partKey.MatchString(e.Sighting.Key)) {
+	if !partKey.MatchString(a.Key.Key) && (e.Record == nil || !partKey.MatchString(e.Record.Key)) {
 		return nil
 	}
 	defer records.EndTurn(ctx)
@@ -46,7 +46,7 @@ func (in *Inspector) findSource(ctx context.Context, q *inspection) {
 	if q.raw != nil {
 		q.Source = sourceIn(q.raw.Record)
 	} else {
-		q.Source = in.SourceOf(ctx, &ledger.Event{Row: q.Row, Sighting: q.Sighting})
+		q.Source = in.SourceOf(ctx, &ledger.Event{Row: q.Row, Record: q.Sighting})
 	}
 }
 

@@ -12,8 +12,8 @@ func RejectionOf(e *ledger.Event) *ledger.Rejection {
 	switch {
 	case e.Row != nil:
 		return e.Row.Rejection
-	case e.Sighting != nil:
-		return e.Sighting.Rejection
+	case e.Record != nil:
+		return e.Record.Rejection
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func Standing(events []ledger.Event) (words string, about *ledger.Event) {
 		} else if !stands(r) {
 			rejected = e
 		}
-		if waiting == nil && e.Sighting != nil && e.Sighting.State == ledger.ActOpen {
+		if waiting == nil && e.Record != nil && e.Record.State == ledger.ActOpen {
 			waiting = e
 		}
 	}
@@ -90,7 +90,7 @@ func lastDelivery(row *ledger.Found, events []ledger.Event) string {
 			return "Delivered again, after " + row.Rejection.By.Actor + " had rejected it."
 		case row.Forwarded == ledger.ForwardedCommitted:
 			return "Delivered on " + on + "." + onlyObserved(row)
-		case row.Origin.Gate == ledger.IngressKafka:
+		case row.Origin.Ingress == ledger.IngressKafka:
 			return "Accepted on " + on + ". " + Delivery(row.Forwarded)
 		default:
 			return "Accepted on " + on + "."

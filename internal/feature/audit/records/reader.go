@@ -40,7 +40,7 @@ type Record struct {
 
 // Origin returns a raw record's ledger origin.
 func (r *Record) Origin() ledger.Origin {
-	return ledger.Origin{Gate: ledger.IngressKafka, Topic: r.TopicID, Partition: r.Partition, Epoch: r.LeaderEpoch, Offset: r.Offset}
+	return ledger.Origin{Ingress: ledger.IngressKafka, Topic: r.TopicID, Partition: r.Partition, Epoch: r.LeaderEpoch, Offset: r.Offset}
 }
 
 // IsSourceOf reports whether the filter made output, whose headers are out, from r. A

@@ -26,7 +26,7 @@ func arrival(n int64, v ledger.Verdict) records.Arrival {
 	at := time.Date(2026, 11, 1, 0, 0, int(n), 0, time.UTC)
 	return records.Arrival{
 		Scope: topics.Scope{Tenant: "acme", Flow: "as2"}, Topic: "raw-ingest.a", Verdict: v, DecidedAt: at, RecordTime: at,
-		Origin: ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1}, Offset: n},
+		Origin: ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1}, Offset: n},
 	}
 }
 

@@ -58,15 +58,15 @@ func (b *backlog) waiting() int64 {
 func (in *Installation) committedOffset(id ledger.Partition, group kadm.OffsetResponse, row *ledger.PartitionState) int64 {
 	if in.isStage {
 		at, _ := resume.OfStage(in.LedgerID, id.Topic, in.Group, group.Offset)
-		return at.Max(cmp.Or(row, &ledger.PartitionState{}).W).Offset
+		return at.Max(cmp.Or(row, &ledger.PartitionState{}).Committed).Offset
 	}
 	if row == nil {
 		return group.At
 	}
 	if _, ours := topics.Exact(in.LedgerID, id.Topic, group.At, group.LeaderEpoch, group.Metadata); ours {
-		return max(group.At, row.W.Offset)
+		return max(group.At, row.Committed.Offset)
 	}
-	return row.W.Offset
+	return row.Committed.Offset
 }
 
 // backlogs reads the committed offsets before the log ends, so that no lag is negative.

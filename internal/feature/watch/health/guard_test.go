@@ -60,8 +60,8 @@ type troubledFilter struct{}
 func (troubledFilter) Status() processor.Status {
 	names, blocked := []string{"raw.acme/0"}, []processor.BlockedPartition{{Partition: "raw.acme/1", Reason: "rights", Why: "clean.acme"}}
 	return processor.Status{
-		Sessions: 1, Running: names, Waiting: names, Strangers: names, Stuck: blocked, Held: blocked,
-		Blocked: time.Second, BlockedWhy: "acme", Failing: time.Second, FailingWhy: "acme",
+		Sessions: 1, Running: names, Waiting: names, Strangers: names, Stuck: blocked, Blocked: blocked,
+		Retrying: time.Second, RetryingWhy: "acme", Failing: time.Second, FailingWhy: "acme",
 	}
 }
 

@@ -216,8 +216,8 @@ func (in *Installation) describeGroup(ctx context.Context, fs *findings) *client
 func (fs *findings) addBlocked(raw kadm.TopicDetails, rows map[ledger.Partition]*ledger.PartitionState) {
 	var texts []string
 	for id, row := range rows {
-		if row.Held != "" && !row.Retired && ledger.TopicID(raw[row.Topic].ID) == id.Topic {
-			texts = append(texts, blockedText(fmt.Sprintf("%s/%d", row.Topic, id.Partition), row.HeldWhy))
+		if row.Blocked != "" && !row.Retired && ledger.TopicID(raw[row.Topic].ID) == id.Topic {
+			texts = append(texts, blockedText(fmt.Sprintf("%s/%d", row.Topic, id.Partition), row.BlockedWhy))
 		}
 	}
 	for _, text := range slices.Sorted(slices.Values(texts)) {

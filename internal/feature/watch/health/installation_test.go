@@ -47,7 +47,7 @@ func TestInstallationWithoutAccessToTheGroup(t *testing.T) {
 
 	now, reads := time.Unix(1e9, 0), 0
 	row := ledger.PartitionState{Topic: "raw", Partition: ledger.Partition{Topic: fake.TopicInfo("raw").TopicID}}
-	row.W.Offset = 1
+	row.Committed.Offset = 1
 	var down error
 	in := &Installation{
 		Kafka: kadm.NewClient(cl), Group: "g", IsRaw: func(string) bool { return true }, Now: func() time.Time { return now },
@@ -67,7 +67,7 @@ func TestInstallationWithoutAccessToTheGroup(t *testing.T) {
 	require.Equal(t, client.LevelFail, levels(after(stalledAfter))[areaLag])
 	require.Equal(t, 1, reads, "a record that still waits is not read again")
 
-	row.W.Offset, row.Held, row.HeldWhy = 2, "rights", "an ACL is missing"
+	row.Committed.Offset, row.Blocked, row.BlockedWhy = 2, "rights", "an ACL is missing"
 	s = after(reuseLook)
 	require.Equal(t, []string{client.LevelOK, client.LevelFail}, []string{levels(s)[areaLag], levels(s)["Partitions"]})
 

@@ -34,7 +34,7 @@ func (n *newTopics) othersStand(st *processor.Status) bool {
 		return n.isNew != nil && n.isNew(topic)
 	}
 	return slices.ContainsFunc(st.Waiting, func(p string) bool { return !n.wasReady || !isNew(p) }) ||
-		slices.ContainsFunc(st.Held, func(b processor.BlockedPartition) bool {
+		slices.ContainsFunc(st.Blocked, func(b processor.BlockedPartition) bool {
 			return b.Reason != "topics" && b.Reason != "rights" || !isNew(b.Partition)
 		})
 }

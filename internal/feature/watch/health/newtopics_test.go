@@ -18,7 +18,7 @@ func TestNewTopicsLeaveTheOthersReady(t *testing.T) {
 	r.FilterStarted(f, pingsSucceed, func() string { return "ok" }, func() (string, bool) { return "", false })
 	r.SetNewTopics(func(topic string) bool { return topic == "new" }, func() bool { return onlyNew })
 	ready := func(waiting []string, held ...processor.BlockedPartition) bool {
-		f.status = processor.Status{Sessions: 1, Waiting: waiting, Held: held}
+		f.status = processor.Status{Sessions: 1, Waiting: waiting, Blocked: held}
 		_, ready := r.body()
 		return ready
 	}

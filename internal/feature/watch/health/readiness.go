@@ -132,17 +132,17 @@ func (r *Readiness) report() (report, bool) {
 		Status: "ready", Postgres: cmp.Or(r.postgres(), "ok"), Redis: r.redis(), Kafka: cmp.Or(kafka, "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: maps.Clone(r.starting),
 		Sessions: st.Sessions, Joining: st.Joining, Running: st.Running, Pending: st.Waiting, Strangers: st.Strangers,
 	}
-	if st.Blocked > 0 {
+	if st.Retrying > 0 {
 		what := "no answer"
 		if st.Denied {
 			what = "rights missing"
 		}
-		out.Postgres = fmt.Sprintf("%s for %s (%s)", what, st.Blocked.Round(time.Second), st.BlockedWhy)
+		out.Postgres = fmt.Sprintf("%s for %s (%s)", what, st.Retrying.Round(time.Second), st.RetryingWhy)
 	}
 	for _, h := range st.Stuck {
 		out.Stuck = append(out.Stuck, blockedReport(h))
 	}
-	for _, h := range st.Held {
+	for _, h := range st.Blocked {
 		out.Held = append(out.Held, blockedReport(h))
 	}
 	if r.openTransactions != nil {
@@ -154,7 +154,7 @@ func (r *Readiness) report() (report, bool) {
 	if st.Failing > 0 {
 		out.Failing = fmt.Sprintf("for %s (%s)", st.Failing.Round(time.Second), st.FailingWhy)
 	}
-	ready := !refused && !r.lacksACLs() && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && !r.newTopics.othersStand(&st) && len(out.Pinned) == 0 && len(st.Strangers) == 0
+	ready := !refused && !r.lacksACLs() && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Retrying == 0 && !r.newTopics.othersStand(&st) && len(out.Pinned) == 0 && len(st.Strangers) == 0
 	r.newTopics.wasReady = r.newTopics.wasReady || ready
 	if !ready {
 		out.Status = "not ready"

@@ -92,7 +92,7 @@ func lostOffsets(committed map[ledger.Partition]int64, rows map[ledger.Partition
 		if row := rows[id]; row != nil && row.Retired {
 			continue
 		} else if row != nil { // a backup may be older than the partition
-			offset -= row.D.Offset
+			offset -= row.Decided.Offset
 		}
 		if offset > 0 {
 			lost.Offsets += offset

@@ -93,7 +93,7 @@ func (m *TierMetrics) RegisterMismatches(gate ledger.Ingress, t *ledger.Tiers) {
 	m.reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "dedup_hot_disagreements_total", Help: "Live Redis entries from another record that had no row in PostgreSQL. Verdicts are unaffected.",
 		ConstLabels: prometheus.Labels{"gate": gateLabel(gate)},
-	}, func() float64 { return float64(t.Stats().Witnesses[gate]) }))
+	}, func() float64 { return float64(t.Stats().Mismatches[gate]) }))
 }
 
 // RequestMetrics counts and times API requests. Series start at 0, so that

@@ -139,15 +139,15 @@ func (o *RetryLoops) logStarted(loops []ledger.Looping, storms []ledger.FlowHour
 	loops = slices.DeleteFunc(slices.Clone(loops), func(l ledger.Looping) bool { return !l.Fresh })
 	for _, l := range loops[:min(len(loops), maxLoopLine)] {
 		o.log.Warn("a partner resends in a loop", "scope", l.Scope, "flow", l.Flow, "partner", cmp.Or(l.Sender, msgkey.Sender(l.Key)),
-			"repeats_in_an_hour", l.Repeats, "interval", l.Interval.Round(time.Second).String())
+			"repeats_in_an_hour", l.Duplicates, "interval", l.Interval.Round(time.Second).String())
 	}
 	if more := len(loops) - maxLoopLine; more > 0 {
 		o.log.Warn("more keys are resent in a loop", "keys", more)
 	}
 	for _, s := range storms {
-		if slices.Contains(fresh, s.Account) {
-			o.log.Warn("a flow's duplicate rate is far above its 7-day average", "scope", s.Account, "repeats_in_an_hour", int64(s.Repeats),
-				"share", s.Repeats/s.All, "share_before", float64(s.WasRepeats)/float64(s.Were))
+		if slices.Contains(fresh, s.TenantFlow) {
+			o.log.Warn("a flow's duplicate rate is far above its 7-day average", "scope", s.TenantFlow, "repeats_in_an_hour", int64(s.Duplicates),
+				"share", s.Duplicates/s.All, "share_before", float64(s.EarlierDuplicates)/float64(s.Were))
 		}
 	}
 }
@@ -172,7 +172,7 @@ func (o *RetryLoops) logEnded(seen *ledger.LoopMonitorState, watched []ledger.Wa
 func scopesOf(storms []ledger.FlowHours) []string {
 	var all []string
 	for _, s := range storms {
-		all = append(all, s.Account)
+		all = append(all, s.TenantFlow)
 	}
 	return all
 }
@@ -186,7 +186,7 @@ func loopSeries(loops []ledger.Looping, storms []ledger.FlowHours) map[[2]string
 		series[[2]string{tenant, l.Flow}]++
 	}
 	for _, s := range storms {
-		tenant, flow, _ := strings.Cut(s.Account, ":")
+		tenant, flow, _ := strings.Cut(s.TenantFlow, ":")
 		series[[2]string{tenant, flow}] = max(series[[2]string{tenant, flow}], 1)
 	}
 	return bounded(series, maxLoops, func([2]string) [2]string { return [2]string{otherLabel, otherLabel} })

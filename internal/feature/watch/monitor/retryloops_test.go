@@ -22,7 +22,7 @@ func TestLoopSeries(t *testing.T) {
 	}
 	require.Equal(t, map[[2]string]int64{{"acme", "as2"}: 2, {"acme", "as4"}: 1, {"beta", "peppol"}: 1},
 		loopSeries([]ledger.Looping{loop("acme:as2", "as2"), loop("acme:b2b", "as4"), loop("acme:as2", "as2")},
-			[]ledger.FlowHours{{Account: "acme:as2"}, {Account: "beta:peppol"}}), "by flow, not by key space; a flow counts as one")
+			[]ledger.FlowHours{{TenantFlow: "acme:as2"}, {TenantFlow: "beta:peppol"}}), "by flow, not by key space; a flow counts as one")
 
 	var many []ledger.Looping
 	for i := range 3 * maxLoops {

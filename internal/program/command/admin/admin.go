@@ -152,7 +152,7 @@ func (s *Stores) apply(ctx context.Context, kind string, o Order, buildPlan func
 		if o.DryRun || !r.Done {
 			return r, nil
 		}
-		err = s.Ledger.Repair(ctx, ledger.Action{Actor: o.Actor, Kind: kind, Place: p.place, Reason: o.Reason, Detail: p.detail}, p.changes)
+		err = s.Ledger.Repair(ctx, ledger.Action{Actor: o.Actor, Kind: kind, Target: p.place, Reason: o.Reason, Detail: p.detail}, p.changes)
 		switch {
 		case errors.Is(err, ledger.ErrFenced) && try < maxAttempts:
 			continue
@@ -175,7 +175,7 @@ func (s *Stores) admin() *kadm.Client { return kadm.NewClient(s.Client) }
 // orphans lists the messages registered within gap. A gap that starts at or after the
 // decided offset has none.
 func (s *Stores) orphans(ctx context.Context, state ledger.PartitionState, gap ledger.Range) ([]Orphan, error) {
-	if !gap.From.Less(state.D) {
+	if !gap.From.Less(state.Decided) {
 		return nil, nil
 	}
 	rows, err := s.Ledger.Orphans(ctx, state.Partition, gap)

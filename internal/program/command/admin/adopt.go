@@ -78,7 +78,7 @@ func (s *Stores) adoptTopic(ctx context.Context, o Order, topic string) (*Report
 }
 
 func (s *Stores) adopt(ctx context.Context, p *plan, state ledger.PartitionState) (ledger.Change, error) {
-	c := ledger.Change{Partition: state.Partition, Claim: state.Claim, Group: s.Group}
+	c := ledger.Change{Partition: state.Partition, Token: state.Token, Group: s.Group}
 	n, err := s.members(ctx, state.Group)
 	if err != nil {
 		return c, err
@@ -92,7 +92,7 @@ func (s *Stores) adopt(ctx context.Context, p *plan, state ledger.PartitionState
 		return c, err
 	case g.ledgerLostCommits(state):
 		return c, refuse(state, "PostgreSQL lost records that group %q committed up to offset %d: start a filter with that group to recover them from the outputs, then try again", state.Group, g.at.Offset)
-	case g.ours && state.W.Less(g.at):
+	case g.ours && state.Committed.Less(g.at):
 		c.To = &g.at
 	}
 	p.report(state, "filtered by group %q from now on, not %q; resumes after its last committed output", s.Group, state.Group)

@@ -103,7 +103,7 @@ func outputOutcome(r *kgo.Record, known []progress) Decision {
 	switch {
 	case !ok:
 		return Unknown
-	case p.state.W.Offset > o.Origin.Offset, p.group.ours && p.group.at.Offset > o.Origin.Offset:
+	case p.state.Committed.Offset > o.Origin.Offset, p.group.ours && p.group.at.Offset > o.Origin.Offset:
 		return Committed
 	default:
 		return Aborted
@@ -121,7 +121,7 @@ func offsetOutcome(r *kgo.Record, known []progress) Decision {
 	switch {
 	case !ok:
 		return Unknown
-	case p.state.W.Offset < value.Offset:
+	case p.state.Committed.Offset < value.Offset:
 		return Aborted
 	case p.group.ours && p.group.at.Offset < value.Offset:
 		return Committed

@@ -106,7 +106,7 @@ func (s *Stores) classifyOffset(state ledger.PartitionState, o kadm.Offset) grou
 // ledgerLostCommits reports whether the group's offset shows that PostgreSQL lost commits.
 // The split stage saves its position only after a commit.
 func (g groupOffset) ledgerLostCommits(state ledger.PartitionState) bool {
-	return g.ours && !state.Intake && (state.D.Less(g.at) || state.Seq < g.seq)
+	return g.ours && !state.Intake && (state.Decided.Less(g.at) || state.Seq < g.seq)
 }
 
 // bounds returns a raw partition's log start and end offsets.

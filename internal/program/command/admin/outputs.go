@@ -86,7 +86,7 @@ func (s *Stores) readOutputs(ctx context.Context, ranges []kafkarange.Range, eac
 func (t *outputScan) add(state ledger.PartitionState, rec *kgo.Record) {
 	o, err := topics.ReadOutput(rec)
 	if err != nil || o.Released || o.ReplayID != "" || o.Origin.Partition != state.Partition.Partition ||
-		!o.MayBeFrom(state.Topic, state.Partition.Topic) || o.Origin.Offset < state.W.Offset {
+		!o.MayBeFrom(state.Topic, state.Partition.Topic) || o.Origin.Offset < state.Committed.Offset {
 		return
 	}
 	t.found, t.highest = true, max(t.highest, o.Origin.Offset)

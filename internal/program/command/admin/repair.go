@@ -39,7 +39,7 @@ const recheckWait = 30 * time.Second
 // requireSettled fails with a retryable error if the partition only seems unblocked: every
 // 10 seconds its session takes a new token, and records the block again a moment later.
 func (s *Stores) requireSettled(ctx context.Context, state ledger.PartitionState) error {
-	if state.LastHeld != heldOutputsGone {
+	if state.LastBlocked != heldOutputsGone {
 		return nil
 	}
 	g, err := s.offset(ctx, state.Group, state)
@@ -77,14 +77,14 @@ func (s *Stores) repairHeld(ctx context.Context, o Order, topic string, partitio
 			if rows++; state.Unfiltered && topic == "" {
 				continue
 			}
-			if state.Held == "" {
+			if state.Blocked == "" {
 				if err := s.requireSettled(ctx, state); err != nil {
 					return nil, err
 				}
 				continue
 			}
-			if state.Held != heldOutputsGone {
-				p.leaveBlocked(state, fmt.Sprintf("blocked with reason %q, which repair does not handle: %s", state.Held, state.HeldWhy))
+			if state.Blocked != heldOutputsGone {
+				p.leaveBlocked(state, fmt.Sprintf("blocked with reason %q, which repair does not handle: %s", state.Blocked, state.BlockedWhy))
 				continue
 			}
 			if err := s.repair(ctx, p, state, o, t); err != nil {
@@ -117,7 +117,7 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 	if err != nil {
 		return err
 	}
-	c := ledger.Change{Partition: state.Partition, Claim: state.Claim, Held: true, Outputs: outs}
+	c := ledger.Change{Partition: state.Partition, Token: state.Token, Blocked: true, Outputs: outs}
 	need := ""
 	switch {
 	case g.ours && t.Assume == AssumeAborted:
@@ -127,7 +127,7 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 	case g.ours:
 		if !t.AcceptGap {
 			need = fmt.Sprintf("%s are committed, but cannot all be recovered (%s): use --accept-gap to continue without them; resends of keys missing from the ledger will be NEW",
-				recordRange(state.W.Offset, g.at.Offset), state.HeldWhy)
+				recordRange(state.Committed.Offset, g.at.Offset), state.BlockedWhy)
 			break
 		}
 		p.report(state, "recovers from the remaining outputs and resumes at %d", g.at.Offset)
@@ -137,16 +137,16 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 		}
 		p.report(state, "the records before %d count as committed; resumes there or after the last remaining output", *t.ResumeAt)
 	case t.Assume == AssumeCommitted:
-		c.To = &state.D
-		p.report(state, "everything decided, up to %d, counts as committed; resumes at %d or after the last remaining output", state.D.Offset, state.D.Offset)
-	case t.Assume == AssumeAborted && start.Offset > state.W.Offset && !t.AcceptGap:
-		need = fmt.Sprintf("%s were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", recordRange(state.W.Offset, start.Offset))
+		c.To = &state.Decided
+		p.report(state, "everything decided, up to %d, counts as committed; resumes at %d or after the last remaining output", state.Decided.Offset, state.Decided.Offset)
+	case t.Assume == AssumeAborted && start.Offset > state.Committed.Offset && !t.AcceptGap:
+		need = fmt.Sprintf("%s were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", recordRange(state.Committed.Offset, start.Offset))
 	case t.Assume == AssumeAborted:
-		p.report(state, "records decided from %d on count as aborted; reprocessing starts after the last remaining output", state.W.Offset)
+		p.report(state, "records decided from %d on count as aborted; reprocessing starts after the last remaining output", state.Committed.Offset)
 	default:
 		need = fmt.Sprintf("cannot tell whether %s have outputs (%s): use --assume committed (not reprocessed; lost if they were not committed) or --assume aborted (reprocessed; duplicated if they were committed). "+
 			"--assume committed resumes at %d; if consumers have fewer or more records than that, as after a restore, add --resume-at with the first offset that they lack",
-			recordRange(state.W.Offset, state.D.Offset), state.HeldWhy, state.D.Offset)
+			recordRange(state.Committed.Offset, state.Decided.Offset), state.BlockedWhy, state.Decided.Offset)
 	}
 	switch {
 	case need == "":
@@ -165,8 +165,8 @@ func (s *Stores) resumeAt(ctx context.Context, state ledger.PartitionState, t Te
 	switch to := *t.ResumeAt; {
 	case to > end.Offset:
 		return nil, refuse(state, "--resume-at %d is past the log end offset %d", to, end.Offset)
-	case to < state.W.Offset:
-		return nil, refuse(state, "--resume-at %d: the ledger knows that the records before %d are committed", to, state.W.Offset)
+	case to < state.Committed.Offset:
+		return nil, refuse(state, "--resume-at %d: the ledger knows that the records before %d are committed", to, state.Committed.Offset)
 	case to < start.Offset && !t.AcceptGap:
 		return nil, refuse(state, "%s were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", recordRange(to, start.Offset))
 	}

@@ -148,7 +148,7 @@ func (s *Stores) requireUnconsumed(ctx context.Context, states []ledger.Partitio
 			return err
 		}
 		if offset.ours && !offset.ledgerLostCommits(states[i]) {
-			states[i].W = states[i].W.Max(offset.at)
+			states[i].Committed = states[i].Committed.Max(offset.at)
 		}
 	}
 	return nil
@@ -157,7 +157,7 @@ func (s *Stores) requireUnconsumed(ctx context.Context, states []ledger.Partitio
 // retireIntake records the waiting files as a gap. For a deleted topic, one offset stands for them.
 func (s *Stores) retireIntake(ctx context.Context, p *plan, states []ledger.PartitionState, exists bool, assume Assumption) error {
 	for _, state := range states {
-		to := state.W
+		to := state.Committed
 		if exists {
 			_, end, err := s.bounds(ctx, state)
 			if err != nil {
@@ -167,12 +167,12 @@ func (s *Stores) retireIntake(ctx context.Context, p *plan, states []ledger.Part
 		} else if assume != AssumeCommitted {
 			to.Offset++
 		}
-		change := ledger.Change{Partition: state.Partition, Claim: state.Claim, To: &to, Retire: true}
-		if to.Offset > state.W.Offset {
-			change.Gap = &ledger.Gap{Partition: state.Partition, Range: ledger.Range{From: state.W, To: to}, Kind: ledger.GapRetired}
-			p.report(state, "retired: any files from offset %d on get no output; a gap is recorded", state.W.Offset)
+		change := ledger.Change{Partition: state.Partition, Token: state.Token, To: &to, Retire: true}
+		if to.Offset > state.Committed.Offset {
+			change.Gap = &ledger.Gap{Partition: state.Partition, Range: ledger.Range{From: state.Committed, To: to}, Kind: ledger.GapRetired}
+			p.report(state, "retired: any files from offset %d on get no output; a gap is recorded", state.Committed.Offset)
 		} else {
-			p.report(state, "retired: every file, up to %d, is split", state.W.Offset)
+			p.report(state, "retired: every file, up to %d, is split", state.Committed.Offset)
 		}
 		p.changes = append(p.changes, change)
 	}
@@ -232,7 +232,7 @@ func retireMirroredIntake(p *plan, m *mirror, in *inventory) {
 		c := m.files.partitions[old.Partition.Partition]
 		replaced := old.Intake && in.isGone(&old) && topics.Succeeds(m.files.topic, old.Topic)
 		if replaced && c != nil && c.hasAllSplit(&old) {
-			p.changes = append(p.changes, ledger.Change{Partition: old.Partition, Claim: old.Claim, Retire: true})
+			p.changes = append(p.changes, ledger.Change{Partition: old.Partition, Token: old.Token, Retire: true})
 			p.report(old, "retired: the mirror has every file that was split")
 		}
 	}
@@ -246,9 +246,9 @@ func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLog
 		gaps = nil
 	default:
 		return refuse(state, "cannot tell whether records %d..%d have outputs: %s: add --assume committed (their copies stay duplicates) or --assume aborted (their next copies are NEW)",
-			gaps[0].From.Offset, state.D.Offset-1, doubt)
+			gaps[0].From.Offset, state.Decided.Offset-1, doubt)
 	}
-	change := ledger.Change{Partition: state.Partition, Claim: state.Claim, To: &state.D, Retire: true}
+	change := ledger.Change{Partition: state.Partition, Token: state.Token, To: &state.Decided, Retire: true}
 	var rows []ledger.Orphan
 	var offsets int64
 	for _, gap := range gaps {
@@ -257,7 +257,7 @@ func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLog
 	}
 	p.changes = append(p.changes, change)
 	if len(gaps) == 0 {
-		p.report(state, "retired: everything decided, up to %d, is committed", state.D.Offset)
+		p.report(state, "retired: everything decided, up to %d, is committed", state.Decided.Offset)
 		return nil
 	}
 	p.report(state, "retired: %d offsets from %d on were decided and have no output; a gap is recorded", offsets, gaps[0].From.Offset)

@@ -31,11 +31,11 @@ func (s *Stores) checkMirrorLag(ctx context.Context, f *findings, in *inventory,
 
 	anyLags := false
 	for _, c := range f.inOrder() {
-		if c.state.W.Offset == 0 {
+		if c.state.Committed.Offset == 0 {
 			continue
 		}
 		from, found, err := s.firstUnproven(ctx, c, f, mirrored)
-		if err == nil && found && from.Less(c.state.W) {
+		if err == nil && found && from.Less(c.state.Committed) {
 			err = s.doubtFrom(ctx, c, from)
 		}
 		if err != nil {
@@ -48,7 +48,7 @@ func (s *Stores) checkMirrorLag(ctx context.Context, f *findings, in *inventory,
 
 // doubtFrom notes the committed messages from a position on that have no output.
 func (s *Stores) doubtFrom(ctx context.Context, c *outcome, from ledger.Position) error {
-	rows, err := s.Ledger.Orphans(ctx, c.state.Partition, ledger.Range{From: from, To: c.state.W})
+	rows, err := s.Ledger.Orphans(ctx, c.state.Partition, ledger.Range{From: from, To: c.state.Committed})
 	if missing := c.withoutOutput(rows); len(missing) > 0 {
 		c.rows = append(missing, c.rows...)
 		c.lagging = true

@@ -156,8 +156,8 @@ func contentOf(header split.Lookup, payload [32]byte) [32]byte {
 // hasAllSplit reports whether an intake partition has every file that the old one is known to have split.
 func (c *copies) hasAllSplit(old *ledger.PartitionState) bool {
 	if c.last == nil {
-		return old.W.Offset == 0 && len(c.traces.all) == 0
+		return old.Committed.Offset == 0 && len(c.traces.all) == 0
 	}
 	lacksLater := slices.ContainsFunc(c.traces.all, func(t trace) bool { return !t.paired && t.millis >= c.last.millis })
-	return !lacksLater && c.last.at.offset+1 >= old.W.Offset
+	return !lacksLater && c.last.at.offset+1 >= old.Committed.Offset
 }

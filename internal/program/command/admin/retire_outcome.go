@@ -64,7 +64,7 @@ func (c *outcome) add(o *topics.Output, partition int32) (at ledger.Position, ou
 		return at, false
 	}
 
-	w, d := c.state.W, c.state.D
+	w, d := c.state.Committed, c.state.Decided
 	if !at.Less(d) {
 		c.addNewer(at, delivered)
 	}
@@ -104,14 +104,14 @@ func (c *outcome) followsBackup(at ledger.Position) bool {
 	}
 	decided, recovered := c.state.Outputs[c.state.Topic][ledger.OutputsRecoveredFrom]
 	if !recovered {
-		decided = c.state.D.Offset
+		decided = c.state.Decided.Offset
 	}
 	return at.Offset > decided
 }
 
 // epochOf returns the leader epoch of a record in clean, and the decided one for any other output.
 func (c *outcome) epochOf(o *topics.Output) (epoch int32, inClean bool) {
-	id, d := c.state.Partition.Topic, c.state.D
+	id, d := c.state.Partition.Topic, c.state.Decided
 	latest := max(c.epoch, d.Epoch)
 	if epoch, inClean = o.Epoch(id, 0, latest); !inClean && o.Origin.Offset >= d.Offset {
 		epoch, inClean = o.Epoch(id, latest+1, latest+laterEpochs)
@@ -131,7 +131,7 @@ func (c *outcome) notePlace(rec *kgo.Record, o *topics.Output, at ledger.Positio
 		c.known[rec.Topic] = map[int32]int64{}
 	}
 	from := c.known[rec.Topic][rec.Partition]
-	if at.Offset < c.state.W.Offset {
+	if at.Offset < c.state.Committed.Offset {
 		from = max(from, rec.Offset+1)
 	}
 	c.known[rec.Topic][rec.Partition] = from
@@ -142,7 +142,7 @@ func (c *outcome) complete() bool {
 	if c.reachesBack() {
 		return true
 	}
-	cleanUnseen := c.moved && c.state.D.Offset > 0 && !c.hasDelivery()
+	cleanUnseen := c.moved && c.state.Decided.Offset > 0 && !c.hasDelivery()
 	return !cleanUnseen && c.newer == 0 && len(c.gaps()) == 0
 }
 
@@ -180,7 +180,7 @@ func (c *outcome) withoutOutput(rows []ledger.Orphan) []ledger.Orphan {
 // it has need not be contiguous.
 func (c *outcome) gaps() (gaps []ledger.Range) {
 	slices.SortFunc(c.found, comparePositions)
-	from := c.state.W
+	from := c.state.Committed
 	if c.lagging {
 		from = c.lagsFrom
 	}
@@ -190,8 +190,8 @@ func (c *outcome) gaps() (gaps []ledger.Range) {
 		}
 		from = from.Max(after(at))
 	}
-	if from.Less(c.state.D) {
-		gaps = append(gaps, ledger.Range{From: from, To: c.state.D})
+	if from.Less(c.state.Decided) {
+		gaps = append(gaps, ledger.Range{From: from, To: c.state.Decided})
 	}
 	return gaps
 }
@@ -208,7 +208,7 @@ func (c *outcome) rowsIn(r ledger.Range) (rows []ledger.Orphan) {
 // doubt says why a missing output may have been committed after all, or returns "".
 func (c *outcome) doubt(logs outputLogs) string {
 	if c.lagging {
-		return fmt.Sprintf("those before %d were committed but are missing from this cluster's clean topic, so only the old cluster's consumers can have read them", c.state.W.Offset)
+		return fmt.Sprintf("those before %d were committed but are missing from this cluster's clean topic, so only the old cluster's consumers can have read them", c.state.Committed.Offset)
 	}
 	if c.reachesBack() || len(c.gaps()) == 0 {
 		return ""

@@ -16,7 +16,7 @@ func TestGapsOfAPartlyMirroredBatch(t *testing.T) {
 	ours, other := ledger.TopicID{1}, ledger.TopicID{2}
 	at := func(offset int64) ledger.Position { return ledger.Position{Offset: offset} }
 	c := &outcome{state: ledger.PartitionState{
-		Topic: "raw", Partition: ledger.Partition{Topic: ours}, PositionRow: ledger.PositionRow{W: at(10), D: at(20)},
+		Topic: "raw", Partition: ledger.Partition{Topic: ours}, PositionRow: ledger.PositionRow{Committed: at(10), Decided: at(20)},
 	}}
 	for _, offset := range []int64{10, 12, 13, 15, 18} {
 		c.rows = append(c.rows, ledger.Orphan{Origin: ledger.Origin{Offset: offset}})

@@ -54,7 +54,7 @@ func (c *outcome) former(logs outputLogs) resume.FormerPartition {
 	state := &c.state
 	former := resume.FormerPartition{
 		Key:   ledger.PositionKey{Partition: state.Partition, Topic: state.Topic, Group: state.Group},
-		Epoch: max(c.epoch, state.D.Epoch), Clean: c.cleanSeen, From: ledger.Outputs{},
+		Epoch: max(c.epoch, state.Decided.Epoch), Clean: c.cleanSeen, From: ledger.Outputs{},
 	}
 	logs.starts.Each(func(start kadm.ListedOffset) {
 		from, hasOutputs := c.known[start.Topic][start.Partition]
@@ -98,9 +98,9 @@ func (c *outcome) mayHaveExpired(former *resume.FormerPartition, logs outputLogs
 // beforeFirstNewer returns the undecided records before the first delivery that clean still has.
 func (c *outcome) beforeFirstNewer() ledger.Range {
 	if c.firstNewer == nil {
-		return ledger.Range{From: c.state.D, To: c.afterNewer}
+		return ledger.Range{From: c.state.Decided, To: c.afterNewer}
 	}
-	return ledger.Range{From: c.state.D, To: *c.firstNewer}
+	return ledger.Range{From: c.state.Decided, To: *c.firstNewer}
 }
 
 // splitBehind separates the topics that need a recovery from the other refusals in err.

@@ -101,10 +101,10 @@ func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, i
 	}
 	for _, state := range own {
 		c := add(state)
-		if !state.W.Less(state.D) {
+		if !state.Committed.Less(state.Decided) {
 			continue
 		}
-		if c.rows, err = s.Ledger.Orphans(ctx, state.Partition, ledger.Range{From: state.W, To: state.D}); err != nil {
+		if c.rows, err = s.Ledger.Orphans(ctx, state.Partition, ledger.Range{From: state.Committed, To: state.Decided}); err != nil {
 			return nil, fmt.Errorf("%s: %w", partitionName(state), err)
 		}
 	}

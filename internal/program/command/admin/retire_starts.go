@@ -35,7 +35,7 @@ func (s *Stores) leaveChosenStarts(ctx context.Context, f *findings) error {
 	for id, offset := range offsets {
 		c, old := f.mirror.raw[id.Partition], f.outcomes[id.Partition]
 		setByHand := offset.At >= 0 && !topics.Marked(offset.Metadata)
-		moved := setByHand && len(c.traces.all) == 0 && old != nil && old.state.W == old.state.D
+		moved := setByHand && len(c.traces.all) == 0 && old != nil && old.state.Committed == old.state.Decided
 		_, filtered := topics.Exact(s.Ledger.ID(), id.Topic, offset.At, offset.LeaderEpoch, offset.Metadata)
 		c.started = c.started || moved || filtered
 	}

@@ -55,8 +55,8 @@ func (s *Stores) skip(ctx context.Context, state ledger.PartitionState, to int64
 	if err != nil {
 		return nil, err
 	}
-	if !state.W.Less(at) {
-		p.report(state, "already resumes at %d, which is not before %d", state.W.Offset, to)
+	if !state.Committed.Less(at) {
+		p.report(state, "already resumes at %d, which is not before %d", state.Committed.Offset, to)
 		return p, nil
 	}
 	from, err := s.committedPosition(ctx, state)
@@ -77,7 +77,7 @@ func (s *Stores) skip(ctx context.Context, state ledger.PartitionState, to int64
 	p.detail = orphansDetail(orphans)
 	p.detail["from"], p.detail["to"] = gap.From.String(), gap.To.String()
 	p.changes = []ledger.Change{{
-		Partition: state.Partition, Claim: state.Claim, Held: state.Held != "", To: &at,
+		Partition: state.Partition, Token: state.Token, Blocked: state.Blocked != "", To: &at,
 		Gap: &ledger.Gap{Partition: state.Partition, Range: gap, Kind: ledger.GapSkip},
 	}}
 	return p, nil
@@ -97,7 +97,7 @@ func (s *Stores) committedPosition(ctx context.Context, state ledger.PartitionSt
 	case g.ledgerLostCommits(state):
 		return ledger.Position{}, refuse(state, "PostgreSQL lost records that group %q committed up to offset %d: start the filter to recover them from the outputs, then try again", state.Group, g.at.Offset)
 	case g.ours, state.Intake: // a gap of files frees no key, so its start need not be exact
-		return state.W.Max(g.at), nil
+		return state.Committed.Max(g.at), nil
 	}
 	scan, err := s.scanOutputs(ctx, state)
 	switch {
@@ -108,12 +108,12 @@ func (s *Stores) committedPosition(ctx context.Context, state ledger.PartitionSt
 	case scan.found:
 		return ledger.Position{}, refuse(state, "the group's offset is not the filter's, and outputs past the stored position are committed, up to record %d: start the filter to recover them, then try again", scan.highest)
 	}
-	return state.W, nil
+	return state.Committed, nil
 }
 
 // requireIdle fails if a filter may be processing the partition.
 func (s *Stores) requireIdle(ctx context.Context, state ledger.PartitionState, group string) error {
-	if state.Held != "" {
+	if state.Blocked != "" {
 		return nil
 	}
 	n, err := s.members(ctx, group)

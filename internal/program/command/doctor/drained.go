@@ -46,15 +46,15 @@ func (p *Partition) undrained() string {
 		return "" // the log is empty
 	case row == nil:
 		return "no record has been filtered yet"
-	case row.W == row.D && row.W.Offset >= p.End:
+	case row.Committed == row.Decided && row.Committed.Offset >= p.End:
 		return "" // whatever the group's offset says
 	case p.isForeign():
 		return "another tool set the group's offset: run the filter until it has committed"
-	case p.Stand.Learns:
+	case p.Stand.Recovers:
 		return "PostgreSQL is missing commits that Kafka has: run the filter"
-	case row.W.Offset < p.End && p.committed() >= p.End:
+	case row.Committed.Offset < p.End && p.committed() >= p.End:
 		return "filtered to the end, but the ledger has not recorded that yet: start and stop the filter"
-	case row.W.Offset < p.End:
+	case row.Committed.Offset < p.End:
 		return counted(int(p.End-p.committed()), "offset") + " left"
 	}
 	return "records were decided and not committed"

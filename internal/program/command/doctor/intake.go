@@ -34,7 +34,7 @@ func (p *checker) checkIntakePositions(ctx context.Context) []ledger.PartitionSt
 	all, err := pgx.CollectRows(rows, func(r pgx.CollectableRow) (s ledger.PartitionState, err error) {
 		var gap *int64
 		var note string
-		err = r.Scan((*uuid.UUID)(&s.Partition.Topic), &s.Partition.Partition, &s.Topic, &s.Group, &s.W.Epoch, &s.W.Offset, &s.Retired, &s.Held, &s.HeldWhy, &gap, &note)
+		err = r.Scan((*uuid.UUID)(&s.Partition.Topic), &s.Partition.Partition, &s.Topic, &s.Group, &s.Committed.Epoch, &s.Committed.Offset, &s.Retired, &s.Blocked, &s.BlockedWhy, &gap, &note)
 		if gap != nil && !p.Drained {
 			p.reportLostFiles(&s, *gap, note)
 		}
@@ -83,7 +83,7 @@ func (p *checker) checkIntakeLogs(ctx context.Context, listed kadm.TopicDetails,
 		at, _ := resume.OfStage(p.ledger, id.Topic, group, offsets[end.Topic][end.Partition].Offset)
 		start := bounds.Start[end.Topic][end.Partition].Offset
 		if i := slices.IndexFunc(all, func(s ledger.PartitionState) bool { return s.Partition == id }); i >= 0 {
-			if at = at.Max(all[i].W); at.Offset < start && !all[i].Retired {
+			if at = at.Max(all[i].Committed); at.Offset < start && !all[i].Retired {
 				p.reportLostFiles(&all[i], at.Offset, "")
 			}
 		}

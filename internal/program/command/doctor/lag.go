@@ -46,7 +46,7 @@ func (p *Partition) committed() int64 {
 	var at int64
 	switch {
 	case p.Row != nil:
-		at = p.Row.W.Offset
+		at = p.Row.Committed.Offset
 		if p.Stand.Ours {
 			at = max(at, p.Offset)
 		}

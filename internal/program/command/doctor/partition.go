@@ -170,7 +170,7 @@ func (p *snapshot) readRows(ctx context.Context, q Querier) error {
 	var hold Hold
 	var waited bool
 	p.waited = map[ledger.Partition]bool{}
-	_, err := pgx.ForEachRow(rows, []any{&id, &n, &topic, &r.Group, &r.Seq, &r.D.Epoch, &r.D.Offset, &r.W.Epoch, &r.W.Offset, &outputs, &hold.Reason, &hold.Why, &waited}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&id, &n, &topic, &r.Group, &r.Seq, &r.Decided.Epoch, &r.Decided.Offset, &r.Committed.Epoch, &r.Committed.Offset, &outputs, &hold.Reason, &hold.Why, &waited}, func() error {
 		row := r
 		row.Outputs = nil
 		at := ledger.Partition{Topic: ledger.TopicID(id), Partition: n}
@@ -284,7 +284,7 @@ func (p *snapshot) strays(router *topics.Router) []Stray {
 			state := ledger.PartitionState{PositionRow: *row, Partition: id, Topic: all[i].Topic}
 			all[i].Moved = all[i].Moved || p.layout.Mirrors(&state, route.Raw, route.Clean)
 		}
-		if row.W.Less(row.D) {
+		if row.Committed.Less(row.Decided) {
 			all[i].Open++
 		}
 	}

@@ -22,7 +22,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 		if part.Open {
 			fs.add(Warn, areaPositions, "run dedup doctor again in a moment; if it stays: dedup topics hanging", "%s: an open transaction holds the group's offset", part)
 		}
-		if part.Row != nil && part.Row.Group == p.Group && part.Next.Offset < part.Start && !part.Stand.Learns && !part.Open {
+		if part.Row != nil && part.Row.Group == p.Group && part.Next.Offset < part.Start && !part.Stand.Recovers && !part.Open {
 			fs.add(Fail, areaPositions, "raise retention.ms of the topic; docs/operator/runbook.md#gap", "%s: records %d..%d were deleted before they were read; the filter resumes at %d and records a gap",
 				part, part.Next.Offset, part.Start-1, part.Start)
 		}
@@ -31,7 +31,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 				part.judgeForeign(&fs, running)
 			}
 		}
-		if part.Stand.Ours && part.Stand.Learns && part.Stand.Gone == "" && part.Reported.Reason != "outputs_gone" {
+		if part.Stand.Ours && part.Stand.Recovers && part.Stand.Gone == "" && part.Reported.Reason != "outputs_gone" {
 			fs.add(Warn, areaPositions, "", "%s: Kafka has committed up to %d but PostgreSQL has not (failover or restore): the filter recovers %d..%d from the outputs automatically",
 				part, part.Stand.At.Offset, part.Stand.From.Offset, part.Stand.At.Offset-1)
 		}
@@ -93,8 +93,8 @@ func (p *Partition) isForeign() bool {
 	if p.Row == nil || p.Open || p.Stand.Ours {
 		return false
 	}
-	inFirstBatch := p.Row.W.Offset <= p.Start && p.Row.D.Offset > p.Start
-	return p.Stand.Found || p.Row.Seq > 0 && p.Row.D.Offset > 0 && !inFirstBatch // a command also raises seq
+	inFirstBatch := p.Row.Committed.Offset <= p.Start && p.Row.Decided.Offset > p.Start
+	return p.Stand.Found || p.Row.Seq > 0 && p.Row.Decided.Offset > 0 && !inFirstBatch // a command also raises seq
 }
 
 func (p *Partition) judgeForeign(fs *Findings, running bool) {
@@ -107,7 +107,7 @@ func (p *Partition) judgeForeign(fs *Findings, running bool) {
 		goes = "resumed after its last committed output, at %d or later; its next commit corrects the offset"
 	}
 	fs.add(Warn, areaPositions, "", "%s: %s. The filter ignores this and "+goes+". To reread messages, rewind your own group on the clean topic. To skip records: dedup skip %s --to OFFSET --reason ...",
-		p, set, p.Row.W.Offset, p)
+		p, set, p.Row.Committed.Offset, p)
 }
 
 // judgeBlocked reports why a partition is blocked. A reason recorded by a session may be
@@ -133,7 +133,7 @@ func (p *Positions) judgeBlocked(fs *Findings, part *Partition, running bool) {
 		held(Fail, part.repairs(part.Reported.Reason), "%s", part.Reported.Why)
 	case part.Reported.Reason != "":
 		held(Warn, part.repairs(part.Reported.Reason), "%s (reported by a filter that has since stopped)", part.Reported.Why)
-	case row != nil && part.Next.Offset > part.End && !part.Stand.Learns:
+	case row != nil && part.Next.Offset > part.End && !part.Stand.Recovers:
 		held(Fail, part.repairs("log_end"), "position %d is past the log end %d: the log was truncated", part.Next.Offset, part.End)
 	}
 }
@@ -180,7 +180,7 @@ func (p *Partition) lost() string {
 func (p *Partition) unknown() string {
 	from, to := p.Stand.From.Offset, p.Stand.At.Offset
 	if !p.Stand.Ours && p.Row != nil {
-		to = max(p.Row.D.Offset, from)
+		to = max(p.Row.Decided.Offset, from)
 	}
 	if to <= from {
 		return fmt.Sprintf("records from %d on", from)

@@ -16,7 +16,7 @@ func at(offset int64) ledger.Position { return ledger.Position{Offset: offset} }
 // exact is a healthy partition, committed and decided up to its log end, 8812.
 func exact() Partition {
 	return Partition{
-		Topic: "raw-ingest.as2", Number: 3, Row: &ledger.PositionRow{Group: "g", Seq: 5, D: at(8812), W: at(8812)}, Offset: 8812,
+		Topic: "raw-ingest.as2", Number: 3, Row: &ledger.PositionRow{Group: "g", Seq: 5, Decided: at(8812), Committed: at(8812)}, Offset: 8812,
 		Stand: processor.PartitionState{Found: true, Ours: true, At: at(8812)}, Next: at(8812), Start: 100, Stable: 8812, End: 8812,
 	}
 }
@@ -32,18 +32,18 @@ func TestJudgePositions(t *testing.T) {
 	requireOne(t, judged(func(*Partition) {}), "ok positions 1 partition consistent with Kafka", "")
 	requireOne(t, judged(func(p *Partition) { p.Row, p.Stand, p.Offset, p.Next = nil, processor.PartitionState{}, -1, at(0) }), "ok positions 1 partition consistent with Kafka", "")
 	unusedAfterACommand := func(p *Partition) {
-		p.Row, p.Stand, p.Offset = &ledger.PositionRow{Group: "g", Seq: 1}, processor.PartitionState{Learns: true}, -1
+		p.Row, p.Stand, p.Offset = &ledger.PositionRow{Group: "g", Seq: 1}, processor.PartitionState{Recovers: true}, -1
 	}
 	beforeItsFirstCommit := func(p *Partition) {
-		p.Row.W = at(p.Start)
-		p.Stand = processor.PartitionState{Learns: true}
+		p.Row.Committed = at(p.Start)
+		p.Stand = processor.PartitionState{Recovers: true}
 		p.Offset = -1
 	}
 	requireOne(t, judged(beforeItsFirstCommit), "ok positions 1 partition consistent with Kafka", "")
 	requireOne(t, judged(unusedAfterACommand), "ok positions 1 partition consistent with Kafka", "")
-	requireOne(t, judged(func(p *Partition) { p.Row.Seq, p.Stand = 0, processor.PartitionState{Learns: true}; p.Offset = -1 }), "ok positions 1 partition consistent with Kafka", "")
-	verify := processor.PartitionState{Found: true, Learns: true, From: at(7741), At: at(7741)}
-	foreign := func(p *Partition) { p.Offset, p.Stand, p.Row.W, p.Next = 0, verify, at(7741), at(7741) }
+	requireOne(t, judged(func(p *Partition) { p.Row.Seq, p.Stand = 0, processor.PartitionState{Recovers: true}; p.Offset = -1 }), "ok positions 1 partition consistent with Kafka", "")
+	verify := processor.PartitionState{Found: true, Recovers: true, From: at(7741), At: at(7741)}
+	foreign := func(p *Partition) { p.Offset, p.Stand, p.Row.Committed, p.Next = 0, verify, at(7741), at(7741) }
 	requireOne(t, judged(foreign), "warn positions raw-ingest.as2/3: another tool set offset 0. The filter ignores this and resumed after its last committed output, at 7741 or later; "+
 		"its next commit corrects the offset. To reread messages, rewind your own group on the clean topic. To skip records: dedup skip raw-ingest.as2/3 --to OFFSET --reason ...", "")
 	for name, c := range map[string]struct {
@@ -56,15 +56,15 @@ func TestJudgePositions(t *testing.T) {
 		},
 		"outputs gone": {
 			func(p *Partition) {
-				p.Offset, p.Row.W, p.Row.D = -1, at(8790), at(8812)
-				p.Stand = processor.PartitionState{Learns: true, From: at(8790), At: at(8790), Gone: "duplicates/3 starts at 1301, needed from 1290"}
+				p.Offset, p.Row.Committed, p.Row.Decided = -1, at(8790), at(8812)
+				p.Stand = processor.PartitionState{Recovers: true, From: at(8790), At: at(8790), Gone: "duplicates/3 starts at 1301, needed from 1290"}
 			}, "FAIL positions raw-ingest.as2/3 blocked: offset deleted, and duplicates/3 starts at 1301, needed from 1290: whether 8790..8811 have outputs is unknown",
 			"dedup repair raw-ingest.as2/3 --assume committed|aborted --reason ...",
 		},
 		"outputs gone, ours": {
 			func(p *Partition) {
-				p.Row.W, p.Row.D = at(100), at(100)
-				p.Stand = processor.PartitionState{Found: true, Ours: true, Learns: true, From: at(100), At: at(8812), Gone: "clean.as2/3 starts at 9, needed from 1"}
+				p.Row.Committed, p.Row.Decided = at(100), at(100)
+				p.Stand = processor.PartitionState{Found: true, Ours: true, Recovers: true, From: at(100), At: at(8812), Gone: "clean.as2/3 starts at 9, needed from 1"}
 			}, "FAIL positions raw-ingest.as2/3 blocked: PostgreSQL lost commits up to 8812, and clean.as2/3 starts at 9, needed from 1: the keys of 100..8811 cannot all be recovered",
 			"restore a newer backup, or: dedup repair raw-ingest.as2/3 --accept-gap --reason ...",
 		},
@@ -89,8 +89,8 @@ func TestJudgePositions(t *testing.T) {
 		},
 		"open": {func(p *Partition) { p.Open, p.Offset = true, -1 }, "warn positions raw-ingest.as2/3: an open transaction holds the group's offset", "run dedup doctor again in a moment; if it stays: dedup topics hanging"},
 		"behind": {func(p *Partition) {
-			p.Row.W, p.Row.D = at(8000), at(8000)
-			p.Stand = processor.PartitionState{Found: true, Ours: true, Learns: true, From: at(8000), At: at(8812)}
+			p.Row.Committed, p.Row.Decided = at(8000), at(8000)
+			p.Stand = processor.PartitionState{Found: true, Ours: true, Recovers: true, From: at(8000), At: at(8812)}
 		}, "warn positions raw-ingest.as2/3: Kafka has committed up to 8812 but PostgreSQL has not (failover or restore): the filter recovers 8000..8811 from the outputs automatically", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -141,11 +141,11 @@ func TestJudgeDrained(t *testing.T) {
 		"drained": {func(*Partition) {}, "ok drained 1 partition of 1 raw topic filtered to the end: committed = decided = end, none blocked"},
 		"empty":   {func(p *Partition) { p.Row, p.Start = nil, p.End }, "ok drained 1 partition of 1 raw topic filtered to the end: committed = decided = end, none blocked"},
 		"reset after": {func(p *Partition) {
-			p.Offset, p.Stand = 0, processor.PartitionState{Found: true, Learns: true, From: at(8812), At: at(8812)}
+			p.Offset, p.Stand = 0, processor.PartitionState{Found: true, Recovers: true, From: at(8812), At: at(8812)}
 		}, "ok drained 1 partition of 1 raw topic filtered to the end: committed = decided = end, none blocked"},
 		"left":    {func(p *Partition) { p.End, p.Stable = 8815, 8815 }, "FAIL drained raw-ingest.as2/3: 3 offsets left"},
-		"in hand": {func(p *Partition) { p.Row.D = at(8813) }, "FAIL drained raw-ingest.as2/3: records were decided and not committed"},
-		"unnoted": {func(p *Partition) { p.Row.W = at(8800) }, "FAIL drained raw-ingest.as2/3: filtered to the end, but the ledger has not recorded that yet: start and stop the filter"},
+		"in hand": {func(p *Partition) { p.Row.Decided = at(8813) }, "FAIL drained raw-ingest.as2/3: records were decided and not committed"},
+		"unnoted": {func(p *Partition) { p.Row.Committed = at(8800) }, "FAIL drained raw-ingest.as2/3: filtered to the end, but the ledger has not recorded that yet: start and stop the filter"},
 		"sender":  {func(p *Partition) { p.End = 8813 }, "FAIL drained raw-ingest.as2/3: a sender's transaction is open"},
 		"unread":  {func(p *Partition) { p.Row = nil }, "FAIL drained raw-ingest.as2/3: no record has been filtered yet"},
 		"open":    {func(p *Partition) { p.Open = true }, "FAIL drained raw-ingest.as2/3: an open transaction holds the group's offset"},

@@ -223,7 +223,7 @@ func (o *Order) Record(ctx context.Context, state string, counts any) error {
 	if counts != nil {
 		detail["counts"] = counts
 	}
-	a := ledger.Action{Actor: o.Actor, Kind: kindImport, Place: kept(o.Name), Reason: o.Reason, Detail: detail}
+	a := ledger.Action{Actor: o.Actor, Kind: kindImport, Target: kept(o.Name), Reason: o.Reason, Detail: detail}
 	if err := o.Ledger.Repair(ctx, a, nil); err != nil {
 		return fmt.Errorf("recording the import: %w", err)
 	}

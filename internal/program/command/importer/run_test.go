@@ -126,7 +126,7 @@ func TestADryRunCountsAsTheImport(t *testing.T) {
 	require.Positive(t, counts[0].OtherHash)
 	require.Zero(t, counts[2].Imported)
 	require.Len(t, b.acts, 4, "two imports, of which each is begun and done")
-	require.Equal(t, "maria import old.csv old cache", strings.Join([]string{b.acts[1].Actor, b.acts[1].Kind, b.acts[1].Place, b.acts[1].Reason}, " "))
+	require.Equal(t, "maria import old.csv old cache", strings.Join([]string{b.acts[1].Actor, b.acts[1].Kind, b.acts[1].Target, b.acts[1].Reason}, " "))
 	detail, err := json.Marshal(b.acts[1].Detail)
 	require.NoError(t, err)
 	require.Contains(t, string(detail), `"state":"done"`)

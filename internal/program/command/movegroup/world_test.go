@@ -96,7 +96,7 @@ func (w *world) outputsOf(raw []*kgo.Record) (outs []*kgo.Record) {
 	id, _ := l.ID(raw[0].Topic)
 	for _, rec := range raw {
 		d := topics.Decision{
-			Origin: ledger.Origin{Gate: ledger.IngressKafka, Topic: id, Partition: rec.Partition, Offset: rec.Offset},
+			Origin: ledger.Origin{Ingress: ledger.IngressKafka, Topic: id, Partition: rec.Partition, Offset: rec.Offset},
 			Scope:  "a:b", Key: "k:1", Verdict: ledger.New, Entry: ledger.Entry{FirstSeenAt: time.Unix(1, 0), ExpiresAt: time.Unix(2, 0)},
 		}
 		if isDuplicate(rec.Offset) {

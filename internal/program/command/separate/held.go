@@ -69,7 +69,7 @@ func (s *separation) noteHeld(o *output) error {
 	}
 	original, _ := topics.Last(o.record.Headers, topics.HeaderFirstOrigin)
 	held := heldCopy{message: m, raw: o.Origin, value: o.Origin, original: string(original)}
-	held.nth = o.Repeat
+	held.nth = o.DuplicateNumber
 	held.inReview = ledger.OutcomeOf(o.Verdict, o.Reason) == ledger.OutcomeReview
 	if !o.Reference {
 		held.value = topics.RecordAddress{Topic: o.record.Topic, Partition: o.record.Partition, Offset: o.record.Offset}

@@ -42,11 +42,11 @@ func (c *copies) add(rec *kgo.Record, document []byte, r *ledger.Registration, v
 		c.passed++
 		this.number, c.latest[this.recordKey] = c.passed, c.passed
 		for _, k := range r.Keys {
-			c.originals[[2]string{r.Account, k.Key}] = this
+			c.originals[[2]string{r.TenantFlow, k.Key}] = this
 		}
 		return
 	}
-	first, known := c.originals[[2]string{r.Account, v.key}]
+	first, known := c.originals[[2]string{r.TenantFlow, v.key}]
 	if !known || v.reason == ledger.ReasonCorrection {
 		return
 	}
@@ -63,7 +63,7 @@ func (c *copies) add(rec *kgo.Record, document []byte, r *ledger.Registration, v
 		return
 	}
 	if first.document != nil && this.document != nil {
-		c.reviewed = append(c.reviewed, pairOf(c.flows, r.Account, first.document, this.document))
+		c.reviewed = append(c.reviewed, pairOf(c.flows, r.TenantFlow, first.document, this.document))
 		c.ofDocuments = c.ofDocuments || r.Document.Kind != "" || slices.ContainsFunc(r.Keys, isDocument)
 	}
 }

@@ -226,7 +226,7 @@ func (t *fileTrial) matchLinked(r *ledger.Registration, value []byte) *row {
 }
 
 func numberOf(keys []ledger.Key) string {
-	x := ledger.Sighting{}
+	x := ledger.RecordEvent{}
 	x.Key = keys[0].Key
 	for _, alias := range keys[1:] {
 		x.Aliases += alias.Key + " "

@@ -79,7 +79,7 @@ func (m *fileImport) decode(ctx context.Context, batch []piece, finder ledger.Pa
 		p, name := &batch[i], batch[i].Source
 		name.File = filepath.Base(name.File)
 		records[i] = &kgo.Record{Value: p.Value, Headers: p.headers, Timestamp: time.UnixMicro(m.Listing.Times[p.file])}
-		origins[i] = ledger.Origin{Gate: ledger.IngressImport, Client: m.From, Attempt: fmt.Sprintf("%.200s", name), Offset: int64(p.file)<<32 + int64(p.Line+p.Part)}
+		origins[i] = ledger.Origin{Ingress: ledger.IngressImport, Client: m.From, Attempt: fmt.Sprintf("%.200s", name), Offset: int64(p.file)<<32 + int64(p.Line+p.Part)}
 	}
 	var g errgroup.Group
 	for n := range maxDecoders {

@@ -64,7 +64,7 @@ func (j *judge) decode(ctx context.Context, batch []*kgo.Record) error {
 	for n, d := range j.decoders {
 		g.Go(func() (err error) {
 			for i := n * len(batch) / len(j.decoders); i < (n+1)*len(batch)/len(j.decoders) && err == nil; i++ {
-				origin := ledger.Origin{Gate: ledger.IngressKafka, Partition: batch[i].Partition, Offset: batch[i].Offset}
+				origin := ledger.Origin{Ingress: ledger.IngressKafka, Partition: batch[i].Partition, Offset: batch[i].Offset}
 				j.batch[i], err = d.Registration(ctx, batch[i], origin)
 				j.batch[i].RecordTime = topics.RecordTime(batch[i])
 			}

@@ -8,7 +8,7 @@ import (
 func isFile(r *ledger.Registration) bool { return len(r.Keys) > 0 && docalias.IsFile(r.Keys[0].Key) }
 
 // transferOf names a file's transport ID within its flow.
-func transferOf(r *ledger.Registration) string { return r.Account + " " + r.Document.Envelope }
+func transferOf(r *ledger.Registration) string { return r.TenantFlow + " " + r.Document.Envelope }
 
 // rowOfTransfer is dedup_match_transfers_1: the row that an earlier file with r's transport ID has, or nil.
 func (m *memory) rowOfTransfer(r *ledger.Registration) *row {
@@ -31,7 +31,7 @@ func (m *memory) noteTransfer(of *row, r *ledger.Registration) {
 }
 
 func senderOf(r *ledger.Registration) docalias.Sender {
-	return docalias.SenderOn(r.Account, r.Document.Sender, r.Document.Envelope)
+	return docalias.SenderOn(r.TenantFlow, r.Document.Sender, r.Document.Envelope)
 }
 
 func (m *memory) noteFirstSender(made *row, r *ledger.Registration) {

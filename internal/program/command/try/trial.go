@@ -60,7 +60,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		if err := t.room(i); err != nil {
 			return err
 		}
-		document, err := t.examine(ctx, rec, t.judges[0].batch[i].Account)
+		document, err := t.examine(ctx, rec, t.judges[0].batch[i].TenantFlow)
 		if err != nil {
 			return err
 		}
@@ -75,7 +75,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		t.schemaKeys.add(current.key, rec.Key)
 		t.keyedByChange = t.keyedByChange || strings.HasPrefix(current.key, msgkey.Debezium+":")
 		if t.o.Against != nil {
-			t.changes.add(rec, t.judges[0].batch[i].Account, current, t.judges[1].judge(i, rec))
+			t.changes.add(rec, t.judges[0].batch[i].TenantFlow, current, t.judges[1].judge(i, rec))
 		}
 		t.count(rec)
 	}
@@ -119,7 +119,7 @@ func (t *trial) examineUnread(ctx context.Context, rec *kgo.Record, r *ledger.Re
 	}
 	document, err := t.judges[0].decoders[0].Value(ctx, rec)
 	if err == nil {
-		t.unread.add(rec, r.Account, document)
+		t.unread.add(rec, r.TenantFlow, document)
 	}
 	return err
 }

@@ -89,11 +89,11 @@ func (r *run) copyPages(ctx context.Context, in ledger.PageRange) error {
 	if err != nil {
 		return err
 	}
-	if _, err := r.To.Remember(ctx, found.Now, found.Facts); err != nil && !errors.Is(err, ledger.ErrOver) {
+	if _, err := r.To.PutEntries(ctx, found.Now, found.Entries); err != nil && !errors.Is(err, ledger.ErrOver) {
 		return err
 	}
-	r.due = began.Add(time.Duration(len(found.Facts)) * time.Second / time.Duration(r.Rate))
-	r.report.Facts += len(found.Facts)
+	r.due = began.Add(time.Duration(len(found.Entries)) * time.Second / time.Duration(r.Rate))
+	r.report.Facts += len(found.Entries)
 	r.report.Uncommitted += found.Uncommitted
 	return nil
 }

@@ -25,10 +25,10 @@ func (s *stores) LiveMonths(context.Context, []string) ([]ledger.PageRange, erro
 
 func (s *stores) CacheEntriesIn(_ context.Context, in ledger.PageRange, _ []string) (*ledger.CacheBatch, error) {
 	s.read = append(s.read, in)
-	return &ledger.CacheBatch{Facts: make([]ledger.CacheEntry, 10*(in.To-in.From))}, nil
+	return &ledger.CacheBatch{Entries: make([]ledger.CacheEntry, 10*(in.To-in.From))}, nil
 }
 
-func (s *stores) Remember(context.Context, ledger.Clock, []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
+func (s *stores) PutEntries(context.Context, ledger.Clock, []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
 	if len(s.read) == 1 {
 		return nil, nil
 	}

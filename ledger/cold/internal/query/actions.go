@@ -15,7 +15,7 @@ from dedup_action d `
 
 func readAuditEvent(r pgx.CollectableRow) (a ledger.AuditEvent, err error) {
 	var detail string
-	if err := r.Scan(&a.ID, &a.At, &a.Actor, &a.Kind, &a.Scope, &a.Key, &a.Place, &a.Reason, &detail); err != nil {
+	if err := r.Scan(&a.ID, &a.At, &a.Actor, &a.Kind, &a.Scope, &a.Key, &a.Target, &a.Reason, &detail); err != nil {
 		return a, fmt.Errorf("reading an audit event: %w", err)
 	}
 	a.At, a.Detail = a.At.UTC(), []byte(detail)

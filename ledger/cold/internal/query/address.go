@@ -79,18 +79,18 @@ func (r *Reader) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) 
 		return answer, nil
 	case len(q.Keys) > 0:
 		err = r.atKeys(ctx, q, answer, of)
-	case len(answer.Sightings) == 0: // a record has one verdict
+	case len(answer.Events) == 0: // a record has one verdict
 		err = r.scanAt(ctx, q, answer, of)
 	}
 	if err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(answer.Sightings, func(a, b ledger.Sighting) int { return a.SeenAt.Compare(b.SeenAt) })
+	slices.SortStableFunc(answer.Events, func(a, b ledger.RecordEvent) int { return a.SeenAt.Compare(b.SeenAt) })
 	return answer, nil
 }
 
 func validateAt(q *ledger.AtQuery) error {
-	if err := Authorize(q.Tenants, "", q.Place.Topic, q.Place.Client, q.Place.Attempt); err != nil {
+	if err := Authorize(q.Tenants, "", q.Address.Topic, q.Address.Client, q.Address.Attempt); err != nil {
 		return err
 	}
 	for _, k := range q.Keys {
@@ -98,8 +98,8 @@ func validateAt(q *ledger.AtQuery) error {
 			return err
 		}
 	}
-	isCall := q.Place.Topic == "" && q.Place.Client != "" && q.Place.Attempt != ""
-	if q.Place.Partition < 0 || q.Place.Offset < 0 || q.Place.Topic == "" && !isCall {
+	isCall := q.Address.Topic == "" && q.Address.Client != "" && q.Address.Attempt != ""
+	if q.Address.Partition < 0 || q.Address.Offset < 0 || q.Address.Topic == "" && !isCall {
 		return fmt.Errorf("%w: a valid record address is required", ledger.ErrQuery)
 	}
 	return nil
@@ -112,12 +112,12 @@ func addressArgs(ctx context.Context, s snapshot, q *ledger.AtQuery) ([]any, err
 		return nil, err
 	}
 	ids := []string{}
-	if q.Place.Topic != "" {
-		if ids, err = collect(ctx, s, pgx.RowTo[string], topicIDsSQL, q.Place.Topic); err != nil || len(ids) == 0 {
+	if q.Address.Topic != "" {
+		if ids, err = collect(ctx, s, pgx.RowTo[string], topicIDsSQL, q.Address.Topic); err != nil || len(ids) == 0 {
 			return nil, err
 		}
 	}
-	return []any{ids, q.Place.Partition, q.Place.Offset, OrNull(q.Place.Client), OrNull(q.Place.Attempt), names, ledger.MaxPage}, nil
+	return []any{ids, q.Address.Partition, q.Address.Offset, OrNull(q.Address.Client), OrNull(q.Address.Attempt), names, ledger.MaxPage}, nil
 }
 
 // readAt appends rows and events to answer, skipping an empty statement.
@@ -142,7 +142,7 @@ func readAt(ctx context.Context, s snapshot, answer *ledger.At, rowsSQL string, 
 		return err
 	}
 	seen, err := finishSeen(ctx, s, rows)
-	answer.Sightings = append(answer.Sightings, seen...)
+	answer.Events = append(answer.Events, seen...)
 	return err
 }
 

@@ -19,8 +19,8 @@ func (r *Reader) ResolveOrigins(ctx context.Context, events []ledger.Event) erro
 	for i, e := range events {
 		if e.Row != nil {
 			origins[i] = e.Row.Origin
-		} else if e.Sighting != nil {
-			origins[i] = e.Sighting.Origin
+		} else if e.Record != nil {
+			origins[i] = e.Record.Origin
 		}
 	}
 	return r.read(ctx, r.Timeout, "reading topic names", func(ctx context.Context, q snapshot) error {
@@ -29,13 +29,13 @@ func (r *Reader) ResolveOrigins(ctx context.Context, events []ledger.Event) erro
 			return err
 		}
 		var rows []*ledger.Found
-		var sightings []*ledger.Sighting
+		var sightings []*ledger.RecordEvent
 		for i, e := range events {
 			if e.Row != nil {
 				rows = append(rows, e.Row)
 				e.Row.Topic, e.Row.Forwarded = s.names[origins[i].Topic], s.forwarded(&origins[i], e.Row.ClosedBy)
-			} else if e.Sighting != nil {
-				sightings = append(sightings, e.Sighting)
+			} else if e.Record != nil {
+				sightings = append(sightings, e.Record)
 			}
 		}
 		if err := markRejected(ctx, q, rows, nil); err != nil {

@@ -77,7 +77,7 @@ const (
 const eventScopesSQL = countedScopes + ` select scope from s where scope is not null union (` + scopesSQL + `)`
 
 // messageOf returns the criteria of q that name a message, and how many there are.
-func messageOf(q *ledger.SightingsQuery) (m *ledger.RegistrationsQuery, given int) {
+func messageOf(q *ledger.RecordEventsQuery) (m *ledger.RegistrationsQuery, given int) {
 	m = &ledger.RegistrationsQuery{
 		Tenants: q.Tenants, Scope: q.Scope, Flow: q.Flow, Span: q.Span, Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, PayloadSHA256: q.PayloadSHA256,
 	}
@@ -99,7 +99,7 @@ func patternArgs(m *ledger.RegistrationsQuery) []any {
 
 // copyRows reads a page of the events of a message. Like a search for rows, it covers the
 // longest window by default.
-func copyRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, m *ledger.RegistrationsQuery, g *pager) ([]seen, error) {
+func copyRows(ctx context.Context, s snapshot, q *ledger.RecordEventsQuery, m *ledger.RegistrationsQuery, g *pager) ([]seen, error) {
 	if _, err := searchedScopes(ctx, s, m, g); err != nil {
 		return nil, err
 	}

@@ -98,14 +98,14 @@ func (r *Reader) FeedFiles(ctx context.Context, tenants ledger.Tenants, feed str
 		var found ledger.At
 		err = readAt(ctx, s, &found, feedRowsSQL, nil, feedEventsSQL, []any{feed, names, review.RecentFiles + 1})
 		files.Delivered = found.Rows[:min(len(found.Rows), review.RecentFiles)]
-		files.Others = found.Sightings[:min(len(found.Sightings), review.RecentFiles)]
-		files.More = max(len(found.Rows), len(found.Sightings)) > review.RecentFiles
+		files.Others = found.Events[:min(len(found.Events), review.RecentFiles)]
+		files.More = max(len(found.Rows), len(found.Events)) > review.RecentFiles
 		return err
 	})
 }
 
 // HeldFiles lists the files of a feed that an answer has held or a person has dismissed.
-func (r *Reader) HeldFiles(ctx context.Context, q *review.HeldQuery) (*ledger.Sightings, error) {
+func (r *Reader) HeldFiles(ctx context.Context, q *review.HeldQuery) (*ledger.RecordEvents, error) {
 	g, err := newPager(q.Page, 1, "held files", q.Feed)
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (r *Reader) HeldFiles(ctx context.Context, q *review.HeldQuery) (*ledger.Si
 		at = new(micro(g.At))
 	}
 
-	page := &ledger.Sightings{}
+	page := &ledger.RecordEvents{}
 	filter := &review.Filter{Tenants: q.Tenants, Feed: q.Feed}
 	return page, r.filtered(ctx, "listing a feed's held files", filter, func(ctx context.Context, s snapshot) error {
 		names, err := tenantNames(ctx, s, q.Tenants)
@@ -167,8 +167,8 @@ from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $
 
 // markEqualFiles compares the equal files among some events with their first copies. The event of a file that an
 // answer holds has no hash, and gets that of its first copy.
-func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
-	var files []*ledger.Sighting
+func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.RecordEvent) error {
+	var files []*ledger.RecordEvent
 	var scopes, keys, flows, senders, ids, feeds []string
 	var firsts, arrivals, seen []time.Time
 	var waiting []bool

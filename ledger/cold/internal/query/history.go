@@ -155,12 +155,12 @@ func finishEvents(ctx context.Context, s snapshot, events []event) ([]ledger.Eve
 	}
 	all := make([]ledger.Event, 0, len(events))
 	for _, e := range events {
-		told := ledger.Event{At: e.at, Act: e.act}
+		told := ledger.Event{At: e.at, Audit: e.act}
 		switch e.kind {
 		case kindRow:
 			told.Row, founds = &founds[0], founds[1:]
 		case kindSighting:
-			told.Sighting, seens = &seens[0], seens[1:]
+			told.Record, seens = &seens[0], seens[1:]
 		}
 		all = append(all, told)
 	}

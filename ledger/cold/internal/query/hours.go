@@ -71,7 +71,7 @@ func sums(columns, statuses string) string {
 func readHour(r pgx.CollectableRow) (h ledger.Hour, err error) {
 	into := []any{
 		&h.At, &h.Scope, &h.New.Count, &h.New.Bytes, &h.Seen.Count, &h.Seen.Bytes, &h.Drift.Count, &h.Drift.Bytes, &h.Invalid.Count, &h.Invalid.Bytes,
-		&h.Versions, &h.Repeats, &h.Unknown, &h.Incomplete, &h.WholeDay, &h.Requests, &h.Observed,
+		&h.Versions, &h.Duplicates, &h.Unknown, &h.Incomplete, &h.WholeDay, &h.Requests, &h.Observed,
 		&h.Items.Open, &h.Items.Released, &h.Items.Dismissed, &h.Items.Equal, &h.Sent.Released, &h.Sent.Redriven, &h.Sent.Replayed, &h.Rejected,
 	}
 	if err = r.Scan(into[:len(r.RawValues())]...); err != nil {

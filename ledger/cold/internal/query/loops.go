@@ -56,10 +56,10 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 	if err := Authorize(q.Tenants, q.Scope); err != nil {
 		return nil, err
 	}
-	if q.MinRepeats < 1 {
+	if q.MinDuplicates < 1 {
 		return nil, fmt.Errorf("%w: the minimum number of duplicates must be at least 1", ledger.ErrQuery)
 	}
-	g, err := newPager(q.Page, 2, "loops", q.Scope, q.MinRepeats)
+	g, err := newPager(q.Page, 2, "loops", q.Scope, q.MinDuplicates)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 }
 
 func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
-	span, least := ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}, min(q.MinRepeats, int64(r.KeepPerKey))
+	span, least := ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}, min(q.MinDuplicates, int64(r.KeepPerKey))
 	args, err := filterArgs(ctx, s, &review.Filter{Tenants: q.Tenants}, span.Since, span.Until)
 	if err != nil {
 		return nil, err
@@ -116,10 +116,10 @@ func loopsOf(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, al
 			continue
 		}
 		h := ledger.Key{Scope: c.Scope, Key: c.Key}.Digest()
-		batch.Queue(loopRowSQL, h, c.Scope, c.Key, c.FirstSeenAt, micro(g.Since), q.MinRepeats).Query(func(rows pgx.Rows) error {
+		batch.Queue(loopRowSQL, h, c.Scope, c.Key, c.FirstSeenAt, micro(g.Since), q.MinDuplicates).Query(func(rows pgx.Rows) error {
 			for rows.Next() {
 				c.row = true
-				if err := rows.Scan(&c.Flow, &c.Repeats, &c.Drifts, &c.LastSeenAt, &c.Open); err != nil {
+				if err := rows.Scan(&c.Flow, &c.Duplicates, &c.Drifts, &c.LastSeenAt, &c.Open); err != nil {
 					return fmt.Errorf("reading a row: %w", err)
 				}
 				c.LastSeenAt = c.LastSeenAt.UTC()

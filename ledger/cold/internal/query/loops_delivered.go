@@ -54,12 +54,12 @@ func deliveredLoops(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pa
 	var loops []looping
 	read := func(row pgx.CollectableRow) (found, error) {
 		var l looping
-		newest, err := scanFound(row, &l.Key, &l.Repeats, &l.FirstSeenAt, &l.ReceivedEvery)
+		newest, err := scanFound(row, &l.Key, &l.Duplicates, &l.FirstSeenAt, &l.ReceivedEvery)
 		loops = append(loops, l)
 		return newest, err
 	}
 	rows, err := collect(ctx, s, read, deliveredLoopsSQL,
-		micro(g.Since), micro(g.Till), q.MinRepeats, names, OrNull(q.Scope), at, g.key(0), g.key(1), g.limit+1)
+		micro(g.Since), micro(g.Till), q.MinDuplicates, names, OrNull(q.Scope), at, g.key(0), g.key(1), g.limit+1)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}

@@ -82,7 +82,7 @@ func addCacheEntry(r *ledger.CacheBatch, row *ledger.Found) {
 		r.Uncommitted++
 		return
 	}
-	r.Facts = append(r.Facts, ledger.CacheEntry{
+	r.Entries = append(r.Entries, ledger.CacheEntry{
 		Scope: row.Scope, Key: row.Key, Origin: row.Origin, PayloadSHA256: row.PayloadSHA256, HashMode: row.HashMode,
 		FirstSeenAt: row.FirstSeenAt, ExpiresAt: row.ExpiresAt, RetryCount: row.RetryCount,
 	})

@@ -83,16 +83,16 @@ func (r *rejection) names(o *ledger.Origin, at time.Time, payload [32]byte) bool
 	switch {
 	case !slices.Equal(r.payload, payload[:]):
 		return false
-	case o.Gate == ledger.IngressKafka:
+	case o.Ingress == ledger.IngressKafka:
 		return r.raw == rawRecord{uuid.UUID(o.Topic), o.Partition, o.Offset}
-	case o.Gate == ledger.IngressImport && o.Client == ledger.ReleaseClient:
+	case o.Ingress == ledger.IngressImport && o.Client == ledger.ReleaseClient:
 		return r.release && r.first.Equal(at)
 	}
 	return r.registered == at.UnixMicro()
 }
 
 // mark notes on an event that it was rejected, or that the rejection explains it or matters for its review.
-func (r *rejection) mark(x *ledger.Sighting) {
+func (r *rejection) mark(x *ledger.RecordEvent) {
 	content := cmp.Or(x.CanonicalSHA256, x.PayloadSHA256)
 	equal := slices.Equal(r.version, content[:]) || slices.Equal(r.payload, x.PayloadSHA256[:])
 	ofRow := r.key == x.RowKey && r.first.Equal(x.RowFirstSeenAt)
@@ -117,7 +117,7 @@ func (r *rejection) mark(x *ledger.Sighting) {
 }
 
 // markRejected adds the rejections to rows and events.
-func markRejected(ctx context.Context, q snapshot, rows []*ledger.Found, events []*ledger.Sighting) error {
+func markRejected(ctx context.Context, q snapshot, rows []*ledger.Found, events []*ledger.RecordEvent) error {
 	var scopes, keys []string
 	for _, f := range rows {
 		scopes, keys = append(scopes, f.Scope), append(keys, cmp.Or(f.AliasOf, f.Key))

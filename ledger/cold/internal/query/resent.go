@@ -29,9 +29,9 @@ from unnest($1::bytea[], $2::uuid[], $3::integer[], $4::bigint[], $5::text[])
 
 // markResent adds what events do not show: when a duplicate was released,
 // and that an open item is about to be sent.
-func markResent(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
-	events = slices.DeleteFunc(slices.Clone(events), func(x *ledger.Sighting) bool {
-		return x.Origin.Gate != ledger.IngressKafka || x.State == ledger.ActDismissed || x.State == ledger.ActRedriven
+func markResent(ctx context.Context, q snapshot, events []*ledger.RecordEvent) error {
+	events = slices.DeleteFunc(slices.Clone(events), func(x *ledger.RecordEvent) bool {
+		return x.Origin.Ingress != ledger.IngressKafka || x.State == ledger.ActDismissed || x.State == ledger.ActRedriven
 	})
 	n := len(events)
 	if n == 0 {

@@ -139,7 +139,7 @@ order by d.seen_at ` + order + `, d.scope ` + order + `, ` + tie + ` ` + order +
 }
 
 // ReviewItems lists the events that match a filter.
-func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger.Sightings, error) {
+func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger.RecordEvents, error) {
 	g, err := newPager(q.Page, 2, "review", q.Flow, q.Partner, q.Reason+strings.Join(ItemArg(&q.Filter), ""), q.Verdict, q.Newest, q.Closed)
 	if err != nil {
 		return nil, err
@@ -148,7 +148,7 @@ func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger
 	if q.Closed {
 		back = ledger.DefaultSince
 	}
-	answer := &ledger.Sightings{}
+	answer := &ledger.RecordEvents{}
 	return answer, r.filtered(ctx, "listing review items", &q.Filter, func(ctx context.Context, s snapshot) error {
 		g.span(q.Span, s.now, back)
 		args, err := filterArgs(ctx, s, &q.Filter, micro(g.Since), micro(g.Till))
@@ -175,7 +175,7 @@ func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger
 }
 
 // markRevised gives events the reason that reasonSQL groups them by.
-func markRevised(ctx context.Context, s snapshot, events []ledger.Sighting) error {
+func markRevised(ctx context.Context, s snapshot, events []ledger.RecordEvent) error {
 	var created, revised time.Time
 	err := s.tx.QueryRow(ctx, `select (`+createdAtSQL+`), (`+revisedAtSQL+`)`).Scan(&created, &revised)
 	for i := range events {

@@ -85,7 +85,7 @@ func countGroups(ctx context.Context, s snapshot, c *review.Counts, args []any) 
 			c.FeedItems++
 		}
 		tenant, _, _ := bytes.Cut(v[2], []byte(":"))
-		item := &ledger.Sighting{Flow: string(v[3]), Key: string(v[4]), Sender: string(v[5]), Aliases: string(v[7])}
+		item := &ledger.RecordEvent{Flow: string(v[3]), Key: string(v[4]), Sender: string(v[5]), Aliases: string(v[7])}
 		partner := review.PartnerOf(item)
 		row := counts[counted{Reason: string(v[1]), Tenant: string(tenant), Partner: partner}]
 		if row == nil {

@@ -78,7 +78,7 @@ func (o *originRead) into() []any {
 
 // origin drops the offset of API events, which is only an ordinal.
 func (o *originRead) origin() ledger.Origin {
-	all := ledger.Origin{Gate: ledger.Ingress(o.gate), Client: o.client, Attempt: o.attempt} //nolint:gosec // 1 to 3
+	all := ledger.Origin{Ingress: ledger.Ingress(o.gate), Client: o.client, Attempt: o.attempt} //nolint:gosec // 1 to 3
 	if o.topic != nil {
 		all.Topic, all.Partition, all.Epoch, all.Offset = ledger.TopicID(*o.topic), o.partition, o.epoch, o.offset
 	}
@@ -114,7 +114,7 @@ func sourcesOf(ctx context.Context, q snapshot, origins []ledger.Origin) (s sour
 	s = sources{map[ledger.TopicID]string{}, map[ledger.Partition]ledger.Position{}, map[ledger.Partition][]ledger.Range{}, map[ledger.Partition]int64{}}
 	var topics []string
 	for _, o := range origins {
-		if o.Gate == ledger.IngressKafka && !slices.Contains(topics, o.Topic.String()) {
+		if o.Ingress == ledger.IngressKafka && !slices.Contains(topics, o.Topic.String()) {
 			topics = append(topics, o.Topic.String())
 		}
 	}
@@ -151,7 +151,7 @@ func sourcesOf(ctx context.Context, q snapshot, origins []ledger.Origin) (s sour
 
 // forwarded determines whether a row's record reached the clean topic.
 func (s sources) forwarded(o *ledger.Origin, closedBy string) ledger.Forwarded {
-	if o.Gate != ledger.IngressKafka {
+	if o.Ingress != ledger.IngressKafka {
 		return ledger.ForwardedNone
 	}
 	of := ledger.Partition{Topic: o.Topic, Partition: o.Partition}

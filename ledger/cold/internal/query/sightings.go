@@ -23,7 +23,7 @@ select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(` + s
 
 // seen is an event with its tie-breaker.
 type seen struct {
-	ledger.Sighting
+	ledger.RecordEvent
 	tie string
 }
 
@@ -82,8 +82,8 @@ const tenantSightingsSQL = sightingColumns + `
 from unnest($12::text[]) t
 cross join lateral (select d.* from dedup_sighting d where d.scope >= t || ':' and d.scope < t || ';' and ` + sightingsWhere + sightingsOrder + `) d` + sightingsOrder
 
-// Sightings lists duplicate and invalid events.
-func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
+// RecordEvents lists duplicate and invalid events.
+func (r *Reader) RecordEvents(ctx context.Context, q *ledger.RecordEventsQuery) (*ledger.RecordEvents, error) {
 	if err := Authorize(q.Tenants, q.Scope, q.Flow, q.State, q.Reason, q.Key, q.Prefix); err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledg
 	if err != nil {
 		return nil, err
 	}
-	answer := &ledger.Sightings{}
+	answer := &ledger.RecordEvents{}
 	err = r.read(ctx, timeout, "listing sightings", func(ctx context.Context, s snapshot) (err error) {
 		var rows []seen
 		if given == 1 {
@@ -121,7 +121,7 @@ func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledg
 	return answer, nil
 }
 
-func sightingRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, g *pager) ([]seen, error) {
+func sightingRows(ctx context.Context, s snapshot, q *ledger.RecordEventsQuery, g *pager) ([]seen, error) {
 	names, err := tenantNames(ctx, s, q.Tenants)
 	if err != nil {
 		return nil, err
@@ -139,7 +139,7 @@ func sightingRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, g *
 }
 
 // sightingArgs returns $1 to $11.
-func sightingArgs(q *ledger.SightingsQuery, g *pager) []any {
+func sightingArgs(q *ledger.RecordEventsQuery, g *pager) []any {
 	till := g.Till
 	var at any
 	if g.begun {
@@ -158,7 +158,7 @@ func sightingArgs(q *ledger.SightingsQuery, g *pager) []any {
 const stateOpen = "open"
 
 // finishSeen gives sightings the names of their topics.
-func finishSeen(ctx context.Context, q snapshot, rows []seen) ([]ledger.Sighting, error) {
+func finishSeen(ctx context.Context, q snapshot, rows []seen) ([]ledger.RecordEvent, error) {
 	origins := make([]ledger.Origin, len(rows))
 	for i := range rows {
 		origins[i] = rows[i].Origin
@@ -167,16 +167,16 @@ func finishSeen(ctx context.Context, q snapshot, rows []seen) ([]ledger.Sighting
 	if err != nil {
 		return nil, err
 	}
-	all, events := make([]ledger.Sighting, len(rows)), make([]*ledger.Sighting, len(rows))
+	all, events := make([]ledger.RecordEvent, len(rows)), make([]*ledger.RecordEvent, len(rows))
 	for i := range rows {
-		all[i], events[i] = rows[i].Sighting, &all[i]
+		all[i], events[i] = rows[i].RecordEvent, &all[i]
 		all[i].NameReused = s.nameReused(&all[i].Origin)
 	}
 	return all, s.describe(ctx, q, events)
 }
 
 // describe adds the topic names to events, and whether they reached clean.
-func (s sources) describe(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
+func (s sources) describe(ctx context.Context, q snapshot, events []*ledger.RecordEvent) error {
 	for _, x := range events {
 		if x.Topic = s.names[x.Origin.Topic]; ledger.IsCorrection(x.Verdict, x.Reason) || x.DeliveredAs == ledger.DeliveredObserved {
 			x.Forwarded = s.forwarded(&x.Origin, "")

@@ -64,11 +64,11 @@ func (r *Reader) Trail(ctx context.Context, events []ledger.Event) (*review.Trai
 	for _, e := range events {
 		if e.Row != nil {
 			records = append(records, record{e.Row.Origin, e.Row.PayloadSHA256})
-		} else if e.Sighting != nil {
-			records = append(records, record{e.Sighting.Origin, e.Sighting.PayloadSHA256})
+		} else if e.Record != nil {
+			records = append(records, record{e.Record.Origin, e.Record.PayloadSHA256})
 		}
 	}
-	records = slices.DeleteFunc(records, func(r record) bool { return r.Gate != ledger.IngressKafka })
+	records = slices.DeleteFunc(records, func(r record) bool { return r.Ingress != ledger.IngressKafka })
 	for _, r := range records {
 		if !slices.Contains(topics, [16]byte(r.Topic)) {
 			topics = append(topics, r.Topic)
@@ -76,7 +76,7 @@ func (r *Reader) Trail(ctx context.Context, events []ledger.Event) (*review.Trai
 	}
 	t := &review.Trail{}
 	return t, r.read(ctx, r.Timeout, "following a message", func(ctx context.Context, s snapshot) (err error) {
-		if i := slices.IndexFunc(events, func(e ledger.Event) bool { return e.Row != nil && e.Row.Origin.Gate != ledger.IngressAPI }); i >= 0 {
+		if i := slices.IndexFunc(events, func(e ledger.Event) bool { return e.Row != nil && e.Row.Origin.Ingress != ledger.IngressAPI }); i >= 0 {
 			row := events[i].Row
 			if t.Aliases, err = collect(ctx, s, pgx.RowTo[string], aliasesSQL, row.Scope, row.Key, row.FirstSeenAt); err != nil {
 				return err
@@ -127,7 +127,7 @@ func redrivesOf(ctx context.Context, s snapshot, records []record) (all []review
 
 func failuresOf(ctx context.Context, s snapshot, events []ledger.Event, redrives []review.Redrive) ([]ledger.AuditEvent, error) {
 	var scopes, keys, places, hashes []string
-	add := func(x *ledger.Sighting) {
+	add := func(x *ledger.RecordEvent) {
 		scopes, keys = append(scopes, x.Scope, ledger.Tenant(x.Scope)+":"+x.Flow), append(keys, x.Key)
 		hashes = append(hashes, hex.EncodeToString(x.PayloadSHA256[:]))
 		at := fmt.Sprintf("/%d/%d", x.Origin.Partition, x.Origin.Offset)
@@ -136,8 +136,8 @@ func failuresOf(ctx context.Context, s snapshot, events []ledger.Event, redrives
 		}
 	}
 	for _, e := range events {
-		if e.Sighting != nil {
-			add(e.Sighting)
+		if e.Record != nil {
+			add(e.Record)
 		}
 	}
 	for i := range redrives {
