@@ -98,10 +98,6 @@ chart: ## generate the Helm chart's schema, and deploy/kubernetes from the chart
 	$(GO) test -vet=off ./internal/dev/repocheck -run HelmSchema -rewrite
 	deploy/helm/manifests.sh
 
-.PHONY: compat
-compat: ## check that nothing of a release is removed or changed; needs Git history
-	@GOGC=400 $(GO) run -buildvcs=false ./internal/dev/compat/cmd/compat
-
 .PHONY: test-unit
 test-unit: ## run the tests that need no services
 	@$(SUITE) unit $(TESTFLAGS)
@@ -151,8 +147,7 @@ long-integration: ## test-slow in ./integration
 	@$(NATIVE) test-slow PACKAGES=./integration
 long-packages: ## test-slow in all other packages
 	@$(NATIVE) test-slow PACKAGES='$(call all_but,integration)'
-long-releases: services ## compat and the upgrade tests for every release; CI has the oldest and the two newest
-	@DEDUP_TEST_RELEASES=all $(NATIVE) compat
+long-releases: services ## the upgrade tests for every release; CI has the oldest and the two newest
 	@DEDUP_TEST_SERVICES=native $(WITH_SERVICES) $(SUITE) releases $(TESTFLAGS)
 long-race-integration: ## the race detector on the unmarked tests of ./integration/...
 	@$(NATIVE) test TESTFLAGS='-race -count=1 $(TESTFLAGS)' PACKAGES=./integration/...

@@ -10,7 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 const buildNames = "a commit, a release such as 0.3.0, the path of a program, or . for the working tree"

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 	"dedupledger/topics"
 )
 

@@ -17,8 +17,8 @@ var rejections = flag.Int("rejections", 500, "the rejected invoices of Benchmark
 
 // The consumer's rejections are not what is measured, so one statement makes them all.
 const rejectAllSQL = `
-select dedup_give_back_1(false, 'erp', 'outage', scope, key, first_seen_at,
-    dedup_delivery_1(origin_topic, origin_partition, origin_offset, first_seen_at),
+select dedup_give_back(false, 'erp', 'outage', scope, key, first_seen_at,
+    dedup_delivery(origin_topic, origin_partition, origin_offset, first_seen_at),
     concat_ws('/', $1::text, origin_partition, origin_offset), false)
 from dedup_ledger where alias_of is null`
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 // peersCommand selects the comparison with Bento and Kafka Streams.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 func TestWorkloadsMatchTheirDescription(t *testing.T) {

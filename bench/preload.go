@@ -49,7 +49,7 @@ func preload(ctx context.Context, c *pgx.Conn, rows, months int64) error {
 
 func loadMonth(ctx context.Context, c *pgx.Conn, month time.Time, from, to int64) error {
 	const step = 2_000_000
-	if _, err := c.Exec(ctx, "select dedup_month_1($1)", month); err != nil {
+	if _, err := c.Exec(ctx, "select dedup_month($1)", month); err != nil {
 		return err
 	}
 	for ; from < to; from += step {

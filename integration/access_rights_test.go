@@ -163,7 +163,7 @@ func TestPostgresRightTakenAwayAndGranted(t *testing.T) {
 	for i, c := range []struct{ privilege, on, named string }{
 		{"insert", "dedup_ledger", "INSERT on dedup_ledger"},
 		{"update", "dedup_position", "UPDATE on dedup_position"},
-		{"execute", "function " + ask[string](t, b, `select oid::regprocedure::text from pg_proc where proname = 'dedup_register_8'`), "EXECUTE on dedup_register_8"},
+		{"execute", "function " + ask[string](t, b, `select oid::regprocedure::text from pg_proc where proname = 'dedup_register'`), "EXECUTE on dedup_register"},
 	} {
 		b.produce(t, orders("acme:edifact", 100*i, 5)...)
 		b.awaitOutputs(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 // Release 0.1.0 filters beside the actions, and later recovers from a clean topic that

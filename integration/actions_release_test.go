@@ -123,7 +123,7 @@ func TestActionsReopenWithRedisFull(t *testing.T) {
 	check := func() answered { return o.f.check(t, "", "acme:api", "k", strings.Repeat("a", 64)) }
 	until(t, "Redis answers", func(context.Context) (bool, error) { return check().body["answeredBy"] == "hot", nil })
 	o.f.kill(t)
-	o.asOwner(t, `select dedup_reopen_1(false, 'ops', 'INC-88', 'acme:api', 'hdr:k')`)
+	o.asOwner(t, `select dedup_reopen(false, 'ops', 'INC-88', 'acme:api', 'hdr:k')`)
 	o.f = o.serve(t)
 	require.NoError(t, redisClient(t, redis.Addr()).Do(t.Context(), "config", "set", "maxmemory-policy", "noeviction", "maxmemory", "1").Err())
 

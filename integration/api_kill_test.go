@@ -201,7 +201,7 @@ func TestServeStoppedUnderLoad(t *testing.T) {
 func TestServeKilledUnderLoadControl(t *testing.T) {
 	t.Parallel()
 	r := newRepeating(t)
-	text := ask[string](t, r.b, `select pg_get_functiondef('dedup_repeats_2'::regproc)`)
+	text := ask[string](t, r.b, `select pg_get_functiondef('dedup_repeats'::regproc)`)
 	const adds = "set retry_count = l.retry_count + x.n"
 	require.Equal(t, 1, strings.Count(text, adds))
 	r.b.asOwner(t, strings.Replace(text, adds, "set retry_count = l.retry_count + x.n * 0", 1))

@@ -247,7 +247,7 @@ func TestRaceOverBothGates(t *testing.T) {
 func TestRaceControl(t *testing.T) {
 	t.Parallel()
 	r, rng := newRace(t), seeded(t)
-	text := ask[string](t, r.b, `select pg_get_functiondef('dedup_takeover_3'::regproc)`)
+	text := ask[string](t, r.b, `select pg_get_functiondef('dedup_takeover'::regproc)`)
 	const own = "and d.origin_client || '/' || d.origin_attempt = x.attempt"
 	require.Equal(t, 1, strings.Count(text, own))
 	r.b.asOwner(t, strings.Replace(text, own, "", 1))

@@ -66,7 +66,7 @@ func (b *bundle) fillOldMonth(t *testing.T, f *filter) {
 	b.produce(t, ordersAndResends(1)...)
 	b.check(t)
 	f.term(t)
-	b.asOwner(t, `select dedup_month_1('2019-03-15');
+	b.asOwner(t, `select dedup_month('2019-03-15');
 		update dedup_ledger set first_seen_at = '2019-03-15Z', last_seen_at = '2019-03-16Z', expires_at = '2019-04-15Z';
 		update dedup_sighting set seen_at = '2019-03-16Z', row_first_seen_at = case when key is not null then '2019-03-15Z'::timestamptz end, state = replace(state, 'open', 'dismissed')`)
 }
@@ -148,7 +148,7 @@ func (b *bundle) killArchiver(t *testing.T, env []string, visited map[string]boo
 func TestArchiveSurvivesAKillAtEveryStatement(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1})
-	b.asOwner(t, `select dedup_month_1('2019-03-15');
+	b.asOwner(t, `select dedup_month('2019-03-15');
 		insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
 		select n, '2019-03-15', '2019-03-15', '2019-03-16', 3, 't' || n % 2 || ':as2', 'hdr:' || n, sha256(n::text::bytea), 'raw', 'as2' from generate_series(1, 70) n;
 		insert into dedup_sighting (seen_at, origin_gate, scope, key, status, payload_sha256, flow)

@@ -17,7 +17,7 @@ func TestDoctorCountsTheMonthsThatWindowsReach(t *testing.T) {
 	conn, err := pgx.Connect(t.Context(), b.db.OwnerURL)
 	require.NoError(t, err)
 	defer conn.Close(t.Context())
-	_, err = conn.Exec(t.Context(), `select dedup_month_1(now() - make_interval(months => m)) from generate_series(1, 9) m;
+	_, err = conn.Exec(t.Context(), `select dedup_month(now() - make_interval(months => m)) from generate_series(1, 9) m;
 		insert into dedup_scope (scope, max_window) values ('acme:as2', 180 * 86400)`)
 	require.NoError(t, err)
 	s, err := doctor.AskServer(t.Context(), conn)

@@ -123,7 +123,7 @@ func TestDoctorMeasuresTheKeyIndexesOfTwoMonths(t *testing.T) {
 	require.Positive(t, one.LargerKeyIndex)
 	require.Equal(t, one.LargerKeyIndex, one.KeyIndexes)
 
-	b.asOwner(t, "select dedup_month_1((now() at time zone 'UTC' - interval '1 month') at time zone 'UTC')")
+	b.asOwner(t, "select dedup_month((now() at time zone 'UTC' - interval '1 month') at time zone 'UTC')")
 	two, err := doctor.AskServer(t.Context(), conn)
 	require.NoError(t, err)
 	require.Equal(t, []int64{one.LargerKeyIndex, 2 * one.LargerKeyIndex}, []int64{two.LargerKeyIndex, two.KeyIndexes})
@@ -192,7 +192,7 @@ func TestDoctorTellsLedgerAndRedis(t *testing.T) {
 		'first_seen_at', l.first_seen_at + interval '1 millisecond', 'origin_offset', l.origin_offset + 100000))).*
 		from dedup_ledger l where origin_offset = (select min(origin_offset) from dedup_ledger)`)
 	b.asOwner(t, `update dedup_ledger set h = h + 1 where origin_offset = (select max(origin_offset) from dedup_ledger where origin_offset < 100000)`)
-	b.asOwner(t, `insert into dedup_ledger select (json_populate_record(l, json_build_object('h', dedup_digest_1(l.scope, 'hdr:alone'), 'key', 'hdr:alone', 'alias_of', 'hdr:nobody'))).*
+	b.asOwner(t, `insert into dedup_ledger select (json_populate_record(l, json_build_object('h', dedup_digest(l.scope, 'hdr:alone'), 'key', 'hdr:alone', 'alias_of', 'hdr:nobody'))).*
 		from dedup_ledger l order by origin_offset limit 1`)
 	month := ask[string](t, b, `select 'dedup_ledger' || to_char(date_trunc('month', now() at time zone 'UTC') + interval '1 month', '_YYYY_MM')`)
 	b.asOwner(t, "drop table "+month)

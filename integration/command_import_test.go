@@ -113,7 +113,7 @@ func TestImport(t *testing.T) {
 
 	// Two systems have accepted one message, and the filter's window had ended: no
 	// fault of the ledger's.
-	b.asOwner(t, `select dedup_month_1(now() - interval '10 days')`)
+	b.asOwner(t, `select dedup_month(now() - interval '10 days')`)
 	b.asOwner(t, `update dedup_ledger set first_seen_at = now() - interval '10 days', expires_at = now() - interval '5 days' where key = 'hdr:bad'`)
 	n, _ = b.bring(t, 0, b.file(t, "late.csv", cacheHeader+cached("acme:as4", "bad", "a", 7*aDay, "")))
 	require.Equal(t, int64(1), n.Imported)

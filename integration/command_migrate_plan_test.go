@@ -28,9 +28,9 @@ func TestMigratePlan(t *testing.T) {
 	require.Contains(t, b.command(t, owner, "migrate", "plan"),
 		"-- >> locks dedup_ledger: SHARE UPDATE EXCLUSIVE (reading and writing go on); ")
 	brief, whole := b.command(t, owner, "migrate", "plan"), b.command(t, owner, "migrate", "plan", "--functions")
-	require.Contains(t, brief, "--   dedup_lock_scopes_1\n")
-	require.NotContains(t, brief, "create or replace function dedup_lock_scopes_1")
-	require.Contains(t, whole, "create or replace function dedup_lock_scopes_1")
+	require.Contains(t, brief, "--   dedup_lock_scopes\n")
+	require.NotContains(t, brief, "create or replace function dedup_lock_scopes")
+	require.Contains(t, whole, "create or replace function dedup_lock_scopes")
 	t.Logf("%d lines, or %d with the functions", strings.Count(brief, "\n"), strings.Count(whole, "\n"))
 	before := plan()
 	require.Greater(t, len(before), 20)

@@ -8,7 +8,7 @@ import "testing"
 func TestFilterSummarizesNewRows(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	b.asOwner(t, "select dedup_month_1('2001-01-15')")
+	b.asOwner(t, "select dedup_month('2001-01-15')")
 	// At three rows a page, these fill more than the 16,384 pages of one step.
 	b.asOwner(t, "alter table dedup_ledger_2001_01 set (autovacuum_enabled = off, fillfactor = 10)")
 	b.asOwner(t, `insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)

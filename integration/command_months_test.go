@@ -22,7 +22,7 @@ func TestMonths(t *testing.T) {
 	r = b.try(t, nil, "months", "ensure")
 	r.requireSentence(t, "postgres.url connects as dedup_app", "connect as dedup_owner")
 
-	b.asOwner(t, "select dedup_month_1('2001-01-15')")
+	b.asOwner(t, "select dedup_month('2001-01-15')")
 	b.asOwner(t, `insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
 		select n, '2001-01-15', '2001-01-15', '2001-01-16', 3, 'acme:as2', 'hdr:' || n, sha256(''), 'raw', 'as2' from generate_series(1, 70) n`)
 	r = b.try(t, owner, "months", "ensure", "--ahead", "5")

@@ -106,7 +106,7 @@ func TestShellSearch(t *testing.T) {
 	f.check(t, "", "acme:as2", m.Want.Key, shaTwo)
 	f.check(t, "", "acme:sftp", "the same bytes", hexOf(string(m.Value)))
 	f.check(t, "", "beta:as2", m.Want.Key, hexOf(string(m.Value)))
-	b.asOwner(t, `select dedup_month_1('2024-01-15Z')`)
+	b.asOwner(t, `select dedup_month('2024-01-15Z')`)
 	b.asOwner(t, `update dedup_sighting set seen_at = '2024-01-15Z'`)
 	for args, want := range map[string]string{
 		"--file " + file:                      "acme:shared acme:sftp beta:as2",

@@ -24,7 +24,7 @@ func TestSearchFindsWhatPeopleKnow(t *testing.T) {
 	for _, key := range []string{invoice, slashed, m.Want.Key, "order-1", "177001"} {
 		require.Equal(t, "NEW", f.check(t, "", "acme:as2", key, shaOne).verdict())
 	}
-	b.asOwner(t, `select dedup_month_1(now() - interval '45 days')`)
+	b.asOwner(t, `select dedup_month(now() - interval '45 days')`)
 	b.asOwner(t, `update dedup_ledger set first_seen_at = now() - interval '45 days' where key = $1`, m.Want.Key)
 	for args, want := range map[string]string{
 		"RE-2026-0042":                         invoice,

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/compat/released"
 	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/released"
 )
 
 func TestANewTopicWithoutACLsStopsNoFilter(t *testing.T) {

@@ -120,7 +120,7 @@ func TestOneSecondApart(t *testing.T) {
 	b.check(t)
 	require.Equal(t, map[string]int{"NEW": 1, "SEEN": 1}, b.statuses(t))
 
-	b.asOwner(t, `select dedup_month_1(date_trunc('month', now() at time zone 'UTC') at time zone 'UTC' - interval '1 second')`)
+	b.asOwner(t, `select dedup_month(date_trunc('month', now() at time zone 'UTC') at time zone 'UTC' - interval '1 second')`)
 	b.asOwner(t, `update dedup_ledger set first_seen_at = date_trunc('month', now() at time zone 'UTC') at time zone 'UTC' - interval '1 second'`)
 	b.produce(t, same(0), same(1))
 	b.awaitOutputs(t)

@@ -103,6 +103,6 @@ func TestDeletedCleanTopicLeavesTheAPIOpen(t *testing.T) {
 	b.asOwner(t, restart+`, seq = 0, d_offset = 0, w_offset = 0`)
 	f = b.launch(t, 0)
 	f.awaitLog(t, "PostgreSQL may lack committed records of a blocked partition")
-	b.awaitSQL(t, `select count(*) = 2 from dedup_position where known_by = dedup_server_1()`)
+	b.awaitSQL(t, `select count(*) = 2 from dedup_position where known_by = dedup_server()`)
 	require.Equal(t, "ledger.behind_kafka", f.check(t, "", "beta:both", "k2", shaOne).verdict())
 }

@@ -139,9 +139,9 @@ func TestIsolationOfTheDatabase(t *testing.T) {
 			}
 			b.produce(t, batch...)
 			b.check(t)
-			b.requireRefusal(t, "dedup_register_8", level)
-			b.requireRefusal(t, "dedup_reject_3", level)
-			b.requireRefusal(t, "dedup_learn_7", level)
+			b.requireRefusal(t, "dedup_register", level)
+			b.requireRefusal(t, "dedup_reject", level)
+			b.requireRefusal(t, "dedup_learn", level)
 			f.term(t)
 			g.term(t)
 			b.checkStopped(t)

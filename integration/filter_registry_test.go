@@ -38,7 +38,7 @@ func TestRedeliveryKeepsItsVerdictWithoutItsSchema(t *testing.T) {
 	at := e.send(t, inHex(t, "000000006300"), inHex(t, shopOrder1))
 	// The ledger as a filter leaves it that has registered both and crashed before the commit.
 	e.asOwner(t, `insert into dedup_ledger select (jsonb_populate_record(l, jsonb_build_object(
-			'key', 'json:1', 'h', dedup_digest_1(scope, 'json:1'), 'origin_offset', 2))).* from dedup_ledger l;
+			'key', 'json:1', 'h', dedup_digest(scope, 'json:1'), 'origin_offset', 2))).* from dedup_ledger l;
 		update dedup_position set d_offset = 3 where d_offset = 1`)
 
 	refusals.Store(math.MaxInt32)

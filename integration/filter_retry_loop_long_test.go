@@ -51,7 +51,7 @@ func TestPartnerInALoop(t *testing.T) {
 	f.term(t)
 	other.awaitMetric(t, "dedup_retry_loop_keys", nil, is(1))
 	require.Empty(t, loopLines(other.text(t)))
-	b.asOwner(t, `select dedup_month_1(now() - interval '2 hours')`)
+	b.asOwner(t, `select dedup_month(now() - interval '2 hours')`)
 	b.asOwner(t, `update dedup_sighting set state = 'dismissed', seen_at = seen_at - interval '2 hours'`)
 	b.asOwner(t, `update dedup_ledger set last_seen_at = last_seen_at - interval '2 hours', first_seen_at = first_seen_at - interval '2 hours'`)
 	other.awaitMetric(t, "dedup_retry_loop_keys", nil, is(0))

@@ -39,7 +39,7 @@ func (b *bundle) awaitPurge(t *testing.T) {
 // requireAllInSync waits until the filter has verified every position on the current server.
 func (b *bundle) requireAllInSync(t *testing.T) {
 	t.Helper()
-	b.awaitSQL(t, `select bool_and(known_by = dedup_server_1()) or count(held) > 0 from dedup_position`)
+	b.awaitSQL(t, `select bool_and(known_by = dedup_server()) or count(held) > 0 from dedup_position`)
 	require.Empty(t, ask[string](t, b, `select coalesce(string_agg(held_why, '; '), '') from dedup_position`))
 	require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
 }
@@ -113,7 +113,7 @@ func TestRecoveryNeedsOnlyItsOwnOutputs(t *testing.T) {
 			b.takeOutputs(t, b.clean[0], 2)
 
 			b.launch(t, 0, oneSession)
-			b.awaitSQL(t, `select bool_and(known_by = dedup_server_1() or held is not null) from dedup_position`)
+			b.awaitSQL(t, `select bool_and(known_by = dedup_server() or held is not null) from dedup_position`)
 			require.Equal(t, "1 outputs_gone", ask[string](t, b, `select string_agg(partition || ' ' || held, ', ' order by partition) from dedup_position`),
 				"only that partition had a duplicate")
 			require.EqualValues(t, 1, b.sumOf(t, `select count(*) from dedup_ledger where origin_partition = 0`))
@@ -177,5 +177,5 @@ func TestRemovedTopicHoldsNothingBack(t *testing.T) {
 	b.start(t, 0, oneSession)
 	b.awaitSQL(t, committed, b.raw[1], 3)
 	require.Len(t, b.committedIn(t, b.clean[1]), 2)
-	require.EqualValues(t, 2, b.sumOf(t, `select count(*) from dedup_filtered_positions_1()`), "added again, it counts again")
+	require.EqualValues(t, 2, b.sumOf(t, `select count(*) from dedup_filtered_positions()`), "added again, it counts again")
 }

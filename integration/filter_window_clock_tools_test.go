@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 // Every report that the release has accepted is sent again after the move, on another partition.
@@ -22,7 +22,7 @@ func TestAReleasedLedgerMovesToTheRecordClock(t *testing.T) {
 	b.upgrade(t)
 	old.term(t)
 	// Half of the rows have expired on the ledger's clock.
-	b.asOwner(t, `select dedup_month_1(now() - interval '2h'); update dedup_ledger set first_seen_at = first_seen_at - interval '1h', expires_at = expires_at - interval '1h' where key like '%1_'`)
+	b.asOwner(t, `select dedup_month(now() - interval '2h'); update dedup_ledger set first_seen_at = first_seen_at - interval '1h', expires_at = expires_at - interval '1h' where key like '%1_'`)
 
 	(&operated{bundle: b}).edit(t, "window: 10m", "window: 10m, window_clock: record")
 	var resends []*kgo.Record

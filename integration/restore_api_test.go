@@ -91,8 +91,8 @@ func TestCallsWhilePostgresIsBehindControl(t *testing.T) {
 	s := newBehind(t)
 	s.filter.term(t)
 	s.putBack(t, s.pg, s.copied)
-	text := ask[string](t, s.bundle, `select pg_get_functiondef('dedup_caller_1'::regproc)`)
-	const asks = "cardinality(dedup_behind_1(p_scopes, p_entry)) > 0"
+	text := ask[string](t, s.bundle, `select pg_get_functiondef('dedup_caller'::regproc)`)
+	const asks = "cardinality(dedup_behind(p_scopes, p_entry)) > 0"
 	require.Equal(t, 1, strings.Count(text, asks))
 	s.asOwner(t, strings.Replace(text, asks, "false", 1))
 	require.Equal(t, map[string]int{"NEW": 6}, s.awaitVerdicts(t))
@@ -146,7 +146,7 @@ func TestCallsWhileAPartitionIsHeld(t *testing.T) {
 	f.awaitHeld(t, s.raw[0]+"/0", "outputs_gone")
 	f.awaitMetric(t, "dedup_learned_records_total", nil, func(v float64) bool { return v >= 3 })
 	s.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where partition = 0`)
-	s.awaitSQL(t, `select known_by = dedup_server_1() from dedup_position where partition = 1`)
+	s.awaitSQL(t, `select known_by = dedup_server() from dedup_position where partition = 1`)
 	for _, key := range s.lost {
 		require.Equal(t, "ledger.behind_kafka", s.ask(t, "acme:both", key).verdict())
 	}

@@ -48,7 +48,7 @@ func (b *bundle) awaitCacheCheck(t *testing.T, f *filter, clean int) {
 		})
 	}
 	waitsOrCommits("waiting for their recovery")
-	b.asOwner(t, `update dedup_position set known_by = dedup_server_1()`)
+	b.asOwner(t, `update dedup_position set known_by = dedup_server()`)
 	waitsOrCommits("Redis knows records")
 }
 

@@ -49,7 +49,7 @@ func (b *bundle) requireAPIWaitsFor(t *testing.T, topic string) {
 	b.asOwner(t, `
 		insert into dedup_position (topic_id, partition, topic, group_name, claim, timeline, seq,
 		                            d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at)
-		values (gen_random_uuid(), 0, 'unconfigured', $1, gen_random_uuid(), dedup_timeline_1(), 0, 0, 0, 0, 0, '{}', now())`, b.group)
-	b.awaitSQL(t, `select count(*) = 0 from dedup_filtered_positions_1() where topic = 'unconfigured'`)
-	require.EqualValues(t, 1, b.sumOf(t, `select count(*) from dedup_filtered_positions_1() where topic = $1`, topic))
+		values (gen_random_uuid(), 0, 'unconfigured', $1, gen_random_uuid(), dedup_timeline(), 0, 0, 0, 0, 0, '{}', now())`, b.group)
+	b.awaitSQL(t, `select count(*) = 0 from dedup_filtered_positions() where topic = 'unconfigured'`)
+	require.EqualValues(t, 1, b.sumOf(t, `select count(*) from dedup_filtered_positions() where topic = $1`, topic))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 // Release 0.3.0 writes the backup and the receipts, and runs a staging copy that writes

@@ -95,7 +95,7 @@ func TestDoctorFindsKeysThatRecoveryFoundDelivered(t *testing.T) {
 	b.awaitDrained(t)
 	f.term(t)
 	b.putBack(t, pg, backup)
-	b.asOwner(t, `create function forge() returns trigger language plpgsql as $$ begin new.known_by := public.dedup_server_1(); return new; end $$;
+	b.asOwner(t, `create function forge() returns trigger language plpgsql as $$ begin new.known_by := public.dedup_server(); return new; end $$;
 		create trigger forge before update on dedup_position for each row execute function forge();
 		update dedup_position set seq = seq`)
 	end := b.openTransaction(t, b.duplicates, 0)

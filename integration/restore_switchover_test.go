@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/proxy"
-	"dedupledger/internal/dev/compat/released"
 	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/released"
 )
 
 // at returns the database as it is reached at another host and port.
@@ -53,7 +53,7 @@ func TestSwitchoverAndBackWithRollingURLChange(t *testing.T) {
 		})
 		api.term(t)
 		if round == "back" { // as if a filter had started before the demotion
-			o.asOwner(t, `select dedup_mark_copy_2('[]')`)
+			o.asOwner(t, `select dedup_mark_copy('[]')`)
 			(&bundle{db: o.at(two.Addr(), one.Addr())}).awaitSQL(t, `select beside from dedup_home`)
 		}
 		api = o.launchServe(t)
@@ -184,7 +184,7 @@ func TestHoldThroughAPortForwardAfterARestart(t *testing.T) {
 	require.NoError(t, server.Stop(t.Context()))
 	require.NoError(t, clone.Promote(t.Context()))
 	require.NoError(t, server.Start(t.Context()))
-	o.awaitSQL(t, `select server_id = dedup_server_1() from dedup_home`)
+	o.awaitSQL(t, `select server_id = dedup_server() from dedup_home`)
 
 	o.serve(t, "DEDUP_POSTGRES_URL="+o.at(server.Addr(), clone.Addr()).AppURL)
 	require.Contains(t, hold(clone.Addr()).stderr, "may be a copy", "the archive follows no takeover")

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/compat/released"
 	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/released"
 	"dedupledger/migrations"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 // Release 0.2.0 opened an item for each identical copy, and its receipts have no topic ID.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 func TestTopicsAreAddedToAReleasesFileFromKey(t *testing.T) {

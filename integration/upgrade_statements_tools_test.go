@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 	"dedupledger/migrations"
 	"dedupledger/topics"
 )
@@ -29,7 +29,7 @@ func TestUpgradeDuringARegistration(t *testing.T) {
 	b.migrateOnlyTables(t, released.V070)
 	resume := b.pauseAtScopeInserts(t)
 	b.produce(t, ordersAndResends(1)...)
-	b.migrateDuring(t, "dedup_register_7", "dedup_close_items_1(%dedup_line_1%", resume)
+	b.migrateDuring(t, "dedup_register_7", "dedup_close_items(%dedup_line_1%", resume)
 
 	b.produce(t, append(ordersAndResends(2), b.markers("all-partitions")...)...)
 	b.check(t)
@@ -50,7 +50,7 @@ func TestUpgradeDuringARecovery(t *testing.T) {
 	b.migrateOnlyTables(t, released.V090)
 	resume := b.pauseAtScopeInserts(t)
 	old = b.launchCommand(t, program, "run", patient, patientStatements, "DEDUP_PROCESSOR_SLOT=0")
-	b.migrateDuring(t, "dedup_learn_7", "dedup_learn_rows_2(%", resume)
+	b.migrateDuring(t, "dedup_learn", "dedup_learn_rows_2(%", resume)
 
 	old.awaitReady(t)
 	b.resendForgotten(t)

@@ -19,9 +19,9 @@ func TestAnswers(t *testing.T) {
 		c        Request
 		now      Clock
 		local    time.Time
-		attempts AttemptCache
+		attempts CacheReader
 	}
-	listing := struct{ AttemptCache }{} // never called
+	listing := struct{ CacheReader }{} // never called
 	good := func() *pair {
 		sum := sha256.Sum256([]byte("a"))
 		return &pair{
@@ -47,32 +47,44 @@ func TestAnswers(t *testing.T) {
 		"entry kafka":                         {func(p *pair) { p.c.AllowedIngress = "kafka" }, false},
 		"the client named the attempt":        {func(p *pair) { p.c.Named = true }, false},
 		"named, and the cache lists attempts": {func(p *pair) { p.c.Named, p.attempts = true, listing }, true},
-		"named, listed and claimed":           {func(p *pair) { p.c.Named, p.attempts, p.c.Reserved = true, listing, true }, false},
-		"named, listed and fresh":             {func(p *pair) { p.c.Named, p.attempts, p.c.Fresh = true, listing, true }, false},
-		"named, listed, another payload":      {func(p *pair) { p.c.Named, p.attempts, p.f.PayloadSHA256[0] = true, listing, 0 }, false},
-		"fresh":                               {func(p *pair) { p.c.Fresh = true }, false},
-		"records may feed its scope":          {func(p *pair) { p.c.Shared = true }, false},
-		"a record's call":                     {func(p *pair) { p.c.Origin.Ingress = IngressKafka }, false},
-		"no key":                              {func(p *pair) { p.c.Keys = nil }, false},
-		"two keys":                            {func(p *pair) { p.c.Keys = append(p.c.Keys, p.c.Keys[0]) }, false},
-		"an INVALID":                          {func(p *pair) { p.c.Reason = "key.missing" }, false},
-		"a takeover":                          {func(p *pair) { p.c.Attempt = "gw/1" }, false},
-		"a canonical hash is asked for":       {func(p *pair) { p.c.HashMode = "edi/1" }, false},
-		"the row has a canonical hash":        {func(p *pair) { p.f.HashMode = "canonical" }, false},
-		"another payload":                     {func(p *pair) { p.f.PayloadSHA256[0]++ }, false},
-		"no fact":                             {func(p *pair) { p.f = CacheEntry{} }, false},
-		"of another key":                      {func(p *pair) { p.f.Key = "n" }, false},
-		"of another scope":                    {func(p *pair) { p.f.Scope = "t2:api" }, false},
-		"a tombstone":                         {func(p *pair) { p.f.Closed = true }, false},
-		"of a record":                         {func(p *pair) { p.f.Origin.Ingress = IngressKafka }, false},
-		"of an import":                        {func(p *pair) { p.f.Origin.Ingress = IngressImport }, false},
-		"no clock":                            {func(p *pair) { p.now = Clock{} }, false},
-		"first seen now":                      {func(p *pair) { p.f.FirstSeenAt = latest }, true},
-		"first seen later than now":           {func(p *pair) { p.f.FirstSeenAt = latest.Add(time.Microsecond) }, false},
-		"the window is over":                  {func(p *pair) { p.f.ExpiresAt = latest }, false},
-		"over since the clock was read":       {func(p *pair) { p.f.ExpiresAt = now.Postgres.Add(5 * time.Second) }, false},
-		"it ends within the margin":           {func(p *pair) { p.f.ExpiresAt = latest.Add(time.Second + 10*time.Millisecond) }, false},
-		"it ends behind the margin":           {func(p *pair) { p.f.ExpiresAt = latest.Add(time.Second + 11*time.Millisecond) }, true},
+		"named, listed and claimed": {func(p *pair) {
+			p.c.Named = true
+			p.attempts = listing
+			p.c.Reserved = true
+		}, false},
+		"named, listed and fresh": {func(p *pair) {
+			p.c.Named = true
+			p.attempts = listing
+			p.c.Fresh = true
+		}, false},
+		"named, listed, another payload": {func(p *pair) {
+			p.c.Named = true
+			p.attempts = listing
+			p.f.PayloadSHA256[0] = 0
+		}, false},
+		"fresh":                         {func(p *pair) { p.c.Fresh = true }, false},
+		"records may feed its scope":    {func(p *pair) { p.c.Shared = true }, false},
+		"a record's call":               {func(p *pair) { p.c.Origin.Ingress = IngressKafka }, false},
+		"no key":                        {func(p *pair) { p.c.Keys = nil }, false},
+		"two keys":                      {func(p *pair) { p.c.Keys = append(p.c.Keys, p.c.Keys[0]) }, false},
+		"an INVALID":                    {func(p *pair) { p.c.Reason = "key.missing" }, false},
+		"a takeover":                    {func(p *pair) { p.c.Attempt = "gw/1" }, false},
+		"a canonical hash is asked for": {func(p *pair) { p.c.HashMode = "edi/1" }, false},
+		"the row has a canonical hash":  {func(p *pair) { p.f.HashMode = "canonical" }, false},
+		"another payload":               {func(p *pair) { p.f.PayloadSHA256[0]++ }, false},
+		"no fact":                       {func(p *pair) { p.f = CacheEntry{} }, false},
+		"of another key":                {func(p *pair) { p.f.Key = "n" }, false},
+		"of another scope":              {func(p *pair) { p.f.Scope = "t2:api" }, false},
+		"a tombstone":                   {func(p *pair) { p.f.Closed = true }, false},
+		"of a record":                   {func(p *pair) { p.f.Origin.Ingress = IngressKafka }, false},
+		"of an import":                  {func(p *pair) { p.f.Origin.Ingress = IngressImport }, false},
+		"no clock":                      {func(p *pair) { p.now = Clock{} }, false},
+		"first seen now":                {func(p *pair) { p.f.FirstSeenAt = latest }, true},
+		"first seen later than now":     {func(p *pair) { p.f.FirstSeenAt = latest.Add(time.Microsecond) }, false},
+		"the window is over":            {func(p *pair) { p.f.ExpiresAt = latest }, false},
+		"over since the clock was read": {func(p *pair) { p.f.ExpiresAt = now.Postgres.Add(5 * time.Second) }, false},
+		"it ends within the margin":     {func(p *pair) { p.f.ExpiresAt = latest.Add(time.Second + 10*time.Millisecond) }, false},
+		"it ends behind the margin":     {func(p *pair) { p.f.ExpiresAt = latest.Add(time.Second + 11*time.Millisecond) }, true},
 		"a clock of yesterday, far": {func(p *pair) {
 			p.local = local.Add(time.Hour)
 			p.f.ExpiresAt = now.Postgres.Add(time.Hour + 6*time.Second)
@@ -88,7 +100,7 @@ func TestAnswers(t *testing.T) {
 			t.Parallel()
 			p := good()
 			c.change(p)
-			h := &HotCaller{attempts: p.attempts}
+			h := &HotCaller{cfg: HotCallerConfig{Hot: p.attempts}}
 			require.Equal(t, c.want, h.mayAsk(&p.c) && isDuplicate(&p.f, &p.c, p.now, p.local))
 		})
 	}

@@ -11,7 +11,9 @@ import (
 
 // CacheReader returns one cache entry per key, zero for a miss.
 type CacheReader interface {
-	GetEntry(ctx context.Context, keys []Key) ([]CacheEntry, error)
+	LiveReader
+	AttemptCache
+	GetEntries(ctx context.Context, keys []Key) ([]CacheEntry, error)
 }
 
 // HotCallerConfig configures a HotCaller.
@@ -37,8 +39,7 @@ type HotCallerConfig struct {
 // for durability: fast. Everything else goes to PostgreSQL. A Redis failure costs one
 // lookup; during a PostgreSQL outage cache hits still succeed.
 type HotCaller struct {
-	cfg      HotCallerConfig
-	attempts AttemptCache // nil leaves named attempts to PostgreSQL
+	cfg HotCallerConfig
 
 	mu       sync.Mutex
 	now      Clock           // latest reading; zero before the first
@@ -57,7 +58,6 @@ func NewHotCaller(cfg HotCallerConfig) *HotCaller {
 		cfg.Observe = func(time.Duration, int, int, error) {}
 	}
 	h := &HotCaller{cfg: cfg}
-	h.attempts, _ = cfg.Hot.(AttemptCache)
 	h.tombstones.stop = make(chan struct{})
 	return h
 }
@@ -122,7 +122,7 @@ func (h *HotCaller) lookUp(ctx context.Context, requests []Request, found reserv
 		return r
 	}
 	start := time.Now()
-	entries, ordinal, err := h.recall(ctx, requests, keys, found)
+	entries, ordinal, err := h.getEntries(ctx, requests, keys, found)
 	r.ordinal = ordinal
 	r.took = time.Since(start)
 	if err != nil { // fall back to PostgreSQL
@@ -232,7 +232,7 @@ func seenBy(f *CacheEntry, number int64) RequestResult {
 		Scope: f.Scope, Key: f.Key, Origin: f.Origin, PayloadSHA256: f.PayloadSHA256, HashMode: f.HashMode,
 		FirstSeenAt: f.FirstSeenAt, ExpiresAt: f.ExpiresAt, RetryCount: number, FactID: f.ID,
 	}
-	return RequestResult{Result: Result{Entry: e, CountDuplicates: number}, Verdict: Seen, Hot: true}
+	return RequestResult{Result: Result{Entry: e, DuplicateNumber: number}, Verdict: Seen, Hot: true}
 }
 
 // forward sends requests to PostgreSQL after flushing pending writes for their keys. A

@@ -64,7 +64,7 @@ func cacheEntryOf(r *Result) CacheEntry {
 		HashMode:      r.Entry.HashMode,
 		FirstSeenAt:   r.Entry.FirstSeenAt,
 		ExpiresAt:     r.Entry.ExpiresAt,
-		RetryCount:    max(r.Entry.RetryCount, r.CountDuplicates),
+		RetryCount:    max(r.Entry.RetryCount, r.DuplicateNumber),
 		Inserted:      r.Inserted && !r.Orphan, // a cached orphan is no mismatch
 		Succeeds:      r.Succeeds,
 	}

@@ -24,7 +24,7 @@ func result(owner int64, key string, first time.Time, repeat int64) ledger.Resul
 			Origin:      ledger.Origin{Ingress: ledger.IngressKafka, Offset: owner},
 			FirstSeenAt: first, ExpiresAt: first.Add(time.Hour),
 		},
-		Inserted: repeat == 0, CountDuplicates: repeat,
+		Inserted: repeat == 0, DuplicateNumber: repeat,
 	}
 }
 

@@ -51,7 +51,8 @@ func inManyScopes(t *testing.T, c *scopeCounter, meanwhile func(*testing.T, *led
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c.last, c.counts = map[uuid.UUID]int64{}, map[string]int64{}
-		r, want := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{Cold: c}), map[string]int64{}
+		r := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{Cold: c})
+		want := map[string]int64{}
 		for i := range 1000 {
 			f, call := apiFact("k"), apiCall("k")
 			f.Scope = fmt.Sprintf("t%d:api", i)

@@ -12,18 +12,17 @@ type CachedOrigin struct {
 	ExpiresAt time.Time
 }
 
-// CacheLookup is an optional part of a cache. The filter uses it to detect commits
-// that PostgreSQL has lost.
+// CacheLookup lets the filter detect commits that PostgreSQL has lost.
 type CacheLookup interface {
 	// Lookup returns the keys that have an entry, within a bounded time. With an error
 	// the result may be incomplete.
 	Lookup(ctx context.Context, keys []Key) ([]CachedOrigin, error)
 }
 
-// Lookup implements CacheLookup. It finds nothing if the cache has no such method.
+// Lookup implements CacheLookup. It finds nothing without a cache.
 func (t *Tiers) Lookup(ctx context.Context, keys []Key) ([]CachedOrigin, error) {
-	if cache, ok := t.cfg.Hot.(CacheLookup); ok {
-		return cache.Lookup(ctx, keys)
+	if t.cfg.Hot == nil {
+		return nil, nil
 	}
-	return nil, nil
+	return t.cfg.Hot.Lookup(ctx, keys)
 }

@@ -113,7 +113,10 @@ func take(r *ledger.DuplicateBuffer, key string, at time.Time) int64 {
 // left at the end is told.
 func TestRepeatsBound(t *testing.T) {
 	t.Parallel()
-	r, _ := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Lines, c.Cold = 4, &counter{fail: ledger.ErrUnavailable} })
+	r, _ := repeats(t, func(c *ledger.DuplicateBufferConfig) {
+		c.Lines = 4
+		c.Cold = &counter{fail: ledger.ErrUnavailable}
+	})
 	for n := range int64(4) {
 		require.Equal(t, n+1, take(r, "k", firstSeen))
 	}
@@ -275,7 +278,11 @@ func (p *picky) CountDuplicates(ctx context.Context, f *ledger.DuplicateFlush) (
 // Many answer at once while it flushes: each is counted, once.
 func TestRepeatsAtOnce(t *testing.T) {
 	t.Parallel()
-	r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Every, c.Keep, c.Lines = time.Millisecond, 10, 1000 })
+	r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) {
+		c.Every = time.Millisecond
+		c.Keep = 10
+		c.Lines = 1000
+	})
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
@@ -302,11 +309,12 @@ func TestRepeatsAtOnce(t *testing.T) {
 
 // memory is a Redis of the facts of some keys.
 type memory struct {
-	facts map[string]ledger.CacheEntry
-	err   error
+	ledger.CacheReader // only GetEntries is called
+	facts              map[string]ledger.CacheEntry
+	err                error
 }
 
-func (m *memory) GetEntry(_ context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
+func (m *memory) GetEntries(_ context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
 	if m.err != nil {
 		return nil, m.err
 	}
@@ -397,7 +405,10 @@ func TestHotCaller(t *testing.T) {
 func TestRepeatsFlushEarlyOnlyForKeysInQuickSuccession(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r, _ := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.EarlyKeys, c.EarlyWithin = 2, time.Second })
+		r, _ := repeats(t, func(c *ledger.DuplicateBufferConfig) {
+			c.EarlyKeys = 2
+			c.EarlyWithin = time.Second
+		})
 		flushedAfter := func(key string, at time.Duration) int64 {
 			take(r, key, firstSeen.Add(at))
 			synctest.Wait()
@@ -424,7 +435,11 @@ func TestRepeatsForget(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		// No early flush: one could count "a" and "b" before the outage begins.
-		r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) { c.Lines, c.Early, c.Every = 2, math.MaxInt, time.Second })
+		r, c := repeats(t, func(c *ledger.DuplicateBufferConfig) {
+			c.Lines = 2
+			c.Early = math.MaxInt
+			c.Every = time.Second
+		})
 		for _, key := range []string{"a", "b", "c", "d", "e"} {
 			take(r, key, firstSeen)
 			require.NoError(t, r.Before(t.Context(), apiCall(key).Keys))

@@ -28,6 +28,12 @@ type CacheWriter interface {
 	PutEntries(ctx context.Context, now Clock, entries []CacheEntry) ([]CacheMismatch, error)
 }
 
+// TierCache is what Tiers needs of a cache.
+type TierCache interface {
+	CacheWriter
+	CacheLookup
+}
+
 // The tiers, as labels of metrics.
 const (
 	TierHot  = "hot"
@@ -47,7 +53,7 @@ const (
 // TiersConfig configures Tiers.
 type TiersConfig struct {
 	Cold       Registrar
-	Hot        CacheWriter     // nil disables caching
+	Hot        TierCache       // nil disables caching
 	Mismatches MismatchCounter // nil: mismatches appear only in the log and Stats
 	// Queue limits the batches waiting for Redis; 0 means 16. Overflow drops the oldest.
 	Queue int

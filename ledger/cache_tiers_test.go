@@ -21,7 +21,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // tierStub is both tiers: what it is asked it records, and PutEntries waits for
 // a token of gate where there is one.
 type tierStub struct {
-	gate chan struct{}
+	ledger.CacheLookup // never called
+	gate               chan struct{}
 
 	mu        sync.Mutex
 	batches   [][]ledger.CacheEntry

@@ -164,12 +164,12 @@ type Result struct {
 	Matched         string
 	Inserted        bool  // made by this record in this call
 	Orphan          bool  // this call closed an orphaned row of the key
-	CountDuplicates int64 // number of duplicates including this one; 0 for the first and its redelivery
+	DuplicateNumber int64 // number of duplicates including this one; 0 for the first and its redelivery
 	// Succeeds marks a row on the records' clock that may have been inserted while an earlier
 	// row of its key is cached as live.
 	Succeeds bool
 	// Copy is the record's ordinal among the row's duplicates with the same verdict. Like
-	// CountDuplicates, it is stable on redelivery if its event is stored (sightings.keep_per_key).
+	// DuplicateNumber, it is stable on redelivery if its event is stored (sightings.keep_per_key).
 	Copy int64
 	// Refused is a reason code, such as "scope.fed_by_api", if the ledger refused the record.
 	// Entry is then empty and the record is INVALID.

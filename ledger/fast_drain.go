@@ -62,7 +62,8 @@ type Drain struct {
 
 // NewDrain starts the worker. Close ends it.
 func NewDrain(cfg DrainConfig) *Drain {
-	cfg.Every, cfg.Buffered = cmp.Or(cfg.Every, defaultDrainEvery), cmp.Or(cfg.Buffered, defaultDrainBuffered)
+	cfg.Every = cmp.Or(cfg.Every, defaultDrainEvery)
+	cfg.Buffered = cmp.Or(cfg.Buffered, defaultDrainBuffered)
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	ctx, stop := context.WithCancel(context.Background())
 	d := &Drain{cfg: cfg, wake: make(chan struct{}, 1), stop: stop, done: make(chan struct{}), held: map[scopedKey][]*Queued{}}

@@ -127,7 +127,7 @@ func newBy(f *CacheEntry, again bool) RequestResult {
 func (h *HotCaller) entries(ctx context.Context, keys []Key, found reservedKeys) (entries []CacheEntry, err error) {
 	if found.hasAll(keys) {
 		entries = make([]CacheEntry, len(keys))
-	} else if entries, err = h.cfg.Hot.GetEntry(ctx, keys); err != nil {
+	} else if entries, err = h.cfg.Hot.GetEntries(ctx, keys); err != nil {
 		return nil, err
 	}
 	for i := range keys {

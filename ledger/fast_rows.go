@@ -38,7 +38,8 @@ func (d *Drain) miss(b Reservation) {
 	if !b.Strict {
 		d.stats.Failed++
 	}
-	if b.Strict = true; len(d.missed) < d.cfg.Buffered {
+	b.Strict = true
+	if len(d.missed) < d.cfg.Buffered {
 		d.missed = append(d.missed, b)
 	}
 }

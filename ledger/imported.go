@@ -17,7 +17,7 @@ type ImportLine struct {
 	FirstSeenAt   time.Time
 }
 
-// Imported is the outcome of a line, numbered as in dedup_import_1.
+// Imported is the outcome of a line, numbered as in dedup_import.
 type Imported uint8
 
 const (

@@ -31,8 +31,8 @@ type LiveReader interface {
 // in store, one ledger scope at a time. Only store can show that a key is unknown.
 func (h *HotCaller) Live(ctx context.Context, store LiveReader, keys []LiveKey, fresh bool) ([]LiveRow, error) {
 	var rows []LiveRow
-	if cache, ok := h.cfg.Hot.(LiveReader); ok && !fresh {
-		rows, _ = cache.Live(ctx, keys) // the cache logs its outages
+	if h.cfg.Hot != nil && !fresh {
+		rows, _ = h.cfg.Hot.Live(ctx, keys) // the cache logs its outages
 	}
 	if rows == nil {
 		rows = make([]LiveRow, len(keys))

@@ -44,14 +44,26 @@ func TestJudgeLoops(t *testing.T) {
 	}{
 		{"one sighting short", nil, resent(func(r *ledger.Resent) { r.Events = 19 }), false, 0, 0, false, true},
 		{
-			"enough sightings", nil, resent(func(r *ledger.Resent) { r.Events, r.Oldest, r.Newest = 20, minutes(-38), noon }),
+			"enough sightings", nil, resent(func(r *ledger.Resent) {
+				r.Events = 20
+				r.Oldest = minutes(-38)
+				r.Newest = noon
+			}),
 			true, 20, 2 * time.Minute, true, true,
 		},
 		{
-			"told before", told(), resent(func(r *ledger.Resent) { r.Events, r.Oldest, r.Newest = 20, minutes(-38), noon }),
+			"told before", told(), resent(func(r *ledger.Resent) {
+				r.Events = 20
+				r.Oldest = minutes(-38)
+				r.Newest = noon
+			}),
 			true, 20, 2 * time.Minute, false, true,
 		},
-		{"half as often is told on", told(), resent(func(r *ledger.Resent) { r.Events, r.Oldest, r.Newest = 10, minutes(-54), noon }), true, 10, 6 * time.Minute, false, true},
+		{"half as often is told on", told(), resent(func(r *ledger.Resent) {
+			r.Events = 10
+			r.Oldest = minutes(-54)
+			r.Newest = noon
+		}), true, 10, 6 * time.Minute, false, true},
 		{"half as often was no loop", nil, resent(func(r *ledger.Resent) { r.Events = 10 }), false, 0, 0, false, true},
 		{"less than half ends it", told(), resent(func(r *ledger.Resent) { r.Events = 9 }), false, 0, 0, false, true},
 		{"a row of this hour counts whole", nil, resent(func(r *ledger.Resent) { r.First, r.Count = minutes(-40), 20 }), true, 20, 2 * time.Minute, true, true},
@@ -124,7 +136,10 @@ func TestWatchedAreBounded(t *testing.T) {
 	var seen []ledger.Resent
 	for i := range 3 * ledger.MaxWatched {
 		seen = append(seen, resent(func(r *ledger.Resent) {
-			r.Key, r.Events, r.Oldest, r.Newest = minutes(i).Format(time.RFC3339), int64(19+i%3), noon, noon
+			r.Key = minutes(i).Format(time.RFC3339)
+			r.Events = int64(19 + i%3)
+			r.Oldest = noon
+			r.Newest = noon
 		}))
 	}
 	loops, watch := ledger.JudgeLoops(noon, 20, nil, seen)

@@ -12,7 +12,7 @@ const (
 	OutcomeUnreadable
 )
 
-// OutcomeOf returns the outcome of a verdict and its reason code. dedup_count_2 has the same rule.
+// OutcomeOf returns the outcome of a verdict and its reason code. dedup_count has the same rule.
 func OutcomeOf(v Verdict, reason string) Outcome {
 	switch {
 	case v == New:

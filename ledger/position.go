@@ -87,7 +87,7 @@ type RecoveredOutput struct {
 	Observed        bool     // observe mode sent it to clean
 	Reason          string
 	Sender          string // as in Registration
-	CountDuplicates int64  // as in Result; 0 if unknown
+	DuplicateNumber int64  // as in Result; 0 if unknown
 	Bytes           int64
 	PayloadSHA256   [32]byte
 	SourceService   string

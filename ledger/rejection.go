@@ -16,6 +16,6 @@ type Rejection struct {
 	By          Author
 	DeliveredAt time.Time
 	Offset      int64  // of its raw record; it orders deliveries that have the same time
-	Item        string // the state of its review item, as in dedup_follow_up_1; "" if it has none
+	Item        string // the state of its review item, as in dedup_follow_up; "" if it has none
 	SentAgain   bool   // the same record went to clean again, and that delivery is not rejected
 }

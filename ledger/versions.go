@@ -43,7 +43,7 @@ type Document struct {
 	State  bool   // its type says that the file reports a state; it is not stored
 }
 
-// NamesEnvelope reports whether a key names a transmission, as dedup_envelope_1 does. A
+// NamesEnvelope reports whether a key names a transmission, as dedup_envelope does. A
 // corrected document comes with a new one.
 func NamesEnvelope(key string) bool {
 	switch scheme, _, _ := strings.Cut(key, ":"); scheme {
@@ -63,7 +63,7 @@ func NamesDocument(key string) bool {
 	return !NamesEnvelope(key)
 }
 
-// HasNumber reports whether a key holds the number of a business document, as dedup_numbered_1 does.
+// HasNumber reports whether a key holds the number of a business document, as dedup_numbered does.
 func HasNumber(key string) bool {
 	switch scheme, _, _ := strings.Cut(key, ":"); scheme {
 	case "document", "ubl", "cii", "inv", "fatturapa", "ksef":

@@ -1,12 +1,11 @@
 -- Rights, for the roles that exist, and the months ahead. It changes only what is missing, because
 -- every GRANT reaches the DDL audit log and makes running programs plan their statements again.
 -- plan: locks dedup_ledger, dedup_sighting SHARE UPDATE EXCLUSIVE
+-- plan: scans dedup_meta
 do $$
 declare
     v_command text;
 begin
-    -- Two at once would be "tuple concurrently updated".
-    perform pg_advisory_xact_lock(hashtext('dedup_grants'));
     for v_command in
         with on_tables (role, privileges, objects) as (values
             ('dedup_app', 'select', 'dedup_migration dedup_ledger_v dedup_archive dedup_archive_file dedup_archive_owner dedup_purged dedup_waiting dedup_meta'),
@@ -25,9 +24,10 @@ begin
                 dedup_migration dedup_ledger dedup_ledger_v dedup_sighting dedup_hour dedup_scope
                 dedup_position dedup_gap dedup_action dedup_watch dedup_flush dedup_meta dedup_comparison')
         ), functions as (
-            select p.oid::regprocedure as name, p.proacl, p.provolatile <> 'v' and not p.prosecdef as only_reads
-            from pg_proc p
-            where p.pronamespace = 'public'::regnamespace and p.proname ~ '^dedup_[a-z_]+_[0-9]+$'
+            select p.oid::regprocedure as name, p.proacl, p.provolatile <> 'v' and not p.prosecdef as only_reads,
+                   p.proname <> all(m.app_functions) as owner_only
+            from pg_proc p, dedup_meta m
+            where p.pronamespace = 'public'::regnamespace and p.proname = any(m.functions)
               and pg_has_role(current_user, p.proowner, 'usage')
         ), wanted (role, privilege, target, acl) as (
             select t.role, p, concat('(' || nullif(split_part(o, '.', 2), '') || ') ', 'on ', c.relname), case when o = c.relname then c.relacl else a.attacl end
@@ -35,10 +35,10 @@ begin
             join pg_class c on c.oid = split_part(o, '.', 1)::regclass
             left join pg_attribute a on a.attrelid = c.oid and a.attname = split_part(o, '.', 2)
             union all
-            select 'dedup_app', 'execute', 'on function ' || f.name, f.proacl from functions f
+            select 'dedup_app', 'execute', 'on function ' || f.name, f.proacl from functions f where not f.owner_only
             union all
             -- Searches may connect as dedup_read, and call these.
-            select 'dedup_read', 'execute', 'on function ' || f.name, f.proacl from functions f where f.only_reads
+            select 'dedup_read', 'execute', 'on function ' || f.name, f.proacl from functions f where f.only_reads and not f.owner_only
             union all
             -- Without the grant option, PostgreSQL would only warn, on every run.
             select r, 'usage', 'on schema public', n.nspacl from unnest(array['dedup_app', 'dedup_read']) r, pg_namespace n
@@ -53,6 +53,6 @@ begin
     loop
         execute v_command;
     end loop;
-    perform dedup_months_1(3);
+    perform dedup_months(3);
 end
 $$;

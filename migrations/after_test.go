@@ -34,15 +34,15 @@ func TestUpChangesOnlyWhatIsMissing(t *testing.T) {
 	}
 	require.NotEmpty(t, upAfter(logDDL))
 	complete := column(t, admin, privilegesSQL)
-	require.Empty(t, upAfter("select dedup_months_1(4)"), "nothing is pending") // a month may end meanwhile
+	require.Empty(t, upAfter("select dedup_months(4)"), "nothing is pending") // a month may end meanwhile
 
 	require.Equal(t, []string{"GRANT 5", "REVOKE 1"}, upAfter(`
 		revoke insert on dedup_ledger from dedup_app; revoke update (rules) on dedup_meta from dedup_app;
 		revoke select on dedup_gap from dedup_read; revoke usage on schema public from dedup_read;
-		revoke all on function dedup_digest_1 from dedup_app; grant execute on function dedup_month_1 to public`))
+		revoke all on function dedup_digest from dedup_app; grant execute on function dedup_month to public`))
 	require.Contains(t, upAfter(`do $$ begin
 		execute 'drop table dedup_ledger_' || to_char(now() at time zone 'UTC' + interval '2 months', 'YYYY_MM'); end $$`), "CREATE TABLE 1")
 	repaired := column(t, admin, privilegesSQL)
 	require.Subset(t, repaired, complete)
-	require.NotContains(t, repaired, "dedup_month_1 - EXECUTE")
+	require.NotContains(t, repaired, "dedup_month - EXECUTE")
 }

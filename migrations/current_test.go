@@ -1,10 +1,11 @@
 package migrations_test
 
 import (
-	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,10 +17,10 @@ import (
 
 var (
 	commentLine  = regexp.MustCompile(`(?m)^[ \t]*--.*\n`)
-	functionCall = regexp.MustCompile(`\b(dedup_[a-z_]+_\d+)\(`)
+	functionCall = regexp.MustCompile(`\b(dedup_[a-z_]+)\(`)
 )
 
-// calledBy returns the numbered functions that a function's definition names, including itself.
+// calledBy returns the functions that a function's definition names, including itself.
 func calledBy(definition string) []string {
 	var names []string
 	for _, match := range functionCall.FindAllStringSubmatch(commentLine.ReplaceAllString(definition, ""), -1) {
@@ -85,60 +86,47 @@ func TestCurrentFilesAreWhatIsInstalled(t *testing.T) {
 	require.Empty(t, column(t, conn, "select proname::text from pg_proc where proname ~ '^dedup_' and has_function_privilege('public', oid, 'execute')"))
 }
 
-// Each case leaves a function that is not this program's, and the versions that another run recorded.
-func TestFunctionsAreInstalledUnlessNewerOnesAre(t *testing.T) {
-	t.Parallel()
-	own := migrations.Version()
-	for name, c := range map[string]struct{ migrations, functions int64 }{
-		"this program's run stopped":    {own, own - 1},
-		"a newer program's run stopped": {own + 2, own - 1},
-		"this program's run ended":      {own, own},
-		"a newer program's run ended":   {own + 2, own + 2},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			conn := migratedDatabase(t)
-			url, pending := conn.Config().ConnString(), c.functions < own
-			original := definition(t, conn, "dedup_digest_1")
-			_, err := conn.Exec(t.Context(), fmt.Sprintf(`alter function dedup_digest_1 parallel restricted;
-				insert into dedup_migration (version_id, is_applied) select generate_series(%d, %d), true;
-				update dedup_meta set functions_version = %d`, own+1, c.migrations, c.functions))
-			require.NoError(t, err)
-
-			if err := migrations.Check(t.Context(), conn); pending {
-				require.Equal(t, &migrations.VersionError{Have: c.functions, Want: own}, err)
-			} else {
-				require.NoError(t, err)
-			}
-			states, err := migrations.Status(t.Context(), url)
-			require.NoError(t, err)
-			require.Equal(t, !pending, states[len(states)-1].Applied)
-			plan := planned(t, url)
-			require.Equal(t, pending, strings.Contains(plan, "function dedup_digest_1("))
-			require.Equal(t, !pending, strings.Contains(plan, "no migration is pending"))
-			require.NotContains(t, plan, "add column")
-
-			require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
-			require.NoError(t, migrations.Check(t.Context(), conn))
-			require.Equal(t, pending, original == definition(t, conn, "dedup_digest_1"))
-			require.Equal(t, []string{fmt.Sprint(max(own, c.functions))}, column(t, conn, "select functions_version::text from dedup_meta"))
-		})
-	}
-}
-
-// A running program may call a new function as soon as the function's caller is replaced.
-func TestFunctionsAndTheirGrantsCommitTogether(t *testing.T) {
+func TestOnlyTheOwnerMayCallMarkedFunctions(t *testing.T) {
 	t.Parallel()
 	conn := migratedDatabase(t)
-	url := conn.Config().ConnString()
-	_, err := conn.Exec(t.Context(), "drop function dedup_count_2; update dedup_meta set functions_version = 49; alter table dedup_watch rename to away")
-	require.NoError(t, err)
-	const granted = "select has_function_privilege('dedup_app', oid, 'execute')::text from pg_proc where proname = 'dedup_count_2'"
-	require.ErrorContains(t, migrations.Up(t.Context(), url, migrations.Options{}), "granting privileges")
-	require.Empty(t, column(t, conn, granted))
+	denied := column(t, conn, `select proname::text from pg_proc where proname ~ '^dedup_'
+		and not has_function_privilege('dedup_app', oid, 'execute') and not has_function_privilege('dedup_read', oid, 'execute')`)
+	triggers := column(t, conn, `select proname::text from pg_proc where proname ~ '^dedup_' and prorettype = 'trigger'::regtype`)
+	require.NotEmpty(t, triggers)
+	require.ElementsMatch(t, append(triggers, "dedup_payload_bloom"), denied)
+	requireDenied(t, connect(t, as(t, conn.Config().Database, "dedup_app")), "select dedup_payload_bloom('dedup_ledger')")
+}
 
-	_, err = conn.Exec(t.Context(), "alter table away rename to dedup_watch")
+func TestInstallingDropsOnlyTheLedgersUndefinedFunctions(t *testing.T) {
+	t.Parallel()
+	conn := migratedDatabase(t)
+	_, err := conn.Exec(t.Context(), `
+		create function dedup_removed() returns integer language sql return 1;
+		update dedup_meta set functions = functions || '{dedup_removed}';
+		create function dedup_digest(earlier_signature integer) returns integer language sql return 1;
+		create function dedup_outbox_put() returns integer language sql return 1;
+		create function dedup_of_a_user() returns integer language sql return 1`)
 	require.NoError(t, err)
-	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
-	require.Equal(t, []string{"true"}, column(t, conn, granted))
+
+	require.NoError(t, pgx.BeginFunc(t.Context(), conn, func(tx pgx.Tx) error {
+		return migrations.InstallFunctions(t.Context(), tx)
+	}))
+	want := append(slices.Collect(maps.Keys(currentFiles(t))), "dedup_outbox_put", "dedup_of_a_user")
+	require.ElementsMatch(t, want, column(t, conn, "select proname::text from pg_proc where proname ~ '^dedup_'"))
+}
+
+func TestAFailedUpgradeChangesNothing(t *testing.T) {
+	t.Parallel()
+	url := database(t)("dedup_owner")
+	require.NoError(t, migrations.UpTo(t.Context(), url, 69))
+	conn := connect(t, url)
+	const objects = `select relname::text from pg_class where relname ~ '^dedup_'
+		union all select proname::text from pg_proc where proname ~ '^dedup_' order by 1`
+	_, err := conn.Exec(t.Context(), "alter table dedup_watch rename to away") // only after.sql misses it
+	require.NoError(t, err)
+	before := column(t, conn, objects)
+
+	require.ErrorContains(t, migrations.Up(t.Context(), url, migrations.Options{}), "granting privileges")
+	require.Equal(t, before, column(t, conn, objects))
+	require.Equal(t, &migrations.VersionError{Have: 69, Want: migrations.Version()}, migrations.Check(t.Context(), conn))
 }

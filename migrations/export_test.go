@@ -3,11 +3,14 @@ package migrations
 import (
 	"context"
 	"log/slog"
+
+	"github.com/jackc/pgx/v5"
 )
 
 // Exported for tests.
 var (
 	Statements         = statements
+	InstallFunctions   = installFunctions
 	Sources            = sources
 	FunctionStatements = functionStatements
 )
@@ -20,24 +23,26 @@ func AfterStatement() (Statement, error) {
 
 // UpTo applies the migrations up to a version, and nothing else.
 func UpTo(ctx context.Context, url string, version int64) error {
-	db, err := open(url, 0)
+	conn, err := open(ctx, url, 0)
 	if err != nil {
 		return err
 	}
-	defer db.Close()
-	provider, err := newProvider(db)
-	if err == nil {
-		_, err = provider.UpTo(ctx, version)
-	}
-	return err
+	defer conn.Close(ctx)
+	return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
+		found, err := begin(ctx, tx, 0)
+		if err != nil {
+			return err
+		}
+		return applyMigrations(ctx, tx, found, version, slog.New(slog.DiscardHandler))
+	})
 }
 
 // ReplacePayloadIndex runs the step that a plan describes only in a comment.
 func ReplacePayloadIndex(ctx context.Context, url string) error {
-	db, err := open(url, 0)
+	conn, err := open(ctx, url, 0)
 	if err != nil {
 		return err
 	}
-	defer db.Close()
-	return buildIndexes(ctx, db, slog.New(slog.DiscardHandler), false)
+	defer conn.Close(ctx)
+	return buildIndexes(ctx, conn, slog.New(slog.DiscardHandler), false)
 }

@@ -117,9 +117,7 @@ func TestCheckNamesTheCommand(t *testing.T) {
 	newest := migrations.Version()
 	_, err := conn.Exec(t.Context(), "insert into dedup_migration (version_id, is_applied) values ($1, true)", newest+1)
 	require.NoError(t, err)
-	require.NoError(t, migrations.Check(t.Context(), conn), "the next release's schema: programs are replaced one by one")
-	_, err = conn.Exec(t.Context(), "update dedup_meta set runs_from = $1", newest+1)
-	require.NoError(t, err)
+	require.ErrorContains(t, migrations.Up(t.Context(), db("dedup_owner"), migrations.Options{}), "install the newer program")
 	requireVersion(newest+1, "install the newer program")
 	_, err = conn.Exec(t.Context(), "delete from dedup_migration where version_id >= $1", newest)
 	require.NoError(t, err)
@@ -196,7 +194,7 @@ func TestRights(t *testing.T) {
 	for _, sql := range []string{
 		"insert into dedup_action (actor, kind, reason) values ('me', 'reopen', 'test')",
 		"update dedup_meta set fingerprint = 'x'",
-		"select dedup_months_1(4)",
+		"select dedup_months(4)",
 		"select * from dedup_ledger_v",
 	} {
 		_, err := app.Exec(t.Context(), sql)
@@ -212,7 +210,7 @@ func TestRights(t *testing.T) {
 	_, err := read.Exec(t.Context(), "select * from dedup_ledger_v, dedup_action, dedup_hour, dedup_sighting")
 	require.NoError(t, err)
 	requireDenied(t, read, "update dedup_meta set fingerprint = 'x'")
-	requireDenied(t, read, "select dedup_months_1(4)")
+	requireDenied(t, read, "select dedup_months(4)")
 }
 
 func requireDenied(t *testing.T, conn *pgx.Conn, sql string) {
@@ -232,7 +230,7 @@ func TestMonthsAreUTC(t *testing.T) {
 	_, err := conn.Exec(t.Context(), "set timezone = 'Pacific/Kiritimati'")
 	require.NoError(t, err)
 	// The last second of December in UTC is January there.
-	_, err = conn.Exec(t.Context(), "select dedup_month_1('2019-12-31 23:59:59+00')")
+	_, err = conn.Exec(t.Context(), "select dedup_month('2019-12-31 23:59:59+00')")
 	require.NoError(t, err)
 	var bound string
 	_, err = conn.Exec(t.Context(), "set timezone = 'UTC'")
@@ -254,7 +252,7 @@ func TestMonthsPassRegistrations(t *testing.T) {
 	maker := connect(t, db("dedup_app"))
 	_, err = maker.Exec(t.Context(), "set lock_timeout = '1s'")
 	require.NoError(t, err)
-	_, err = maker.Exec(t.Context(), "select dedup_months_1(6)")
+	_, err = maker.Exec(t.Context(), "select dedup_months(6)")
 	require.NoError(t, err)
 	require.NoError(t, tx.Rollback(t.Context()))
 }

@@ -2,7 +2,6 @@ package migrations
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -63,39 +62,31 @@ end $$`
 
 // buildIndexes builds the online indexes month by month without blocking writes, and then
 // drops the hash index that one of them replaces. An interrupted run is resumed by the next.
-func buildIndexes(ctx context.Context, db *sql.DB, log *slog.Logger, newLedger bool) error {
-	conn, err := db.Conn(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		_, _ = conn.ExecContext(ctx, "select pg_advisory_unlock_all()")
-		_ = conn.Close()
-	}()
+func buildIndexes(ctx context.Context, conn *pgx.Conn, log *slog.Logger, newLedger bool) error {
 	if needed, err := lockIndexBuild(ctx, conn); err != nil || !needed {
 		return err
 	}
-	_, err = conn.ExecContext(ctx, dropEmptyTreeSQL)
+	_, err := conn.Exec(ctx, dropEmptyTreeSQL)
 	if err == nil && newLedger {
-		_, err = conn.ExecContext(ctx, indexNewLedgerSQL)
+		_, err = conn.Exec(ctx, indexNewLedgerSQL)
 	}
 	for err == nil {
 		err = indexNextMonth(ctx, conn, log)
 	}
-	if errors.Is(err, sql.ErrNoRows) {
-		_, err = conn.ExecContext(ctx, "drop index if exists dedup_ledger_payload")
+	if errors.Is(err, pgx.ErrNoRows) {
+		_, err = conn.Exec(ctx, "drop index if exists dedup_ledger_payload")
 	}
 	return err
 }
 
 // lockIndexBuild polls, because a waiting statement holds a snapshot that the other
 // run's concurrent build would wait for.
-func lockIndexBuild(ctx context.Context, conn *sql.Conn) (needed bool, err error) {
+func lockIndexBuild(ctx context.Context, conn *pgx.Conn) (needed bool, err error) {
 	const try = `select to_regclass('dedup_ledger_payload') is not null or exists (` + unindexedMonthsSQL + `),
 		pg_try_advisory_lock(hashtext('dedup_payload_index'))`
 	for {
 		var locked bool
-		if err := conn.QueryRowContext(ctx, try).Scan(&needed, &locked); err != nil || locked || !needed {
+		if err := conn.QueryRow(ctx, try).Scan(&needed, &locked); err != nil || locked || !needed {
 			return needed, err
 		}
 		select {
@@ -106,12 +97,12 @@ func lockIndexBuild(ctx context.Context, conn *sql.Conn) (needed bool, err error
 	}
 }
 
-// indexNextMonth returns sql.ErrNoRows if no month is left.
-func indexNextMonth(ctx context.Context, conn *sql.Conn, log *slog.Logger) error {
+// indexNextMonth returns pgx.ErrNoRows if no month is left.
+func indexNextMonth(ctx context.Context, conn *pgx.Conn, log *slog.Logger) error {
 	var table, parent, definition, index string
 	var built bool
 	var months, indexes int
-	if err := conn.QueryRowContext(ctx, nextPartSQL).Scan(&table, &parent, &definition, &index, &built, &months, &indexes); err != nil {
+	if err := conn.QueryRow(ctx, nextPartSQL).Scan(&table, &parent, &definition, &index, &built, &months, &indexes); err != nil {
 		return err
 	}
 	log.InfoContext(ctx, "building an index; it waits for older transactions", "table", table, "index", parent,
@@ -120,7 +111,7 @@ func indexNextMonth(ctx context.Context, conn *sql.Conn, log *slog.Logger) error
 	var steps []string
 	if !built {
 		var timeout string // RESET would lose it behind a proxy; see AdaptToProxy
-		if err := conn.QueryRowContext(ctx, "select quote_literal(current_setting('lock_timeout'))").Scan(&timeout); err != nil {
+		if err := conn.QueryRow(ctx, "select quote_literal(current_setting('lock_timeout'))").Scan(&timeout); err != nil {
 			return err
 		}
 		steps = []string{
@@ -134,7 +125,7 @@ func indexNextMonth(ctx context.Context, conn *sql.Conn, log *slog.Logger) error
 		steps = append(steps, "alter index "+pgx.Identifier{parent}.Sanitize()+" attach partition "+index)
 	}
 	for _, step := range steps {
-		if _, err := conn.ExecContext(ctx, step); err != nil {
+		if _, err := conn.Exec(ctx, step); err != nil {
 			return fmt.Errorf("%s: %w", table, err)
 		}
 	}

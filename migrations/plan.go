@@ -9,8 +9,8 @@ import (
 // planHead warns against running the plan by hand, which would not record the
 // version.
 const planHead = `-- For review. Only ` + "`dedup migrate up`" + ` also records in dedup_migration what it applied.
--- Each migration is one transaction: its locks are held to its end. A statement's locks, scans and rewrites
--- are listed above it.
+-- All of it is one transaction, which holds its locks to its end. If a migration is pending, registrations
+-- wait meanwhile. A statement's locks, scans and rewrites are listed above it.
 `
 
 // Planned is one migration, or one step after them, that Up would run.
@@ -27,7 +27,7 @@ const (
 
 // Plan returns the statements that Up would run, in order, without running them.
 func Plan(ctx context.Context, url string) ([]Planned, error) {
-	have, err := progressAt(ctx, url)
+	have, err := versionAt(ctx, url)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func Plan(ctx context.Context, url string) ([]Planned, error) {
 	}
 	var all []Planned
 	for _, s := range known {
-		if s.Version <= have.migrations {
+		if s.Version <= have {
 			continue
 		}
 		parts, err := statements(s)
@@ -46,12 +46,8 @@ func Plan(ctx context.Context, url string) ([]Planned, error) {
 		}
 		all = append(all, Planned{s.Name, parts})
 	}
-	if have.functions < Version() {
-		parts, err := functionStatements()
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, Planned{functionsName, append(parts, retiredStatement())})
+	if have < Version() {
+		all = append(all, Planned{functionsName, functionStatements()})
 	}
 	last, _, err := annotated(after)
 	if err != nil {

@@ -138,7 +138,7 @@ func saidOf(s migrations.Statement) effect {
 func TestThePlanTellsTheTruth(t *testing.T) {
 	t.Parallel()
 	conn := connect(t, database(t)("dedup_owner"))
-	_, err := conn.Exec(t.Context(), "create table dedup_migration (version_id bigint, is_applied boolean)") // goose's
+	_, err := conn.Exec(t.Context(), "create table dedup_migration (version_id bigint, is_applied boolean)")
 	require.NoError(t, err)
 	sources, err := migrations.Sources()
 	require.NoError(t, err)
@@ -154,9 +154,7 @@ func TestThePlanTellsTheTruth(t *testing.T) {
 		require.NoError(t, err)
 		apply(source.Name, parts)
 	}
-	functions, err := migrations.FunctionStatements()
-	require.NoError(t, err)
-	apply("functions", functions)
+	apply("functions", migrations.FunctionStatements())
 	// The months of 00002 are there: one is taken away, and made again.
 	last, err := migrations.AfterStatement()
 	require.NoError(t, err)
@@ -215,7 +213,7 @@ func TestThePlanSaysWhoWaits(t *testing.T) {
 	text := planned(t, database(t)("dedup_owner"))
 	require.Contains(t, text, "-- >> locks, scans and rewrites no table that is in use\n")
 	require.Contains(t, text, "-- >> locks dedup_ledger: SHARE UPDATE EXCLUSIVE (reading and writing go on); "+
-		"locks dedup_sighting: SHARE UPDATE EXCLUSIVE (reading and writing go on)\n")
+		"locks dedup_sighting: SHARE UPDATE EXCLUSIVE (reading and writing go on); scans dedup_meta\n")
 	for mode, waits := range map[string]string{"SHARE": "writing waits", "ACCESS EXCLUSIVE": "reading and writing wait"} {
 		require.Equal(t, "locks x: "+mode+" ("+waits+"); scans y; rewrites z", migrations.Statement{
 			Locks: []migrations.Lock{{Table: "x", Mode: mode}}, Scans: []string{"y"}, Rewrites: []string{"z"},

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 	"dedupledger/migrations"
 )
 
@@ -21,7 +21,7 @@ func TestOldAndNewMonthsHaveAReplicaIdentity(t *testing.T) {
 	id := column(t, conn, "select dedup_server_1() || '/' || pg_relation_filepath('dedup_position')")
 
 	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
-	column(t, conn, "select dedup_month_1('2002-01-15')::text")
+	column(t, conn, "select dedup_month('2002-01-15')::text")
 	require.Empty(t, column(t, conn, without))
-	require.Equal(t, id, column(t, conn, "select dedup_server_1()"), "positions stay in sync")
+	require.Equal(t, id, column(t, conn, "select dedup_server()"), "positions stay in sync")
 }

@@ -1,10 +1,7 @@
 package migrations_test
 
 import (
-	"log/slog"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -29,30 +26,4 @@ func TestARetryAfterAnIndexBuildHasItsLockTimeout(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, migrations.Up(t.Context(), db("dedup_owner"), migrations.Options{Retries: 1}))
 	require.Equal(t, []string{"2"}, column(t, admin, "select last_value::text from spy.builds"))
-}
-
-type onLine func(string)
-
-func (f onLine) Write(line []byte) (int, error) {
-	f(string(line))
-	return len(line), nil
-}
-
-// Migration 49 replaces functions, and 50 needs a lock on dedup_meta.
-func TestMigrationsBeforeAFailureCount(t *testing.T) {
-	t.Parallel()
-	url := database(t)("dedup_owner")
-	require.NoError(t, migrations.UpTo(t.Context(), url, 48))
-	holder := connect(t, url)
-	_, err := holder.Exec(t.Context(), "begin; select from dedup_meta")
-	require.NoError(t, err)
-	var log strings.Builder
-	logger := slog.New(slog.NewTextHandler(onLine(func(line string) {
-		if log.WriteString(line); strings.Contains(line, "retrying") {
-			require.NoError(t, holder.Close(t.Context()))
-		}
-	}), nil))
-	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{LockTimeout: 100 * time.Millisecond, Retries: 100, Logger: logger}))
-	require.Regexp(t, `(?s)version=49 .*retrying.*version=50 `, log.String())
-	require.Regexp(t, `(?s)functions installed.*building an index`, log.String(), "the grants of 49 wait for no index")
 }

@@ -2,7 +2,7 @@
 -- It is for reading: README.md explains the columns, and current/ has the functions. Install with `dedup migrate up`.
 -- The month partitions are left out, with the index of payload hashes that each gets from current/upkeep.
 
-CREATE TYPE dedup_advance_1 AS (
+CREATE TYPE dedup_advance AS (
     topic      uuid,
     partition  integer,
     claim      uuid,
@@ -18,12 +18,12 @@ CREATE TYPE dedup_advance_1 AS (
     outputs    text
 );
 
-CREATE TYPE dedup_difference_1 AS (
+CREATE TYPE dedup_difference AS (
     reason   text,
     expected boolean
 );
 
-CREATE TYPE dedup_facts_1 AS (
+CREATE TYPE dedup_facts AS (
     nth             integer,
     head            integer,
     hash_ids        integer[],
@@ -44,93 +44,21 @@ CREATE TYPE dedup_facts_1 AS (
     aliases         text
 );
 
-CREATE TYPE dedup_gone_1 AS (
+CREATE TYPE dedup_gone AS (
     delivered     boolean,
     only_observed boolean,
     wanted        text,
     rejected_at   timestamptz
 );
 
-CREATE TYPE dedup_hit_1 AS (
-    line             integer,
-    ctid             tid,
-    first_seen_at    timestamptz,
-    expires_at       timestamptz,
-    retry_count      bigint,
-    drift_count      bigint,
-    gate             smallint,
-    topic            uuid,
-    partition        integer,
-    epoch            integer,
-    "offset"         bigint,
-    client           text,
-    attempt          text,
-    payload_sha256   bytea,
-    canonical_sha256 bytea,
-    hash_mode        text
-);
-
-CREATE TYPE dedup_hit_2 AS (
-    line             integer,
-    ctid             tid,
-    first_seen_at    timestamptz,
-    expires_at       timestamptz,
-    retry_count      bigint,
-    drift_count      bigint,
-    gate             smallint,
-    topic            uuid,
-    partition        integer,
-    epoch            integer,
-    "offset"         bigint,
-    client           text,
-    attempt          text,
-    payload_sha256   bytea,
-    canonical_sha256 bytea,
-    hash_mode        text,
-    scope            integer,
-    key              text,
-    alias_of         text
-);
-
-CREATE TYPE dedup_left_1 AS (
-    line          integer,
-    first_seen_at timestamptz,
-    drift         boolean
-);
-
-CREATE TYPE dedup_left_2 AS (
+CREATE TYPE dedup_left AS (
     line          integer,
     first_seen_at timestamptz,
     drift         boolean,
     key           text
 );
 
-CREATE TYPE dedup_line_1 AS (
-    nth       integer,
-    line      integer,
-    head      integer,
-    scope_nth integer,
-    h         bigint,
-    bytes     bigint,
-    "offset"  bigint,
-    seconds   integer,
-    epoch     integer,
-    partition integer,
-    topic     uuid,
-    account   text COLLATE "C",
-    scope     text COLLATE "C",
-    key       text COLLATE "C",
-    payload   bytea,
-    mode      text COLLATE "C",
-    canonical bytea,
-    source    text COLLATE "C",
-    client    text COLLATE "C",
-    attempt   text COLLATE "C",
-    reason    text COLLATE "C",
-    alias_of  text COLLATE "C"
-);
-
-CREATE TYPE dedup_line_2 AS (
+CREATE TYPE dedup_line AS (
     nth            integer,
     line           integer,
     head           integer,
@@ -171,41 +99,14 @@ CREATE TYPE dedup_line_2 AS (
     copy_key       text COLLATE "C"
 );
 
-CREATE TYPE dedup_match_1 AS (
+CREATE TYPE dedup_match AS (
     line    integer,
     head    integer,
     hit     integer,
     matched text COLLATE "C"
 );
 
-CREATE TYPE dedup_output_1 AS (
-    line          integer,
-    topic         uuid,
-    partition     integer,
-    epoch         integer,
-    "offset"      bigint,
-    status        text,
-    reason        text,
-    observed      boolean,
-    account       text,
-    source        text,
-    scope         text,
-    key           text,
-    h             bigint,
-    aliases       text[],
-    alias_h       bigint[],
-    matched       text,
-    bytes         bigint,
-    payload       bytea,
-    mode          text,
-    canonical     bytea,
-    first_seen_at timestamptz,
-    expires_at    timestamptz,
-    record_time   timestamptz,
-    window_end    timestamptz
-);
-
-CREATE TYPE dedup_output_2 AS (
+CREATE TYPE dedup_output AS (
     line          integer,
     topic         uuid,
     partition     integer,
@@ -234,14 +135,14 @@ CREATE TYPE dedup_output_2 AS (
     alias_h       bigint[]
 );
 
-CREATE TYPE dedup_output_event_1 AS (
+CREATE TYPE dedup_output_event AS (
     line        integer,
     place       tid,
     ordinal     bigint,
     message_key text
 );
 
-CREATE TYPE dedup_output_key_1 AS (
+CREATE TYPE dedup_output_key AS (
     line        integer,
     is_primary  boolean,
     by_window   boolean,
@@ -251,7 +152,7 @@ CREATE TYPE dedup_output_key_1 AS (
     key         text
 );
 
-CREATE TYPE dedup_pending_1 AS (
+CREATE TYPE dedup_pending AS (
     head         integer,
     lines        integer[],
     delivered    integer[],
@@ -262,7 +163,7 @@ CREATE TYPE dedup_pending_1 AS (
     changes_back integer[]
 );
 
-CREATE TYPE dedup_purgeable_1 AS (
+CREATE TYPE dedup_purgeable AS (
     place         tid,
     version       xid,
     at            timestamptz,
@@ -271,26 +172,16 @@ CREATE TYPE dedup_purgeable_1 AS (
     first_seen_at timestamptz
 );
 
-CREATE TYPE dedup_repeat_1 AS (
-    line   integer,
-    head   integer,
-    hit    integer,
-    fresh  boolean,
-    adds   boolean,
-    status text,
-    reason text
-);
-
-CREATE TYPE dedup_retry_1 AS (
+CREATE TYPE dedup_retry AS (
     line    integer,
     status  smallint,
     reason  text COLLATE "C",
     repeat  bigint,
     matched text COLLATE "C",
-    stored  dedup_row_1
+    stored  dedup_row
 );
 
-CREATE TYPE dedup_row_1 AS (
+CREATE TYPE dedup_row AS (
     nth           integer,
     place         tid,
     first_seen_at timestamptz,
@@ -311,13 +202,13 @@ CREATE TYPE dedup_row_1 AS (
     alias_of      text COLLATE "C"
 );
 
-CREATE TYPE dedup_total_1 AS (
+CREATE TYPE dedup_total AS (
     account text COLLATE "C",
     records bigint,
     bytes   bigint
 );
 
-CREATE TYPE dedup_verdict_1 AS (
+CREATE TYPE dedup_verdict AS (
     line      integer,
     head      integer,
     hit       integer,
@@ -634,6 +525,9 @@ CREATE TABLE dedup_meta (
     rules_at          timestamptz,
     functions_version bigint NOT NULL DEFAULT 49,
     hashes_revised_at timestamptz NOT NULL DEFAULT now(),
+    schema_version    bigint NOT NULL DEFAULT 0,
+    functions         text[] NOT NULL DEFAULT '{}'::text[],
+    app_functions     text[] NOT NULL DEFAULT '{}'::text[],
     CONSTRAINT dedup_meta_one CHECK (one),
     CONSTRAINT dedup_meta_pkey PRIMARY KEY (one)
 );

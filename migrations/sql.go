@@ -18,9 +18,6 @@ var files embed.FS
 //go:embed after.sql
 var after string
 
-// table records the applied versions.
-const table = "dedup_migration"
-
 // Version is the newest migration: the schema this program works with.
 func Version() int64 {
 	all, err := sources()

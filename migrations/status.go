@@ -13,10 +13,9 @@ type State struct {
 	Applied bool
 }
 
-// Status lists all migrations in order. One counts as applied once its functions are
-// installed too. Status changes nothing.
+// Status lists all migrations in order. It changes nothing.
 func Status(ctx context.Context, url string) ([]State, error) {
-	have, err := progressAt(ctx, url)
+	have, err := versionAt(ctx, url)
 	if err != nil {
 		return nil, err
 	}
@@ -26,23 +25,23 @@ func Status(ctx context.Context, url string) ([]State, error) {
 	}
 	states := make([]State, len(all))
 	for i, s := range all {
-		states[i] = State{Source: s, Applied: s.Version <= have.complete()}
+		states[i] = State{Source: s, Applied: s.Version <= have}
 	}
 	return states, nil
 }
 
-func progressAt(ctx context.Context, url string) (progress, error) {
+func versionAt(ctx context.Context, url string) (int64, error) {
 	config, err := parse(url)
 	if err != nil {
-		return progress{}, err
+		return 0, err
 	}
 	if err := AdaptToProxy(config); err != nil {
-		return progress{}, err
+		return 0, err
 	}
 	conn, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
-		return progress{}, fmt.Errorf("reading the migration status: %w", Brief(err))
+		return 0, fmt.Errorf("reading the migration status: %w", Brief(err))
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
-	return readProgress(ctx, conn)
+	return readVersion(ctx, conn)
 }

@@ -10,9 +10,6 @@ import (
 // migrations block, scan or rewrite tables.
 func summary(planned []Planned) string {
 	pending := slices.DeleteFunc(slices.Clone(planned), func(p Planned) bool { return p.Name == functionsName || p.Name == afterName })
-	if len(pending) == 0 && slices.ContainsFunc(planned, func(p Planned) bool { return p.Name == functionsName }) {
-		return "-- Summary: an earlier run stopped before it installed the functions. Installing them blocks nothing.\n--\n"
-	}
 	if len(pending) == 0 {
 		return "-- Summary: no migration is pending. `dedup migrate up` renews privileges, creates upcoming months\n" +
 			"-- and finishes an interrupted index build.\n--\n"
@@ -52,7 +49,7 @@ func (p Planned) impact() string {
 	add("blocks reads and writes of", reads)
 	add("blocks writes to", writes)
 	if len(parts) == 0 {
-		parts = append(parts, "blocks nothing")
+		parts = append(parts, "blocks no further table")
 	}
 	add("scans", scans)
 	add("rewrites", rewrites)

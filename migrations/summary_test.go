@@ -25,7 +25,7 @@ func TestSummaryOfAnUpgrade(t *testing.T) {
 	require.Equal(t, []string{
 		fmt.Sprintf("-- Summary: 2 of %d migrations pending.", migrations.Version()),
 		"--   one.sql: blocks reads and writes of a; blocks writes to b; scans a, b; rewrites a",
-		"--   two.sql: blocks nothing; then builds an index online (see its comment for the locks)",
+		"--   two.sql: blocks no further table; then builds an index online (see its comment for the locks)",
 	}, strings.Split(text.String(), "\n")[:3])
 }
 

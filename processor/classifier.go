@@ -124,7 +124,7 @@ func (cl *classifier) outputs(b *batch) []*kgo.Record {
 func (cl *classifier) output(it *item) *kgo.Record {
 	f := topics.Decision{
 		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason, Feed: it.reg.Document.Feed,
-		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, DuplicateNumber: it.res.CountDuplicates,
+		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, DuplicateNumber: it.res.DuplicateNumber,
 		Omit: omits(it.verdict, it.res, it.noPayload, cl.cfg.PayloadCopies), Observed: it.observed(),
 		Facts: topics.FactsOf(it.reg),
 	}

@@ -53,7 +53,7 @@ const (
 func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.EarlierRules) error {
 	d := &c.earlier
 	*d = decoder{input: rules.Input, maxRecord: c.current.maxRecord, scopes: d.scopes, json: d.json}
-	d.useKeyer(rules.Keyer)
+	d.keyer = rules.Keyer
 	if rules.Avro {
 		d.values = c.current.values
 	}

@@ -130,14 +130,13 @@ func newDecoders(cfg *Config) []decoder {
 // decoder turns records into registrations. It is not safe for concurrent use.
 type decoder struct {
 	input     topics.Input
-	keyer     Keyer
+	keyer     topics.Keyer
 	values    ValueDecoder // may be nil
 	maxRecord int64
 	patience  time.Duration // limits the wait for a schema; 0 leaves that to the context
 
-	topic      string     // see selectTopic
-	anyTopic   Keyer      // the keyer before that
-	topicKeyer TopicKeyer // the selected one, which recovery wraps; may be nil
+	topic    string       // see selectTopic
+	anyTopic topics.Keyer // the keyer before that
 
 	scopes map[string]scoped // parsed scopes by their text
 	fixed  scoped            // the last fixed scope

@@ -4,58 +4,18 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// PayloadFinder looks up keys without registering them.
-type PayloadFinder interface {
-	// SamePayload returns the indexes of the registrations that have a live key with an
-	// equal payload.
-	SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error)
-}
-
-// RuleHistory is an optional part of Keyer. Without it, a change of key rules can make a
-// resend NEW.
-type RuleHistory interface {
-	// EarlierRules returns the replaced rules whose keys may be live, newest first.
-	EarlierRules() []topics.EarlierRules
-	// LedgerScopeAt is LedgerScope under the rules that were active when a key was first seen.
-	LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string
-}
-
-// ScopedHistory is an optional part of RuleHistory. With it, a record costs nothing for the
-// replaced rules of other scopes.
-type ScopedHistory interface {
-	// EarlierRulesOf returns those of EarlierRules that differ for a tenant:flow.
-	EarlierRulesOf(scope string) []*topics.EarlierRules
-}
-
-// earlierRulesOf returns a function that lists the replaced rules that may differ for a scope.
-func earlierRulesOf(history RuleHistory) func(scope string) []*topics.EarlierRules {
-	if scoped, ok := history.(ScopedHistory); ok {
-		return scoped.EarlierRulesOf
-	}
-
-	var all []*topics.EarlierRules
-	for _, rules := range history.EarlierRules() {
-		all = append(all, &rules)
-	}
-	return func(string) []*topics.EarlierRules { return all }
-}
-
 // ledgerScopeOf returns the ledger scope of an output's key. It guesses for those of older releases.
-func ledgerScopeOf(keyer Keyer, o *topics.Output) string {
+func ledgerScopeOf(keyer topics.Keyer, o *topics.Output) string {
 	if o.LedgerScope != "" {
 		return o.LedgerScope
 	}
-	if history, ok := keyer.(RuleHistory); ok {
-		return history.LedgerScopeAt(o.Scope, o.Key, o.FirstSeenAt)
-	}
-	return keyer.LedgerScope(o.Scope, o.Key)
+	return keyer.LedgerScopeAt(o.Scope, o.Key, o.FirstSeenAt)
 }
 
 // namespaceOf returns the value of topics.HeaderNamespace. A row in the flow's own scope needs
@@ -74,7 +34,7 @@ func (e *env) namespaceOf(it *item) string {
 type keyChooser struct {
 	current *decoder
 	routes  map[string]*topics.Route
-	ledger  PayloadFinder // if nil, each record keeps its own keys
+	ledger  ledger.PayloadFinder // if nil, each record keeps its own keys
 	// verify fails if PostgreSQL has lost the row of a key that is about to be looked up. It may be nil.
 	verify func(context.Context, *batch) error
 }
@@ -144,12 +104,8 @@ func (c *candidates) addReplaced(ctx context.Context, items []item) error {
 	if route := c.routes[items[0].rec.Topic]; route != nil {
 		c.current.selectTopic(route.Raw, route.Fixed())
 	}
-	history, ok := c.current.keyer.(RuleHistory)
-	if !ok {
-		return nil
-	}
 
-	rulesOf := earlierRulesOf(history)
+	rulesOf := c.current.keyer.EarlierRulesOf
 	unchanged := map[string]bool{} // scopes in which only the rules of single partners have changed
 	var earlier []*topics.EarlierRules
 	for i := range items {

@@ -21,13 +21,6 @@ const (
 	lockRetry   = time.Minute // a waiting partition is retried, and logged, this often
 )
 
-// ScopeLocks is an optional part of Positions. Without it, a locked ledger scope
-// stops all partitions of a session.
-type ScopeLocks interface {
-	// LockedScopes maps those of the scopes that are locked to their lock holders.
-	LockedScopes(ctx context.Context, scopes []string) (map[string]string, error)
-}
-
 // errScopeLocked means that a batch must be fetched again without the partitions
 // that need a locked scope.
 var errScopeLocked = errors.New("a ledger scope is locked")
@@ -67,10 +60,6 @@ func (l *lockedScopes) fill(limits batchLimits) batchLimits {
 // the lock from one wait through the next, the partitions that need the scope are paused and the
 // error is errScopeLocked.
 func (cl *classifier) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chunk) (*ledger.Answer, error) {
-	locks, ok := cl.cfg.Ledger.Positions.(ScopeLocks)
-	if !ok {
-		return cl.send(ctx, c)
-	}
 	if cl.pauseLocked(b) {
 		return nil, errScopeLocked
 	}
@@ -81,7 +70,7 @@ func (cl *classifier) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.
 		if !errors.Is(err, ledger.ErrLocked) {
 			return a, err
 		}
-		holders, err := locks.LockedScopes(ctx, ledgerScopes(c))
+		holders, err := cl.cfg.Ledger.Positions.LockedScopes(ctx, ledgerScopes(c))
 		if err != nil || len(holders) == 0 {
 			c.LockWait = 0 // the lock is gone, or is not a scope's
 			return cl.send(ctx, c)
@@ -139,11 +128,10 @@ func (cl *classifier) pauseLocked(b *batch) bool {
 // resumeUnlocked retries the partitions whose scope is free or has a new holder. A
 // busy scope may never be seen free.
 func (cl *classifier) resumeUnlocked(ctx context.Context) {
-	locks, ok := cl.cfg.Ledger.Positions.(ScopeLocks)
-	if !ok || len(cl.locked.holders) == 0 || time.Since(cl.locked.checked) < lockRecheck {
+	if len(cl.locked.holders) == 0 || time.Since(cl.locked.checked) < lockRecheck {
 		return
 	}
-	now, err := locks.LockedScopes(ctx, slices.Collect(maps.Keys(cl.locked.holders)))
+	now, err := cl.cfg.Ledger.Positions.LockedScopes(ctx, slices.Collect(maps.Keys(cl.locked.holders)))
 	if err != nil { // the retries report the failure
 		cl.log.Debug("checking scope locks failed", "error", err)
 	}

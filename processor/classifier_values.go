@@ -36,12 +36,6 @@ type BodyDecoder interface {
 	AppendBodyJSON(ctx context.Context, dst []byte, topic string, ref topics.SchemaRef, body []byte) (json []byte, code string, err error)
 }
 
-// AcceptedFinder is an optional part of PayloadFinder; see awaitForgottenSchemas.
-type AcceptedFinder interface {
-	// Accepted returns the indexes of the records that are registered as NEW or as a correction.
-	Accepted(ctx context.Context, regs []ledger.Registration) ([]int, error)
-}
-
 // framed is a value that names a schema.
 type framed struct {
 	topic string // the raw topic
@@ -160,7 +154,7 @@ func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope
 	switch {
 	case !named && !startsLikeAvro:
 		return asIs, nil
-	case !fixed && !d.listed() && !d.values.Decodes(scope):
+	case !fixed && !d.keyer.Listed() && !d.values.Decodes(scope):
 		return asIs, nil
 	case !named:
 		asIs.code = topics.CodeAvroTruncated
@@ -256,8 +250,7 @@ func (cl *classifier) resumeDecodable(ctx context.Context) {
 //	the next filter asks a registry that lacks A's schema, and A goes to dead-letter
 //	A's row makes every resend a duplicate of a record that is not in clean
 func (cl *classifier) awaitForgottenSchemas(ctx context.Context, b *batch) error {
-	finder, ok := cl.cfg.Ledger.Previous.(AcceptedFinder)
-	if !ok || cl.cfg.Values == nil {
+	if cl.cfg.Values == nil {
 		return nil
 	}
 	var items []*item
@@ -272,7 +265,7 @@ func (cl *classifier) awaitForgottenSchemas(ctx context.Context, b *batch) error
 	if len(regs) == 0 {
 		return nil
 	}
-	accepted, err := finder.Accepted(ctx, regs)
+	accepted, err := cl.cfg.Ledger.Previous.Accepted(ctx, regs)
 	for _, i := range accepted {
 		it := items[i]
 		if err = errAwaitsSchema; it.part.phase == blocked {

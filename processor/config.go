@@ -52,6 +52,22 @@ type Positions interface {
 	MarkInSync(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error)
 	// MarkStale marks a position as stale; kept is false if the fencing token changed.
 	MarkStale(ctx context.Context, p ledger.Partition, c ledger.FencingToken) (kept bool, err error)
+	// PositionsInSync returns the server ID, and for each position whether it is in sync there.
+	PositionsInSync(ctx context.Context) (server string, inSync map[ledger.Partition]bool, err error)
+	// PartitionStates lists all positions.
+	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
+	// MarkRemoved stores whether the group has stopped consuming a partition, and raises its
+	// committed offset to that of s, unless the fencing token has changed.
+	MarkRemoved(ctx context.Context, s *ledger.PartitionState, removed bool) error
+	// LockedScopes maps those of the scopes that are locked to their lock holders.
+	LockedScopes(ctx context.Context, scopes []string) (map[string]string, error)
+}
+
+// Finder looks up records without registering them.
+type Finder interface {
+	ledger.PayloadFinder
+	// Accepted returns the indexes of the records that are registered as NEW or as a correction.
+	Accepted(ctx context.Context, regs []ledger.Registration) ([]int, error)
 }
 
 // Privileges checks the database role's privileges on the ledger.
@@ -66,8 +82,10 @@ type Preparer interface {
 	Prepare(ctx context.Context) error
 }
 
-// Cache receives cache entries after the commit. It never blocks or fails.
+// Cache is the filter's view of Redis.
 type Cache interface {
+	ledger.CacheLookup
+	// Confirm receives cache entries after the commit. It never blocks or fails.
 	Confirm(entries []ledger.CacheEntry, now ledger.Clock)
 }
 
@@ -92,27 +110,15 @@ func fileOf(rec *kgo.Record) string {
 	return ""
 }
 
-// Keyer finds a record's key by the flow's rule.
-type Keyer interface {
-	// Key returns the key in its ledger scope, or a reason code, with the flow's
-	// options.
-	Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
-	// Observes reports whether the scope is in observe mode. It is used for records
-	// rejected before key extraction.
-	Observes(s topics.Scope) bool
-	// LedgerScope returns the key space of an already extracted key.
-	LedgerScope(s topics.Scope, key string) string
-}
-
 // Ledger holds the ledger operations that the processor uses.
 type Ledger struct {
-	ID        uuid.UUID
-	Registrar Registrar
-	Positions Positions
-	Rights    Privileges
-	Cache     Cache
-	Previous  PayloadFinder // needed if the Keyer sets Keyed.Previous
-	Preparer  Preparer      // may be nil
+	ID         uuid.UUID
+	Registrar  Registrar
+	Positions  Positions
+	Privileges Privileges
+	Cache      Cache
+	Previous   Finder
+	Preparer   Preparer // may be nil
 }
 
 // Config configures a Processor. docs/reference/settings.md describes the durations and
@@ -146,7 +152,7 @@ type Config struct {
 	Router   *topics.Router
 	Input    topics.Input
 	Ledger   Ledger
-	Keyer    Keyer
+	Keyer    topics.Keyer
 	Sender   SenderReader    // may be nil
 	Numbers  SenderReader    // optional; gives the document numbers of such a record instead, as fields of a key
 	Values   ValueDecoder    // nil without a Schema Registry

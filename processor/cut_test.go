@@ -23,7 +23,8 @@ func TestALogThatWasCutIsReadFromTheCut(t *testing.T) {
 	require.NoError(t, err)
 	id := ledger.TopicID(all[rawTopic].ID)
 	row := b.ledger.positions[ledger.Partition{Topic: id}]
-	row.Decided, row.Committed = ledger.Position{Offset: 8}, ledger.Position{Offset: 8}
+	row.Decided = ledger.Position{Offset: 8}
+	row.Committed = ledger.Position{Offset: 8}
 	b.setGroup(map[int32]int64{0: 0})                                // else the client itself finds the cut in the group's offset
 	require.NoError(t, b.cluster.MoveTopicPartition(rawTopic, 0, 0)) // a new epoch
 	b.produce(0, "g", "h", "i", "j")

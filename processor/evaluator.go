@@ -17,7 +17,7 @@ import (
 type Evaluator struct {
 	Router    *topics.Router
 	Input     topics.Input
-	Keyer     Keyer
+	Keyer     topics.Keyer
 	Values    ValueDecoder // nil without a Schema Registry
 	MaxRecord int64
 }
@@ -74,10 +74,10 @@ func (a *Evaluator) Choose(ctx context.Context, previous ledger.PayloadFinder, r
 
 // Request is Choose for a document that came through the API. It is keyed as on the record's topic, if
 // that is set.
-func (a *Evaluator) Request(ctx context.Context, previous PayloadFinder, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
+func (a *Evaluator) Request(ctx context.Context, previous ledger.PayloadFinder, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
 	t := TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: a.Values, maxRecord: a.MaxRecord}, &topics.Route{Scope: scope}}
-	if keyer, ok := a.Keyer.(TopicKeyer); ok && rec.Topic != "" {
-		t.decoder.useKeyer(keyer.ForTopic(rec.Topic))
+	if rec.Topic != "" {
+		t.decoder.keyer = a.Keyer.ForTopic(rec.Topic)
 	}
 
 	// A record without an ID gets a key from its address, so the attempt must stand for one.

@@ -130,22 +130,11 @@ func (ld *lossDetector) markInSync(ctx context.Context) {
 	ld.m.partitions(ld.index, ld.assigned.parts)
 }
 
-// PositionLister is an optional part of Positions. The processor needs it to notice
-// predecessor topics and to verify positions against the cache.
-type PositionLister interface {
-	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
-}
-
 // positions holds the ledger's position rows.
 type positions map[ledger.Partition]*ledger.PartitionState
 
-// listPositions returns nil if the ledger is no PositionLister.
 func (ld *lossDetector) listPositions(ctx context.Context) (all positions, err error) {
-	lister, ok := ld.cfg.Ledger.Positions.(PositionLister)
-	if !ok {
-		return all, nil
-	}
-	states, err := lister.PartitionStates(ctx)
+	states, err := ld.cfg.Ledger.Positions.PartitionStates(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -47,13 +47,12 @@ func (ld *lossDetector) startLookup(ctx context.Context, b *batch) func() []cach
 
 // lookUpKeys is startLookup for the given keys, each with its item.
 func (ld *lossDetector) lookUpKeys(ctx context.Context, keys []ledger.Key, owners []*item) func() []cacheHit {
-	cache, ok := ld.cfg.Ledger.Cache.(ledger.CacheLookup)
-	if !ok || len(keys) == 0 {
+	if len(keys) == 0 {
 		return func() []cacheHit { return nil }
 	}
 	done := make(chan []ledger.CachedOrigin, 1)
 	go func() {
-		found, err := cache.Lookup(ctx, keys)
+		found, err := ld.cfg.Ledger.Cache.Lookup(ctx, keys)
 		if err != nil {
 			ld.log.Debug("a batch was not compared with the cache", "error", err)
 		}

@@ -23,7 +23,8 @@ func TestWaitForRecoveryIsBounded(t *testing.T) {
 		return s.losses.awaitsRecovery(&part{awaits: []ledger.Origin{lost}}, all, now)
 	}
 	require.True(t, waitsAfter(0), "the position was lost too")
-	all[partitionOfOrigin(lost)], row.Decided = row, at(0, 10)
+	all[partitionOfOrigin(lost)] = row
+	row.Decided = at(0, 10)
 	require.True(t, waitsAfter(recoveryPatience), "progress restarts the timer")
 	require.True(t, waitsAfter(recoveryPatience-1))
 	require.False(t, waitsAfter(1), "timed out")

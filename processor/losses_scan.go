@@ -71,7 +71,8 @@ func (sp *stalePartition) follow(row *ledger.PartitionState, own *part) {
 		if sp.row != nil && sp.row.Decided != row.Decided {
 			sp.moved = time.Now()
 		}
-		sp.row, sp.held = &row.PositionRow, row.Blocked
+		sp.row = &row.PositionRow
+		sp.held = row.Blocked
 	}
 	if own != nil && own.phase == blocked {
 		sp.held = own.reason

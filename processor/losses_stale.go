@@ -35,13 +35,6 @@ const (
 	shownStale   = 10
 )
 
-// SyncReader is an optional part of Positions. Without it, only the cache can tell a session
-// that another partition has yet to recover a key.
-type SyncReader interface {
-	// PositionsInSync returns the server ID, and for each position whether it is in sync there.
-	PositionsInSync(ctx context.Context) (server string, inSync map[ledger.Partition]bool, err error)
-}
-
 // staleSet holds the partitions that are stale on one server. While the server ID stays the same
 // no commit is lost, so the set only shrinks.
 type staleSet struct {
@@ -67,7 +60,7 @@ type stalePartition struct {
 }
 
 // mayFeed reports whether the partition may have lost a record in the ledger scope of k.
-func (sp *stalePartition) mayFeed(keyer Keyer, k ledger.Key) bool {
+func (sp *stalePartition) mayFeed(keyer topics.Keyer, k ledger.Key) bool {
 	shares := func(scope topics.Scope) bool {
 		if scope.String() == k.Scope {
 			return true
@@ -103,10 +96,6 @@ func (ld *lossDetector) feeders(k ledger.Key) (found []*stalePartition) {
 
 // refreshStale reads which partitions are stale, if the server has changed or some still are.
 func (ld *lossDetector) refreshStale(ctx context.Context) error {
-	reader, ok := ld.cfg.Ledger.Positions.(SyncReader)
-	if !ok {
-		return nil
-	}
 	watched := ld.proc.server.Load()
 	serverChanged := watched != nil && *watched != ld.stale.server
 	recheckDue := len(ld.stale.parts) > 0 && time.Since(ld.stale.checked) >= staleRecheck
@@ -115,7 +104,7 @@ func (ld *lossDetector) refreshStale(ctx context.Context) error {
 		return nil
 	}
 	ld.stale.checked = time.Now()
-	server, inSync, err := reader.PositionsInSync(ctx)
+	server, inSync, err := ld.cfg.Ledger.Positions.PositionsInSync(ctx)
 	if err != nil {
 		return err
 	}
@@ -199,12 +188,11 @@ func (ld *lossDetector) routeStale(ctx context.Context, found map[ledger.Partiti
 			routes[name] = *route
 		}
 	}
-	_, marksRemovals := ld.cfg.Ledger.Positions.(RemovalMarker)
 	for id, sp := range found {
 		sp.route = routes[sp.topic]
 		if row := all[id]; row != nil {
 			ofOtherGroup := row.Group != ld.cfg.Group
-			ofOtherProcess := marksRemovals && !names[sp.topic]
+			ofOtherProcess := !names[sp.topic]
 			if ofOtherGroup || ofOtherProcess {
 				continue
 			}

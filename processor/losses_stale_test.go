@@ -17,7 +17,6 @@ import (
 // restarted is a ledger whose positions a test marks in sync.
 type restarted struct {
 	Positions
-	RemovalMarker
 	server string
 	rows   []ledger.PartitionState
 	inSync map[ledger.Partition]bool
@@ -81,10 +80,13 @@ func TestARecordWaitsOnlyForWhatSomebodyRecovers(t *testing.T) {
 		change func(*ledger.PartitionState)
 		waits  bool
 	}{
-		"a deleted topic":                {func(row *ledger.PartitionState) { row.Partition.Topic = ledger.TopicID{9} }, false},
-		"a topic of another process":     {func(row *ledger.PartitionState) { row.Topic = "orders" }, true},
-		"another group":                  {func(row *ledger.PartitionState) { row.Group = "other" }, true},
-		"another group, and it is stuck": {func(row *ledger.PartitionState) { row.Group, row.Blocked = "other", blockedTopics }, false},
+		"a deleted topic":            {func(row *ledger.PartitionState) { row.Partition.Topic = ledger.TopicID{9} }, false},
+		"a topic of another process": {func(row *ledger.PartitionState) { row.Topic = "orders" }, true},
+		"another group":              {func(row *ledger.PartitionState) { row.Group = "other" }, true},
+		"another group, and it is stuck": {func(row *ledger.PartitionState) {
+			row.Group = "other"
+			row.Blocked = blockedTopics
+		}, false},
 	} {
 		ld, l := staleLedger(t)
 		c.change(&l.rows[0])

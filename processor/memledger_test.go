@@ -76,7 +76,8 @@ func (m *memLedger) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 		p.Seq++
 		p.Decided = p.Decided.Max(a.NewD)
 		if p.Committed.Less(a.Committed) {
-			p.Committed, p.Outputs = a.Committed, cloneOutputs(a.Outputs)
+			p.Committed = a.Committed
+			p.Outputs = cloneOutputs(a.Outputs)
 		}
 		out.Seqs = append(out.Seqs, p.Seq)
 	}
@@ -102,7 +103,7 @@ func (m *memLedger) register(r *ledger.Registration, now time.Time) ledger.Resul
 			e.RetryCount++
 			m.rows[id] = e
 		}
-		res := ledger.Result{Entry: e, CountDuplicates: e.RetryCount}
+		res := ledger.Result{Entry: e, DuplicateNumber: e.RetryCount}
 		if by.Key != k.Key || by.Key != e.Key {
 			res.Matched = by.Key
 		}
@@ -177,7 +178,8 @@ func (m *memLedger) Flush(_ context.Context, as []ledger.Advance) error {
 		}
 		p := m.positions[as[i].Partition]
 		if !as[i].Committed.Less(p.Committed) {
-			p.Committed, p.Outputs = as[i].Committed, cloneOutputs(as[i].Outputs)
+			p.Committed = as[i].Committed
+			p.Outputs = cloneOutputs(as[i].Outputs)
 			p.Decided = p.Decided.Max(p.Committed)
 		}
 	}
@@ -205,7 +207,9 @@ func (m *memLedger) Recover(_ context.Context, l *ledger.RecoveryBatch) (int64, 
 			}
 		}
 	}
-	p.Decided, p.Committed, p.Seq = p.Decided.Max(l.To), l.To, max(p.Seq, l.Seq)+1
+	p.Decided = p.Decided.Max(l.To)
+	p.Committed = l.To
+	p.Seq = max(p.Seq, l.Seq) + 1
 	p.Outputs = cloneOutputs(l.Outputs)
 	return p.Seq, p.Decided, nil
 }
@@ -222,7 +226,8 @@ func (m *memLedger) RecordGap(_ context.Context, a *ledger.Advance, g *ledger.Ga
 	}
 	m.gaps = append(m.gaps, *g)
 	if g.Kind == ledger.GapLogStart {
-		p.Committed, p.Decided = p.Committed.Max(g.To), p.Decided.Max(g.To)
+		p.Committed = p.Committed.Max(g.To)
+		p.Decided = p.Decided.Max(g.To)
 	}
 	return true, nil
 }
@@ -299,4 +304,24 @@ func (m *memLedger) count(v ledger.Verdict) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.counts[v]
+}
+
+// The tests on PostgreSQL cover what follows. Here no position is stale or removed, no scope is
+// locked, and the cache is empty.
+
+func (m *memLedger) PositionsInSync(ctx context.Context) (string, map[ledger.Partition]bool, error) {
+	server, err := m.Server(ctx)
+	return server, nil, err
+}
+
+func (*memLedger) PartitionStates(context.Context) ([]ledger.PartitionState, error) { return nil, nil }
+
+func (*memLedger) MarkRemoved(context.Context, *ledger.PartitionState, bool) error { return nil }
+
+func (*memLedger) LockedScopes(context.Context, []string) (map[string]string, error) {
+	return map[string]string{}, nil
+}
+
+func (*memLedger) Lookup(context.Context, []ledger.Key) ([]ledger.CachedOrigin, error) {
+	return nil, nil
 }

@@ -63,12 +63,7 @@ func (gm *groupMonitor) watchGroup() {
 
 func (gm *groupMonitor) checkGroup(ctx context.Context, w *groupWatch) error {
 	// The rows are read first: a filter that joins later changes their fencing tokens.
-	var states []ledger.PartitionState
-	var unread error
-	lister, lists := gm.cfg.Ledger.Positions.(PositionLister)
-	if lists {
-		states, unread = lister.PartitionStates(ctx)
-	}
+	states, unread := gm.cfg.Ledger.Positions.PartitionStates(ctx)
 	g, err := consumergroup.Describe(ctx, gm.kafka.adm, gm.cfg.Group)
 	if err != nil {
 		return err
@@ -77,7 +72,7 @@ func (gm *groupMonitor) checkGroup(ctx context.Context, w *groupWatch) error {
 	if w.setStrangers(taken) {
 		gm.log.Warn("raw partitions are not filtered, because another consumer is in the filter's group; give it a group of its own", "group", gm.cfg.Group, "partitions", taken)
 	}
-	if !lists || unread != nil {
+	if unread != nil {
 		return unread
 	}
 	own := gm.proc.Status()

@@ -12,19 +12,10 @@ import (
 	"dedupledger/topics"
 )
 
-// RemovalMarker is an optional part of Positions. Without it, a topic that has left the
-// configuration holds back the purge and the API until it is retired.
-type RemovalMarker interface {
-	// MarkRemoved stores whether the group has stopped consuming a partition, and raises its
-	// committed offset to s.W, unless the fencing token has changed.
-	MarkRemoved(ctx context.Context, s *ledger.PartitionState, removed bool) error
-}
-
 // markRemoved tells the ledger which of the group's positions nobody advances any more. Each check
 // decides anew, so a mark from outdated metadata does not last.
 func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, listed kadm.TopicDetails, states []ledger.PartitionState) error {
-	marker, ok := gm.cfg.Ledger.Positions.(RemovalMarker)
-	if !ok || g.Rebalancing() {
+	if g.Rebalancing() {
 		return nil
 	}
 	states = slices.DeleteFunc(slices.Clone(states), func(row ledger.PartitionState) bool { return row.Retired || row.Group != gm.cfg.Group })
@@ -48,7 +39,7 @@ func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, 
 		if onlyUnconfigured && !gm.takeLastCommit(ctx, row) {
 			continue
 		}
-		if err := marker.MarkRemoved(ctx, row, removed); err != nil {
+		if err := gm.cfg.Ledger.Positions.MarkRemoved(ctx, row, removed); err != nil {
 			return err
 		}
 		if removed && !logged[id] {

@@ -14,15 +14,9 @@ import (
 	"dedupledger/topics"
 )
 
-// DatedKeyer is a Keyer that hashes the copies of older rows as it did then.
-type DatedKeyer interface {
-	Keyer
-	KeyAt(firstSeen time.Time, s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
-}
-
 // keyerAt is a Keyer that keys and hashes every record as for a row that was first seen at firstSeen.
 type keyerAt struct {
-	DatedKeyer
+	topics.Keyer
 	firstSeen time.Time
 }
 
@@ -34,7 +28,7 @@ func (k keyerAt) Key(s topics.Scope, value []byte, header func(string, int) ([]b
 // Without them, every equivalent resend would be reviewed.
 type rehasher struct {
 	decoder decoder
-	ledger  PayloadFinder // may be nil
+	ledger  ledger.PayloadFinder // may be nil
 	fixed   bool
 	err     error // the first one fails the recovery
 }
@@ -71,9 +65,7 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	}
 
 	now := h.decoder.keyer
-	if dated, ok := now.(DatedKeyer); ok {
-		h.decoder.keyer = keyerAt{dated, to.FirstSeenAt}
-	}
+	h.decoder.keyer = keyerAt{now, to.FirstSeenAt}
 	var keyed ledger.Keyed
 	keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
 	h.decoder.keyer = now
@@ -99,11 +91,11 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 
 // likeRow hashes a version as its stored row is hashed. The time of an imported row does not tell its key version.
 func (h *rehasher) likeRow(ctx context.Context, to *ledger.RecoveredOutput, guess ledger.Keyed, out *kgo.Record, scope topics.Scope) (ledger.Keyed, error) {
-	history, ok := h.decoder.keyer.(RuleHistory)
-	if !ok || h.ledger == nil || len(history.EarlierRules()) == 0 {
+	history := h.decoder.keyer.EarlierRules()
+	if h.ledger == nil || len(history) == 0 {
 		return guess, nil
 	}
-	for _, rules := range slices.Concat([]topics.EarlierRules{{Keyer: h.decoder.keyer}}, history.EarlierRules()) {
+	for _, rules := range slices.Concat([]topics.EarlierRules{{Keyer: h.decoder.keyer}}, history) {
 		if !rules.Concern(guess.KeyGlobs) {
 			continue
 		}

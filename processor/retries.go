@@ -158,7 +158,7 @@ func (r *retries) checkPrivileges(ctx context.Context) error {
 	if !r.denied {
 		return nil
 	}
-	if err := r.cfg.Ledger.Rights.Denied(ctx); err != nil {
+	if err := r.cfg.Ledger.Privileges.Denied(ctx); err != nil {
 		return fmt.Errorf("rechecking PostgreSQL privileges: %w", err)
 	}
 	r.denied = false

@@ -69,6 +69,17 @@ func (headerKey) Observes(s topics.Scope) bool { return s.Flow == "watched" }
 
 func (headerKey) LedgerScope(s topics.Scope, _ string) string { return s.String() }
 
+func (headerKey) LedgerScopeAt(s topics.Scope, _ string, _ time.Time) string { return s.String() }
+
+func (k headerKey) KeyAt(_ time.Time, s topics.Scope, value []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
+	return k.Key(s, value, header)
+}
+
+func (k headerKey) ForTopic(string) topics.Keyer               { return k }
+func (headerKey) Listed() bool                                 { return false }
+func (headerKey) EarlierRules() []topics.EarlierRules          { return nil }
+func (headerKey) EarlierRulesOf(string) []*topics.EarlierRules { return nil }
+
 func setup(t *testing.T) *bundle { return setupWith(t, nil) }
 
 func setupWith(t *testing.T, clients []kgo.Opt, cluster ...kfake.Opt) *bundle {

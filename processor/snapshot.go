@@ -47,7 +47,8 @@ func (p *Snapshot) State() PartitionState {
 	outs := ledger.Outputs{}
 	switch st.kind {
 	case startRecover, startVerify:
-		s.Recovers, outs = true, p.Row.Outputs
+		s.Recovers = true
+		outs = p.Row.Outputs
 		s.At = st.at.Max(st.from)
 	case openRecover:
 		s.Recovers = true

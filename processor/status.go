@@ -208,7 +208,9 @@ func (st *sessionState) addTo(out *Status, now time.Time) {
 		out.Joining++
 	}
 	if !st.downSince.IsZero() && now.Sub(st.downSince) > out.Retrying {
-		out.Retrying, out.RetryingWhy, out.Denied = now.Sub(st.downSince), st.downWhy, st.refusing
+		out.Retrying = now.Sub(st.downSince)
+		out.RetryingWhy = st.downWhy
+		out.Denied = st.refusing
 	}
 	if !st.failing.IsZero() && now.Sub(st.failing) > out.Failing {
 		out.Failing, out.FailingWhy = now.Sub(st.failing), st.failingWhy

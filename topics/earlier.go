@@ -2,15 +2,34 @@ package topics
 
 import (
 	"slices"
+	"time"
 
 	"dedupledger/ledger"
 )
 
-// Keyer has the methods of processor.Keyer.
-type Keyer = interface {
+// Keyer finds a record's key by the flow's rule.
+type Keyer interface {
+	// Key returns the key in its ledger scope, or a reason code, with the flow's options.
 	Key(s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
+	// KeyAt is Key, but hashes a copy as the row from firstSeen was hashed.
+	KeyAt(firstSeen time.Time, s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
+	// Observes reports whether the scope is in observe mode. It is used for records
+	// rejected before key extraction.
 	Observes(s Scope) bool
+	// LedgerScope returns the key space of an already extracted key.
 	LedgerScope(s Scope, key string) string
+	// LedgerScopeAt is LedgerScope under the rules that were active when a key was first seen.
+	LedgerScopeAt(s Scope, key string, firstSeen time.Time) string
+
+	// ForTopic returns the Keyer of a raw topic's records.
+	ForTopic(topic string) Keyer
+	// Listed reports whether that topic says where its ID is.
+	Listed() bool
+
+	// EarlierRules returns the replaced rules whose keys may be live, newest first.
+	EarlierRules() []EarlierRules
+	// EarlierRulesOf returns those of EarlierRules that differ for a tenant:flow.
+	EarlierRulesOf(scope string) []*EarlierRules
 }
 
 // EarlierRules are key rules that an activation has replaced, and whose keys may be live.

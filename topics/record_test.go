@@ -253,7 +253,10 @@ func TestOurHeadersAreBounded(t *testing.T) {
 	for _, v := range []ledger.Verdict{ledger.New, ledger.Seen, ledger.Drift, ledger.Invalid} {
 		for _, reason := range []string{strings.Repeat("c", 64), topics.CodeRecordTooLarge} {
 			f := facts(v, reason)
-			f.Key, f.Scope, f.DuplicateNumber, f.Omit = strings.Repeat("k", 200), part+":"+part, math.MaxInt64, true
+			f.Key = strings.Repeat("k", 200)
+			f.Scope = part + ":" + part
+			f.DuplicateNumber = math.MaxInt64
+			f.Omit = true
 			f.Origin.Partition, f.Origin.Offset = math.MaxInt32, math.MaxInt64
 			f.Entry.Origin.Partition, f.Entry.Origin.Offset = math.MaxInt32, math.MaxInt64
 			in := rawRecord()

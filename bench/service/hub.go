@@ -13,8 +13,8 @@ import (
 	"github.com/prometheus/procfs"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/compat/released"
 	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/rig"
 )
 

@@ -52,7 +52,7 @@ func rowKey(n int) string {
 }
 
 // The same in SQL, for the rows from $1 to before $2. The digest is spelled out, because
-// PostgreSQL cannot inline dedup_digest_1.
+// PostgreSQL cannot inline dedup_digest.
 const generateSQL = `
  (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
   scope, key, payload_sha256, hash_mode, source_service, flow)

@@ -341,7 +341,7 @@ func (c *campaign) awaitSaved(ctx context.Context) error {
 		return err
 	}
 	defer db.Close(context.WithoutCancel(ctx))
-	const all = `select not exists (select from dedup_filtered_positions_1() where (w_epoch, w_offset) < (d_epoch, d_offset))`
+	const all = `select not exists (select from dedup_filtered_positions() where (w_epoch, w_offset) < (d_epoch, d_offset))`
 	if err := rig.Until(ctx, func() (saved bool, err error) {
 		err = db.QueryRow(ctx, all).Scan(&saved)
 		return saved, err

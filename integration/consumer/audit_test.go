@@ -70,7 +70,7 @@ func TestEnvelopesAndFilesAreFoundAfterRecoveryAndInTheArchive(t *testing.T) {
 
 	h.run(t, "dismiss", "--tenant=hub", "--reason=settled", h.server())
 	require.NoError(t, h.filter.Terminate(t.Context()))
-	h.asOwner(t, `select dedup_month_1('2019-03-15');
+	h.asOwner(t, `select dedup_month('2019-03-15');
 		update dedup_ledger set first_seen_at = '2019-03-15Z', last_seen_at = '2019-03-16Z', expires_at = '2019-04-15Z';
 		update dedup_sighting set seen_at = '2019-03-16Z', row_first_seen_at = case when key is not null then '2019-03-15Z'::timestamptz end`)
 	h.run(t, "archive", "run")

@@ -11,7 +11,7 @@ import (
 
 	"dedupledger/integration/invariants"
 	"dedupledger/integration/program"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/rig"
 )
 

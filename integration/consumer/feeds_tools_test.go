@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 // Release 0.9.0 stores a wide answer, and later repeats the receipts of answers that it does not know.

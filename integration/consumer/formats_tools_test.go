@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testwrap"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/split"

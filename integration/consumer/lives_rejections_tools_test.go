@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 // Release 0.7.0 has no item for a rejected delivery, and compares accounts with one.

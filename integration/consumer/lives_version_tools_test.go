@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
-	"dedupledger/internal/dev/compat/released"
 	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/testwrap"
 )
 

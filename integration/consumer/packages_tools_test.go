@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/program"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/testwrap"
 )
 

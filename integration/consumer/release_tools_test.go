@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 // TestTheOracleFindsTheFaultsOfRelease030 shows that the oracle can fail. That release loses a

@@ -12,7 +12,7 @@ import (
 )
 
 // callee is PostgreSQL as a process sees it: the real ledger, behind points at which a call fails,
-// hangs, or loses its answer. Embedding keeps every optional interface visible to the filter.
+// hangs, or loses its answer.
 type callee struct {
 	*cold.Ledger
 	p *process

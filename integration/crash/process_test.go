@@ -72,7 +72,7 @@ func (l *lane) start(slot int) *process {
 		FetchMax: 16 << 20, Compression: "none", MaxRecord: maxRecord, PayloadCopies: 1000, BatchRecords: 40, ChunkRecords: chunkRecords,
 		BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.number(2)) * 2 * time.Second,
 		Router: l.router, Keyer: l.world.keyer,
-		Ledger:   processor.Ledger{ID: l.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Rights: led, Cache: p.tiers, Previous: led},
+		Ledger:   processor.Ledger{ID: l.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Privileges: led, Cache: p.tiers, Previous: led},
 		Log:      l.log.With("process", slot),
 		Registry: prometheus.NewRegistry(),
 		ClientOptions: []kgo.Opt{

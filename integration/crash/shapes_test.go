@@ -10,7 +10,6 @@ import (
 
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -92,12 +91,6 @@ func (keyer) Observes(s topics.Scope) bool { return s.Flow == watched }
 // LedgerScope is the scope itself, except for a channel's documents.
 func (k keyer) LedgerScope(s topics.Scope, key string) string { return k.preset.LedgerScope(s, key) }
 
-var (
-	_ processor.RuleHistory = keyer{}
-	_ processor.DatedKeyer  = keyer{}
-	_ processor.TopicKeyer  = keyer{}
-)
-
 // ForTopic keys every topic alike.
 func (k keyer) ForTopic(string) topics.Keyer { return k }
 
@@ -110,6 +103,13 @@ func (k keyer) KeyAt(_ time.Time, s topics.Scope, value []byte, header func(stri
 // EarlierRules makes the filter look for the keys of one flow under replaced rules too.
 func (k keyer) EarlierRules() []topics.EarlierRules {
 	return []topics.EarlierRules{{Keyer: replacedKeyer{k}, Differ: func(scope string) bool { return strings.HasSuffix(scope, ":as2") }}}
+}
+
+func (k keyer) EarlierRulesOf(scope string) []*topics.EarlierRules {
+	if earlier := &k.EarlierRules()[0]; earlier.Differ(scope) {
+		return []*topics.EarlierRules{earlier}
+	}
+	return nil
 }
 
 func (k keyer) LedgerScopeAt(s topics.Scope, key string, _ time.Time) string {

@@ -4,7 +4,7 @@ package main
 var apiControls = []control{
 	{
 		name:    "a plain call that looks at live rows only",
-		file:    "migrations/current/api/dedup_call_plain_1.sql",
+		file:    "migrations/current/api/dedup_call_plain.sql",
 		changes: []change{{`d.first_seen_at >= v_from and d.key = p_key`, `d.expires_at > v_at and d.first_seen_at >= v_from and d.key = p_key`}},
 		in:      cold, test: "TestWhatIsNotPlain", says: `Not equal`,
 	},
@@ -54,14 +54,14 @@ var apiControls = []control{
 	},
 	{
 		name:    "a caller answered although a partition learns",
-		file:    "migrations/current/api/dedup_caller_1.sql",
-		changes: []change{{`if cardinality(dedup_behind_1(p_scopes, p_entry)) > 0 then`, `if cardinality(dedup_behind_1(p_scopes, p_entry)) < 0 then`}},
+		file:    "migrations/current/api/dedup_caller.sql",
+		changes: []change{{`if cardinality(dedup_behind(p_scopes, p_entry)) > 0 then`, `if cardinality(dedup_behind(p_scopes, p_entry)) < 0 then`}},
 		in:      cold, test: "TestCallsWhilePostgresIsBehind", says: `"NEW 0", "NEW 0", "NEW 0"|SEEN 1`,
 	},
 	{
 		name:    "callers and records feed one scope, whatever its rule says",
 		file:    "ledger/cold/api.go",
-		changes: []change{{`c.Registrations[j].Both = calls[i].AllowedIngress == "both"`, `c.Registrations[j].Both = calls[i].Entry != "no"`}},
+		changes: []change{{`c.Registrations[j].Both = calls[i].AllowedIngress == "both"`, `c.Registrations[j].Both = calls[i].AllowedIngress != "no"`}},
 		in:      cold, test: "TestOneGate", says: `Not equal`,
 	},
 	{
@@ -72,7 +72,7 @@ var apiControls = []control{
 	},
 	{
 		name: "a caller withdraws what another has registered",
-		file: "migrations/current/api/dedup_withdraw_1.sql",
+		file: "migrations/current/api/dedup_withdraw.sql",
 		changes: []change{{
 			`    if v_row.own is not true then
         state := c_other_owner;`, `    if v_row.own is null then
@@ -120,7 +120,7 @@ var apiControls = []control{
 	},
 	{
 		name:    "repeats counted once more when their flush is sent again",
-		file:    "migrations/current/api/dedup_repeats_2.sql",
+		file:    "migrations/current/api/dedup_repeats.sql",
 		changes: []change{{` where f.number < excluded.number;`, ` where f.number < excluded.number + 1;`}},
 		in:      cold, test: "TestRepeat", says: `Not equal|Should be`,
 	},
@@ -156,14 +156,14 @@ var apiControls = []control{
 	},
 	{
 		name:    "fast: a row that is drained twice counts twice",
-		file:    "migrations/current/api/dedup_drain_1.sql",
+		file:    "migrations/current/api/dedup_drain.sql",
 		changes: []change{{`when r.own then c_known`, `when false then c_known`}},
 		in:      cold, test: "TestDrain", says: `Not equal`,
 	},
 	{
 		name:    "fast: Redis answers in a scope of Kafka's",
 		file:    "ledger/fast_request.go",
-		changes: []change{{`if c.Reserved && called.Verdict != 0 {`, `if c.Claimed && called != nil {`}},
+		changes: []change{{`if c.Reserved && called.Verdict != 0 {`, `if c.Reserved && called != nil {`}},
 		in:      integration, test: "TestFast", says: `actual +: "NEW hot"`,
 	},
 }

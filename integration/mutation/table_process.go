@@ -11,7 +11,7 @@ var processControls = []control{
 	{
 		name:    "split stage: a restored position counts, although the group is further",
 		file:    "internal/feature/intake/position.go",
-		changes: []change{{`p.Committed = row.Committed.Max(at);`, `p.Committed = row.Committed;`}},
+		changes: []change{{`p.Committed = row.Committed.Max(at)`, `p.Committed = row.Committed`}},
 		in:      integration, test: "TestPostgresPutBackBetween/stopped", says: `was split twice`,
 	},
 	{

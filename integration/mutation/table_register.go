@@ -4,13 +4,13 @@ package main
 var registerControls = []control{
 	{
 		name:    "preset: a version passes twice within one chunk",
-		file:    "migrations/current/versions/dedup_has_gone_1.sql",
-		changes: []change{{`or dedup_among_1(p_facts, p_pending.delivered)`, ``}},
+		file:    "migrations/current/versions/dedup_has_gone.sql",
+		changes: []change{{`or dedup_among(p_facts, p_pending.delivered)`, ``}},
 		in:      verdicts, test: presetCase + "A regenerated change does not set a quantity back", says: `\+send .* DRIFT correction`,
 	},
 	{
 		name:    "preset: an order passes behind its cancellation",
-		file:    "migrations/current/versions/dedup_follows_1.sql",
+		file:    "migrations/current/versions/dedup_follows.sql",
 		changes: []change{{`'change' = all(p_delivered)`, `'change' = any(p_delivered)`}},
 		in:      verdicts, test: presetCase + "An order does not pass behind a cancellation, a replacement or an unknown code", says: `\+send .* DRIFT correction`,
 	},
@@ -100,7 +100,7 @@ var registerControls = []control{
 	},
 	{
 		name: "an orphan decides like any row",
-		file: "migrations/current/register/dedup_close_orphans_1.sql",
+		file: "migrations/current/register/dedup_close_orphans.sql",
 		changes: []change{{
 			`where exists (select from dedup_gap g`,
 			`where false and exists (select from dedup_gap g`,
@@ -109,7 +109,7 @@ var registerControls = []control{
 	},
 	{
 		name: "rows below the committed end treated as orphans",
-		file: "migrations/current/register/dedup_close_orphans_1.sql",
+		file: "migrations/current/register/dedup_close_orphans.sql",
 		changes: []change{{
 			`                  and (g.from_epoch, g.from_offset) <= (r.epoch, r."offset")
 `, ``,
@@ -130,19 +130,19 @@ var registerControls = []control{
 	},
 	{
 		name:    "look-back without the scope lock",
-		file:    "migrations/current/register/dedup_lock_scopes_1.sql",
+		file:    "migrations/current/register/dedup_lock_scopes.sql",
 		changes: []change{{`for no key update /* the scope lock */`, ``}},
 		in:      cold, test: "TestRacingWriters", says: `are both NEW|was NEW and is \w+`,
 	},
 	{
 		name:    "rows of future months not looked up",
-		file:    "migrations/current/shared/dedup_horizon_1.sql",
+		file:    "migrations/current/shared/dedup_horizon.sql",
 		changes: []change{{`return 'infinity';`, `return v_end;`}},
 		in:      cold, test: "TestRowsInAFutureMonthAreFound", says: `actual +: .*"NEW"`,
 	},
 	{
 		name:    "the last digest of a slice not looked up",
-		file:    "migrations/current/match/dedup_stored_digests_1.sql",
+		file:    "migrations/current/match/dedup_stored_digests.sql",
 		changes: []change{{`i + c_slice - 1]`, `i + c_slice - 2]`}},
 		in:      cold, test: "TestEveryStoredKeyOfALongChunkIsFound", says: `Not equal`,
 	},
@@ -154,7 +154,7 @@ var registerControls = []control{
 	},
 	{
 		name:    "the claim not checked",
-		file:    "migrations/current/register/dedup_lock_positions_1.sql",
+		file:    "migrations/current/register/dedup_lock_positions.sql",
 		changes: []change{{`p.claim <> i.claim or p.timeline`, `p.timeline`}},
 		in:      integration, test: "TestZombieBehindItsPoll", says: `the copy after the window|the answer to the registration that came late`,
 	},
@@ -193,7 +193,7 @@ var registerControls = []control{
 	},
 	{
 		name: "a repeat's alias registered although one of its keys is another's",
-		file: "migrations/current/register/dedup_insert_rows_3.sql",
+		file: "migrations/current/register/dedup_insert_rows.sql",
 		changes: []change{{
 			`where v_new[l.line]`, `where v_new[l.nth]`,
 		}},
@@ -201,7 +201,7 @@ var registerControls = []control{
 	},
 	{
 		name:    "any record takes over what a caller has registered",
-		file:    "migrations/current/register/dedup_takeover_3.sql",
+		file:    "migrations/current/register/dedup_takeover.sql",
 		changes: []change{{` and d.origin_client || '/' || d.origin_attempt = x.attempt;`, `;`}},
 		in:      cold, test: "TestTakeover", says: `Not equal`,
 	},

@@ -128,19 +128,19 @@ var startControls = []control{
 	},
 	{
 		name:    "an earlier delivery comes back open after a reopen",
-		file:    "migrations/current/recover/dedup_learn_keys_1.sql",
+		file:    "migrations/current/recover/dedup_learn_keys.sql",
 		changes: []change{{`reopened.first_seen_at > o.first_seen_at and`, `false and`}},
 		in:      cold, test: "TestAReopenCoversAnEarlierDeliveryThatIsRecoveredLater", says: `"SEEN"`,
 	},
 	{
 		name:    "an earlier delivery on another partition closes an item",
-		file:    "migrations/current/versions/dedup_close_items_1.sql",
+		file:    "migrations/current/versions/dedup_close_items.sql",
 		changes: []change{{`d.first_seen_at < s.row_first_seen_at and`, `false and`}},
 		in:      cold, test: "TestARecoveredDeliveryClosesOnlyEarlierItems", says: `delivered 5h`,
 	},
 	{
 		name:    "a recovered row lacks the duplicates that were recovered before it",
-		file:    "migrations/current/recover/dedup_learn_7.sql",
+		file:    "migrations/current/recover/dedup_learn.sql",
 		changes: []change{{`(v_now, v_outputs, v_retries, v_drifts)`, `(v_now, v_outputs, array_fill(0::bigint, '{500}'), array_fill(0::bigint, '{500}'))`}},
 		in:      cold, test: "TestDuplicatesRecoveredBeforeTheirOriginalCount", says: `SEEN alias`,
 	},
@@ -219,7 +219,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "only partitions that said so taken for behind",
-		file:    "migrations/current/recover/dedup_behind_1.sql",
+		file:    "migrations/current/recover/dedup_behind.sql",
 		changes: []change{{`p where p.known_by < v_server or p.known_by > v_server`, `p where p.known_by = ''`}},
 		in:      integration, test: "TestCallsWhilePostgresIsBehind", says: `actual +: map\[string\]int\{.*"NEW"`,
 	},

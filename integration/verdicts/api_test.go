@@ -34,7 +34,7 @@ import (
 
 // It is not parallel: the API would wait for a filter to confirm the positions that other tests open.
 func TestCasesThroughTheAPI(t *testing.T) {
-	_, err := pool.Exec(t.Context(), "update dedup_position set known_by = dedup_server_1()")
+	_, err := pool.Exec(t.Context(), "update dedup_position set known_by = dedup_server()")
 	require.NoError(t, err)
 	files, err := filepath.Glob("cases/*")
 	require.NoError(t, err)
@@ -196,7 +196,7 @@ func withdrawAfterACopy(t *testing.T, hub bool, version string, releases bool) {
 	require.NoError(t, err)
 	cases[0].hub = hub
 	r, s := newRun(t, &cases[0], postgres), newServer(t)
-	_, err = pool.Exec(t.Context(), "update dedup_position set known_by = dedup_server_1()")
+	_, err = pool.Exec(t.Context(), "update dedup_position set known_by = dedup_server()")
 	require.NoError(t, err)
 	s.flow = r.flowOf(0)
 	processes := func(i int, attempt string) bool {
@@ -247,7 +247,7 @@ func TestAWithdrawnInvoiceIsNeitherForgottenNorDoubledByARestore(t *testing.T) {
 		_, err := pool.Exec(t.Context(), sql, args...)
 		require.NoError(t, err)
 	}
-	exec("update dedup_position set known_by = dedup_server_1()")
+	exec("update dedup_position set known_by = dedup_server()")
 	s.flow, r.regs = r.flowOf(0), r.regs[:1]
 	_, err = s.CheckDocument(t.Context(), &client.DocumentRequest{Scope: r.regs[0].TenantFlow, Document: r.sends[0].record.Value, Attempt: "a"})
 	require.NoError(t, err)

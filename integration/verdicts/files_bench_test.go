@@ -71,7 +71,8 @@ func (u *uploads) register(b *testing.B, equal bool) {
 	}
 
 	began := time.Now()
-	chunk, decoder := &ledger.Chunk{Ingress: ledger.IngressKafka}, u.decoder.Topic(rawTopic)
+	chunk := &ledger.Chunk{Ingress: ledger.IngressKafka}
+	decoder := u.decoder.Topic(rawTopic)
 	for _, rec := range records {
 		origin := ledger.Origin{Ingress: ledger.IngressKafka, Topic: u.advance.Partition.Topic, Offset: u.offset}
 		reg, err := decoder.Registration(b.Context(), rec, origin)

@@ -226,7 +226,7 @@ func (r *run) takeAnsweredKey(i int, was *ledger.Registration) {
 func (r *run) output(i int) ledger.RecoveredOutput {
 	reg, res := &r.regs[i], &r.results[i]
 	o := ledger.RecoveredOutput{
-		Origin: reg.Origin, TenantFlow: reg.TenantFlow, Bytes: reg.Bytes, PayloadSHA256: reg.PayloadSHA256, Matched: res.Matched, CountDuplicates: res.CountDuplicates,
+		Origin: reg.Origin, TenantFlow: reg.TenantFlow, Bytes: reg.Bytes, PayloadSHA256: reg.PayloadSHA256, Matched: res.Matched, DuplicateNumber: res.DuplicateNumber,
 		FirstSeenAt: res.Entry.FirstSeenAt, ExpiresAt: res.Entry.ExpiresAt, WindowEnd: res.Entry.WindowEnd, Timestamp: reg.RecordTime, RecordTime: reg.RecordTime,
 	}
 	o.Verdict, o.Reason = r.flowOf(i).Decide(reg, res)

@@ -137,7 +137,7 @@ func TestAliasSightings(t *testing.T) {
 	require.Equal(t, "p2 p1 a1 SEEN alias, p1 - - DRIFT -, a1 p1 a1 SEEN alias", b.one(`select string_agg(
 		concat_ws(' ', key, coalesce(row_key, '-'), coalesce(matched, '-'), status, coalesce(reason, '-')), ', ' order by origin_offset) from dedup_sighting`))
 	require.Equal(t, "1", b.one(`select count(distinct row_first_seen_at) from dedup_sighting`))
-	require.Equal(t, "t", b.one(`select bool_and(h = dedup_digest_1(scope, key)) from dedup_ledger`)[:1])
+	require.Equal(t, "t", b.one(`select bool_and(h = dedup_digest(scope, key)) from dedup_ledger`)[:1])
 	require.Equal(t, "2", b.one(`select count(*) from dedup_ledger a join dedup_ledger p using (first_seen_at, expires_at, payload_sha256, hash_mode, origin_topic, origin_offset, flow, source_service)
 		where p.alias_of is null`), "an alias has what its row has")
 }
@@ -151,7 +151,7 @@ func TestAliasRepeatsKeepTheirNumbers(t *testing.T) {
 	want := []string{"0/0", "1/1", "2/2", "3/1", "4/3", "5/2"}
 	numbers := func(a *ledger.Answer) (all []string) {
 		for _, r := range a.Results {
-			all = append(all, fmt.Sprintf("%d/%d", r.CountDuplicates, r.Copy))
+			all = append(all, fmt.Sprintf("%d/%d", r.DuplicateNumber, r.Copy))
 		}
 		return all
 	}
@@ -341,18 +341,18 @@ func TestAliasControls(t *testing.T) {
 		run                func(b *bundle) string
 	}{
 		"keys registered although one is another's": {
-			"dedup_insert_rows_3", "where v_new[l.line]", "where v_new[l.nth]",
+			"dedup_insert_rows", "where v_new[l.line]", "where v_new[l.nth]",
 			"a1>p2 p1 p2", func(b *bundle) string {
 				b.session(1, 0).run(as(0, "x", "p1"), as(1, "x", "p1", "a1"), as(2, "x", "p2", "a1"))
 				return b.one(liveRows)
 			},
 		},
 		"rows of aliases left open": {
-			"dedup_reject_3", "for i in 1 .. coalesce(cardinality(k_h), 0) loop", "for i in 1 .. 0 loop",
+			"dedup_reject", "for i in 1 .. coalesce(cardinality(k_h), 0) loop", "for i in 1 .. 0 loop",
 			"2 closed, 0 live; NEW NEW", (*bundle).rejectAliased,
 		},
 		"aliases not learned": {
-			"dedup_learn_7", "width_bucket(x.line::integer, k_line) as last", "0 as last",
+			"dedup_learn", "width_bucket(x.line::integer, k_line) as last", "0 as last",
 			"a1>p1 p1; 2/1; SEEN alias", (*bundle).learnAliased,
 		},
 	} {

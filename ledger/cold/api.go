@@ -11,23 +11,24 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
+	"dedupledger/migrations"
 )
 
 // callFunction has three checks, each of which a null parameter turns off:
 //
-//   - $13, see callerEntries: dedup_caller_1 aborts the statement if PostgreSQL may be missing
+//   - $13, see callerEntries: dedup_caller aborts the statement if PostgreSQL may be missing
 //     committed records. A separate check would race with a restore.
 //   - $14, see soleCheck.
 //   - $15, see callBeforeDeadline.
 var callFunction = function{
-	name: "dedup_call_6",
-	sql: `select ` + registerAnswer + `, retries, case when $14::bigint[] is not null then dedup_reused_1($3, $14) end
-		from dedup_call_6(case when $13::text[] is null then $1::smallint else dedup_caller_1($3, $13) end,
+	name: "dedup_call",
+	sql: `select ` + registerAnswer + `, retries, case when $14::bigint[] is not null then dedup_reused($3, $14) end
+		from dedup_call(case when $13::text[] is null then $1::smallint else dedup_caller($3, $13) end,
 		                  $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)
-		where $15::bigint is null or dedup_deadline_1($15)`,
+		where ($15::bigint is null or dedup_deadline($15)) and ` + migrations.Guard(),
 }
 
-const codeAttemptReused = "22DL1" // see dedup_check_attempts_1
+const codeAttemptReused = "22DL1" // see dedup_check_attempts
 
 // RegisterRequests registers API requests, usually in one statement. Retried attempts, refused scopes
 // and a miss on the single-key path each add another. Errors are as for Register; requests
@@ -132,25 +133,22 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 
 	var a answer
 	var known known
+	p, err := k.params(l.config.KeepPerKey)
+	if err != nil {
+		return nil, err
+	}
+	p.bool(calls[open[0]].ByDocument)
+	p.arrays(named)
+
+	entries, mayBeBehind := k.callerEntries(calls, open)
+	p.sparse(pgtype.TextArrayOID, entries, mayBeBehind)
 	var sole soleCheck
-	err = l.sendLines(ctx, k, func() error {
-		p, err := k.params(l.config.KeepPerKey)
-		if err != nil {
-			return err
-		}
-		p.bool(calls[open[0]].ByDocument)
-		p.arrays(named)
+	sole.ask(p, calls, open)
 
-		entries, mayBeBehind := k.callerEntries(calls, open)
-		p.sparse(pgtype.TextArrayOID, entries, mayBeBehind)
-		sole = soleCheck{}
-		sole.ask(p, calls, open)
-
-		return l.callBeforeDeadline(ctx, calls, callFunction, p, func(r *row) {
-			a.read(r)
-			known.read(r)
-			r.scan(&sole.reused)
-		})
+	err = l.callBeforeDeadline(ctx, calls, callFunction, p, func(r *row) {
+		a.read(r)
+		known.read(r)
+		r.scan(&sole.reused)
 	})
 	if errors.Is(err, ledger.ErrBehind) {
 		return l.refuseBehind(ctx, k, calls, open, out)

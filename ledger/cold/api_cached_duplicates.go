@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var repeatsFunction = newFunction("dedup_repeats_2", "at, again, retry", 19)
+var repeatsFunction = newFunction("dedup_repeats", "at, again, retry", 19)
 
 // CountDuplicates implements ledger.DuplicateCounter in one statement. It is safe to retry.
 func (l *Ledger) CountDuplicates(ctx context.Context, f *ledger.DuplicateFlush) (*ledger.DuplicateAnswer, error) {

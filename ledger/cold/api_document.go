@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"dedupledger/ledger"
+	"dedupledger/migrations"
 )
 
 var documentFunction = function{
-	name: "dedup_call_document_2",
-	sql: `select at, stored from dedup_call_document_2($1, $2, $3)
-		where $4::bigint is null or dedup_deadline_1($4)`,
+	name: "dedup_call_document",
+	sql: `select at, stored from dedup_call_document($1, $2, $3)
+		where ($4::bigint is null or dedup_deadline($4)) and ` + migrations.Guard(),
 }
 
 // callDocument is callPlain for a document. It also registers an equal copy, which Redis never answers.
@@ -26,16 +27,14 @@ func (l *Ledger) callDocument(ctx context.Context, c *ledger.Request) (*ledger.R
 
 	var at *time.Time
 	var rows []ledger.Entry
-	err = l.sendLines(ctx, k, func() error {
-		p := &params{}
-		p.int4(int32(l.config.KeepPerKey)) //nolint:gosec // a small setting
-		k.addLines(p)
-		p.bool(c.Named)
+	p := &params{}
+	p.int4(int32(l.config.KeepPerKey)) //nolint:gosec // a small setting
+	k.addLines(p)
+	p.bool(c.Named)
 
-		return l.callBeforeDeadline(ctx, []ledger.Request{*c}, documentFunction, p, func(r *row) {
-			r.scan(&at)
-			rows = scanComposites(r, readStored)
-		})
+	err = l.callBeforeDeadline(ctx, []ledger.Request{*c}, documentFunction, p, func(r *row) {
+		r.scan(&at)
+		rows = scanComposites(r, readStored)
 	})
 	if err != nil || at == nil {
 		return nil, err

@@ -88,8 +88,8 @@ func (s *session) happen(scope, what string) {
 	case "reopen":
 		b.exec(`update dedup_ledger set closed_at = now(), closed_by = 'reopened' where scope = $1`, scope)
 	case "reject":
-		b.exec(`select dedup_give_back_1(false, 'erp', 'outage', scope, key, first_seen_at,
-			dedup_delivery_1(origin_topic, origin_partition, origin_offset, first_seen_at), 'raw-1/0/0', false)
+		b.exec(`select dedup_give_back(false, 'erp', 'outage', scope, key, first_seen_at,
+			dedup_delivery(origin_topic, origin_partition, origin_offset, first_seen_at), 'raw-1/0/0', false)
 			from dedup_ledger where scope = $1`, scope)
 	case "withdraw":
 		_, err := b.l.Withdraw(b.Context(), ledger.Withdrawal{Key: ledger.Key{Scope: scope, Key: first.key}, Client: "gw", Attempt: "1"})
@@ -139,7 +139,7 @@ func TestEqualCopiesNeedNoChunkFunction(t *testing.T) {
 	b := setup(t)
 	s := b.session(1, 0)
 	b.exec(`insert into dedup_scope (scope, max_window) values ('t1:as2', 3600)`)
-	b.exec(`alter function dedup_call_6 rename to dedup_call_away`)
+	b.exec(`alter function dedup_call rename to dedup_call_away`)
 
 	errs := make([]error, 12)
 	var callers sync.WaitGroup
@@ -158,6 +158,6 @@ func TestEqualCopiesNeedNoChunkFunction(t *testing.T) {
 	file.key, file.doc.Kind = docalias.FilePrefix+"1", docalias.UnknownFile
 	for _, r := range []rec{order("t1:as2", "b"), file} {
 		_, err := b.l.RegisterRequests(t.Context(), []ledger.Request{s.documentCall(r, "other")})
-		require.ErrorContains(t, err, "dedup_call_6")
+		require.ErrorContains(t, err, "dedup_call")
 	}
 }

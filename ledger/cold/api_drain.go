@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var drainFunction = newFunction("dedup_drain_1",
+var drainFunction = newFunction("dedup_drain",
 	"at, states, live_gate, live_client, live_attempt, live_first, live_expires, live_payload, live_retry", 10)
 
 // Drain implements ledger.Drainer in one statement.
@@ -27,7 +27,8 @@ func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.Drain
 	}
 	out := &ledger.DrainAnswer{Now: d.now.UTC(), States: make([]ledger.Drained, len(rows)), Entries: make([]ledger.CacheEntry, len(rows))}
 	for i := range rows {
-		out.States[i], out.Entries[i] = ledger.Drained(d.states[i]), d.cacheEntry(i, rows[i].CacheEntry) //nolint:gosec // 1 to 3
+		out.States[i] = ledger.Drained(d.states[i])
+		out.Entries[i] = d.cacheEntry(i, rows[i].CacheEntry) //nolint:gosec // 1 to 3
 	}
 	return out, nil
 }

@@ -27,7 +27,7 @@ func (l *Ledger) Live(ctx context.Context, keys []ledger.LiveKey) ([]ledger.Live
 		found = make([]ledger.LiveRow, len(keys))
 	)
 	columns := []any{&line, &e.FirstSeenAt, &e.ExpiresAt, &o.Ingress, &topic, &o.Partition, &o.Epoch, &o.Offset, &o.Client, &o.Attempt}
-	const query = `select * from dedup_live_1($1::text, $2::boolean, $3::bigint[], $4::text[])`
+	const query = `select * from dedup_live($1::text, $2::boolean, $3::bigint[], $4::text[])`
 	rows, _ := l.pool.Query(ctx, query, e.Scope, keys[0].Both, digests, names) // ForEachRow returns the error
 	_, err := pgx.ForEachRow(rows, columns, func() error {
 		if o.Ingress == ledger.IngressAPI && o.Client == keys[line-1].NotBy {

@@ -8,12 +8,13 @@ import (
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
+	"dedupledger/migrations"
 )
 
 var plainFunction = function{
-	name: "dedup_call_plain_1",
-	sql: `select at from dedup_call_plain_1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13) at
-		where $14::bigint is null or dedup_deadline_1($14)`,
+	name: "dedup_call_plain",
+	sql: `select at from dedup_call_plain($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13) at
+		where ($14::bigint is null or dedup_deadline($14)) and ` + migrations.Guard(),
 }
 
 // isPlain reports whether calls is one request that may use the single-key path.

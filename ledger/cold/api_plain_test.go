@@ -57,7 +57,7 @@ func TestPlainCallsAreAsInChunks(t *testing.T) {
 	require.Greater(t, plain, 60/shrink, "too few new keys to show anything")
 	require.Equal(t, two.table(), one.table())
 	// New keys do without the function for chunks, known ones do not.
-	one.exec(`alter function dedup_call_6 rename to dedup_call_away`)
+	one.exec(`alter function dedup_call rename to dedup_call_away`)
 	one.l = one.open(cold.Config{})
 	require.Equal(t, []string{"NEW 0"}, one.asked(ask{key: "another", payload: "a", attempt: "1"}))
 	_, err := one.l.RegisterRequests(t.Context(), []ledger.Request{ask{key: "another", payload: "a", attempt: "2"}.call()})
@@ -123,14 +123,14 @@ func TestWhatIsNotPlain(t *testing.T) {
 		"a scope that Kafka feeds":      `'t1:kafka', 't1:kafka', 1, 1, 'k', 60`,
 		"a scope without a gate":        `'t1:nobody', 't1:nobody', 1, 1, 'k', 60`,
 		"a longer window than before":   `'t1:api', 't1:api', 1, 1, 'k', 3601`,
-		"a key that lives":              `'t1:api', 't1:api', 1, dedup_digest_1('t1:api', 'seen'), 'seen', 60`,
-		"a key whose window just ended": `'t1:api', 't1:api', 1, dedup_digest_1('t1:api', 'ended'), 'ended', 60`,
+		"a key that lives":              `'t1:api', 't1:api', 1, dedup_digest('t1:api', 'seen'), 'seen', 60`,
+		"a key whose window just ended": `'t1:api', 't1:api', 1, dedup_digest('t1:api', 'ended'), 'ended', 60`,
 	} {
 		for _, named := range []string{"false", "true"} {
 			if name == "a key whose window just ended" && named == "false" {
 				continue // its row is older than the look-back, which is an hour and the window
 			}
-			got := b.one(`select dedup_call_plain_1(` + args + `, sha256('a'), null, 'raw', null, 'gw', 'x', ` + named + `)`)
+			got := b.one(`select dedup_call_plain(` + args + `, sha256('a'), null, 'raw', null, 'gw', 'x', ` + named + `)`)
 			require.Equal(t, "null", got, "%s, named %s", name, named)
 		}
 	}
@@ -144,7 +144,7 @@ func TestPlainCallsWithoutTheScopeLock(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	const lock = "for no key update /* the scope lock */"
-	text := b.one(`select pg_get_functiondef('dedup_call_plain_1'::regproc)`)
+	text := b.one(`select pg_get_functiondef('dedup_call_plain'::regproc)`)
 	require.Equal(t, 1, strings.Count(text, lock))
 	b.exec(strings.Replace(text, lock, "", 1))
 	b.l = b.open(cold.Config{})

@@ -5,7 +5,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// retried is a dedup_retry_1: the original result of a retried attempt.
+// retried is a dedup_retry: the original result of a retried attempt.
 type retried struct {
 	line   int32
 	result ledger.RequestResult
@@ -15,7 +15,9 @@ func (a *retried) read(f *fields) {
 	a.line = f.int32()
 	a.result.SameAttempt = true
 	a.result.Verdict = ledger.Verdict(f.int64()) //nolint:gosec // 1 to 3
-	a.result.Reason, a.result.CountDuplicates, a.result.Matched = f.text(), f.int64(), f.text()
+	a.result.Reason = f.text()
+	a.result.DuplicateNumber = f.int64()
+	a.result.Matched = f.text()
 	f.open(f.raw())
 	readStored(&a.result.Entry, f)
 }

@@ -55,7 +55,7 @@ func (b *bundle) asked(asks ...ask) []string {
 		c := &a.Results[i]
 		out[i] = c.Refused
 		if c.Refused == "" {
-			out[i] = fmt.Sprintf("%s %d", c.Verdict, c.CountDuplicates)
+			out[i] = fmt.Sprintf("%s %d", c.Verdict, c.DuplicateNumber)
 			require.Equal(b, ask.key, c.Entry.Key)
 			require.False(b, c.Entry.FirstSeenAt.IsZero())
 			require.True(b, c.Entry.ExpiresAt.After(c.Entry.FirstSeenAt))
@@ -312,7 +312,7 @@ func TestNamedCallsLearnWhetherTheirKeyWasReused(t *testing.T) {
 func TestCallsControl(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	text := b.one(`select pg_get_functiondef('dedup_call_6'::regproc)`)
+	text := b.one(`select pg_get_functiondef('dedup_call'::regproc)`)
 	require.Equal(t, 1, strings.Count(text, "if true = any(l_named) then"))
 	b.exec(strings.Replace(text, "if true = any(l_named) then", "if false then", 1))
 	require.Equal(t, []string{"NEW 0", "SEEN 1"}, b.asked(ask{key: "k", payload: "a", attempt: "1"}, ask{key: "k", payload: "a", attempt: "2"}))

@@ -6,21 +6,22 @@ import (
 	"time"
 
 	"dedupledger/ledger"
+	"dedupledger/migrations"
 )
 
 const withdrawAnswer = "state, at, first, expires, payload, mode, retry, drift"
 
 // withdrawIfKnown is withdraw for a scope that records of Kafka may feed. It has
-// the same dedup_caller_1 check as callFunction.
+// the same dedup_caller check as callFunction.
 var (
-	withdraw        = newFunction("dedup_withdraw_1", withdrawAnswer, 5)
+	withdraw        = newFunction("dedup_withdraw", withdrawAnswer, 5)
 	withdrawIfKnown = function{
-		name: "dedup_withdraw_1_known",
-		sql:  "select " + withdrawAnswer + " from dedup_withdraw_1(case dedup_caller_1(array[$1], array[$6]) when 2 then $1 end, $2, $3, $4, $5)",
+		name: "dedup_withdraw_known",
+		sql:  "select " + withdrawAnswer + " from dedup_withdraw(case dedup_caller(array[$1], array[$6]) when 2 then $1 end, $2, $3, $4, $5) where " + migrations.Guard(),
 	}
 )
 
-// What dedup_withdraw_1 answers.
+// What dedup_withdraw answers.
 const (
 	withdrawn       = 1
 	withdrawnBefore = 2

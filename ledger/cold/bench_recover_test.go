@@ -24,12 +24,12 @@ invoices as (
     select at, at, 3, scope, 'as2', key, 'SEEN', sha256(key::bytea) from invoices where i % 10 = 0
 )
 insert into dedup_ledger (h, scope, key, first_seen_at, last_seen_at, expires_at, origin_gate, payload_sha256, hash_mode, flow)
-select dedup_digest_1(scope, key), scope, key, at, at, at + interval '180 days', 3, sha256(key::bytea), 'raw', 'as2' from invoices`
+select dedup_digest(scope, key), scope, key, at, at, at + interval '180 days', 3, sha256(key::bytea), 'raw', 'as2' from invoices`
 
 // withFifteenMonths returns a ledger whose closed months have their rows and indexes.
 func withFifteenMonths(b *testing.B) *bundle {
 	bb := setup(b)
-	bb.exec(`select dedup_month_1(now() - make_interval(months => m)) from generate_series(1, 14) m`)
+	bb.exec(`select dedup_month(now() - make_interval(months => m)) from generate_series(1, 14) m`)
 	bb.exec(earlierMonthsSQL)
 	_, err := cold.Ensure(b.Context(), cold.Config{URL: bb.url("")}, cold.Upkeep{Ahead: 3})
 	require.NoError(b, err)

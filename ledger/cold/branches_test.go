@@ -27,12 +27,12 @@ func TestCopiesInOneChunk(t *testing.T) {
 	}
 	a := s.register(chunk...)
 	require.Equal(t, []string{"NEW", "SEEN", "DRIFT"}, s.verdicts(a, chunk...))
-	require.Equal(t, []int64{0, 1, 2}, []int64{a.Results[0].CountDuplicates, a.Results[1].CountDuplicates, a.Results[2].CountDuplicates})
+	require.Equal(t, []int64{0, 1, 2}, []int64{a.Results[0].DuplicateNumber, a.Results[1].DuplicateNumber, a.Results[2].DuplicateNumber})
 	require.Equal(t, "2/1", b.counters("k"))
 
 	// The row is there: three copies add three.
 	a = s.register(rec{offset: 3, key: "k", payload: "a"}, rec{offset: 4, key: "k", payload: "c"}, rec{offset: 5, key: "k", payload: "a"})
-	require.Equal(t, []int64{3, 4, 5}, []int64{a.Results[0].CountDuplicates, a.Results[1].CountDuplicates, a.Results[2].CountDuplicates})
+	require.Equal(t, []int64{3, 4, 5}, []int64{a.Results[0].DuplicateNumber, a.Results[1].DuplicateNumber, a.Results[2].DuplicateNumber})
 	require.Equal(t, "5/2", b.counters("k"))
 	require.Equal(t, "t1:as2 DRIFT 2, t1:as2 NEW 1, t1:as2 SEEN 3", b.hours())
 }
@@ -42,13 +42,13 @@ func TestResultsOverwriteTheCallersMemory(t *testing.T) {
 	b := setup(t)
 	s := b.session(1, 0)
 	c := s.chunk(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "a"})
-	stale := ledger.Result{Matched: "m", Orphan: true, Inserted: true, CountDuplicates: 9, Refused: "r", Drift: "d"}
+	stale := ledger.Result{Matched: "m", Orphan: true, Inserted: true, DuplicateNumber: 9, Refused: "r", Drift: "d"}
 	c.Into = []ledger.Result{stale, stale}
 	a, err := b.l.Register(t.Context(), c)
 	require.NoError(t, err)
 	require.Same(t, &c.Into[0], &a.Results[0])
 	require.Equal(t, ledger.Result{Entry: a.Results[0].Entry, Inserted: true}, a.Results[0])
-	require.Equal(t, ledger.Result{Entry: a.Results[1].Entry, CountDuplicates: 1, Copy: 1}, a.Results[1])
+	require.Equal(t, ledger.Result{Entry: a.Results[1].Entry, DuplicateNumber: 1, Copy: 1}, a.Results[1])
 }
 
 func TestRedeliveryCountsOnceWithOtherBorders(t *testing.T) {
@@ -230,7 +230,7 @@ func TestGate(t *testing.T) {
 		for _, i := range []int{0, 2} {
 			require.Equal(t, inserted, a.Results[i].Inserted)
 			require.Equal(t, api.Registrations[i].Origin, a.Results[i].Entry.Origin, "the same attempt meets itself")
-			require.Zero(t, a.Results[i].CountDuplicates)
+			require.Zero(t, a.Results[i].DuplicateNumber)
 		}
 	}
 }
@@ -298,8 +298,8 @@ func TestIsolation(t *testing.T) {
 	conn, err := pgx.Connect(t.Context(), b.url("dedup_app"))
 	require.NoError(t, err)
 	defer func() { _ = conn.Close(context.WithoutCancel(t.Context())) }()
-	nulls := strings.TrimSuffix(strings.Repeat("null,", 10), ",")
-	_, err = conn.Exec(t.Context(), `select dedup_register_5(`+nulls+`)`)
+	nulls := strings.TrimSuffix(strings.Repeat("null,", 12), ",")
+	_, err = conn.Exec(t.Context(), `select dedup_register(`+nulls+`)`)
 	var refused *pgconn.PgError
 	require.ErrorAs(t, err, &refused)
 	require.Equal(t, "DL001", refused.Code)

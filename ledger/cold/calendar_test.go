@@ -22,7 +22,7 @@ func (b *bundle) setClock(at time.Time) {
 	b.Helper()
 	b.exec(`create or replace function public.test_now() returns timestamptz language sql volatile security definer as $$ select timestamptz '` +
 		at.UTC().Format(time.RFC3339Nano) + `' $$`)
-	for _, function := range []string{"dedup_register_8", "dedup_months_1"} {
+	for _, function := range []string{"dedup_register", "dedup_months"} {
 		const clock = "clock_timestamp()"
 		if def := b.one(`select pg_get_functiondef($1::regproc)`, function); strings.Contains(def, clock) {
 			require.Equal(b, 1, strings.Count(def, clock))
@@ -97,7 +97,7 @@ func TestInterruptedDetach(t *testing.T) {
 	require.Equal(t, []string{"NEW"}, s.run(rec{offset: 0, key: "k", payload: "a"}))
 	old := time.Now().UTC().AddDate(-2, 0, 0)
 	month := "dedup_ledger" + old.Format("_2006_01")
-	b.exec(`select dedup_month_1($1)`, old) // a timestamp without a zone would be one of St. John's
+	b.exec(`select dedup_month($1)`, old) // a timestamp without a zone would be one of St. John's
 	b.interruptDetach(month)
 
 	require.Equal(t, []string{"SEEN", "NEW"}, s.run(rec{offset: 1, key: "k", payload: "a"}, rec{offset: 2, key: "k2", payload: "a"}))

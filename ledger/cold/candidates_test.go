@@ -38,7 +38,7 @@ func TestAPrefixIndexChangesNoVerdict(t *testing.T) {
 	for m := range 4 {
 		month := time.Date(now.Year(), now.Month()-time.Month(3-m), 1, 0, 0, 0, 0, time.UTC)
 		months = append(months, month.Format("dedup_ledger_2006_01"))
-		b.exec(`select dedup_month_1($1)`, month)
+		b.exec(`select dedup_month($1)`, month)
 		b.setClock(month)
 		send(m, 0, "NEW")
 	}

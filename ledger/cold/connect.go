@@ -32,8 +32,7 @@ type Ledger struct {
 	id      uuid.UUID
 	name    atomic.Pointer[string] // application_name of new connections
 
-	lineFields      atomic.Uint32 // of dedup_line_2, once sendLines has had to ask
-	behindLoggedAt  atomic.Int64  // Unix nanoseconds
+	behindLoggedAt  atomic.Int64 // Unix nanoseconds
 	silentCheckedAt atomic.Pointer[time.Time]
 	lastClock       atomic.Pointer[ledger.Clock]
 	openItems       opencache.Rows[ledger.OpenItems]

@@ -7,10 +7,11 @@ import (
 	"strings"
 
 	"dedupledger/ledger"
+	"dedupledger/migrations"
 )
 
 // needs lists the required privileges on tables and table.columns. A test compares it with
-// migrations/after.sql. Functions are read from the catalog.
+// migrations/after.sql.
 func needs() (privileges, objects []string) {
 	for _, n := range []struct{ privileges, object string }{
 		{"select", "dedup_migration"},
@@ -72,7 +73,7 @@ with missing as (
 	union all
 	select 2, row_number() over (order by p.proname), 'EXECUTE on ' || p.proname
 	from pg_proc p
-	where p.pronamespace = 'public'::regnamespace and p.proname ~ '^dedup_[a-z_]+_[0-9]+$' and not has_function_privilege(p.oid, 'execute')
+	where p.pronamespace = 'public'::regnamespace and p.proname = any($3::text[]) and not has_function_privilege(p.oid, 'execute')
 )
 select current_user, current_database(), coalesce((select array_agg(what order by class, ord) from missing), '{}'),
 	pg_is_in_recovery(), current_setting('default_transaction_read_only')::boolean,
@@ -98,7 +99,7 @@ func (l *Ledger) checkPrivileges(ctx context.Context) error {
 
 func (l *Ledger) roleStatus(ctx context.Context) (s roleStatus, err error) {
 	privileges, objects := needs()
-	err = l.pool.QueryRow(ctx, privilegesSQL, privileges, objects).Scan(&s.role, &s.database, &s.missing, &s.standby, &s.readOnly, &s.source)
+	err = l.pool.QueryRow(ctx, privilegesSQL, privileges, objects, migrations.AppFunctions()).Scan(&s.role, &s.database, &s.missing, &s.standby, &s.readOnly, &s.source)
 	return s, err
 }
 

@@ -22,9 +22,6 @@ func Probe(ctx context.Context, c Config) error {
 		return err
 	}
 	defer l.Close()
-	if err := l.countLineFields(ctx); err != nil { // sendLines cannot retry within a transaction
-		return err
-	}
 	if err := l.probeReads(ctx); err != nil {
 		return err
 	}
@@ -70,7 +67,9 @@ func (l *Ledger) probeRecords(ctx context.Context) error {
 		if err != nil {
 			return 0, err
 		}
-		a.Seq, a.Decided, a.Committed = out.Seqs[0], a.NewD, a.NewD
+		a.Seq = out.Seqs[0]
+		a.Decided = a.NewD
+		a.Committed = a.NewD
 		verdict, _ := ledger.JudgeResult(&r, &out.Results[0])
 		return verdict, l.Flush(ctx, []ledger.Advance{a})
 	})

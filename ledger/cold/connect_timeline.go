@@ -58,7 +58,7 @@ func notDropped(_ context.Context, conn *pgx.Conn) (bool, error) {
 }
 
 const (
-	timelineSQL = `select case when pg_is_in_recovery() then 0 else public.dedup_timeline_1() end`
+	timelineSQL = `select case when pg_is_in_recovery() then 0 else public.dedup_timeline() end`
 	systemSQL   = `select system_identifier from pg_control_system()`
 )
 

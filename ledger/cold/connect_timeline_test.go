@@ -12,7 +12,7 @@ import (
 
 // onTimeline changes the timeline under open connections, as a pooler's change of server does.
 func (b *bundle) onTimeline(n int) {
-	b.exec(fmt.Sprintf(`create or replace function dedup_timeline_1() returns integer language sql as 'select %d'`, n))
+	b.exec(fmt.Sprintf(`create or replace function dedup_timeline() returns integer language sql as 'select %d'`, n))
 }
 
 func TestOlderTimelineIsRefused(t *testing.T) {

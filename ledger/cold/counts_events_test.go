@@ -33,7 +33,7 @@ func (b summedLedger) add(n int, from, to float64, scope, key, status string) {
 			where d.scope = $5 and d.key = k.key returning d.key)
 		insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
 			scope, key, payload_sha256, hash_mode, flow, retry_count)
-		select dedup_digest_1($5, key), $8, last, $8 + interval '30 days', 1, gen_random_uuid(), 0, 0, 0, $5, key, sha256(''), 'raw', 'edi', n
+		select dedup_digest($5, key), $8, last, $8 + interval '30 days', 1, gen_random_uuid(), 0, 0, 0, $5, key, sha256(''), 'raw', 'edi', n
 		from k where key not in (select key from u)`, b.end, n, from, to, scope, key, status, first)
 }
 
@@ -85,7 +85,7 @@ func (b summedLedger) requireSameAnswers() {
 func newSummedLedger(t *testing.T) summedLedger {
 	t.Helper()
 	b := summedLedger{setup(t), time.Now().UTC().Truncate(time.Hour).Add(-time.Hour)}
-	b.exec(`select dedup_month_1(now() - interval '7 days')`)
+	b.exec(`select dedup_month(now() - interval '7 days')`)
 	b.exec(`insert into dedup_scope (scope) values ('acme:edi'), ('beta:edi')`)
 	b.add(1500, 96, 0, "acme:edi", "edifact:P1/H/#", "SEEN")
 	b.add(200, 96, 0, "acme:as2", "edifact:P1/H/#", "DRIFT")

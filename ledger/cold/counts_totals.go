@@ -19,7 +19,7 @@ const summedDays = 31
 func (l *Ledger) SumDays(ctx context.Context) error {
 	for more := true; more; {
 		step, cancel := context.WithTimeout(ctx, 3*l.config.StatementTimeout)
-		err := l.pool.QueryRow(step, `select dedup_sum_day_1($1) or dedup_merge_hours_1()`, summedDays).Scan(&more)
+		err := l.pool.QueryRow(step, `select dedup_sum_events($1) or dedup_merge_hours()`, summedDays).Scan(&more)
 		if cancel(); err != nil {
 			return l.failed(ctx, "summing daily counts", err)
 		}

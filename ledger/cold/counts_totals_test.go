@@ -39,7 +39,7 @@ func TestDailySumsAgreeWithHourlyCounts(t *testing.T) {
 	b.exec(`update dedup_hour set count = 2 * count`)
 	require.NoError(t, b.l.SumDays(t.Context()))
 	require.Equal(t, want[0], totals()[0], "the sums are used, and not computed again")
-	b.exec(`select dedup_account_1('acme:as2', $1, 'NEW', 0, 0)`, want[0][0].At)
+	b.exec(`select dedup_account('acme:as2', $1, 'NEW', 0, 0)`, want[0][0].At)
 	require.Equal(t, 2*want[0][0].New.Count, totals()[0][0].New.Count, "the sums of a changed day are ignored")
 	require.NoError(t, b.l.SumDays(t.Context()))
 	require.Equal(t, 2*want[0][0].New.Count, totals()[0][0].New.Count)

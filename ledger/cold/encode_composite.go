@@ -2,7 +2,6 @@ package cold
 
 import (
 	"encoding/binary"
-	"math"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -99,14 +98,6 @@ func (c *composites) bool(v bool) {
 func (c *composites) optionalTime(t time.Time) {
 	if c.field(pgtype.TimestamptzOID, 8, !t.IsZero()) {
 		c.put64(uint64(t.UnixMicro() - epoch2000)) //nolint:gosec // two's complement is the wire format
-	}
-}
-
-// padTo adds nulls until the current element has that many fields.
-func (c *composites) padTo(fields uint32) {
-	const anyType = math.MaxUint32 // PostgreSQL compares only the OIDs of built-in types
-	for c.fields < fields {
-		c.field(anyType, 0, false)
 	}
 }
 

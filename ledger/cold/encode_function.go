@@ -13,6 +13,7 @@ import (
 	"github.com/sethvargo/go-retry"
 
 	"dedupledger/internal/base/wait"
+	"dedupledger/migrations"
 )
 
 // params are the arguments of one call, in binary format.
@@ -71,7 +72,7 @@ func newBulkFunction(name, answer string, args, largest int) function {
 		marks[i] = fmt.Sprintf("$%d", i+1)
 	}
 	marks[largest], marks[args-1] = marks[args-1], marks[largest]
-	return function{name: name, sql: "select " + answer + " from " + name + "(" + strings.Join(marks, ", ") + ")"}
+	return function{name: name, sql: "select " + answer + " from " + name + "(" + strings.Join(marks, ", ") + ") where " + migrations.Guard()}
 }
 
 // sendLast exchanges an argument with the last one. pgx appends the arguments to an empty buffer,

@@ -33,7 +33,7 @@ func TestRedeliveredBehindTheEndOfAWindow(t *testing.T) {
 	a := s.register(again...)
 	require.Equal(t, []string{"NEW", "DRIFT", "DRIFT", "SEEN", "SEEN"}, s.verdicts(a, again...))
 	for i := range again {
-		require.Equal(t, int64(i), a.Results[i].CountDuplicates)
+		require.Equal(t, int64(i), a.Results[i].DuplicateNumber)
 	}
 	for range 2 { // and once more: nothing moves
 		require.Equal(t, "0/0 4/2", b.counters("k"), "the old row has lost its repeat to the new one")

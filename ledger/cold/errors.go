@@ -18,6 +18,7 @@ const (
 	codeWrongIsolation       = "DL001"
 	codeFenced               = "DL002"
 	codeBehind               = "DL004"
+	codeOtherSchema          = "DL005"
 	codeFeatureNotSupported  = "0A000"
 	codeNotNullViolation     = "23502"
 	codeCheckViolation       = "23514"
@@ -25,7 +26,6 @@ const (
 	codeDeadlock             = "40P01"
 	codeLockNotAvailable     = "55P03"
 	codeNotPermitted         = "42501"
-	codeDatatypeMismatch     = "42804"
 	codeCanceled             = "57014" // statement_timeout
 	codeReadOnly             = "25006"
 	codeWrongState           = "55000" // many causes, such as a missing replica identity
@@ -120,7 +120,7 @@ func kind(err error) error {
 		return ledger.ErrRejected
 	case codeNotPermitted:
 		return ledger.ErrDenied
-	case codeWrongIsolation, codeFeatureNotSupported, codeNoDatabase, codeNoSchema:
+	case codeWrongIsolation, codeOtherSchema, codeFeatureNotSupported, codeNoDatabase, codeNoSchema:
 		return ledger.ErrSchema
 	}
 	switch class(code) {

@@ -58,8 +58,8 @@ func (s FeedStore) Answer(ctx context.Context, a *review.Answer, ledgerScope str
 const waitingContentsSQL = `
 select coalesce(s.key, ''), count(*), bool_or(exists (
     select from dedup_ledger d
-    where d.ctid = any(dedup_places_1(s.scope, s.key, s.row_first_seen_at, null)) and d.first_seen_at = s.row_first_seen_at
-      and (dedup_other_sender_1(s.flow, s.sent_by, s.envelope, d.flow, d.sent_by, d.envelope)
+    where d.ctid = any(dedup_places(s.scope, s.key, s.row_first_seen_at, null)) and d.first_seen_at = s.row_first_seen_at
+      and (dedup_other_sender(s.flow, s.sent_by, s.envelope, d.flow, d.sent_by, d.envelope)
            or d.canonical_sha256 <> s.canonical_sha256)))
 from dedup_sighting s
 where s.feed = $1 and s.state = 'open' and s.reason in ('` + ledger.ReasonEqualFile + `', 'empty_payload')
@@ -90,7 +90,7 @@ from (select coalesce(d.record_time, d.first_seen_at) as arrived, d.first_seen_a
       select w.arrived, w.seen_at, w.origin, 2 from waiting w
       union all
       select coalesce(d.record_time, d.seen_at), d.seen_at, '', 3 from dedup_sighting d
-      where d.feed = $1 and d.state is distinct from 'open' and d.row_key is null and dedup_is_upload_1(d.reason)
+      where d.feed = $1 and d.state is distinct from 'open' and d.row_key is null and dedup_is_upload(d.reason)
         and coalesce(d.canonical_sha256 = decode($2, 'hex'), d.key in (select w.key from waiting w))
         and d.seen_at >= (select min(w.seen_at) - interval '1 day' from waiting w)) c`
 
@@ -126,6 +126,6 @@ func (l *Ledger) lookUpAnswers(ctx context.Context, regs []ledger.Registration) 
 		return nil, nil
 	}
 
-	const sql = `select * from dedup_look_up_answers_1($1, $2, $3, $4, $5, $6, $7::text[]::uuid[], $8, $9)`
+	const sql = `select * from dedup_look_up_answers($1, $2, $3, $4, $5, $6, $7::text[]::uuid[], $8, $9)`
 	return column[int](ctx, l, "looking up answers", sql, indexes, answers, accounts, feeds, scopes, keys, topics, partitions, offsets)
 }

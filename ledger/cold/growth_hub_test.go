@@ -48,7 +48,7 @@ func pagesPerDocument(t *testing.T, scopes, months, items int) map[string]int {
 	const documents = 500
 	b := setup(t)
 	for m := range months {
-		b.exec(`select dedup_month_1(now() - make_interval(months => $1))`, m)
+		b.exec(`select dedup_month(now() - make_interval(months => $1))`, m)
 	}
 	b.withoutAutovacuum()
 	b.exec(ignoredQueueSQL, scopes, months, items)

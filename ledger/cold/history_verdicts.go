@@ -52,8 +52,8 @@ select x.i, case when r.expires_at is not null then 'correction' else '' end,
        split_part(d.scope, ':', 1) || ':' || d.flow, d.key, d.row_first_seen_at, coalesce(r.expires_at, now()), d.scope, coalesce(d.row_key, d.key)
 from q, x, ` + ownEvent + `left join lateral (
     select r.expires_at from dedup_ledger r
-    where r.ctid = any(coalesce(nullif(dedup_places_1(d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, d.record_time), '{}'),
-                                dedup_places_1(d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, null)))
+    where r.ctid = any(coalesce(nullif(dedup_places(d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, d.record_time), '{}'),
+                                dedup_places(d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, null)))
       and r.first_seen_at = d.row_first_seen_at limit 1) r on true
 where d.reason = 'correction' and` + sameOrigin
 
@@ -72,7 +72,7 @@ select x.i, e.status` + noRow + `from q, x, lateral (
     union all -- the key came from other rules, and another copy's event names the row
     select 'SEEN' from dedup_sighting s, lateral (
         select from dedup_ledger d
-        where d.h = dedup_digest_1(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
+        where d.h = dedup_digest(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
           and d.scope = s.scope and d.payload_sha256 = x.payload and` + earlier + `offset 0) d
     where s.payload_sha256 = x.payload and substr(s.payload_sha256, 1, 7) = substr(x.payload, 1, 7) and s.status = 'SEEN'
       and split_part(s.scope, ':', 1) = split_part(x.scope, ':', 1) limit 1) e`

@@ -7,7 +7,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var importDelivered = newFunction("dedup_import_delivered_1", "moved", 7)
+var importDelivered = newFunction("dedup_import_delivered", "moved", 7)
 
 // searchesPerCall limits the searches by payload in one statement. Each may read a month's whole
 // bloom index, while the statement holds the scope locks.
@@ -57,7 +57,7 @@ func withFormerKeys(regs []ledger.Registration, results []ledger.ImportResult) (
 	return groups
 }
 
-// moveRows calls dedup_import_delivered_1, and returns its lines.
+// moveRows calls dedup_import_delivered, and returns its lines.
 func (l *Ledger) moveRows(ctx context.Context, regs []ledger.Registration, dryRun bool) (moved []int32, err error) {
 	k := &chunk{
 		Chunk:   &ledger.Chunk{Ingress: ledger.IngressImport, Registrations: regs},
@@ -79,13 +79,11 @@ func (l *Ledger) moveRows(ctx context.Context, regs []ledger.Registration, dryRu
 	k.layScopes(formerScopes...)
 	k.layHeads()
 
-	err = l.sendLines(ctx, k, func() error {
-		p := &params{}
-		p.bool(dryRun)
-		p.arrays(textArray(k.scopes), k.windows(onLedgerClock))
-		k.addLines(p)
-		p.arrays(lines, scopes, formerKeys)
-		return l.call(ctx, importDelivered, p, func(r *row) { r.scan(&moved) })
-	})
+	p := &params{}
+	p.bool(dryRun)
+	p.arrays(textArray(k.scopes), k.windows(onLedgerClock))
+	k.addLines(p)
+	p.arrays(lines, scopes, formerKeys)
+	err = l.call(ctx, importDelivered, p, func(r *row) { r.scan(&moved) })
 	return moved, err
 }

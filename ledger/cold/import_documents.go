@@ -7,7 +7,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var importDocuments = newFunction("dedup_import_documents_2", "again, states, reasons, originals", 4)
+var importDocuments = newFunction("dedup_import_documents", "again, states, reasons, originals", 4)
 
 // ImportDocuments registers what the filter would have delivered of processed files, in one
 // transaction. regs are sorted by RecordTime, which starts their windows, and which it moves from
@@ -58,13 +58,11 @@ func (l *Ledger) importUndecided(ctx context.Context, regs []ledger.Registration
 	var states []int16
 	var reasons []string
 	var originals [][]byte
-	err = l.sendLines(ctx, k, func() error {
-		p := &params{}
-		p.bool(dryRun)
-		p.arrays(textArray(k.scopes), k.windows(onLedgerClock))
-		k.addLines(p)
-		return l.call(ctx, importDocuments, p, func(r *row) { r.scan(&again, &states, &reasons, &originals) })
-	})
+	p := &params{}
+	p.bool(dryRun)
+	p.arrays(textArray(k.scopes), k.windows(onLedgerClock))
+	k.addLines(p)
+	err = l.call(ctx, importDocuments, p, func(r *row) { r.scan(&again, &states, &reasons, &originals) })
 	if err != nil {
 		return false, err
 	}

@@ -7,7 +7,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var importLines = newFunction("dedup_import_1", "states", 9)
+var importLines = newFunction("dedup_import", "states", 9)
 
 // Import inserts lines in one statement and returns an outcome for each. It is safe to retry.
 func (l *Ledger) Import(ctx context.Context, in *ledger.Import) ([]ledger.Imported, error) {

@@ -242,7 +242,7 @@ func TestAnImportedMonthThatIsGone(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	first := ago(100 * day)
-	b.exec(`select dedup_month_1($1)`, first)
+	b.exec(`select dedup_month($1)`, first)
 	b.exec(`alter table dedup_ledger detach partition dedup_ledger` + first.Format("_2006_01"))
 	lines := imported(told{key: "gone", payload: "a", first: first, window: 300 * day}, told{key: "k", payload: "a", first: ago(0)})
 	for _, dry := range []bool{true, false} {
@@ -289,7 +289,7 @@ func TestImportIsolationAndBounds(t *testing.T) {
 	defer func() { _ = conn.Close(context.WithoutCancel(t.Context())) }()
 	_, err = conn.Exec(t.Context(), `set default_transaction_isolation = 'repeatable read'`)
 	require.NoError(t, err)
-	_, err = conn.Exec(t.Context(), `select dedup_import_1(false, 'x', '{}', '{}', '{}', '{}', '{}', '{}', '{}')`)
+	_, err = conn.Exec(t.Context(), `select dedup_import(false, 'x', '{}', '{}', '{}', '{}', '{}', '{}', '{}')`)
 	var refused *pgconn.PgError
 	require.ErrorAs(t, err, &refused)
 	require.Equal(t, "DL001", refused.Code)

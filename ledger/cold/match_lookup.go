@@ -11,7 +11,7 @@ import (
 	"dedupledger/ledger"
 )
 
-const samePayloadSQL = `select * from dedup_look_up_1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18)`
+const samePayloadSQL = `select * from dedup_look_up($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18)`
 
 // SamePayload returns the indexes of the registrations that have a live key with an equal
 // payload, or whose payload has reached clean as a correction or release of that key. It
@@ -48,7 +48,7 @@ func (l *Ledger) lookUpTransfers(ctx context.Context, regs []ledger.Registration
 		return nil, nil
 	}
 
-	const sql = `select * from dedup_look_up_transfers_1($1, $2, $3, $4)`
+	const sql = `select * from dedup_look_up_transfers($1, $2, $3, $4)`
 	return column[int](ctx, l, "looking up transport IDs", sql, indexes, scopes, flows, ids)
 }
 

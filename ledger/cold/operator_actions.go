@@ -41,7 +41,7 @@ func (s ActionStore) Snapshot(ctx context.Context, q state.Query) (*state.Snapsh
 		return nil, fmt.Errorf("encoding a query: %w", err)
 	}
 	var snap state.Snapshot
-	if err := s.ask(ctx, "reading operator actions", &snap, `select dedup_snapshot_1($1::jsonb)`, string(doc)); err != nil {
+	if err := s.ask(ctx, "reading operator actions", &snap, `select dedup_snapshot($1::jsonb)`, string(doc)); err != nil {
 		return nil, err
 	}
 	return &snap, nil
@@ -61,12 +61,12 @@ func (s ActionStore) Enqueue(ctx context.Context, rs []state.Resend) error {
 
 // FailResend takes a resend off the queue and audits the failure.
 func (s ActionStore) FailResend(ctx context.Context, id uuid.UUID, code, why string) error {
-	return s.run(ctx, "recording a failed action", `select dedup_resend_failed_1($1::jsonb)`, map[string]any{"id": id, "code": code, "error": why})
+	return s.run(ctx, "recording a failed action", `select dedup_resend_failed($1::jsonb)`, map[string]any{"id": id, "code": code, "error": why})
 }
 
 // Apply stores receipts. It returns false if the applied offset is not r.From.
 func (s ActionStore) Apply(ctx context.Context, r *state.Receipts) (applied bool, err error) {
-	err = s.run(ctx, "storing receipts", `select dedup_receipts_1($1::jsonb)`, r, &applied)
+	err = s.run(ctx, "storing receipts", `select dedup_receipts($1::jsonb)`, r, &applied)
 	return applied, err
 }
 

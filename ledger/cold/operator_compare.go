@@ -44,13 +44,13 @@ func (s ActionStore) CountItemsToCompare(ctx context.Context, isCompared func(ac
 
 // ItemsToCompare returns a page of open items, each with its message's last delivery.
 func (s ActionStore) ItemsToCompare(ctx context.Context, q state.ItemQuery) (items []state.OpenItem, err error) {
-	err = s.run(ctx, "listing the items to compare", `select dedup_items_to_compare_1($1::jsonb)`, q, &items)
+	err = s.run(ctx, "listing the items to compare", `select dedup_items_to_compare($1::jsonb)`, q, &items)
 	return items, err
 }
 
 // ItemsCompared closes the equal items, and notes that the others need no comparison under these rules.
 func (s ActionStore) ItemsCompared(ctx context.Context, r state.ItemResults) (closed int, err error) {
-	err = s.run(ctx, "closing equal items", `select dedup_items_compared_1($1::jsonb)`, r, &closed)
+	err = s.run(ctx, "closing equal items", `select dedup_items_compared($1::jsonb)`, r, &closed)
 	return closed, err
 }
 

@@ -13,9 +13,9 @@ import (
 	"dedupledger/ledger/cold/internal/query"
 )
 
-var dismiss = newFunction("dedup_dismiss_1", "state, action, what, scope, key", 10)
+var dismiss = newFunction("dedup_dismiss", "state, action, what, scope, key", 10)
 
-// nothingThere is the state that dedup_dismiss_1 returns if no item matches.
+// nothingThere is the state that dedup_dismiss returns if no item matches.
 const nothingThere = "none"
 
 // Dismiss closes the review items at an address.
@@ -100,7 +100,7 @@ union
 select s.scope from dedup_sighting s
 where s.origin_client = $4 and s.origin_attempt = $5 and s.origin_client is not null and s.state is not null
 union
-select d.doc->>'scope' from dedup_rejections_at_1($1::text[]::uuid[], $2, $3, $4, $5) d`
+select d.doc->>'scope' from dedup_rejections_at($1::text[]::uuid[], $2, $3, $4, $5) d`
 
 // scopesAt returns the caller's scopes at an address, or nil for unrestricted access.
 func (l *Ledger) scopesAt(ctx context.Context, d *ledger.Dismissal, topics []uuid.UUID) ([]string, error) {

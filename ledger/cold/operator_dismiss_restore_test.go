@@ -45,8 +45,8 @@ func (b *bundle) repeat(receipts []state.Decision) {
 
 // rejectAll takes back the first delivery of every row.
 func (b *bundle) rejectAll() {
-	b.exec(`select dedup_give_back_1(false, 'erp', 'outage', scope, key, first_seen_at,
-		dedup_delivery_1(origin_topic, origin_partition, origin_offset, first_seen_at), 'raw-1/0/' || origin_offset, false)
+	b.exec(`select dedup_give_back(false, 'erp', 'outage', scope, key, first_seen_at,
+		dedup_delivery(origin_topic, origin_partition, origin_offset, first_seen_at), 'raw-1/0/' || origin_offset, false)
 		from dedup_ledger where alias_of is null`)
 }
 
@@ -73,7 +73,7 @@ func TestDismissalsSurviveARestore(t *testing.T) {
 	first := ago(time.Minute)
 	backup := func() *bundle {
 		b := setup(t)
-		b.exec(`select dedup_month_1($1)`, first)
+		b.exec(`select dedup_month($1)`, first)
 		b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, scope, key, status, state, payload_sha256, flow, origin_client, origin_attempt)
 			values ($1, $1, 2, 't1:as4', 'k', 'DRIFT', 'open', sha256('a'), 'as4', 'gateway', 'sqs/1')`, first)
 		return b

@@ -12,7 +12,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var reopen = newFunction("dedup_reopen_1", "state, coalesce(action, 0), closed", 5)
+var reopen = newFunction("dedup_reopen", "state, coalesce(action, 0), closed", 5)
 
 // closedRow holds the columns of dedup_ledger that a tombstone needs.
 type closedRow struct {

@@ -36,14 +36,14 @@ select jsonb_agg(v.version order by x.n)
 from rows from (jsonb_to_recordset($1::text::jsonb) as (scope text, keys text[], first timestamptz)) with ordinality x (scope, keys, first, n)
 left join lateral (
     select d.scope, coalesce(d.alias_of, d.key) as key from unnest(x.keys) k, dedup_ledger d
-    where d.h = dedup_digest_1(x.scope, k) and d.first_seen_at = x.first and d.scope = x.scope and d.key = k
+    where d.h = dedup_digest(x.scope, k) and d.first_seen_at = x.first and d.scope = x.scope and d.key = k
     union all
     select s.scope, coalesce(s.row_key, s.key) from dedup_sighting s
     where s.scope = x.scope and s.key = x.keys[1] and s.row_first_seen_at = x.first
     union all
     select d.scope, coalesce(d.alias_of, d.key) from dedup_scope s, dedup_ledger d
     where s.scope > split_part(x.scope, ':', 1) || ':' and s.scope < split_part(x.scope, ':', 1) || ';'
-      and d.h = dedup_digest_1(s.scope, x.keys[1]) and d.first_seen_at = x.first
+      and d.h = dedup_digest(s.scope, x.keys[1]) and d.first_seen_at = x.first
       and d.scope = s.scope and d.key = x.keys[1]
     limit 1) m on m.key not like 'file:%'
 left join lateral (
@@ -53,10 +53,10 @@ left join lateral (
             'partition', v.partition, 'offset', v."offset")),
         'sha256', encode(v.payload, 'hex'), 'account', split_part(x.scope, ':', 1) || ':' || v.flow, 'keys', v.keys,
         'recordTime', coalesce(v.record_time, (
-            select s.record_time from dedup_event_sent_1(v.release) e, dedup_sighting s
+            select s.record_time from dedup_event_sent(v.release) e, dedup_sighting s
             where s.ctid = e.place and s.seen_at = e.seen_at limit 1))) as version
     from (select v.*, min(v.at) over (partition by v.topic, v.partition, v."offset") as first_at
-          from dedup_versions_1(m.scope, m.key, x.first) v) v
+          from dedup_versions(m.scope, m.key, x.first) v) v
     where v.how in ('correction', 'release') and not v.rejected and not v.other_message
     order by case when v.release ? 'repeats' then v.first_at else v.at end desc, v."offset" desc
     limit 1) v on true`

@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold/internal/query"
+	"dedupledger/migrations"
 )
 
 // read scans one row, within the statement timeout. Without a row it leaves dst unchanged.
@@ -46,14 +47,17 @@ func (s ActionStore) HeldByAPI(ctx context.Context, k ledger.Key) (held bool, er
 	return held, err
 }
 
+var advanceResendSQL = `
+select held from dedup_advance_resend(($1::jsonb->'resend') || ($1::jsonb - 'resend' - 'step'), $1::jsonb->>'step') held
+where ` + migrations.Guard()
+
 // Held compares a release or redrive with the ledger at one of its steps.
 func (s ActionStore) Held(ctx context.Context, r *state.Resend, step string) (held state.Held, err error) {
-	const sql = `select dedup_resend_1(($1::jsonb->'resend') || ($1::jsonb - 'resend' - 'step'), $1::jsonb->>'step')`
 	args := map[string]any{"resend": r, "step": step}
 	if d := r.Document; d != nil && d.Compared != nil {
 		args["compared"], args["revised"] = d.Compared, d.Revised
 	}
-	err = s.run(ctx, "looking up deliveries", sql, args, &held)
+	err = s.run(ctx, "looking up deliveries", advanceResendSQL, args, &held)
 	if err != nil || step != state.StepSend || held.How != "" || held.Compare != nil {
 		return held, err
 	}
@@ -75,7 +79,7 @@ select d.first_seen_at, d.expires_at
 from (select) x
 left join lateral (select coalesce(s.row_key, s.key) as key, s.row_first_seen_at as first from dedup_sighting s
                    where s.scope = $1 and s.key = $2 and s.origin_topic = $3::text::uuid and s.origin_partition = $4 and s.origin_offset = $5 limit 1) e on true
-join dedup_ledger d on d.h = dedup_digest_1($1, coalesce(e.key, $2)) and d.scope = $1 and d.key = coalesce(e.key, $2)
+join dedup_ledger d on d.h = dedup_digest($1, coalesce(e.key, $2)) and d.scope = $1 and d.key = coalesce(e.key, $2)
     and d.first_seen_at <= coalesce(e.first, $6)
 order by d.first_seen_at desc limit 1`
 
@@ -90,7 +94,7 @@ func (s ActionStore) ReleaseWindow(ctx context.Context, topic uuid.UUID, r *stat
 // CloseReviews takes the records that were sent off the review list.
 func (s ActionStore) CloseReviews(ctx context.Context) error {
 	for handled := 1; handled > 0; {
-		if err := s.read(ctx, "closing review items", `select dedup_close_sent_1()`, nil, &handled); err != nil {
+		if err := s.read(ctx, "closing review items", `select dedup_close_sent()`, nil, &handled); err != nil {
 			return err
 		}
 	}

@@ -39,7 +39,7 @@ func (s ReviewStore) Names(ctx context.Context, tenants ledger.Tenants) (*review
 	return s.Ledger.search.Names(ctx, tenants)
 }
 
-// The origin of the event d, as dedup_dismiss_1 audits it.
+// The origin of the event d, as dedup_dismiss audits it.
 const auditedOriginSQL = `case when d.origin_gate = 1 then format('kafka:%s/%s/%s/%s', d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset)
     else format('api:%s/%s', d.origin_client, d.origin_attempt) end`
 
@@ -84,10 +84,10 @@ from (select count(*) = $8 as more from x) t, lateral (
 // The same for the items of rejected deliveries.
 var dismissRejectionsSQL = `
 select count(*) filter (where done.state = 'dismissed'), count(*) filter (where done.state = 'queued')
-from (select r.id, r.doc->>'place' as place from dedup_decision r, dedup_rejection_item_1(r) d
+from (select r.id, r.doc->>'place' as place from dedup_decision r, dedup_rejection_item(r) d
       where ` + query.OpenRejection("$3") + ` and ` + dismissedSQL + `
       order by ` + query.Queued + `, r.id limit $8) x,
-     dedup_dismiss_rejection_1(x.id, false, $9, $10, x.place) done`
+     dedup_dismiss_rejection(x.id, false, $9, $10, x.place) done`
 
 // Dismiss closes up to review.MaxDismissed of the open items that match, except those that
 // are about to be sent, and other documents unless the filter names their reason.

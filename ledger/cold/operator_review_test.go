@@ -21,7 +21,7 @@ func reviewDay() time.Time { return time.Date(2024, 3, 10, 0, 0, 0, 0, time.UTC)
 // event's number. SEEN is closed and everything else open.
 func (b *bundle) addEvents(n int, scope, key, status, reason string) {
 	b.Helper()
-	b.exec(`select dedup_month_1($1)`, reviewDay())
+	b.exec(`select dedup_month($1)`, reviewDay())
 	b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
 			scope, key, status, state, reason, payload_sha256, flow)
 		select $1::timestamptz + i * interval '1 minute', case when $5::text <> 'INVALID' then $1::timestamptz end, 1, '01000000-0000-0000-0000-000000000000', 0, 0,

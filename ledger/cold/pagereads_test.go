@@ -32,11 +32,11 @@ func (b *bundle) blocksRead(do func()) int {
 // In each earlier month, the first tenant has left 50 items open.
 func (b *bundle) fillTenants(n, months int) {
 	for i := range months {
-		b.exec(`select dedup_month_1(now() - make_interval(months => $1))`, i+2)
+		b.exec(`select dedup_month(now() - make_interval(months => $1))`, i+2)
 	}
 	b.exec(`insert into dedup_sighting (seen_at, origin_gate, scope, status, state, payload_sha256, flow)
 		select now() - make_interval(months => m + 1), 1, 't1:as2', 'INVALID', 'open', sha256(''), 'as2' from generate_series(1, $1::integer) m, generate_series(1, 50)`, months)
-	b.exec(`select dedup_month_1(now() - interval '5 days')`)
+	b.exec(`select dedup_month(now() - interval '5 days')`)
 	b.exec(`do $$ declare t regclass; begin
 		for t in select oid from pg_class where relkind = 'r' and relname like 'dedup\_%' loop
 			execute format('alter table %s set (autovacuum_enabled = off)', t);
@@ -45,7 +45,7 @@ func (b *bundle) fillTenants(n, months int) {
 	b.exec(`insert into dedup_hour (scope, hour, status, count, bytes)
 		select scope, date_trunc('hour', now(), 'UTC') - h * interval '1 hour', 'NEW', 5, 5 from generate_series(3, 72, 6) h, dedup_scope order by 2, 1`)
 	b.exec(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
-		select dedup_digest_1(scope, 'hdr:' || scope), now() - interval '4 days', now(), now() + interval '1 day', 3, scope, 'hdr:' || scope, sha256(''), 'raw', 'as2'
+		select dedup_digest(scope, 'hdr:' || scope), now() - interval '4 days', now(), now() + interval '1 day', 3, scope, 'hdr:' || scope, sha256(''), 'raw', 'as2'
 		from dedup_scope`)
 	b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, scope, key, status, state, payload_sha256, flow, retry_number)
 		select now() - d * interval '24 hours', first_seen_at, 1, scope, key, case d when 1 then 'INVALID' else 'SEEN' end, case d when 1 then 'open' end, sha256(''), flow, d

@@ -16,9 +16,13 @@ import (
 
 // One registration, spelled in SQL, so that it can stand in a transaction whose
 // statistics are then read.
-const registerOne = `select dedup_register_5(1::smallint, 100, array[$1], null, array[$4::integer],
-	array[($2::uuid, 0, $3::uuid, 0, 0, 0, 0, 1, 0, 0, 0, 0, '{}')::dedup_advance_1], array[($1, 1, 0)::dedup_total_1],
-	array[(1, 1, 1, 1, 0, 0, 0, $4, 0, 0, $2, $1, $1, 'k', sha256('a'), 'raw', null, null, null, null, null, null)::dedup_line_1], null, null)`
+const registerOne = `select dedup_register(1::smallint, 100, array[$1], null, array[$4::integer],
+	array[($2::uuid, 0, $3::uuid, 0, 0, 0, 0, 1, 0, 0, 0, 0, '{}')::dedup_advance], array[($1, 1, 0)::dedup_total],
+	array[jsonb_populate_record(null::dedup_line, jsonb_build_object(
+		'nth', 1, 'line', 1, 'head', 1, 'scope_nth', 1, 'h', 0, 'bytes', 0, 'offset', 0, 'seconds', $4, 'epoch', 0, 'partition', 0,
+		'topic', $2, 'account', $1, 'scope', $1, 'key', 'k', 'payload', sha256('a'), 'mode', 'raw',
+		'record_clock', false, 'observed', false, 'hash_revised', false, 'on_drift', 'review'))],
+	null, true, false, null)`
 
 // A lookup probes the months that the windows of its scopes reach, but not the empty
 // months ahead: counted by what PostgreSQL did, not by what it planned.
@@ -26,7 +30,7 @@ func TestTheLookBackTouchesOnlyItsMonths(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 15 {
-		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
+		b.exec(`select dedup_month(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	b.session(1, 0)
 	now := time.Now().UTC()

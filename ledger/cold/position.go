@@ -17,7 +17,7 @@ import (
 // same snapshot. A retired topic that is filtered again counts again.
 const claimSQL = `
 with mine as (
-    update dedup_position p set claim = $3, timeline = dedup_timeline_1(), topic = $4, retired_at = null, updated_at = clock_timestamp()
+    update dedup_position p set claim = $3, timeline = dedup_timeline(), topic = $4, retired_at = null, updated_at = clock_timestamp()
     where p.topic_id = $1 and p.partition = $2 and p.group_name = $5
     returning p.group_name, p.seq, p.d_epoch, p.d_offset, p.w_epoch, p.w_offset, p.outputs::text)
 select * from mine
@@ -55,7 +55,7 @@ func (l *Ledger) Fence(ctx context.Context, key ledger.PositionKey, claim ledger
 const openSQL = `
 insert into dedup_position (topic_id, partition, topic, group_name, claim, timeline, seq,
                             d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at, known_by, intake)
-values ($1, $2, $3, $4, $5, dedup_timeline_1(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(), case when not $9::boolean then '' end, $9)
+values ($1, $2, $3, $4, $5, dedup_timeline(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(), case when not $9::boolean then '' end, $9)
 on conflict (topic_id, partition) do nothing`
 
 // OpenPosition creates a partition's row with both offsets at start, not yet marked in
@@ -85,7 +85,7 @@ func (l *Ledger) checkID(ctx context.Context) error {
 	return nil
 }
 
-// Rows are locked in the order of dedup_lock_positions_1. The committed offset never decreases,
+// Rows are locked in the order of dedup_lock_positions. The committed offset never decreases,
 // and carries the decided offset past control records.
 const flushSQL = `
 with mine as materialized (
@@ -93,7 +93,7 @@ with mine as materialized (
         nth integer, topic uuid, partition integer, claim uuid, seq bigint,
         d_epoch integer, d_offset bigint, w_epoch integer, w_offset bigint, outputs jsonb)
     join dedup_position p on p.topic_id = i.topic and p.partition = i.partition
-    where p.claim = i.claim and p.timeline = (select dedup_timeline_1())
+    where p.claim = i.claim and p.timeline = (select dedup_timeline())
       and p.seq >= i.seq and (p.d_epoch, p.d_offset) >= (i.d_epoch, i.d_offset)
     order by p.topic_id, p.partition for no key update of p)
 update dedup_position p

@@ -22,7 +22,7 @@ with p as (
         d_epoch = case when $8 = 'log_start' and (p.d_epoch, p.d_offset) < ($6, $7) then $6 else p.d_epoch end,
         d_offset = case when $8 = 'log_start' and (p.d_epoch, p.d_offset) < ($6, $7) then $7 else p.d_offset end,
         updated_at = clock_timestamp()
-    where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline_1()
+    where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline()
       and p.seq >= $10 and (p.d_epoch, p.d_offset) >= ($11, $12)
     returning p.topic_id, p.partition),
 g as (
@@ -74,7 +74,7 @@ func (l *Ledger) OpenGaps(ctx context.Context) (map[string]int64, error) {
 
 const holdSQL = `
 update dedup_position p set held = $4, held_why = $5, held_claim = p.claim, updated_at = clock_timestamp()
-where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline_1()`
+where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline()`
 
 // Block marks a partition as blocked, which lets admin commands change its position. The
 // mark lasts as long as the fencing token; kept is false if that changed.

@@ -10,7 +10,7 @@ import (
 )
 
 // unfilteredSQL is ledger.PartitionState.Unfiltered for the position p.
-const unfilteredSQL = `((p.topic_id, p.partition) not in (select f.topic_id, f.partition from dedup_filtered_positions_1() f) is true)`
+const unfilteredSQL = `((p.topic_id, p.partition) not in (select f.topic_id, f.partition from dedup_filtered_positions() f) is true)`
 
 // It leaves updated_at alone, which says which of two topics of one name is the current one.
 const markRemovedSQL = `

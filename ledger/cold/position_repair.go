@@ -51,7 +51,8 @@ func scanPartitionState(r pgx.CollectableRow) (s ledger.PartitionState, err erro
 	if err != nil {
 		return s, fmt.Errorf("reading a position: %w", err)
 	}
-	s.Partition.Topic, s.Token = ledger.TopicID(topic), ledger.FencingToken(claim)
+	s.Partition.Topic = ledger.TopicID(topic)
+	s.Token = ledger.FencingToken(claim)
 	if err := json.Unmarshal([]byte(outputs), &s.Outputs); err != nil {
 		return s, fmt.Errorf("decoding the output end offsets of %s: %w", s.Partition, err)
 	}
@@ -60,7 +61,7 @@ func scanPartitionState(r pgx.CollectableRow) (s ledger.PartitionState, err erro
 
 const changeSQL = `
 update dedup_position p
-set claim = gen_random_uuid(), timeline = dedup_timeline_1(), seq = p.seq + 1, updated_at = clock_timestamp(),
+set claim = gen_random_uuid(), timeline = dedup_timeline(), seq = p.seq + 1, updated_at = clock_timestamp(),
     held = null, held_why = null, held_claim = null,
     w_epoch = case when (p.w_epoch, p.w_offset) < ($5, $6) then $5 else p.w_epoch end,
     w_offset = case when (p.w_epoch, p.w_offset) < ($5, $6) then $6 else p.w_offset end,

@@ -114,17 +114,20 @@ func TestFlushAppliesWhatIsOurs(t *testing.T) {
 	lost.take()
 	advances := []ledger.Advance{lost.chunk().Advances[0], mine.chunk().Advances[0]}
 	for i := range advances {
-		advances[i].Committed, advances[i].Outputs = ledger.Position{Offset: 2}, ledger.Outputs{"clean": {0: 2}}
+		advances[i].Committed = ledger.Position{Offset: 2}
+		advances[i].Outputs = ledger.Outputs{"clean": {0: 2}}
 	}
 	require.ErrorIs(t, b.l.Flush(t.Context(), advances), ledger.ErrFenced)
 	require.Equal(t, "2 0", b.one(`select string_agg(w_offset::text, ' ' order by partition) from dedup_position`))
 
-	advances[1].Committed, advances[1].Outputs = ledger.Position{Offset: 1}, ledger.Outputs{}
+	advances[1].Committed = ledger.Position{Offset: 1}
+	advances[1].Outputs = ledger.Outputs{}
 	require.NoError(t, b.l.Flush(t.Context(), advances[1:]))
 	require.Equal(t, `2 {"clean": {"0": 2}}`, b.one(`select w_offset || ' ' || outputs from dedup_position where partition = 0`), "W never falls")
 	require.Equal(t, "1", b.one(`select seq from dedup_position where partition = 0`), "a flush is no chunk")
 
-	advances[1].Committed, advances[1].Outputs = ledger.Position{Offset: 3}, ledger.Outputs{"clean": {0: 2}}
+	advances[1].Committed = ledger.Position{Offset: 3}
+	advances[1].Outputs = ledger.Outputs{"clean": {0: 2}}
 	require.NoError(t, b.l.Flush(t.Context(), advances[1:]))
 	require.Equal(t, "3 3", b.one(`select w_offset || ' ' || d_offset from dedup_position where partition = 0`), "D goes with W over a control record")
 }

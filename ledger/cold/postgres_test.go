@@ -162,7 +162,7 @@ func (b *bundle) older(by, expires, where string) {
 	if where == "" {
 		where = "true"
 	}
-	b.exec("select dedup_month_1(first_seen_at - interval '" + by + "') from dedup_ledger where " + where)
+	b.exec("select dedup_month(first_seen_at - interval '" + by + "') from dedup_ledger where " + where)
 	b.exec("update dedup_ledger set first_seen_at = first_seen_at - interval '" + by + "', expires_at = " + expires + " where " + where)
 }
 

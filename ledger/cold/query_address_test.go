@@ -110,7 +110,7 @@ func TestPlansAt(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 12 {
-		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
+		b.exec(`select dedup_month(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, scope: "acme:as2", key: "k", payload: "a"})

@@ -53,9 +53,9 @@ func TestUnfinishedScanStillFindsTheWholeKey(t *testing.T) {
 func (b *bundle) fillMarch() time.Time {
 	b.Helper()
 	march := time.Date(2020, time.March, 1, 0, 0, 0, 0, time.UTC)
-	b.exec(`select dedup_month_1($1)`, march)
+	b.exec(`select dedup_month($1)`, march)
 	b.exec(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
-		select dedup_digest_1('t1:as2', 'x:' || i), $1::timestamptz + i * interval '1 minute', now(), now(), 3, 't1:as2', 'x:' || i, sha256(''), 'raw', 'as2'
+		select dedup_digest('t1:as2', 'x:' || i), $1::timestamptz + i * interval '1 minute', now(), now(), 3, 't1:as2', 'x:' || i, sha256(''), 'raw', 'as2'
 		from generate_series(1, 3000) i`, march)
 	return march
 }
@@ -125,7 +125,7 @@ var ledgerRows = flag.Int("ledger-rows", 100_000, "rows that the search and skew
 func (b *bundle) preload(rows int, key, payload string) {
 	b.Helper()
 	b.exec(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
-		select dedup_digest_1('t1:as2', `+key+`), now(), now(), now() + interval '1 microsecond', 3, 't1:as2', `+key+`, sha256(`+payload+`::text::bytea), 'raw', 'as2'
+		select dedup_digest('t1:as2', `+key+`), now(), now(), now() + interval '1 microsecond', 3, 't1:as2', `+key+`, sha256(`+payload+`::text::bytea), 'raw', 'as2'
 		from generate_series(1, $1) i`, rows)
 }
 

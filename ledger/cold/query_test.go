@@ -165,7 +165,7 @@ func TestPlansOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 36 {
-		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
+		b.exec(`select dedup_month(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	b.ensure(cold.Upkeep{IndexAll: true})
 	s := b.session(1, 0)
@@ -206,7 +206,7 @@ func TestPlansOfSightingsOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 36 {
-		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
+		b.exec(`select dedup_month(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "a"})
@@ -264,7 +264,7 @@ func TestNotCovered(t *testing.T) {
 	b := setup(t)
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, key: "k0", payload: "a", window: 400 * 24 * time.Hour}, rec{offset: 1, key: "k1", payload: "a"})
-	b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') - interval '10 days')`)
+	b.exec(`select dedup_month(date_trunc('month', now(), 'UTC') - interval '10 days')`)
 	b.exec(`update dedup_ledger set first_seen_at = date_trunc('month', now(), 'UTC') - interval '10 days' where key = 'k0'`)
 	now := time.Now().UTC()
 	last := time.Date(now.Year(), now.Month(), 0, 0, 0, 0, 0, time.UTC)

@@ -84,7 +84,9 @@ func (w *writer) run(b *bundle) error {
 			if err != nil {
 				return err
 			}
-			w.claim, w.seq, w.d = claim, row.Seq, row.Decided
+			w.claim = claim
+			w.seq = row.Seq
+			w.d = row.Decided
 		}
 		w.next = at
 	}
@@ -188,7 +190,7 @@ func TestWithoutTheScopeLockKeysDouble(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	const lock = "for no key update /* the scope lock */"
-	text := b.one(`select pg_get_functiondef('dedup_lock_scopes_1'::regproc)`)
+	text := b.one(`select pg_get_functiondef('dedup_lock_scopes'::regproc)`)
 	require.Equal(t, 1, strings.Count(text, lock))
 	b.exec(strings.Replace(text, lock, "", 1))
 	b.l = b.open(cold.Config{})

@@ -250,7 +250,7 @@ func TestRequestsAndReopenUnderTheRecordClock(t *testing.T) {
 	require.Equal(t, []string{"NEW"}, register("", stamped(now, 3, 210)[0]))
 	require.Equal(t, []string{"SEEN 1"}, request("two"))
 	b.exec(`update dedup_position set w_offset = d_offset`)
-	require.Equal(t, "reopened", b.one(`select state from dedup_reopen_1(false, 'ann', 'sent in error', 't1:as2', 'k')`))
+	require.Equal(t, "reopened", b.one(`select state from dedup_reopen(false, 'ann', 'sent in error', 't1:as2', 'k')`))
 	b.setClock(now.Add(241 * time.Minute))
 	require.Equal(t, []string{"NEW"}, register("", stamped(now, 4, 211)[0]))
 }

@@ -12,13 +12,14 @@ import (
 	"dedupledger/ledger"
 )
 
-var learn = newFunction("dedup_learn_7", "seq, d_epoch, d_offset", 39)
+var learn = newFunction("dedup_learn", "seq, d_epoch, d_offset", 39)
 
 // Recover applies a recovery batch in one statement and returns the new seq and decided
 // offset. Repeating it changes only seq.
 func (l *Ledger) Recover(ctx context.Context, batch *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
 	kept := *batch
-	if kept.Recovered, err = l.withoutErased(ctx, batch.Recovered); err != nil {
+	kept.Recovered, err = l.withoutErased(ctx, batch.Recovered)
+	if err != nil {
 		return 0, ledger.Position{}, err
 	}
 	p, err := recoveryParams(&kept, l.config.KeepPerKey)
@@ -60,10 +61,11 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	p.arrays(textArray(recoveryScopes(batch.Recovered)))
 	addRecovered(p, batch.Recovered)
 	addGaps(p, batch.Gaps)
-	ends, observed := times(len(batch.Recovered)), newArray(pgtype.BoolOID, len(batch.Recovered), 1)
+	ends := times(len(batch.Recovered))
+	observed := newArray(pgtype.BoolOID, len(batch.Recovered), 1)
 	documents := texts(len(batch.Recovered))
 	for i := range batch.Recovered {
-		documents.text(strconv.FormatInt(batch.Recovered[i].CountDuplicates, 10) + documentText(batch.Recovered[i].Document))
+		documents.text(strconv.FormatInt(batch.Recovered[i].DuplicateNumber, 10) + documentText(batch.Recovered[i].Document))
 		ends.time(batch.Recovered[i].WindowEnd)
 		observed.bool(batch.Recovered[i].Observed)
 	}
@@ -71,7 +73,7 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	return p, nil
 }
 
-// documentText is what dedup_document_1 reads. No key has a bar.
+// documentText is what dedup_document reads. No key has a bar.
 func documentText(d ledger.Document) string {
 	return strings.Join([]string{"", d.Kind, d.Envelope, d.Number, d.File, d.Observed, d.Name, d.Sender, d.Feed}, "|")
 }
@@ -79,7 +81,7 @@ func documentText(d ledger.Document) string {
 func addCanonical(p *params, recovered []ledger.RecoveredOutput) {
 	mode, canonical := texts(len(recovered)), byteas(len(recovered))
 	for i := range recovered {
-		if o := &recovered[i]; o.Sender != "" { // see l_canonical of dedup_learn_7
+		if o := &recovered[i]; o.Sender != "" { // see l_canonical of dedup_learn
 			mode.null()
 			canonical.raw([]byte(o.Sender))
 		} else if o.HashMode == "" || o.HashMode == ledger.HashRaw {

@@ -7,7 +7,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// callerEntries returns each scope's ingress for dedup_behind_1. asked is false if no
+// callerEntries returns each scope's ingress for dedup_behind. asked is false if no
 // scope needs the check.
 func (k *chunk) callerEntries(calls []ledger.Request, open []int) (all *array, asked bool) {
 	entries := make([]string, len(k.scopes))
@@ -63,7 +63,8 @@ func (l *Ledger) refuseBehind(ctx context.Context, k *chunk, calls []ledger.Requ
 	refused := make([]bool, len(open))
 	for j, i := range open {
 		if k.keyed(j) && is[k.scope[j]] {
-			refused[j], out.Results[i].Refused = true, ledger.CodeBehindKafka
+			refused[j] = true
+			out.Results[i].Refused = ledger.CodeBehindKafka
 		}
 	}
 	return without(open, func(j int) bool { return refused[j] }), nil
@@ -72,7 +73,7 @@ func (l *Ledger) refuseBehind(ctx context.Context, k *chunk, calls []ledger.Requ
 const awaitedSQL = `
 select string_agg(x.place, ' '), count(*) from (
     select p.topic || '/' || p.partition || coalesce(' (' || case when p.held_claim = p.claim then p.held end || ')', '') as place
-    from dedup_filtered_positions_1() p where p.known_by <> dedup_server_1() order by p.topic, p.partition limit 10) x`
+    from dedup_filtered_positions() p where p.known_by <> dedup_server() order by p.topic, p.partition limit 10) x`
 
 // behindEvery rate-limits the warning about stale partitions.
 const behindEvery = time.Minute
@@ -93,4 +94,4 @@ func (l *Ledger) logBehind(ctx context.Context) {
 		"if a topic is no longer consumed, run dedup topics retire", "partitions", *places, "shown", n)
 }
 
-var behindFunction = newFunction("dedup_behind_1", "dedup_behind_1", 2)
+var behindFunction = newFunction("dedup_behind", "dedup_behind", 2)

@@ -30,7 +30,7 @@ func (s ActionStore) DecisionOffset(ctx context.Context, topic uuid.UUID) (offse
 // RepeatDecisions repeats the decisions that PostgreSQL lacks and returns their number,
 // or -1 if the stored offset is not d.From.
 func (s ActionStore) RepeatDecisions(ctx context.Context, d *state.Decisions) (n int, err error) {
-	err = s.run(ctx, "repeating decisions", `select coalesce(dedup_decisions_1($1::jsonb), -1)`, d, &n)
+	err = s.run(ctx, "repeating decisions", `select coalesce(dedup_decisions($1::jsonb), -1)`, d, &n)
 	return n, err
 }
 
@@ -41,7 +41,7 @@ select (receipt->>'id')::uuid, 'config.activate', receipt
 from dedup_meta m,
      jsonb_populate_record(null::dedup_action, jsonb_build_object(
          'kind', 'config.activate', 'at', m.rules_at, 'place', m.fingerprint, 'actor', 'dedup run', 'reason', 'the first start')) a,
-     dedup_decision_of_1(a) receipt
+     dedup_decision_of(a) receipt
 where m.rules is not null and m.rules_at is not null
   and not exists (select from dedup_decision where kind = 'config.activate')
   and ($1::jsonb->>'offset')::bigint = (
@@ -56,7 +56,7 @@ func (s ActionStore) ProtectFirstRules(ctx context.Context, topic uuid.UUID, off
 
 // ContinueErasure does one step of a repeated erasure and returns the table, or "" if none is left.
 func (s ActionStore) ContinueErasure(ctx context.Context) (table string, err error) {
-	err = s.ask(ctx, "repeating an erasure", &table, `select coalesce(dedup_erase_1(), '')`)
+	err = s.ask(ctx, "repeating an erasure", &table, `select coalesce(dedup_erase(), '')`)
 	return table, err
 }
 
@@ -87,14 +87,14 @@ func (s ActionStore) MarkWritten(ctx context.Context, to string, written []state
 // on this server. That is never so on a copy of the database.
 func (s ActionStore) FilteredBy(ctx context.Context, group string) (filtered bool, err error) {
 	err = s.ask(ctx, "reading positions", &filtered,
-		`select exists (select from dedup_position where known_by = (select dedup_server_1()) and $1 in ('', group_name))`, group)
+		`select exists (select from dedup_position where known_by = (select dedup_server()) and $1 in ('', group_name))`, group)
 	return filtered, err
 }
 
 // HeldErasures returns the tenants whose repeated erasure waits for a legal hold.
 func (s ActionStore) HeldErasures(ctx context.Context) (tenants []string, err error) {
 	err = s.ask(ctx, "reading erasures", &tenants,
-		`select coalesce(jsonb_agg(distinct doc->>'place'), '[]') from dedup_decision where erase_table is not null and dedup_held_1(doc->>'place')`)
+		`select coalesce(jsonb_agg(distinct doc->>'place'), '[]') from dedup_decision where erase_table is not null and dedup_held(doc->>'place')`)
 	return tenants, err
 }
 
@@ -102,7 +102,7 @@ func (s ActionStore) HeldErasures(ctx context.Context) (tenants []string, err er
 const erasuresSQL = `
 select coalesce(jsonb_object_agg(tenant, at), '{}') from (
     select doc->>'place' tenant, max(doc->>'at') at from dedup_decision
-    where kind = 'tenant.erase' and doc is not null and not ($1 and erase_table is not distinct from '' and dedup_held_1(doc->>'place')) group by 1) e`
+    where kind = 'tenant.erase' and doc is not null and not ($1 and erase_table is not distinct from '' and dedup_held(doc->>'place')) group by 1) e`
 
 // Erasures returns the erased tenants.
 func (s ActionStore) Erasures(ctx context.Context) (erased state.Erasures, err error) {

@@ -115,7 +115,9 @@ func (h *drawnHistory) setPayload(o *ledger.RecoveredOutput, version int) {
 func (h *drawnHistory) duplicate() ledger.RecoveredOutput {
 	among := min(len(h.originals), oneOf(h.Rand, 2, 2, 10, len(h.originals)))
 	o := h.originals[len(h.originals)-1-h.IntN(among)]
-	o.Verdict, o.Reason, o.CountDuplicates = ledger.Seen, oneOf(h.Rand, "", "", ledger.ReasonFeedRepeats), h.Int64N(9)
+	o.Verdict = ledger.Seen
+	o.Reason = oneOf(h.Rand, "", "", ledger.ReasonFeedRepeats)
+	o.DuplicateNumber = h.Int64N(9)
 	h.setPayload(&o, 0)
 
 	if h.IntN(2) == 0 {
@@ -158,7 +160,8 @@ func (h *drawnHistory) batches() (all []ledger.RecoveryBatch) {
 		}
 
 		batch := ledger.RecoveryBatch{Partition: ledger.Partition{Topic: ledger.TopicID{1}, Partition: int32(p)}}
-		batch.Recovered, left[p] = left[p][:size], left[p][size:]
+		batch.Recovered = left[p][:size]
+		left[p] = left[p][size:]
 		for _, o := range batch.Recovered {
 			if o.Origin.Offset > next[p] {
 				gap := ledger.Range{From: ledger.Position{Offset: next[p]}, To: ledger.Position{Offset: o.Origin.Offset}}

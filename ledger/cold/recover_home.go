@@ -12,7 +12,7 @@ import (
 // Home describes whose installation the database is, for a caller that reaches it at these addresses.
 func (s ActionStore) Home(ctx context.Context, addresses []string) (*installation.Home, error) {
 	h := new(installation.Home)
-	if err := s.ask(ctx, "reading whose installation this database is", h, `select dedup_home_1(to_jsonb($1::text[]))`, addresses); err != nil {
+	if err := s.ask(ctx, "reading whose installation this database is", h, `select dedup_read_home(to_jsonb($1::text[]))`, addresses); err != nil {
 		return nil, err
 	}
 	return h, nil
@@ -25,16 +25,16 @@ func (s ActionStore) ClaimHome(ctx context.Context, c *installation.Claim) error
 	if err != nil {
 		return err
 	}
-	return s.ask(ctx, "recording the ledger's home", &done, `select true from dedup_claim_home_1($1::text::jsonb)`, string(doc))
+	return s.ask(ctx, "recording the ledger's home", &done, `select true from dedup_claim_home($1::text::jsonb)`, string(doc))
 }
 
 // NoteTakeover stores that another database has taken over the ledger in that generation.
 func (s ActionStore) NoteTakeover(ctx context.Context, ledgerID uuid.UUID, generation int64) error {
 	var done bool
-	return s.ask(ctx, "noting a takeover", &done, `select true from dedup_note_takeover_1($1::text::uuid, $2)`, ledgerID.String(), generation)
+	return s.ask(ctx, "noting a takeover", &done, `select true from dedup_note_takeover($1::text::uuid, $2)`, ledgerID.String(), generation)
 }
 
 // MarkCopy keeps a database that is not the home from taking over later.
 func (s ActionStore) MarkCopy(ctx context.Context, addresses []string) error {
-	return s.run(ctx, "marking the database as a copy", `select dedup_mark_copy_2($1::jsonb)`, addresses)
+	return s.run(ctx, "marking the database as a copy", `select dedup_mark_copy($1::jsonb)`, addresses)
 }

@@ -13,7 +13,7 @@ import (
 
 // pg_restore builds indexes after loading the data. Until then there is no ID, so an
 // idle filter does not recover into half-loaded tables.
-const serverSQL = `select dedup_server_1() where to_regclass('dedup_position_known') is not null`
+const serverSQL = `select dedup_server() where to_regclass('dedup_position_known') is not null`
 
 // Server returns an ID that changes on restart, failover or restore.
 func (l *Ledger) Server(ctx context.Context) (server string, err error) {
@@ -57,14 +57,14 @@ func (l *Ledger) PositionsInSync(ctx context.Context) (server string, inSync map
 
 // Fenced like flushSQL.
 const markInSyncSQL = `
-with this as (select dedup_server_1() as server),
+with this as (select dedup_server() as server),
      same as (select p.known_by is not distinct from this.server as told
               from dedup_position p, this
-              where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline_1()
+              where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline()
                 and p.seq >= $4 and (p.d_epoch, p.d_offset) >= ($5, $6)),
      tell as (update dedup_position p set known_by = this.server, updated_at = clock_timestamp()
               from this
-              where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline_1()
+              where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline()
                 and p.seq >= $4 and (p.d_epoch, p.d_offset) >= ($5, $6) and exists (select from same where not told)
               returning 1)
 select this.server, coalesce((select told from same), false) or exists (select from tell) from this`

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/core/state"
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -35,7 +35,7 @@ func TestRecoveryEqualsTheOneOutputAtATime(t *testing.T) {
 	}
 }
 
-// recoveryOfRelease returns the source of a release's dedup_learn_7 and its own steps.
+// recoveryOfRelease returns the source of a release's dedup_learn and its own steps.
 func recoveryOfRelease(t *testing.T, release released.Release) (functions []string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -109,8 +109,8 @@ func decideOn(t *testing.T, batches []ledger.RecoveryBatch, now time.Time) []sta
 	for _, batch := range batches {
 		lost.recover(batch)
 	}
-	lost.exec(`select dedup_give_back_1(false, 'erp', 'outage', scope, key, first_seen_at,
-		dedup_delivery_1(origin_topic, origin_partition, origin_offset, first_seen_at), 'raw-1/0/' || origin_offset, false)
+	lost.exec(`select dedup_give_back(false, 'erp', 'outage', scope, key, first_seen_at,
+		dedup_delivery(origin_topic, origin_partition, origin_offset, first_seen_at), 'raw-1/0/' || origin_offset, false)
 		from dedup_ledger where alias_of is null and origin_offset % 3 = 0`)
 	lost.exec(`insert into dedup_action (actor, kind, scope, key, reason, detail)
 		select 'maria', 'reopen', scope, key, 'wrong', jsonb_build_object('outcome', 'done', 'firstSeenAt', first_seen_at, 'expiresAt', expires_at)
@@ -138,7 +138,7 @@ func newRecovering(t *testing.T, functions []string, now time.Time) *recovering 
 		r.exec(function)
 	}
 	r.setClock(now)
-	r.exec(strings.Replace(r.one(`select pg_get_functiondef('dedup_learn_7'::regproc)`), "clock_timestamp()", "public.test_now()", 1))
+	r.exec(strings.Replace(r.one(`select pg_get_functiondef('dedup_learn'::regproc)`), "clock_timestamp()", "public.test_now()", 1))
 
 	r.l = r.open(cold.Config{KeepPerKey: 3})
 	for partition := range r.sessions {

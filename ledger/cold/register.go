@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	registerArgs = 13 // the number of parameters of dedup_register_8
+	registerArgs = 12 // the number of parameters of dedup_register
 	linesArg     = 7  // the index of p_lines
 )
 
 // record_send gives the bytes that PostgreSQL would send anyway. Left to itself, it keeps
 // 1 KB per field until the whole array is sent, which is 10 MB for a chunk of duplicates.
 const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
-	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed_1(v.reason) or v.reason like any('{drift.%,feed.%}') then v.reason end, v.status = 'ITEM'))
+	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed(v.reason) or v.reason like any('{drift.%,feed.%}') then v.reason end, v.status = 'ITEM'))
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
-var register = newBulkFunction("dedup_register_8", registerAnswer+", dedup_server_1(), firsts, ends", registerArgs, linesArg)
+var register = newBulkFunction("dedup_register", registerAnswer+", dedup_server(), firsts, ends", registerArgs, linesArg)
 
 // Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
 // ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
@@ -40,7 +40,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 		}
 
 		var a answer
-		err = l.sendLines(ctx, k, func() error { return l.registerOnce(ctx, k, &a) })
+		err = l.registerOnce(ctx, k, &a)
 		k.release()
 		if err != nil {
 			return nil, err
@@ -71,7 +71,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 	return nil, fmt.Errorf("registering a chunk: %w: records still rejected at the retry limit", ledger.ErrUnavailable)
 }
 
-// registerOnce calls dedup_register_8 and reads its result into a.
+// registerOnce calls dedup_register and reads its result into a.
 func (l *Ledger) registerOnce(ctx context.Context, k *chunk, a *answer) error {
 	p, err := k.params(l.config.KeepPerKey)
 	if err != nil {
@@ -79,7 +79,6 @@ func (l *Ledger) registerOnce(ctx context.Context, k *chunk, a *answer) error {
 	}
 	p.bool(false) // p_documents
 	k.addRecordWindows(p)
-	p.bool(true) // p_reverts
 	p.sendLast(linesArg)
 
 	return l.callWithin(ctx, k.LockWait, register, p, func(r *row) {
@@ -88,9 +87,9 @@ func (l *Ledger) registerOnce(ctx context.Context, k *chunk, a *answer) error {
 	})
 }
 
-// answer is the result of dedup_register_8.
+// answer is the result of dedup_register.
 type answer struct {
-	server        string // dedup_server_1
+	server        string // dedup_server
 	now           time.Time
 	seqs          []int64
 	refusedScopes []int32
@@ -138,7 +137,7 @@ func (m *match) fill(res *ledger.Result) {
 	}
 }
 
-// readStored reads a dedup_row_1, which lacks the scope.
+// readStored reads a dedup_row, which lacks the scope.
 func readStored(e *ledger.Entry, f *fields) {
 	f.raw() // nth
 	f.raw() // place
@@ -181,7 +180,7 @@ func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 			a.matches[repeat].fill(n.res)
 			switch {
 			case fresh.add(n, row, a.matches[repeat].counted):
-			case n.res.CountDuplicates > 0:
+			case n.res.DuplicateNumber > 0:
 				again = append(again, n)
 			}
 			if a.ends != nil && n.res.Entry.Origin == n.reg.Origin {
@@ -229,7 +228,7 @@ func inserted(e *ledger.Entry, r *ledger.Registration, now time.Time) {
 	}
 }
 
-// onRecordClock gives an inserted row the times that dedup_insert_rows_3 has given it.
+// onRecordClock gives an inserted row the times that dedup_insert_rows has given it.
 func (a *answer) onRecordClock(res *ledger.Result, i int) {
 	if a.ends == nil {
 		return

@@ -1,7 +1,6 @@
 package cold
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 // usualLine is enough bytes for most lines, so that their buffer does not grow in steps.
 const usualLine = 512
 
-// addLines adds an array of dedup_line_2: the records, then their aliases.
+// addLines adds an array of dedup_line: the records, then their aliases.
 func (k *chunk) addLines(p *params) {
 	size := usualLine * (len(k.Registrations) + len(k.aliases))
 	c := newComposites(slices.Grow(k.scratch.lines[:0], size))
@@ -29,7 +28,7 @@ func (k *chunk) addLines(p *params) {
 	p.composites(c)
 }
 
-// addLine adds the fields of one dedup_line_2, in the order of the type. A new field goes last.
+// addLine adds the fields of one dedup_line, in the order of the type. A new field goes last.
 func (k *chunk) addLine(c *composites, ref keyRef) {
 	i := ref.of
 	r := &k.Registrations[i]
@@ -58,7 +57,6 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.optional(document.Feed)
 	c.optional(k.copyKey(ref))
 
-	c.padTo(k.lineFields)
 	c.end()
 }
 
@@ -174,38 +172,4 @@ func (k *chunk) onDrift(i int) string {
 	default:
 		return "review"
 	}
-}
-
-// sendLines calls send, which encodes the lines of k and runs one statement with them.
-//
-// It lets a later schema add fields to dedup_line_2 while this program runs. PostgreSQL refuses a
-// line with too few fields, and writes nothing. sendLines then asks how many there are, and
-// from then on the lines have null for those that this program does not know.
-func (l *Ledger) sendLines(ctx context.Context, k *chunk, send func() error) error {
-	for {
-		k.lineFields = l.lineFields.Load()
-		refusal := send()
-		if sqlstate(refusal) != codeDatatypeMismatch {
-			return refusal
-		}
-
-		if err := l.countLineFields(ctx); err != nil {
-			return err
-		}
-		if l.lineFields.Load() == k.lineFields {
-			return refusal
-		}
-	}
-}
-
-// countLineFields sets l.lineFields.
-func (l *Ledger) countLineFields(ctx context.Context) error {
-	const sql = `select count(*) from pg_attribute where attrelid = 'public.dedup_line_2'::regclass and not attisdropped`
-
-	var fields uint32
-	if err := l.ask(ctx, "counting the fields of a line", &fields, sql); err != nil {
-		return err
-	}
-	l.lineFields.Store(fields)
-	return nil
 }

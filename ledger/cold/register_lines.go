@@ -35,7 +35,6 @@ type chunk struct {
 	scope    []int32  // per registration, 1-based into scopes; 0: INVALID
 	advance  []int32  // per registration, 1-based into advances; 0: not from Kafka
 
-	lineFields uint32 // lines are filled up with nulls to this many fields; see sendLines
 }
 
 // keyRef is one key of a registration.

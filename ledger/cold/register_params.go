@@ -11,7 +11,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// params returns the arguments that dedup_register_8 and dedup_call_6 share, from p_gate to p_plain.
+// params returns the arguments that dedup_register and dedup_call share, from p_gate to p_plain.
 func (k *chunk) params(keep int) (*params, error) {
 	const most = 16 // arguments of either statement
 	p := &params{values: make([][]byte, 0, most), oids: make([]uint32, 0, most)}
@@ -98,7 +98,7 @@ func (k *chunk) plain() bool {
 	return true
 }
 
-// addAdvances adds an array of dedup_advance_1.
+// addAdvances adds an array of dedup_advance.
 func (k *chunk) addAdvances(p *params) error {
 	c := newComposites(make([]byte, 0, 320*len(k.advances)))
 	for i, first := range k.firsts() {
@@ -153,7 +153,7 @@ func outputsText(o ledger.Outputs) (string, error) {
 	return string(text), nil
 }
 
-// addTotals adds an array of dedup_total_1.
+// addTotals adds an array of dedup_total.
 func (k *chunk) addTotals(p *params) {
 	type total struct{ records, bytes int64 }
 	totals := make(map[string]*total, len(k.scopes))

@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var reject = newFunction("dedup_reject_3", "1", 18)
+var reject = newFunction("dedup_reject", "1", 18)
 
 // Reject makes a registered record INVALID because an output topic refused it: it closes
 // the record's rows, corrects the hourly counts and opens a review item. It is idempotent.

@@ -44,7 +44,8 @@ func (c counts) add(n numbered, row *ledger.Entry, counted bool) (kept bool) {
 		return true
 	}
 	// A redelivery was counted before. If its event was not stored, the row's counters are an upper bound.
-	n.res.CountDuplicates, n.res.Copy = max(row.RetryCount, 1), max(row.RetryCount-row.DriftCount, 1)
+	n.res.DuplicateNumber = max(row.RetryCount, 1)
+	n.res.Copy = max(row.RetryCount-row.DriftCount, 1)
 	if verdict == ledger.Drift {
 		n.res.Copy = max(row.DriftCount, 1)
 	}
@@ -54,7 +55,7 @@ func (c counts) add(n numbered, row *ledger.Entry, counted bool) (kept bool) {
 // number gives the duplicates of the chunk their numbers.
 func (c counts) number() {
 	for row, all := range c {
-		// Around a delivery, dedup_order_events_1 has given the events times in poll order.
+		// Around a delivery, dedup_order_events has given the events times in poll order.
 		if !slices.ContainsFunc(all, func(n numbered) bool { return n.res.Drift == ledger.ReasonCorrection || n.reg.Observe }) {
 			slices.SortStableFunc(all, func(a, b numbered) int { return compareOrigins(&a.reg.Origin, &b.reg.Origin) })
 		}
@@ -66,7 +67,8 @@ func (c counts) number() {
 		}
 		for _, n := range all {
 			retry++
-			n.res.CountDuplicates, n.res.Copy = retry, retry-drift
+			n.res.DuplicateNumber = retry
+			n.res.Copy = retry - drift
 			if v, _ := ledger.JudgeResult(n.reg, n.res); v == ledger.Drift {
 				drift++
 				n.res.Copy = drift
@@ -89,11 +91,11 @@ from (select generate_subscripts($1::text[], 1) i, unnest($1::text[]) scope, unn
              unnest($4::text[]::uuid[]) topic, unnest($5::integer[]) partition, unnest($6::integer[]) epoch, unnest($7::bigint[]) o,
              unnest($8::text[]) row_key, unnest($9::bytea[]) payload) x,
      lateral (select e.seen_at, e.status
-              from dedup_event_of_1(x.scope, x.key, x.payload, x.topic, x.partition, x.epoch, x.o) e, dedup_sighting s
+              from dedup_event_of(x.scope, x.key, x.payload, x.topic, x.partition, x.epoch, x.o) e, dedup_sighting s
               where s.ctid = e.place and s.seen_at = e.seen_at and coalesce(e.row_key, e.key) = x.row_key and e.row_first_seen_at = x.first
                 and coalesce(s.retry_number, 0) <= $10 offset 0) own,
      lateral (select count(*) repeat, count(*) filter (where r.status = own.status) copy
-              from dedup_row_events_1(x.scope, x.row_key, x.first) r
+              from dedup_row_events(x.scope, x.row_key, x.first) r
               where r.status in ('SEEN', 'DRIFT')
                 and (r.seen_at, r.origin_topic, r.origin_partition, r.origin_epoch, r.origin_offset)
                     <= (own.seen_at, x.topic, x.partition, x.epoch, x.o)) n`
@@ -126,7 +128,8 @@ func (l *Ledger) number(ctx context.Context, again []numbered) error {
 		rows, _ := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys, payloads, l.config.KeepPerKey+ledger.MaxKafkaChunk) // ForEachRow returns the error
 		_, err := pgx.ForEachRow(rows, []any{&i, &repeat, &kind}, func() error {
 			if repeat <= int64(l.config.KeepPerKey) { // later DRIFT events have uncounted duplicates before them
-				again[i-1].res.CountDuplicates, again[i-1].res.Copy = repeat, kind
+				again[i-1].res.DuplicateNumber = repeat
+				again[i-1].res.Copy = kind
 			}
 			return nil
 		})

@@ -33,7 +33,7 @@ func (b *bundle) registerAll(sessions []*session, records ...[]rec) *ledger.Answ
 
 func numbers(a *ledger.Answer) (all []string) {
 	for _, r := range a.Results {
-		all = append(all, fmt.Sprintf("%d/%d", r.CountDuplicates, r.Copy))
+		all = append(all, fmt.Sprintf("%d/%d", r.DuplicateNumber, r.Copy))
 	}
 	return all
 }

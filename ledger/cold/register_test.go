@@ -40,7 +40,9 @@ func (s *session) take() *session {
 	row, found, err := s.b.l.Fence(s.b.Context(), n.key, n.claim)
 	require.NoError(s.b, err)
 	require.True(s.b, found)
-	n.seq, n.d, n.w = row.Seq, row.Decided, row.Committed
+	n.seq = row.Seq
+	n.d = row.Decided
+	n.w = row.Committed
 	return n
 }
 
@@ -187,7 +189,7 @@ func TestRegisterAnswersTheRow(t *testing.T) {
 	a = s.register(rec{offset: 1, key: "k1", payload: "b", mode: "edifact", canon: "c"})
 	met := a.Results[0]
 	require.False(t, met.Inserted)
-	require.Equal(t, int64(1), met.CountDuplicates)
+	require.Equal(t, int64(1), met.DuplicateNumber)
 	made.Entry.RetryCount = 1
 	require.Equal(t, made.Entry, met.Entry)
 }

@@ -12,10 +12,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// Filters name their schema since they know rejections.
-const mayRejectSQL = `
-select exists (select from pg_stat_activity where datname = current_database() and application_name ~ '^dedup slot [0-9]+ rules'),
-       cardinality(dedup_behind_1('{any}', '{both}')) > 0 is true`
+const mayRejectSQL = `select cardinality(dedup_behind('{any}', '{both}')) > 0 is true`
 
 // deliveryColumns are those of scanDelivery.
 const deliveryColumns = `
@@ -28,9 +25,9 @@ select d.scope, d.key, d.first_seen_at, d.expires_at, d.payload_sha256, d.hash_m
 
 const deliveriesOfRows = `
 cross join lateral (select d.* from dedup_ledger d
-                    where d.h = dedup_digest_1(m.scope, m.key) and d.first_seen_at = m.first
+                    where d.h = dedup_digest(m.scope, m.key) and d.first_seen_at = m.first
                       and d.scope = m.scope and d.key = m.key and d.alias_of is null offset 0) d
-cross join lateral dedup_versions_1(m.scope, m.key, m.first) v
+cross join lateral dedup_versions(m.scope, m.key, m.first) v
 left join dedup_position p on p.topic_id = v.topic and p.partition = v.partition`
 
 // A release that made a row of its own is also one of the row that held it, so newer rows come first.
@@ -38,7 +35,7 @@ left join dedup_position p on p.topic_id = v.topic and p.partition = v.partition
 const deliveriesSQL = deliveryColumns + `
 from (select s.scope::text, k.* from dedup_scope s, lateral (
           select coalesce(d.alias_of, d.key)::text as key, d.first_seen_at as first from dedup_ledger d
-          where d.h = dedup_digest_1(s.scope, $2) and d.scope = s.scope and d.key = $2
+          where d.h = dedup_digest(s.scope, $2) and d.scope = s.scope and d.key = $2
           union select coalesce(e.row_key, e.key), e.row_first_seen_at from dedup_sighting e where e.scope = s.scope and e.key = $2 and e.status <> 'INVALID') k
       where s.scope > $1 || ':' and s.scope < $1 || ';'
       union
@@ -49,7 +46,7 @@ from (select s.scope::text, k.* from dedup_scope s, lateral (
       from dedup_resend r where r.id = $3 and split_part(r.doc->>'scope', ':', 1) = $1 and r.doc ? 'repeats'
       union -- a released equal file, by the address of its raw record
       select r.doc->>'scope', r.doc->>'rowKey', (r.doc->>'registeredAt')::timestamptz
-      from dedup_event_at_1($4, $5, $6) e, dedup_resend r
+      from dedup_event_at($4, $5, $6) e, dedup_resend r
       where r.doc->>'sha256' = encode(e.payload_sha256, 'hex') and (r.doc#>>'{raw,offset}')::bigint = e.origin_offset
         and split_part(r.doc->>'scope', ':', 1) = $1 and r.doc ? 'equalFile' and r.doc ? 'registeredAt'
       order by 3 desc limit 20) m` + deliveriesOfRows + `
@@ -59,8 +56,8 @@ order by m.first desc, v.how = 'release' desc, v.at desc`
 const giveBackSQL = `
 select coalesce(g.action, 0), g.repeated, case when g.facts ? 'item' then coalesce((
     select min(p.topic) || substr(g.facts->>'item', 37) from dedup_position p where p.topic_id::text = left(g.facts->>'item', 36)), 'api') else '' end,
-    dedup_rejection_id_1($7, decode(g.facts->>'sha256', 'hex'))
-from dedup_give_back_1($1, $2, $3, $4, $5, $6, $7, $8, false) g`
+    dedup_rejection_id($7, decode(g.facts->>'sha256', 'hex'))
+from dedup_give_back($1, $2, $3, $4, $5, $6, $7, $8, false) g`
 
 // delivery is a record that went to clean.
 type delivery struct {
@@ -76,7 +73,9 @@ func scanDelivery(from pgx.CollectableRow) (d delivery, err error) {
 	e, o := &d.row, &d.row.Origin
 	err = from.Scan(&e.Scope, &e.Key, &e.FirstSeenAt, &e.ExpiresAt, &payload, &e.HashMode, &o.Ingress, &first, &o.Partition, &o.Epoch, &o.Offset, &o.Attempt,
 		&d.name, &raw, &d.raw.Partition, &d.raw.Epoch, &d.raw.Offset, &d.topic, &d.live, &d.committed)
-	o.Topic, d.raw.Topic, d.raw.Ingress = ledger.TopicID(first.UUID), ledger.TopicID(raw.UUID), ledger.IngressKafka
+	o.Topic = ledger.TopicID(first.UUID)
+	d.raw.Topic = ledger.TopicID(raw.UUID)
+	d.raw.Ingress = ledger.IngressKafka
 	copy(e.PayloadSHA256[:], payload)
 	return d, err
 }
@@ -138,15 +137,13 @@ func (s ActionStore) GiveBack(ctx context.Context, r *state.Rejection) (*state.R
 	return done, s.read(ctx, "looking up a rejection's item", itemSQL, []any{id}, &done.ItemState)
 }
 
-// MayGiveBack fails while an older filter runs, or PostgreSQL may lack deliveries.
+// MayGiveBack fails while PostgreSQL may lack deliveries.
 func (s ActionStore) MayGiveBack(ctx context.Context) error {
-	var older, behind bool
-	switch err := s.pool.QueryRow(ctx, mayRejectSQL).Scan(&older, &behind); {
-	case err != nil:
-		return s.failed(ctx, "listing the filters", err)
-	case older:
-		return state.ErrOlderFilter
-	case behind:
+	var behind bool
+	if err := s.pool.QueryRow(ctx, mayRejectSQL).Scan(&behind); err != nil {
+		return s.failed(ctx, "checking the positions", err)
+	}
+	if behind {
 		return ledger.ErrBehind
 	}
 	return nil

@@ -66,7 +66,7 @@ func (s ActionStore) LastRejections(ctx context.Context, raws []state.Address) (
 }
 
 const heldRepeatsSQL = `
-select jsonb_agg(dedup_resend_1(x.doc, $1::jsonb->>'step') order by x.n)
+select jsonb_agg(dedup_advance_resend(x.doc, $1::jsonb->>'step') order by x.n)
 from jsonb_array_elements($1::jsonb->'repeats') with ordinality x (doc, n)`
 
 // HeldRepeats is Held for several releases that repeat rejected deliveries. It is not for
@@ -83,14 +83,14 @@ const repeatedSQL = `
 select x.i - 1, coalesce(v.release->>'versionOf', v.release->>'id')::uuid,
        v.topic, coalesce(v.partition, 0), coalesce(v.epoch, 0), coalesce(v."offset", 0)
 from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[]) with ordinality x (scope, key, first, version, i),
-     lateral (select v.* from dedup_versions_1(x.scope, x.key, x.first) v
+     lateral (select v.* from dedup_versions(x.scope, x.key, x.first) v
               where v.rejected and case
                   when x.version = '' then not exists (
-                      select from dedup_versions_1(x.scope, x.key, x.first) o
+                      select from dedup_versions(x.scope, x.key, x.first) o
                       where not o.rejected and not o.other_message
                         and (not o.queued or o.at < (select r.queued_at from dedup_resend r where r.id = $5)))
                   else decode(x.version, 'hex') in (v.version, v.payload) end
-                and exists (select from dedup_rejections_1(x.scope, x.key, x.first))
+                and exists (select from dedup_rejections(x.scope, x.key, x.first))
               order by case when v.how = 'release' then v.at end desc nulls last, v.at, v."offset"
               limit 1) v`
 
@@ -130,7 +130,8 @@ func (l *Ledger) nameRepeated(ctx context.Context, q *repeatLookup) error {
 	_, err := pgx.ForEachRow(rows, []any{&i, &release, &topic, &raw.Partition, &raw.Epoch, &raw.Offset}, func() error {
 		first := ledger.Entry{Scope: q.rows.scopes[i], Key: q.rows.keys[i], FirstSeenAt: *q.rows.firsts[i], FactID: release.UUID}
 		if topic.Valid && !release.Valid {
-			raw.Ingress, raw.Topic = ledger.IngressKafka, ledger.TopicID(topic.UUID)
+			raw.Ingress = ledger.IngressKafka
+			raw.Topic = ledger.TopicID(topic.UUID)
 			first.Origin = raw
 		}
 		*q.into[i] = first.FirstID()

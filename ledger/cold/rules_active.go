@@ -158,19 +158,6 @@ func storeRules(ctx context.Context, tx pgx.Tx, a *ledger.Action, was, r *ledger
 	return err
 }
 
-const filtersWithSQL = `
-select count(distinct application_name) from pg_stat_activity
-where datname = current_database() and substring(application_name from '^dedup slot [0-9]+(?: schema [0-9]+)? rules ([0-9a-f]+)$') = any($1::text[])`
-
-// FiltersWith counts the running filters whose connections are named after one of the
-// fingerprints.
-func (l *Ledger) FiltersWith(ctx context.Context, fingerprints []string) (n int, err error) {
-	if err := l.pool.QueryRow(ctx, filtersWithSQL, fingerprints).Scan(&n); err != nil {
-		return 0, l.failed(ctx, "listing the filters", err)
-	}
-	return n, nil
-}
-
 // The months that can hold live rows, oldest first.
 const liveMonthsSQL = `
 select date_trunc('month', m, 'UTC') from generate_series(

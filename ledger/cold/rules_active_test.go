@@ -75,7 +75,7 @@ func TestLiveKeys(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	l := b.open(cold.Config{})
-	b.exec(`select dedup_month_1(now() - interval '1 minute')`)
+	b.exec(`select dedup_month(now() - interval '1 minute')`)
 	b.exec(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, closed_at, closed_by, alias_of, origin_gate, scope, key, payload_sha256, hash_mode, flow)
 		select 1, now() - interval '1 minute', now(), ends, closed, case when closed is not null then 'x' end, alias, 3, 'acme:all', key, decode(repeat('00', 32), 'hex'), 'raw', 'as2'
 		from (values ('edifact:1', now() + interval '1 day', null::timestamptz, null), ('edifact:2', now() + interval '1 day', null, null), ('hdr:x', now() + interval '1 day', null, null),

@@ -34,7 +34,7 @@ func keepSummarizing(ctx context.Context, log *slog.Logger, summarize func(conte
 func (l *Ledger) summarize(ctx context.Context, ranges int) (err error) {
 	for more := true; more && err == nil; {
 		step, cancel := context.WithTimeout(ctx, l.config.StatementTimeout)
-		err = l.pool.QueryRow(step, "select dedup_summarize_1($1)", ranges).Scan(&more)
+		err = l.pool.QueryRow(step, "select dedup_summarize($1)", ranges).Scan(&more)
 		cancel()
 	}
 	return err

@@ -66,8 +66,8 @@ func TestSummarizeKeepsUp(t *testing.T) {
 	keepsUp("progress from a dump of a larger table")
 
 	b.exec("reindex index " + month + "_payload_bloom")
-	b.exec("select dedup_summarize_1($1)", bloomRanges) // notes the new index
-	require.Equal(t, "false", b.one("select dedup_summarize_1($1)", bloomRanges+1), "a rebuilt index is complete")
+	b.exec("select dedup_summarize($1)", bloomRanges) // notes the new index
+	require.Equal(t, "false", b.one("select dedup_summarize($1)", bloomRanges+1), "a rebuilt index is complete")
 	keepsUp("after a rebuild")
 	b.exec("vacuum " + month)
 	b.exec("reindex index " + month + "_payload_bloom")
@@ -84,7 +84,7 @@ func TestSummarizeKeepsUp(t *testing.T) {
 func TestSummarizeRepairsAnInterruptedSummary(t *testing.T) {
 	t.Parallel()
 	for name, interrupted := range map[string]string{
-		"its own":    "dedup_summarize_1(" + strconv.Itoa(bloomRanges) + ")",
+		"its own":    "dedup_summarize(" + strconv.Itoa(bloomRanges) + ")",
 		"a vacuum's": "brin_summarize_new_values(oid) from pg_class where relname = 'dedup_ledger' || to_char(now() at time zone 'UTC', '_YYYY_MM') || '_payload_bloom'",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -18,7 +18,7 @@ func TestTheLookOutReadsLittle(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 15 {
-		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
+		b.exec(`select dedup_month(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, scope, key, status, state, payload_sha256, flow)
 		select clock_timestamp() - i * interval '2 minutes', now(), 1, 't' || i % 50 || ':as2', 'k' || i % 1000,

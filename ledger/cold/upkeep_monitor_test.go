@@ -72,7 +72,7 @@ func TestResent(t *testing.T) {
 	records = append(records, rec{offset: 24, key: "once", payload: "a"}, rec{offset: 25, key: "once", payload: "b"},
 		rec{offset: 26, key: "old", payload: "a"}, rec{offset: 27, key: "old", payload: "a"}, rec{offset: 28, key: "", payload: "x"})
 	s.run(records...)
-	b.exec(`select dedup_month_1(now() - interval '1 day')`) // the rows may move into last month
+	b.exec(`select dedup_month(now() - interval '1 day')`) // the rows may move into last month
 	b.exec(`update dedup_sighting set seen_at = seen_at - interval '61 minutes' where key = 'old'`)
 	now := b.now()
 

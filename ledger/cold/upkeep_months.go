@@ -12,7 +12,7 @@ import (
 // returns the days covered. Concurrent calls are safe.
 func (l *Ledger) EnsureMonths(ctx context.Context, ahead int) (headroomDays int, err error) {
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		return conn.QueryRow(sent, "select dedup_months_1($1)", ahead).Scan(&headroomDays)
+		return conn.QueryRow(sent, "select dedup_months($1)", ahead).Scan(&headroomDays)
 	})
 	if err != nil {
 		return 0, l.failed(ctx, "creating future month partitions", err)

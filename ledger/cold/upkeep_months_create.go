@@ -112,7 +112,7 @@ func (k *monthMaintainer) makeMonths(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := k.conn.QueryRow(ctx, "select dedup_months_1($1)", k.Ahead).Scan(&k.done.HeadroomDays); err != nil {
+	if err := k.conn.QueryRow(ctx, "select dedup_months($1)", k.Ahead).Scan(&k.done.HeadroomDays); err != nil {
 		return classify("creating future month partitions", err)
 	}
 	after, err := listMonths(ctx, k.conn)

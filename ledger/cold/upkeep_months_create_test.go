@@ -17,7 +17,7 @@ import (
 
 func (b *bundle) closedMonth(name string) {
 	b.Helper()
-	b.exec(`select dedup_month_1($1::text::timestamptz)`, name+"-15")
+	b.exec(`select dedup_month($1::text::timestamptz)`, name+"-15")
 }
 
 // ensuring is a run of Ensure beside the test.

@@ -46,7 +46,7 @@ func (s PurgeStore) Tables(ctx context.Context) ([]sweep.Table, error) {
 // Purge deletes from some pages of a table. after holds purge_after in seconds by tenant:flow.
 func (s PurgeStore) Purge(ctx context.Context, t sweep.Table, page, pages int64, after map[string]int64) (sweep.Step, error) {
 	steps, err := collect(ctx, s.Ledger, "purging", pgx.RowToStructByPos[sweep.Step],
-		`select rows, events, (`+query.BacklogSQL+`) from dedup_purge_1($2, $3, $4, $5, $6::text::jsonb)`, ledger.MaxChunk, t.Events, t.Month, page, pages, jsonText(after))
+		`select rows, events, (`+query.BacklogSQL+`) from dedup_purge($2, $3, $4, $5, $6::text::jsonb)`, ledger.MaxChunk, t.Events, t.Month, page, pages, jsonText(after))
 	if sqlstate(err) == codeLockNotAvailable {
 		err = fmt.Errorf("%w: %w", ledger.ErrLocked, err)
 	}
@@ -62,7 +62,7 @@ func (s PurgeStore) PrepareMonths(ctx context.Context) error {
 		select m from generate_series(0, 24) n, lateral (select (date_trunc('month', now() at time zone 'UTC') + n * interval '1 month') at time zone 'UTC') x(m)
 		where to_regclass('public.dedup_ledger' || to_char(m at time zone 'UTC', '_YYYY_MM') || '_payload_bloom') is not null`)
 	for _, month := range months { // one transaction each, or the locks could deadlock with a registration
-		if _, err := collect(ctx, s.Ledger, "replacing a bloom index", pgx.RowTo[bool], `select true from dedup_payload_tree_1($1)`, month); err != nil {
+		if _, err := collect(ctx, s.Ledger, "replacing a bloom index", pgx.RowTo[bool], `select true from dedup_payload_tree($1)`, month); err != nil {
 			return err
 		}
 	}
@@ -71,13 +71,13 @@ func (s PurgeStore) PrepareMonths(ctx context.Context) error {
 
 // Shrink frees the indexes of a past month that is empty.
 func (s PurgeStore) Shrink(ctx context.Context, t sweep.Table) error {
-	_, err := collect(ctx, s.Ledger, "truncating an empty month", pgx.RowTo[bool], `select true from dedup_shrink_month_1($1, $2)`, t.Events, t.Month)
+	_, err := collect(ctx, s.Ledger, "truncating an empty month", pgx.RowTo[bool], `select true from dedup_shrink_month($1, $2)`, t.Events, t.Month)
 	return err
 }
 
 // Horizon returns PostgreSQL's clock, and the time from which purge_after counts back.
 func (s PurgeStore) Horizon(ctx context.Context) (now, horizon time.Time, err error) {
-	if err := s.pool.QueryRow(ctx, `select now(), dedup_purge_horizon_1()`).Scan(&now, &horizon); err != nil {
+	if err := s.pool.QueryRow(ctx, `select now(), dedup_purge_horizon()`).Scan(&now, &horizon); err != nil {
 		return now, horizon, s.failed(ctx, "reading the purge's horizon", err)
 	}
 	return now, horizon, nil

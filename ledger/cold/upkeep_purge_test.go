@@ -113,7 +113,7 @@ func TestPurgeFreesPastMonthsButNotExportedOnes(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for _, month := range []string{"2020-01", "2020-02"} {
-		b.exec(`select dedup_month_1($1::text::timestamptz)`, month+"-15Z")
+		b.exec(`select dedup_month($1::text::timestamptz)`, month+"-15Z")
 		b.exec(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
 			select i, t, t, t + interval '1h', 3, 't1:as2', i, sha256('x'), 'raw', 'as2'
 			from generate_series(1, 6000) i, cast($1::text as timestamptz) t`, month+"-15Z")

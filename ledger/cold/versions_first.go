@@ -24,7 +24,7 @@ import (
 //
 //  1. With a time: the key's row that was first seen then.
 //  2. Without a time: the key's live row. The index of windows (h + 0) has only the rows on the records' clock.
-//     The slower hash index is read only if the scope may have others, which dedup_untimed_1 says.
+//     The slower hash index is read only if the scope may have others, which dedup_untimed says.
 //  3. With a time, for a document's alias: the row that has that alias with or without the issuer.
 const firstVersionSQL = `
 select x.i - 1, d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, d.origin_gate, d.origin_topic,
@@ -35,16 +35,16 @@ select x.i - 1, d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, d.origin_
         order by r.doc ? 'registeredAt' desc, r.doc ? 'again', r.queued_at limit 1)
 from unnest($1::text[], $2::text[], $3::timestamptz[]) with ordinality x (scope, key, first, i), lateral (
     select d.* from dedup_ledger d
-    where x.first is not null and d.ctid = any(dedup_places_1(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first
+    where x.first is not null and d.ctid = any(dedup_places(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first
     union all
-    select d.* from (select d.* from dedup_ledger d where d.h + 0 = dedup_digest_1(x.scope, x.key) and d.window_end > now()
+    select d.* from (select d.* from dedup_ledger d where d.h + 0 = dedup_digest(x.scope, x.key) and d.window_end > now()
                      union all
-                     select d.* from dedup_ledger d where d.h = dedup_digest_1(x.scope, x.key) and dedup_untimed_1(x.scope, now()) offset 0) d
+                     select d.* from dedup_ledger d where d.h = dedup_digest(x.scope, x.key) and dedup_untimed(x.scope, now()) offset 0) d
     where x.first is null and d.scope = x.scope and d.key = x.key and d.closed_at is null and d.expires_at > now()
     union all
     select d.* from dedup_ledger d
-    where x.key like '` + docalias.Prefix + `%' and d.h = dedup_digest_1(x.scope, x.key) and d.first_seen_at = x.first and d.scope = x.scope
-      and dedup_same_document_1(d.key, x.key)
+    where x.key like '` + docalias.Prefix + `%' and d.h = dedup_digest(x.scope, x.key) and d.first_seen_at = x.first and d.scope = x.scope
+      and dedup_same_document(d.key, x.key)
     limit 1) d`
 
 // rowNames lists rows by one of their keys and first_seen_at. Without a time, it is the live row.

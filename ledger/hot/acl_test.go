@@ -37,7 +37,7 @@ func TestLeastRights(t *testing.T) {
 	f := fact(now, "k", 1)
 	remember(t, h, now, f)
 	requireStored(t, h, f)
-	_, err := h.GetEntry(t.Context(), keysOf(f, f))
+	_, err := h.GetEntries(t.Context(), keysOf(f, f))
 	require.NoError(t, err)
 	_, err = h.Stats(t.Context())
 	require.NoError(t, err)

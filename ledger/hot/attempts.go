@@ -106,7 +106,7 @@ func (h *Hot) GetAttempt(ctx context.Context, now ledger.Clock, keep int, known 
 	}
 
 	// A Redis that refuses the script, as a full one does, may still answer reads.
-	entries, err := h.GetEntry(ctx, c.Keys[:1])
+	entries, err := h.GetEntries(ctx, c.Keys[:1])
 	if err != nil {
 		return ledger.CacheEntry{}, 0, err
 	}

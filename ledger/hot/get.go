@@ -7,12 +7,12 @@ import (
 	"dedupledger/ledger"
 )
 
-// GetEntry gets one format 1 entry per key in one round trip. Misses, foreign values, tombstones,
+// GetEntries gets one format 1 entry per key in one round trip. Misses, foreign values, tombstones,
 // outdated entries and keys on failed nodes give a zero entry. It returns an error only if every
 // read failed.
 //
 // Entries may be stale: compare ExpiresAt with PostgreSQL's clock. Origins are in Short form.
-func (h *Hot) GetEntry(ctx context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
+func (h *Hot) GetEntries(ctx context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
 	names := make([]string, len(keys))
 	for i := range keys {
 		names[i] = h.key(keys[i].Scope, keys[i].Key)

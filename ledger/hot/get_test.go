@@ -35,10 +35,10 @@ func TestRecall(t *testing.T) {
 	require.NoError(t, raw.LPush(t.Context(), keyOf(h.base, facts[3].Scope, "list"), "x").Err())
 	require.NoError(t, raw.Set(t.Context(), keyOf(h.base, facts[4].Scope, "text"), "x", time.Hour).Err())
 
-	got, err := h.GetEntry(t.Context(), keysOf(facts...))
+	got, err := h.GetEntries(t.Context(), keysOf(facts...))
 	require.NoError(t, err)
 	require.Equal(t, []ledger.CacheEntry{stored(facts[0]), {}, {}, {}, {}, stored(facts[5])}, got)
-	got, err = h.GetEntry(t.Context(), nil)
+	got, err = h.GetEntries(t.Context(), nil)
 	require.NoError(t, err)
 	require.Empty(t, got)
 }
@@ -52,7 +52,7 @@ func TestRecalledIsRemembered(t *testing.T) {
 	f := fact(now, "k", 1)
 	f.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: "1"}
 	remember(t, h, now, f)
-	got, err := h.GetEntry(t.Context(), keysOf(f))
+	got, err := h.GetEntries(t.Context(), keysOf(f))
 	require.NoError(t, err)
 	e := ledger.Entry{Scope: f.Scope, Key: f.Key, Origin: f.Origin}
 	require.Equal(t, e.ID(uuid.MustParse(ledgerID)), got[0].ID)
@@ -82,10 +82,10 @@ func TestRecallFromAFrozenRedis(t *testing.T) {
 	requireWithin(t, "Redis answers", func() bool { return h.Check(t.Context()) == nil })
 	require.NoError(t, r.Pause())
 	for range 5 {
-		_, err := h.GetEntry(t.Context(), keysOf(f))
+		_, err := h.GetEntries(t.Context(), keysOf(f))
 		require.Error(t, err)
 	}
-	_, err := h.GetEntry(t.Context(), keysOf(f))
+	_, err := h.GetEntries(t.Context(), keysOf(f))
 	require.ErrorIs(t, err, ErrCircuitOpen)
 	require.NoError(t, r.Continue())
 }
@@ -122,7 +122,7 @@ func TestTheWaitForAConnectionIsNoTimeout(t *testing.T) {
 	for n := range rounds * poolSize {
 		burst.Go(func() (err error) {
 			if n%2 == 0 {
-				_, err = h.GetEntry(t.Context(), keysOf(f))
+				_, err = h.GetEntries(t.Context(), keysOf(f))
 			} else {
 				_, _, err = h.GetAttempt(t.Context(), now, 100, 0, &ledger.Request{Registration: ledger.Registration{Keys: keysOf(f)}})
 			}
@@ -142,7 +142,7 @@ func TestTheWaitForAConnectionEnds(t *testing.T) {
 		require.NoError(t, err)
 	}
 
-	_, err := h.GetEntry(t.Context(), keysOf(fact(clock(), "k", 1)))
+	_, err := h.GetEntries(t.Context(), keysOf(fact(clock(), "k", 1)))
 	require.ErrorIs(t, err, errBusy)
 	require.False(t, h.CircuitOpen())
 }
@@ -153,7 +153,7 @@ func TestRecallWithoutTheRight(t *testing.T) {
 	addr := realRedis(t).Addr()
 	setUser(t, rawClient(t, addr), "dedup", "~dedup:*", "+evalsha", "+eval", "+set")
 	h := open(t, addr, func(c *Config) { c.Username, c.Password = "dedup", password("secret") })
-	_, err := h.GetEntry(t.Context(), keysOf(fact(clock(), "k", 1), fact(clock(), "n", 1)))
+	_, err := h.GetEntries(t.Context(), keysOf(fact(clock(), "k", 1), fact(clock(), "n", 1)))
 	require.True(t, redis.IsPermissionError(err), err)
 	require.True(t, h.CircuitOpen())
 }
@@ -164,6 +164,6 @@ func TestRecallRefusedAtTheDoor(t *testing.T) {
 	addr := realRedis(t).Addr()
 	setUser(t, rawClient(t, addr), "dedup", Rules("dedup:", false)...)
 	h := open(t, addr, func(c *Config) { c.Username, c.Password = "dedup", password("wrong") })
-	_, err := h.GetEntry(t.Context(), keysOf(fact(clock(), "k", 1)))
+	_, err := h.GetEntries(t.Context(), keysOf(fact(clock(), "k", 1)))
 	require.Error(t, err)
 }

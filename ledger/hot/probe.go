@@ -49,7 +49,7 @@ func (h *Hot) probeCache(ctx context.Context, now ledger.Clock, entries []ledger
 	if _, err := h.PutEntries(ctx, now, entries); err != nil {
 		return err
 	}
-	read, err := h.GetEntry(ctx, keys)
+	read, err := h.GetEntries(ctx, keys)
 	if err != nil {
 		return err
 	}

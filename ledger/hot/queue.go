@@ -34,7 +34,8 @@ func (h *Hot) Take(ctx context.Context, most int) (rows []ledger.Queued, queued 
 		err = cmp.Or(err, failed)
 		for ; len(entries) >= 2; entries = entries[2:] {
 			row, is := decodeReservation(entries[1])
-			if row.StreamID = (ledger.StreamEntryID{Stream: calls[i].keys[0], ID: entries[0]}); is {
+			row.StreamID = (ledger.StreamEntryID{Stream: calls[i].keys[0], ID: entries[0]})
+			if is {
 				rows = append(rows, row)
 			} else {
 				foreign = append(foreign, row.StreamID)

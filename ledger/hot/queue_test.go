@@ -17,7 +17,8 @@ import (
 
 func bidFor(key, attempt string) ledger.Reservation {
 	f := fact(clock(), key, 0)
-	f.Origin, f.Inserted = ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt}, false
+	f.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt}
+	f.Inserted = false
 	return ledger.Reservation{Row: ledger.Queued{CacheEntry: f, TenantFlow: "tenant42:rest"}}
 }
 
@@ -38,7 +39,8 @@ func requireQueued(t *testing.T, h *Hot, n int) {
 	for i, a := range h.Reserve(t.Context(), bids) {
 		require.NoError(t, a.Err)
 		want[i] = bids[i].Row
-		want[i].StreamID, tickets[i] = a.StreamID, a.StreamID
+		want[i].StreamID = a.StreamID
+		tickets[i] = a.StreamID
 	}
 	for _, turn := range []struct {
 		abandoned time.Duration

@@ -73,7 +73,8 @@ func (h *Hot) parseReservation(b *ledger.Reservation, stream, reply string) ledg
 	}
 	if f, ours := decode([]byte(value)); ours && h.answers(b.Row.Scope, &f) {
 		f.Scope, f.Key = b.Row.Scope, b.Row.Key
-		a.Entry, a.Own = f, f.Origin == Short(b.Row.Origin)
+		a.Entry = f
+		a.Own = f.Origin == Short(b.Row.Origin)
 	}
 	return a
 }

@@ -56,7 +56,7 @@ func TestRealCluster(t *testing.T) {
 	for i := range facts {
 		requireStored(t, h, facts[i])
 	}
-	got, err := h.GetEntry(t.Context(), keysOf(facts...)) // over both nodes, in one pipeline
+	got, err := h.GetEntries(t.Context(), keysOf(facts...)) // over both nodes, in one pipeline
 	require.NoError(t, err)
 	for i := range facts {
 		require.Equal(t, stored(facts[i]), got[i])

@@ -29,22 +29,3 @@ create table dedup_archive_change (
     month text collate "C" not null,
     constraint dedup_archive_change_pkey primary key (month)
 );
-
--- plan: nothing
--- +goose StatementBegin
--- Trigger function: records that the month named by the trigger's argument was written to.
--- `dedup archive run` installs it on a month's partitions before the export, and does not
--- drop a month that has such a record. Runs with the owner's privileges.
-create or replace function dedup_archive_changed() returns trigger
-language plpgsql volatile security definer
-set search_path = pg_catalog, public, pg_temp
-as $$
-begin
-    insert into public.dedup_archive_change (month) values (tg_argv[0]) on conflict do nothing;
-    return null;
-end
-$$;
--- +goose StatementEnd
-
--- plan: nothing
-revoke all on function dedup_archive_changed() from public;

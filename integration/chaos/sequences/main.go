@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"dedupledger/integration/program"
-	"dedupledger/internal/dev/compat/released"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/devservices/docker"
+	"dedupledger/internal/dev/released"
 )
 
 type options struct {

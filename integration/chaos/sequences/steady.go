@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/dev/compat/released"
 	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/rig"
 )
 

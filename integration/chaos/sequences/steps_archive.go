@@ -25,10 +25,10 @@ func (r *run) addArchive(s rig.Settings) error {
 	return os.MkdirAll(dir, 0o700)
 }
 
-const oldRowSQL = `select dedup_month_1('%[3]s');
+const oldRowSQL = `select dedup_month('%[3]s');
 insert into dedup_scope (scope) values ('%[1]s') on conflict do nothing;
 insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_client, origin_attempt, scope, key, payload_sha256, hash_mode, flow)
-values (dedup_digest_1('%[1]s', '%[2]s'), '%[3]sZ', '%[3]sZ', '%[3]sZ'::timestamptz + '1d', 2, 'erp', '%[2]s', '%[1]s', '%[2]s', sha256('%[2]s'), 'raw', 'old')`
+values (dedup_digest('%[1]s', '%[2]s'), '%[3]sZ', '%[3]sZ', '%[3]sZ'::timestamptz + '1d', 2, 'erp', '%[2]s', '%[1]s', '%[2]s', sha256('%[2]s'), 'raw', 'old')`
 
 // history gives a tenant a row in each of two old months, as an import would. The filter
 // starts first, because a ledger with rows must have key rules.

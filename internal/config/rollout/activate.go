@@ -113,7 +113,6 @@ type Activator interface {
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
 	LiveKeys(ctx context.Context, progress func(month time.Time)) ([]ledger.LiveKeys, error)
 	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
-	FiltersWith(ctx context.Context, fingerprints []string) (int, error)
 }
 
 // Activate counts the live keys that ours would miss and, unless this is a dry
@@ -161,9 +160,6 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	out.Omitted = slices.DeleteFunc(slices.Sorted(slices.Values(c.usage.Topics)), ours.reads)
 	if c.set != nil {
 		out.Differences, _ = ours.differences(&active) // newChange has read them
-	}
-	if err := c.checkReleases(ctx, l); err != nil {
-		return nil, err
 	}
 	keys, err := l.LiveKeys(ctx, func(month time.Time) { o.Say("reading the live keys of %s", month.Format("2006-01")) })
 	if err != nil {

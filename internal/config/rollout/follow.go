@@ -50,7 +50,7 @@ func (m *KeyRules) relationTo(active *ledger.Rules) relation {
 
 	theirs := readable(active)
 	same := active.Fingerprint == m.Fingerprint || m.Outdated(active) || m.sameKeys(theirs)
-	replaced := m.flowsReplacedBy(theirs)
+	replaced := theirs.Replaces(m.flows)
 
 	// A process that has taken the ledger's flows goes on doing so: a later file can have this
 	// one's key rules again, with another mode or window.
@@ -65,18 +65,6 @@ func (m *KeyRules) relationTo(active *ledger.Rules) relation {
 		return sameRules
 	}
 	return otherRules
-}
-
-// flowsReplacedBy reports whether an activation has replaced the configured flows and types.
-func (m *KeyRules) flowsReplacedBy(theirs rules.KeyRules) bool {
-	if len(theirs.ReplacedFlows()) > 0 {
-		return theirs.Replaces(m.flows)
-	}
-
-	// Release 0.9.0 lists none, so only a process that runs during its activation can tell.
-	was, activated := m.followed.Load(), theirs.FlowsDigest()
-	changed := !was.Since.IsZero() && activated != was.flows
-	return changed && theirs.HasFile() && activated != m.flows
 }
 
 // unrestored returns the followed rules in place of the active ones if a restore has lost an activation

@@ -2,13 +2,11 @@ package rollout
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -91,23 +89,6 @@ func (c *change) risk(what, remedy string) error {
 		c.risks = append(c.risks, what)
 	}
 	return nil
-}
-
-// checkReleases refuses while filters of older releases run, because they continue for two
-// seconds after they are fenced. Their connections are named after a key version before 4.
-func (c *change) checkReleases(ctx context.Context, l Activator) error {
-	if c.set == nil {
-		return nil
-	}
-	var fingerprints []string
-	for v := msgkey.Version1; v < msgkey.Version4; v++ {
-		fingerprints = append(fingerprints, c.was.At(v).Fingerprint())
-	}
-	n, err := l.FiltersWith(ctx, fingerprints)
-	if err != nil || n == 0 {
-		return err
-	}
-	return c.risk(fmt.Sprintf("%d filter(s) of an older release would go on for two seconds, and can pass a duplicate then", n), "upgrade or stop them first")
 }
 
 // stored returns the new rules as the ledger stores them, and their history.

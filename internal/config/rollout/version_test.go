@@ -22,8 +22,7 @@ type memory struct {
 	positions []ledger.PartitionState
 	active    ledger.Rules
 	now       time.Time
-	filters   map[string]int // by fingerprint
-	used      []string       // ledger scopes
+	used      []string // ledger scopes
 	restored  bool
 	fenced    func()
 	live      []ledger.LiveKeys
@@ -55,13 +54,6 @@ func (l *memory) PartitionStates(context.Context) ([]ledger.PartitionState, erro
 
 func (l *memory) FirstRules(context.Context, ledger.Rules, bool) (ledger.Rules, error) {
 	return l.active, nil
-}
-
-func (l *memory) FiltersWith(_ context.Context, fingerprints []string) (n int, _ error) {
-	for _, f := range fingerprints {
-		n += l.filters[f]
-	}
-	return n, nil
 }
 
 func (l *memory) ChangeRules(ctx context.Context, _ ledger.Rules, build func(*ledger.Usage) (ledger.Action, ledger.Rules, error)) error {
@@ -201,15 +193,10 @@ func TestTheHistoryIsBounded(t *testing.T) {
 
 func TestActivationsThatCanPassDuplicatesAreRefused(t *testing.T) {
 	t.Parallel()
-	_, _, m := configured(t, "")
-	withOldFilter := ledgerWith(m.older[0].rules())
-	withOldFilter.filters = map[string]int{m.older[1].Fingerprint: 1} // release 0.2.0 follows version 1
 	newer := ledgerWith(ledger.Rules{Fingerprint: "f", Text: []byte(`[{"path":"key_version","set":{"key_version":["99"]}}]`)})
-	for why, l := range map[string]*memory{"older release": withOldFilter, "needs a newer release": newer} {
-		_, err := l.activate(t, "", false)
-		require.ErrorContains(t, err, why)
-		forced, err := l.activate(t, "", true)
-		require.NoError(t, err)
-		require.Contains(t, forced.Warnings[0], why)
-	}
+	_, err := newer.activate(t, "", false)
+	require.ErrorContains(t, err, "needs a newer release")
+	forced, err := newer.activate(t, "", true)
+	require.NoError(t, err)
+	require.Contains(t, forced.Warnings[0], "needs a newer release")
 }

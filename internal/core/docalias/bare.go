@@ -1,7 +1,7 @@
 package docalias
 
 // BarePrefix starts an alias of a declared change that came with a mail's text or with attachments.
-// dedup_rewrapped_1 reads it.
+// dedup_rewrapped reads it.
 const BarePrefix = BodyPrefix + "bare/"
 
 // Bare returns that alias for the hash that the change has without them.

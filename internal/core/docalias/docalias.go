@@ -2,7 +2,7 @@
 //
 //	document:{sender}/{recipient}/{type}/{number}/{year}/{function}[@{issuer}][/…]
 //
-// dedup_alias_fields_1 is its counterpart in SQL.
+// dedup_alias_fields is its counterpart in SQL.
 package docalias
 
 import (
@@ -119,7 +119,7 @@ func WithoutIssuer(key string) string {
 	return key
 }
 
-// DigestSQL is dedup_digest_1 of two SQL expressions, spelled out, because a call costs more
+// DigestSQL is dedup_digest of two SQL expressions, spelled out, because a call costs more
 // than a lookup.
 func DigestSQL(scope, key string) string {
 	plain := `case when ` + key + ` like '` + Prefix + `%@%' then regexp_replace(` + key + `, '^((?:[^/]*/){5}(?:9|00|any))@[^/]*', '\1') else ` + key + ` end`

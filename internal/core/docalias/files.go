@@ -8,7 +8,7 @@ const (
 	FilePrefix = FileScheme + ":sha256:"
 )
 
-// The kinds of such files. They say what an equal file means, and dedup_equal_files_1 reads them.
+// The kinds of such files. They say what an equal file means, and dedup_equal_files reads them.
 const (
 	UnknownFile = "file"      // only a person can tell, unless its transport ID is known
 	OnceFile    = "file.once" // a resend, unless it comes from another sender

@@ -2,7 +2,7 @@ package docalias
 
 import "strings"
 
-// Kinds say what a record does to its document. The ledger stores them, and dedup_follows_1 reads them.
+// Kinds say what a record does to its document. The ledger stores them, and dedup_follows reads them.
 const (
 	Original     = "original"
 	Blanket      = "blanket"      // an original blanket order
@@ -28,7 +28,7 @@ const BodyPrefix = "body:"
 // Declares reports whether a kind says that it changes its document.
 func Declares(kind string) bool { return kind == Change || kind == Cancellation || kind == Other }
 
-// Overtakes is the test of the times in dedup_overtaken_1, in Unix milliseconds.
+// Overtakes is the test of the times in dedup_overtaken, in Unix milliseconds.
 func Overtakes(delivered, change, now int64) bool {
 	const skew = 5 * 60_000
 	return change > 0 && change+skew < min(delivered, now) && delivered < now+skew

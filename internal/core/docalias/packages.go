@@ -7,7 +7,7 @@ import "strings"
 // among the copies of one document, so that is enough.
 //
 // The fields can be read from the stored hash. So every row, event and release tells what its
-// package held, and recovery needs nothing more. dedup_covers_1 is the counterpart in SQL.
+// package held, and recovery needs nothing more. dedup_covers is the counterpart in SQL.
 type Package struct {
 	Document    uint64 // of the hash that it has alone
 	SecondForm  uint64 // likewise, of its Factur-X PDF

@@ -51,7 +51,7 @@ func SenderOn(scope, name, transportID string) Sender {
 	return Sender{Flow: flow, Name: cmp.Or(name, TransportSender(transportID)), TransportID: transportID}
 }
 
-// Differs reports whether two files are known to have different senders, like dedup_other_sender_1.
+// Differs reports whether two files are known to have different senders, like dedup_other_sender.
 // A folder and an AS2 ID may name one partner, so across flows only the transports' senders count.
 func (s Sender) Differs(other Sender) bool {
 	transportsDiffer := differ(TransportSender(s.TransportID), TransportSender(other.TransportID))
@@ -60,7 +60,7 @@ func (s Sender) Differs(other Sender) bool {
 
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
-// ID returns a text that the files of one sender share, like dedup_sender_id_1. It is "" without a name.
+// ID returns a text that the files of one sender share, like dedup_sender_id. It is "" without a name.
 func (s Sender) ID() string {
 	if s.Name == "" || s.Name == TransportSender(s.TransportID) {
 		return s.Name

@@ -38,7 +38,7 @@ type Change struct {
 // Read returns the Home as a single connection sees it.
 func Read(ctx context.Context, conn *pgx.Conn) (*Home, error) {
 	h := new(Home)
-	if err := conn.QueryRow(ctx, "select dedup_home_1(to_jsonb($1::text[]))", Addresses(&conn.Config().Config)).Scan(h); err != nil {
+	if err := conn.QueryRow(ctx, "select dedup_read_home(to_jsonb($1::text[]))", Addresses(&conn.Config().Config)).Scan(h); err != nil {
 		return nil, fmt.Errorf("reading whose installation this database is: %w", err)
 	}
 	return h, nil
@@ -46,7 +46,7 @@ func Read(ctx context.Context, conn *pgx.Conn) (*Home, error) {
 
 const (
 	// A process that waits to be admitted is no obstacle: it exits when the ledger ID changes.
-	inUseSQL = `select exists (select from dedup_position where known_by = (select dedup_server_1())),
+	inUseSQL = `select exists (select from dedup_position where known_by = (select dedup_server())),
     exists (select from pg_stat_activity where datname = current_database() and pid <> pg_backend_pid() and application_name like 'dedup%')`
 
 	// These would be sent to the original's topics.
@@ -57,7 +57,7 @@ select (select count(*) from resends) + (select count(*) from replays)`
 	// The retired positions tell the original's group and topics. Its archive stays its own.
 	declareSQL = `update dedup_home set originals = originals || (select ledger_id from dedup_meta), their_archives = their_archives || archives,
     archives = '{}', addresses = '{}', cache_id = null, beside = false, beside_mark = null, newest_generation = 0, former_servers = '{}',
-    copied_at = now(), database_id = dedup_database_1(), server_id = dedup_server_1();
+    copied_at = now(), database_id = dedup_database(), server_id = dedup_server();
 update dedup_meta set ledger_id = gen_random_uuid();
 update dedup_position set retired_at = coalesce(retired_at, now()), known_by = null, claim = gen_random_uuid();
 delete from dedup_archive_file;
@@ -107,10 +107,10 @@ func Promote(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 			}
 		}
 		c.Changed = !h.Here
-		if _, err := conn.Exec(ctx, "select dedup_note_takeover_1($1, $2)", h.Ledger, h.Newest); err != nil {
+		if _, err := conn.Exec(ctx, "select dedup_note_takeover($1, $2)", h.Ledger, h.Newest); err != nil {
 			return err
 		}
-		_, err := conn.Exec(ctx, "select dedup_claim_home_1($1::jsonb)",
+		_, err := conn.Exec(ctx, "select dedup_claim_home($1::jsonb)",
 			Claim{Ledger: h.Ledger, Cache: h.Cache, Addresses: Addresses(&conn.Config().Config), TakeOver: true})
 		return err
 	})

@@ -19,7 +19,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Home is what a database records about its installation. dedup_home_1 builds it.
+// Home is what a database records about its installation. dedup_read_home builds it.
 type Home struct {
 	Ledger uuid.UUID `json:"ledger"`
 	Cache  uuid.UUID `json:"cache"` // in the Redis keys
@@ -30,8 +30,8 @@ type Home struct {
 	Beside       bool      `json:"beside"`       // a filter found the home at work elsewhere
 	Mark         uuid.UUID `json:"mark"`         // set with Beside, except by release 0.4.0
 
-	Database  string `json:"database"`  // dedup_database_1
-	Server    string `json:"server"`    // dedup_server_1; empty on a standby
+	Database  string `json:"database"`  // dedup_database
+	Server    string `json:"server"`    // dedup_server; empty on a standby
 	Promoted  bool   `json:"promoted"`  // it is the recorded database on another timeline
 	Unchanged bool   `json:"unchanged"` // nothing shows a move or restore since it was the home
 
@@ -67,7 +67,7 @@ func (h *Home) filtered() []Topic {
 	return slices.DeleteFunc(slices.Clone(h.Topics), func(t Topic) bool { return t.Retired })
 }
 
-// Claim is the argument of dedup_claim_home_1.
+// Claim is the argument of dedup_claim_home.
 type Claim struct {
 	Ledger     uuid.UUID `json:"ledger"`
 	Cache      uuid.UUID `json:"cache"`

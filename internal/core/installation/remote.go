@@ -44,7 +44,7 @@ func (l Login) Home(ctx context.Context, address string) (h *Home, err error) {
 // NoteTakeover implements Remote.
 func (l Login) NoteTakeover(ctx context.Context, address string, successor *Home) error {
 	return l.with(ctx, address, func(ctx context.Context, conn *pgx.Conn) error {
-		_, err := conn.Exec(ctx, "select dedup_note_takeover_1($1, $2) where not pg_is_in_recovery()", successor.Ledger.String(), successor.Generation)
+		_, err := conn.Exec(ctx, "select dedup_note_takeover($1, $2) where not pg_is_in_recovery()", successor.Ledger.String(), successor.Generation)
 		return err
 	})
 }

@@ -12,7 +12,7 @@ import (
 // NoAnswer takes the place of an answer that was forgotten.
 const NoAnswer = "none"
 
-// LoopPause is the longest pause between two copies of a loop, like dedup_loop_pause_1.
+// LoopPause is the longest pause between two copies of a loop, like dedup_loop_pause.
 const LoopPause = 6 * time.Hour
 
 // Answer is what a person has decided about one content of a feed. A wide answer is about all its contents.

@@ -37,7 +37,7 @@ type OpenItem struct {
 	Last       *LastDelivery `json:"last"` // nil if no delivery can stand for the item
 }
 
-// LastDelivery is what the consumer has now of a message; see dedup_completed_delivery_1.
+// LastDelivery is what the consumer has now of a message; see dedup_completed_delivery.
 type LastDelivery struct {
 	Delivery
 	Name  string `json:"name"`

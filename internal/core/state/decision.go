@@ -20,7 +20,7 @@ const (
 )
 
 // Decision is the receipt of an operator's decision that must survive a restore.
-// dedup_decision_of_1 builds it.
+// dedup_decision_of builds it.
 type Decision struct {
 	ID     uuid.UUID `json:"id"`
 	Kind   string    `json:"kind"`

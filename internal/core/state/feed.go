@@ -24,7 +24,7 @@ type Feed struct {
 //	r.Key          file:sha256:A  the held copy's dedup-key. It is Monday's too, because it hashes the contents
 //	d.Keys[0]      file:sha256:A  on entry: the key that the rules give the contents now
 //	reg.CopyKey()  file:sha256:B  hashes r.Key with Tuesday's transmission, and replaces d.Keys[0]
-//	r.RowKey       file:sha256:B  dedup_resend_1 later takes it from d.Keys[0], and inserts a row for it
+//	r.RowKey       file:sha256:B  dedup_advance_resend later takes it from d.Keys[0], and inserts a row for it
 //
 // The release goes to clean under B, and a retry of Tuesday's upload is SEEN of that row.
 func (r *Resend) DescribeFile(reg ledger.Registration) {

@@ -40,7 +40,6 @@ type RejectionResult struct {
 var (
 	ErrNotDelivered = errors.New("the ledger knows the key, but no such delivery of it")
 	ErrWindowEnded  = errors.New("the key's window has ended, so its next copy is NEW anyway")
-	ErrOlderFilter  = errors.New("a filter of an older release is running, and would forget the rejection after a restore")
 	ErrNoSuchFile   = errors.New("no delivery has the file's content")
 )
 
@@ -51,7 +50,7 @@ type SeveralDeliveriesError struct {
 
 func (*SeveralDeliveriesError) Error() string { return "several deliveries have the file's content" }
 
-// Rejected holds the facts of dedup_give_back_1.
+// Rejected holds the facts of dedup_give_back.
 type Rejected struct {
 	Delivery    string    `json:"delivery"`
 	SHA256      string    `json:"sha256"`

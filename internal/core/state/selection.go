@@ -1,32 +1,18 @@
 package state
 
 import (
-	"slices"
 	"strings"
 
 	"dedupledger/client"
 )
 
-// A replay's partner and type are stored among its offsets. Release 0.8.0 would drop new members,
-// and send every partner's records during an upgrade. It keeps these entries, and refuses to run.
+// Releases 0.9.0 to 0.11.0 have stored a replay's partner and type among its offsets.
 const (
 	partnerEntry = "partner="
 	typeEntry    = "type="
 )
 
-// Select stores the replay's selection.
-func (r *Replay) Select(s client.ReplaySelection) {
-	s.Offsets = slices.Clone(s.Offsets)
-	if s.Partner != "" {
-		s.Offsets = append(s.Offsets, partnerEntry+s.Partner)
-	}
-	if s.Type != "" {
-		s.Offsets = append(s.Offsets, typeEntry+s.Type)
-	}
-	r.Selection = s
-}
-
-// Selected returns what was given to Select.
+// Selected returns the replay's selection.
 func (r *Replay) Selected() *client.ReplaySelection {
 	s := r.Selection
 	s.Offsets = nil

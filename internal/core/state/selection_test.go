@@ -8,10 +8,8 @@ import (
 	"dedupledger/client"
 )
 
-func TestAnOlderReleaseCannotWidenASelection(t *testing.T) {
+func TestAPartnerAndTypeAmongTheOffsetsAreRead(t *testing.T) {
 	want := client.ReplaySelection{Offsets: []string{"0:1-2"}, Partner: "type=A:14", Type: "INVOIC"}
-	var r Replay
-	r.Select(want)
-	r.Selection.Partner, r.Selection.Type = "", "" // as when it copies the receipt
+	r := Replay{Selection: client.ReplaySelection{Offsets: []string{"0:1-2", "partner=type=A:14", "type=INVOIC"}}}
 	require.Equal(t, &want, r.Selected())
 }

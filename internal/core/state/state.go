@@ -136,7 +136,7 @@ type Delivery struct {
 	RecordTime time.Time `json:"recordTime"`
 }
 
-// Steps at which a resend is compared with the ledger; see dedup_resend_1.
+// Steps at which a resend is compared with the ledger; see dedup_advance_resend.
 const (
 	StepLook = "look"
 	StepAsk  = "ask"
@@ -148,13 +148,13 @@ type Held struct {
 	State        string        `json:"state"` // of its review item, or ""
 	By           ledger.Author `json:"by"`    // that set State
 	RowKey       string        `json:"rowKey"`
-	How          string        `json:"how"` // what stands against a release, from dedup_delivered_1 or dedup_superseded_1; "unknown"; or ""
+	How          string        `json:"how"` // what stands against a release, from dedup_delivered or dedup_superseded; "unknown"; or ""
 	DeliveredAt  time.Time     `json:"deliveredAt"`
 	RegisteredAt time.Time     `json:"registeredAt"`
 	Follows      []string      `json:"follows"`
 	Compare      *Delivery     `json:"compare"` // if set, there is no answer until it is in Document.Compared
 	VersionOf    uuid.UUID     `json:"-"`       // only at StepSend
-	Caution      string        `json:"caution"` // see dedup_caution_1
+	Caution      string        `json:"caution"` // see dedup_caution
 
 	// ChangeBack says that another version has followed the equal delivery.
 	ChangeBack bool `json:"changeBack"`

@@ -151,7 +151,7 @@ func question(key, payload, attempt string) ledger.Request {
 
 // said is an answer as "SEEN 2 hot".
 func said(c *ledger.RequestResult) string {
-	s := fmt.Sprintf("%s %d", c.Verdict, c.CountDuplicates)
+	s := fmt.Sprintf("%s %d", c.Verdict, c.DuplicateNumber)
 	if c.SameAttempt {
 		s += " again"
 	}
@@ -314,7 +314,11 @@ func TestHotWithdrawnWhileRedisIsAway(t *testing.T) {
 func TestHotRace(t *testing.T) {
 	t.Parallel()
 	s := openStores(t)
-	change := func(c *ledger.DuplicateBufferConfig) { c.Every, c.Lines, c.Keep = 10*time.Millisecond, 60, 20 }
+	change := func(c *ledger.DuplicateBufferConfig) {
+		c.Every = 10 * time.Millisecond
+		c.Lines = 60
+		c.Keep = 20
+	}
 	desks := []*desk{s.desk(t, change), s.desk(t, change)}
 	const keys, rounds, callers = 5, 120, 6
 	var hots, news, drifts atomic.Int64
@@ -465,7 +469,7 @@ func TestHotNamed(t *testing.T) {
 			}
 			require.Equal(t, "NEW 0", asks(t, caller, question("k", "a", "1")))
 			d.known("k", 0)
-			_, err := d.pool.Exec(t.Context(), `select dedup_month_1(first_seen_at - interval '2 hours') from dedup_ledger`)
+			_, err := d.pool.Exec(t.Context(), `select dedup_month(first_seen_at - interval '2 hours') from dedup_ledger`)
 			require.NoError(t, err)
 			_, err = d.pool.Exec(t.Context(), `update dedup_ledger set first_seen_at = first_seen_at - interval '2 hours', expires_at = clock_timestamp()`)
 			require.NoError(t, err)

@@ -32,7 +32,9 @@ func sweeping(c *ledger.DrainConfig) { c.Every = 5 * time.Millisecond }
 
 func fastQuestion(key, payload, attempt string) ledger.Request {
 	c := question(key, payload, attempt)
-	c.AllowedIngress, c.Reserved, c.Fast = "api", true, true
+	c.AllowedIngress = "api"
+	c.Reserved = true
+	c.Fast = true
 	return c
 }
 

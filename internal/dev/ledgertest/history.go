@@ -110,7 +110,7 @@ func (h *history) count(account string, v ledger.Verdict) {
 func (h *history) verdict(r *record, now time.Time, fresh bool) ledger.Verdict {
 	res := &r.result
 	if len(r.reg.Keys) == 0 {
-		if res.Inserted || res.CountDuplicates != 0 || res.Refused != "" || res.Entry != (ledger.Entry{}) {
+		if res.Inserted || res.DuplicateNumber != 0 || res.Refused != "" || res.Entry != (ledger.Entry{}) {
 			h.note("an INVALID record was answered %s", describe(res))
 		}
 		return ledger.Invalid
@@ -188,7 +188,7 @@ func sameRow(a, b *ledger.Entry) bool {
 }
 
 func (h *history) repeat(r *record, v ledger.Verdict, fresh bool) {
-	n := r.result.CountDuplicates
+	n := r.result.DuplicateNumber
 	switch {
 	case v == ledger.New && n != 0:
 		h.note("%s %s: the first copy is repeat %d", r.row.scope, r.row.key, n)
@@ -224,7 +224,7 @@ func describe(r *ledger.Result) string {
 	return fmt.Sprintf("row of gate %d %x/%d %s from %s to %s, %x %s %x, inserted %t, repeat %d",
 		e.Origin.Ingress, e.Origin.Topic[:1], e.Origin.Partition, e.Origin.At(),
 		e.FirstSeenAt.Format(clockFormat), e.ExpiresAt.Format(clockFormat),
-		e.PayloadSHA256[:3], e.HashMode, e.CanonicalSHA256[:3], r.Inserted, r.CountDuplicates)
+		e.PayloadSHA256[:3], e.HashMode, e.CanonicalSHA256[:3], r.Inserted, r.DuplicateNumber)
 }
 
 // finish checks what needs the whole history.

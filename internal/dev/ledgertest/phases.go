@@ -157,6 +157,6 @@ func sameResult(a, b *ledger.Result, fresh bool) bool {
 	if !sameEntry || !sameOutcome {
 		return false
 	}
-	sameCounts := a.CountDuplicates == b.CountDuplicates && a.Copy == b.Copy && a.Entry.DriftCount == b.Entry.DriftCount
+	sameCounts := a.DuplicateNumber == b.DuplicateNumber && a.Copy == b.Copy && a.Entry.DriftCount == b.Entry.DriftCount
 	return !fresh || sameCounts
 }

@@ -88,7 +88,7 @@ func (r *Reference) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 		if fresh {
 			r.count(reg.TenantFlow, v, 1)
 		}
-		if res.CountDuplicates > 0 {
+		if res.DuplicateNumber > 0 {
 			repeats[row] = append(repeats[row], numbered{reg.Origin, v, res})
 		}
 	}
@@ -117,7 +117,8 @@ func number(row *ledger.Entry, all []numbered) {
 	}
 	for _, n := range all {
 		of[n.verdict]++
-		n.result.CountDuplicates, n.result.Copy = of[ledger.Drift]+of[ledger.Seen], of[n.verdict]
+		n.result.DuplicateNumber = of[ledger.Drift] + of[ledger.Seen]
+		n.result.Copy = of[n.verdict]
 	}
 }
 
@@ -136,7 +137,8 @@ func (r *Reference) advance(advances []ledger.Advance) (map[ledger.Partition]led
 		p.Seq++
 		p.Decided = p.Decided.Max(adv.NewD)
 		if p.Committed.Less(adv.Committed) {
-			p.Committed, p.Outputs = adv.Committed, adv.Outputs
+			p.Committed = adv.Committed
+			p.Outputs = adv.Outputs
 		}
 	}
 	return before, nil
@@ -175,9 +177,9 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 	out.Entry, out.Drift = *row, r.onDrift(reg, row, by)
 	v, _ := ledger.JudgeResult(reg, out)
 	if fresh {
-		out.CountDuplicates = r.first(reg, row, v)
+		out.DuplicateNumber = r.first(reg, row, v)
 	} else {
-		out.CountDuplicates = r.correct(reg, row, v)
+		out.DuplicateNumber = r.correct(reg, row, v)
 	}
 	if s := r.counted[reg.Origin]; s != nil {
 		s.by = by

@@ -175,7 +175,8 @@ func (l unclaimed) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 	for i := range same.Advances {
 		claim, _ := l.claims.Load(same.Advances[i].Partition)
 		same.Advances[i].Token, _ = claim.(ledger.FencingToken)
-		same.Advances[i].Seq, same.Advances[i].Decided = 0, ledger.Position{}
+		same.Advances[i].Seq = 0
+		same.Advances[i].Decided = ledger.Position{}
 	}
 	return l.Reference.Register(ctx, &same)
 }
@@ -234,7 +235,8 @@ func (l collapsed) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 		id := [2]string{e.Scope, e.Key}
 		if made[id] {
 			e.Origin, e.PayloadSHA256 = c.Registrations[i].Origin, c.Registrations[i].PayloadSHA256
-			a.Results[i].Inserted, a.Results[i].CountDuplicates = true, 0
+			a.Results[i].Inserted = true
+			a.Results[i].DuplicateNumber = 0
 		}
 		made[id] = made[id] || a.Results[i].Inserted
 	}
@@ -322,7 +324,7 @@ func (l extended) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 	defer l.mu.Unlock()
 	for i := range a.Results {
 		e := &a.Results[i].Entry
-		if row := l.rows[[2]string{e.Scope, e.Key}]; row != nil && a.Results[i].CountDuplicates > 0 {
+		if row := l.rows[[2]string{e.Scope, e.Key}]; row != nil && a.Results[i].DuplicateNumber > 0 {
 			row.ExpiresAt = a.Now.Add(c.Registrations[i].Keys[0].Window)
 			e.ExpiresAt = row.ExpiresAt
 		}

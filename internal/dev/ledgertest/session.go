@@ -57,7 +57,9 @@ func (p *partition) open(ctx context.Context, under Ledger) error {
 	if !found || row.Group != group || p.w.Less(row.Committed) || row.Decided.Less(p.d) || row.Seq < p.seq {
 		return fmt.Errorf("open %s: row %+v, left seq %d D %s W %s", p.key.Partition, row, p.seq, p.d, p.w)
 	}
-	p.seq, p.d, p.next = row.Seq, row.Decided, 0
+	p.seq = row.Seq
+	p.d = row.Decided
+	p.next = 0
 	return nil
 }
 
@@ -250,7 +252,9 @@ func (s *session) open(ctx context.Context, p *partition) error {
 func (s *session) refused(ctx context.Context, p *partition, adv ledger.Advance) error {
 	before := p.next
 	from, to := p.poll(1 + s.rng.IntN(5))
-	adv.Partition, adv.Committed, adv.NewD = p.key.Partition, p.w, p.log[to-1].reg.Origin.Next()
+	adv.Partition = p.key.Partition
+	adv.Committed = p.w
+	adv.NewD = p.log[to-1].reg.Origin.Next()
 	c := ledger.Chunk{Ingress: ledger.IngressKafka, Advances: []ledger.Advance{adv}}
 	for i := from; i < to; i++ {
 		c.Registrations = append(c.Registrations, p.log[i].reg)

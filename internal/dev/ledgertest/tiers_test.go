@@ -323,7 +323,7 @@ func TestWitnessOfARowPostgresForgot(t *testing.T) {
 		_, known, err := m.hot.Get(t.Context(), "tenant1:as2", "hdr:1")
 		return err == nil && known
 	}, hung.Limit, 5*time.Millisecond)
-	require.Equal(t, int64(1), register(1).CountDuplicates)
+	require.Equal(t, int64(1), register(1).DuplicateNumber)
 	_, err = l.pool.Exec(t.Context(), "delete from dedup_ledger")
 	require.NoError(t, err)
 

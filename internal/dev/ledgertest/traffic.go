@@ -64,7 +64,8 @@ func (t *traffic) record() ledger.Registration {
 	t.next.Offset++
 	switch n := t.rng.IntN(1000); {
 	case n < 10:
-		r.TenantFlow, r.Reason = ledger.UnreadableScope, "scope.malformed"
+		r.TenantFlow = ledger.UnreadableScope
+		r.Reason = "scope.malformed"
 		return r
 	case n < 30:
 		r.Reason = "key.missing"

@@ -261,6 +261,7 @@ func TestCitedTestsExist(t *testing.T) {
 // every table and cause of closing.
 func TestComplete(t *testing.T) {
 	t.Parallel()
+	functions := sqlFunctions(t)
 	for _, c := range []struct {
 		page    string
 		ending  string
@@ -284,6 +285,9 @@ func TestComplete(t *testing.T) {
 			for _, m := range c.pattern.FindAllStringSubmatch(f.text, -1) {
 				found++
 				named := strings.Join(m[1:], "")
+				if functions[named] != "" { // it only looks like a metric
+					continue
+				}
 				// A code of a feature that comes later may be left out.
 				if !slices.Contains([]string{"scope.tenant_mismatch", "key.not_found"}, named) {
 					explains(t, c.page, string(text), named, f.path)

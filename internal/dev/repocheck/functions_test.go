@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 const firstMigrationWithoutBodies = 50
@@ -80,8 +80,7 @@ func TestChecksumOfTheFunctions(t *testing.T) {
 
 func TestEveryFunctionHasACaller(t *testing.T) {
 	t.Parallel()
-	called := slices.Collect(maps.Keys(released.Last().EntryPoints()))
-	called = append(called, namesIn(readRoot(t, "migrations/after.sql"), "--")...)
+	called := namesIn(readRoot(t, "migrations/after.sql"), "--")
 	called = append(called, namesIn(readRoot(t, "migrations/schema.sql"), "--")...) // by triggers and indexes
 	for _, f := range treeFiles(t, ".go") {
 		if isProduct(f.path) {
@@ -91,18 +90,18 @@ func TestEveryFunctionHasACaller(t *testing.T) {
 
 	functions := sqlFunctions(t)
 	require.Greater(t, len(functions), 200)
-	require.Empty(t, unreachable(functions, called), "nothing calls these: call them, or delete their files and list the released ones in migrations/retired.txt")
+	require.Empty(t, unreachable(functions, called), "nothing calls these: call them, or delete their files")
 }
 
 func TestFunctionsThatOnlyCallEachOtherHaveNoCaller(t *testing.T) {
 	t.Parallel()
 	functions := map[string]string{
-		"dedup_entry_1": "select dedup_step_1() -- unlike dedup_ping_1()",
-		"dedup_step_1":  "select 1",
-		"dedup_ping_1":  "select dedup_pong_1()",
-		"dedup_pong_1":  "select dedup_ping_1()",
+		"dedup_entry": "select dedup_step() -- unlike dedup_ping()",
+		"dedup_step":  "select 1",
+		"dedup_ping":  "select dedup_pong()",
+		"dedup_pong":  "select dedup_ping()",
 	}
-	require.Equal(t, []string{"dedup_ping_1", "dedup_pong_1"}, unreachable(functions, []string{"dedup_entry_1"}))
+	require.Equal(t, []string{"dedup_ping", "dedup_pong"}, unreachable(functions, []string{"dedup_entry"}))
 }
 
 // unreachable returns the functions that no chain of calls from the given names reaches.

@@ -178,7 +178,7 @@ func isResend(decoder func(rawTopic string) Decoder, held *itemCopy, delivered *
 	}
 
 	document := documentOf(&own)
-	if slices.Contains(document.Observed, held.Last.Flow) { // see dedup_only_observed_1
+	if slices.Contains(document.Observed, held.Last.Flow) { // see dedup_only_observed
 		return false, nil
 	}
 

@@ -93,7 +93,9 @@ func (s *Service) describe(ctx context.Context, q *Request, w *wanted) error {
 	if !q.maySee(reg.TenantFlow) {
 		return ErrHidden
 	}
-	w.item.Scope, w.raw.Topic, w.topic = reg.TenantFlow, rec.Topic, rec.TopicID
+	w.item.Scope = reg.TenantFlow
+	w.raw.Topic = rec.Topic
+	w.topic = rec.TopicID
 	w.at, w.sha256 = rec.Timestamp, hex.EncodeToString(reg.PayloadSHA256[:])
 	verdicts, err := s.cfg.Store.Verdicts(ctx, []ledger.Registration{reg}, time.Unix(0, 0))
 	if err == nil && verdicts[0].Verdict == ledger.New {

@@ -15,7 +15,7 @@ import (
 	"dedupledger/topics"
 )
 
-// howBehind is the answer of dedup_send_again_1 while the ledger may lack deliveries.
+// howBehind is the answer of dedup_send_again while the ledger may lack deliveries.
 const howBehind = "behind"
 
 func errBehind() error {
@@ -154,7 +154,9 @@ func identifyRejected(h *held, r *state.Resend) error {
 	}
 
 	r.Held, r.Raw = state.Address(addressOf(h.Record.Record)), state.Address(out.Origin)
-	r.TenantFlow, r.Key, r.Matched = out.Scope.String(), out.Key, out.Matched
+	r.TenantFlow = out.Scope.String()
+	r.Key = out.Key
+	r.Matched = out.Matched
 	r.ExpiresAt, r.KeyedAt = out.ExpiresAt, r.FirstSeenAt
 
 	r.VersionOf = out.ID

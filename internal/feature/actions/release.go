@@ -93,7 +93,7 @@ func documentOf(reg *ledger.Registration) *state.Document {
 	return d
 }
 
-// Caution puts a result of dedup_caution_1 or dedup_copy_caution_1 into words.
+// Caution puts a result of dedup_caution or dedup_copy_caution into words.
 func Caution(code string) string { return cautions[code] }
 
 var cautions = map[string]string{

@@ -40,7 +40,8 @@ func (s *Service) StartReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 	if err != nil {
 		event.Detail = map[string]any{"outcome": client.ReplayFailed, "error": err.Error()}
 	} else {
-		event.Target, event.Detail = r.Selection.Topic, map[string]any{"outcome": "started", "id": r.ID, "selection": r.Selected()}
+		event.Target = r.Selection.Topic
+		event.Detail = map[string]any{"outcome": "started", "id": r.ID, "selection": r.Selected()}
 		s.wake()
 	}
 	_, auditErr := s.cfg.Store.Record(ctx, ledger.Key{}, event)
@@ -69,7 +70,7 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 	r := &state.ReplayStatus{Replay: state.Replay{
 		ID: id, Fingerprint: q.Fingerprint, Actor: q.Actor, Reason: q.Reason, StartedAt: time.Now().UTC(),
 	}}
-	r.Select(q.Selection)
+	r.Selection = q.Selection
 	if len(snap.Replays) > 0 {
 		if r, err = sameReplay(snap, &r.Replay); err == nil {
 			err = s.sameTopic(ctx, &r.Replay)

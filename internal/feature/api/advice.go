@@ -88,7 +88,8 @@ func (s *server) nextStep(ctx context.Context, x *ledger.RecordEvent) explain.Ne
 }
 
 func (s *server) driftStep(ctx context.Context, x *ledger.RecordEvent) explain.NextStep {
-	step, a := explain.ByReason(x), explain.ArrivalOf(&ledger.Event{Record: x})
+	step := explain.ByReason(x)
+	a := explain.ArrivalOf(&ledger.Event{Record: x})
 	if held, err := s.cfg.Actions.Look(ctx, &a.Arrival, a.SHA256); err == nil {
 		step = explain.ByDelivery(x, &held)
 	}

@@ -52,7 +52,8 @@ func repeat(offset int64, v ledger.Verdict, payload string, of *ledger.Found) *l
 
 func (b *testBundle) recorded(rows []ledger.Found, sightings []ledger.RecordEvent, events ...ledger.Event) {
 	b.ask.asked = nil
-	b.ask.at, b.ask.past = &ledger.At{Rows: rows, Events: sightings}, &ledger.History{Events: events}
+	b.ask.at = &ledger.At{Rows: rows, Events: sightings}
+	b.ask.past = &ledger.History{Events: events}
 }
 
 func explainedPlace(t *testing.T, a answer) (out map[string]any, words string) {

@@ -146,8 +146,6 @@ func (s *server) rejectProblem(ctx context.Context, err error) *Problem {
 		return newProblem(client.CodeActionConflict, "The key's window has ended, so this delivery holds no copy back.")
 	case errors.Is(err, ledger.ErrUncommitted):
 		return newProblem(client.CodeActionConflict, "The record has not reached clean yet. Retry when the filter has caught up.")
-	case errors.Is(err, state.ErrOlderFilter):
-		return newProblem(client.CodeLedgerUnavailable, "A filter of an older release is running, and would forget the rejection after a restore. Upgrade or stop it, and retry.")
 	case errors.Is(err, ledger.ErrBehind):
 		return newProblem(client.CodeBehindKafka, "PostgreSQL was restarted or restored, and may lack this delivery. Retry when the filter has recovered.")
 	}

@@ -38,13 +38,15 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reo
 		done, err := s.cfg.Reopen(ctx, r)
 		for _, other := range s.documentScopes(scope, r.Key.Key) {
 			if errors.Is(err, ledger.ErrNotFound) && ledger.IsDocumentKey(r.Key.Key) { // any other key is another message there
-				r.Key.Scope, r.Reserved = other, false
+				r.Key.Scope = other
+				r.Reserved = false
 				done, err = s.cfg.Reopen(ctx, r)
 			}
 		}
 		if row, shared := s.sharedUnnumbered(scope, r.Key.Key); shared && errors.Is(err, ledger.ErrNotFound) {
 			other := *r
-			other.Key, other.Reserved = row, false
+			other.Key = row
+			other.Reserved = false
 			done, err = s.cfg.Reopen(ctx, &other)
 		}
 		return done, err

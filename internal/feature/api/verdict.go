@@ -24,7 +24,7 @@ func answeredBy(hot bool) string {
 func (s *server) verdictOf(q *request, result *ledger.RequestResult) *client.Verdict {
 	e := &result.Entry
 	v := &client.Verdict{
-		Status: ledger.Seen.String(), RetryCount: result.CountDuplicates, PayloadHashDrift: result.Verdict == ledger.Drift,
+		Status: ledger.Seen.String(), RetryCount: result.DuplicateNumber, PayloadHashDrift: result.Verdict == ledger.Drift,
 		FirstSeenAt: client.Time(e.FirstSeenAt), ExpiresAt: client.Time(e.ExpiresAt), Reason: result.Reason,
 		ID: e.ID(s.cfg.LedgerID), Scope: q.call.TenantFlow, Key: q.call.Keys[0].Key,
 		AnsweredBy: answeredBy(result.Hot), SameAttempt: result.SameAttempt,

@@ -54,7 +54,9 @@ func (s *server) withdraw(ctx context.Context, in *withdrawInput) (*withdrawOutp
 	e, err := s.cfg.Withdraw.Withdraw(work, w)
 	for _, other := range s.documentScopes(scope, w.Key.Key) {
 		if errors.Is(err, ledger.ErrNotFound) {
-			w.Key.Scope, w.Shared, w.Reserved = other, true, false
+			w.Key.Scope = other
+			w.Shared = true
+			w.Reserved = false
 			e, err = s.cfg.Withdraw.Withdraw(work, w)
 		}
 	}

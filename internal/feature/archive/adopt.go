@@ -101,7 +101,7 @@ func (v *inventory) readStored(ctx context.Context) (c chain, err error) {
 // undone, unless it was taken back.
 const adoptTenantSQL = `insert into dedup_tenant as t (tenant, held, holds, erased_at, kept_archive, erasing)
 select $1, $2, coalesce($5::text[], '{}'), at, $4 and at is not null, at is not null
-from (select case when not dedup_reinstated_1($1, $3) then $3::timestamptz end) erased(at)
+from (select case when not dedup_reinstated($1, $3) then $3::timestamptz end) erased(at)
 on conflict (tenant) do update set held = t.held or $2, holds = array(select distinct unnest(` + holdsSQL + ` || excluded.holds)),
     erased_at = greatest(t.erased_at, excluded.erased_at),
     erasing = t.erasing or coalesce(excluded.erased_at > coalesce(t.erased_at, '-infinity'), false),

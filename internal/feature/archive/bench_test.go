@@ -27,11 +27,11 @@ var (
 
 // traffic adds EDIFACT interchanges from 997 senders, at irregular times throughout the
 // month. The payload of row n is "MONTH n". To insert quickly, it uses two sessions, inlines
-// dedup_digest_1, and does without indexes and WAL, which the export does not read.
+// dedup_digest, and does without indexes and WAL, which the export does not read.
 func (f *fixture) traffic(m Month, rows, tenants int) {
 	f.t.Helper()
 	f.sql(f.value("select 'drop index ' || string_agg(indexrelid::regclass::text, ', ') from pg_index where indrelid = 'dedup_ledger'::regclass"))
-	f.sql(fmt.Sprintf("select dedup_month_1('%s-15'); alter table %s set unlogged", m, m.table(kindLedger)))
+	f.sql(fmt.Sprintf("select dedup_month('%s-15'); alter table %s set unlogged", m, m.table(kindLedger)))
 	insert := fmt.Sprintf(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
 		scope, key, payload_sha256, hash_mode, source_service, flow)
 	select ('x' || encode(sha256(textsend(scope) || '\x00'::bytea || textsend(key)), 'hex'))::bit(64)::bigint,

@@ -25,7 +25,7 @@ type custody struct {
 	Sequence  int       `json:"sequence"`
 	CreatedAt time.Time `json:"createdAt"`
 	Ledger    string    `json:"ledger"`
-	Database  string    `json:"database"` // dedup_database_1() of the only writer
+	Database  string    `json:"database"` // dedup_database() of the only writer
 
 	Tenants []tenantState     `json:"tenants,omitempty"`
 	Amended map[int]amendment `json:"amended,omitempty"` // by manifest

@@ -159,11 +159,11 @@ func (f *fixture) online(m Month) bool {
 // Key n belongs to acme if n is a multiple of 3. Its payload is "MONTH n".
 func (f *fixture) fill(m Month, n int) *fixture {
 	f.t.Helper()
-	f.sql(fmt.Sprintf(`select dedup_month_1('%[1]s-15');
+	f.sql(fmt.Sprintf(`select dedup_month('%[1]s-15');
 	insert into dedup_scope (scope) values ('acme:as2'), ('acme-eu:as2'), ('..:as2') on conflict do nothing;
 	insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, closed_at, closed_by, retry_count, drift_count, origin_gate, origin_topic,
 		origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt, scope, key, payload_sha256, canonical_sha256, hash_mode, source_service, flow, alias_of)
-	select dedup_digest_1(scope, 'hdr:' || n), t, t + '1h', t + '1d', case when odd then t + '2h' end, case when odd then 'withdrawn' end, n %% 5, n %% 2,
+	select dedup_digest(scope, 'hdr:' || n), t, t + '1h', t + '1d', case when odd then t + '2h' end, case when odd then 'withdrawn' end, n %% 5, n %% 2,
 		1 + odd::int, case when not odd then '%[3]s'::uuid end, n %% 4, 7, n, case when odd then 'gâteau' end, case when odd then '' end,
 		scope, 'hdr:' || n, sha256(('%[1]s ' || n)::bytea), case when odd then sha256('c') end, 'raw', 'gateway', 'as2', case when odd then 'hdr:0' end
 	from generate_series(1, %[2]d) n, lateral (select '%[1]s-01Z'::timestamptz + n * interval '1.000001s' t, n %% 2 = 1 odd,

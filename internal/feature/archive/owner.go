@@ -41,7 +41,7 @@ type owner struct {
 
 func (v *inventory) readOwner(ctx context.Context) error {
 	o := &v.owner
-	return v.Conn.QueryRow(ctx, `select ledger_id::text, dedup_database_1(), custody, custody_sha256, database_id, server_id, addresses, pending
+	return v.Conn.QueryRow(ctx, `select ledger_id::text, dedup_database(), custody, custody_sha256, database_id, server_id, addresses, pending
 		from dedup_meta, dedup_archive_owner`).Scan(&v.self.Ledger, &v.self.Database, &o.Custody, &o.CustodySHA256, &o.Database, &o.Server, &o.Addresses, &o.Pending)
 }
 
@@ -189,7 +189,7 @@ func (v *inventory) unknown() (names []string) {
 // address differs, because a new primary takes over the name that runs already use.
 // At any address, a server counts if filters or API servers have followed the last writer to it.
 func (v *inventory) checkServer(ctx context.Context) error {
-	const sameSQL = `select $1 = s or h.server_id = s and $1 = any(h.former_servers) from dedup_home h, dedup_server_1() s`
+	const sameSQL = `select $1 = s or h.server_id = s and $1 = any(h.former_servers) from dedup_home h, dedup_server() s`
 	var same bool
 	if err := v.Conn.QueryRow(ctx, sameSQL, v.owner.Server).Scan(&same); err != nil {
 		return err
@@ -211,7 +211,7 @@ func (a *Archive) addresses() []string {
 
 // An operator's tunnel must not become a known address, so other commands add theirs only
 // if there is none.
-const claimSQL = `update dedup_archive_owner set database_id = dedup_database_1(), server_id = dedup_server_1(),
+const claimSQL = `update dedup_archive_owner set database_id = dedup_database(), server_id = dedup_server(),
 addresses = case when $2 or addresses = '{}' then array(select distinct unnest(addresses || $1::text[])) else addresses end`
 
 const disownSQL = `update dedup_archive_owner set custody = 0, custody_sha256 = '', database_id = '', server_id = '', addresses = '{}', pending = '{}'`

@@ -116,7 +116,7 @@ func TestCopyBesideItsOriginalMayNotAdopt(t *testing.T) {
 		_, err := on.db.Exec(t.Context(), "update dedup_home set addresses = array[$1]", address)
 		require.NoError(t, err)
 	}
-	_, err := f.db.Exec(t.Context(), "update dedup_home set database_id = dedup_database_1(), server_id = dedup_server_1()")
+	_, err := f.db.Exec(t.Context(), "update dedup_home set database_id = dedup_database(), server_id = dedup_server()")
 	require.NoError(t, err)
 	setHome(f, installation.Addresses(&f.Conn.Config().Config)[0])
 	staging := f.fill(march, 12).copy()
@@ -173,7 +173,7 @@ func TestRestoredMonthIsMergedByContent(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]string{
 		"fewer rows":             "delete from dedup_ledger where origin_offset > 50; delete from dedup_sighting where key is null; delete from dedup_action where kind = 'skip'",
-		"as many, but different": "update dedup_ledger set key = key || 'b', h = dedup_digest_1(scope, key || 'b') where origin_offset > 50",
+		"as many, but different": "update dedup_ledger set key = key || 'b', h = dedup_digest(scope, key || 'b') where origin_offset > 50",
 		"older counters":         "update dedup_ledger set retry_count = 0, last_seen_at = first_seen_at",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -340,10 +340,10 @@ func TestSearchNamesTheMonthFromWhichAFilterHasErasedKeptRows(t *testing.T) {
 		if adoptFirst {
 			restored.adopt()
 		}
-		restored.sql(`select dedup_decisions_1(jsonb_build_object('topicId', $1::text, 'from', 0, 'to', 1, 'writtenTo', 'x', 'decisions', $2::text::jsonb))`,
+		restored.sql(`select dedup_decisions(jsonb_build_object('topicId', $1::text, 'from', 0, 'to', 1, 'writtenTo', 'x', 'decisions', $2::text::jsonb))`,
 			topicID, f.value("select jsonb_agg(doc) from dedup_decision"))
 		requireLookUp(t, restored.searcher(), "hdr:6", 1, "")
-		restored.sql("do $$ begin while dedup_erase_1() is not null loop end loop; end $$")
+		restored.sql("do $$ begin while dedup_erase() is not null loop end loop; end $$")
 		requireLookUp(t, restored.searcher(), "hdr:6", 0, string(march)+" unavailable")
 
 		restored.adopt()

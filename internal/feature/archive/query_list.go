@@ -134,7 +134,8 @@ func (v *view) RecordEvents(ctx context.Context, asked *ledger.RecordEventsQuery
 	if asked.State == ledger.ActOpen { // a month with open items is never dropped
 		return v.Querier.RecordEvents(ctx, asked)
 	}
-	q, page := *asked, &ledger.RecordEvents{}
+	q := *asked
+	page = &ledger.RecordEvents{}
 	if v.widen(&q.Span); !v.pastOnline(q.Page) {
 		if page, err = v.Querier.RecordEvents(ctx, &q); err != nil {
 			return nil, err

@@ -15,7 +15,7 @@ import (
 func TestRunArchivesDueMonthsAndPurges(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).fill(march, 200)
-	f.sql(`select dedup_month_1('2019-04-15'), dedup_month_1(now() - interval '13 months');
+	f.sql(`select dedup_month('2019-04-15'), dedup_month(now() - interval '13 months');
 		update dedup_ledger set h = -1, last_seen_at = 'infinity', retry_count = 9223372036854775807 where key = 'hdr:3';
 		insert into dedup_hour (hour, count, bytes, scope, status) select now() - n * interval '1 month', n, 1, 'acme:as2', 'NEW' from unnest('{83,85,1300}'::int[]) n`)
 	require.Equal(t, []Outcome{{march, ResultDue, 200}, {april, ResultDue, 0}}, f.run(RunOptions{DryRun: true}))

@@ -68,13 +68,13 @@ func TestReinstatementOutranksTheCustodyRecord(t *testing.T) {
 			restored.hold(false)
 			restored.refuses("once its legal hold is released")
 		} else {
-			restored.sql(`select dedup_decisions_1(jsonb_build_object('topicId', $1::text, 'from', 0, 'to', 1, 'writtenTo', 'x', 'decisions', $2::text::jsonb))`,
+			restored.sql(`select dedup_decisions(jsonb_build_object('topicId', $1::text, 'from', 0, 'to', 1, 'writtenTo', 'x', 'decisions', $2::text::jsonb))`,
 				topicID, f.value("select jsonb_agg(doc) from dedup_decision"))
 		}
 		r, err := restored.ReinstateTenant(t.Context(), acme)
 		require.NoError(t, err)
 		require.EqualValues(t, 4, r.Rows)
-		require.Empty(t, restored.value("dedup_erase_1()"))
+		require.Empty(t, restored.value("dedup_erase()"))
 		if !adoptFirst {
 			require.Empty(t, restored.adopt().Undone)
 		}
@@ -88,7 +88,7 @@ func TestDeclaredCopyNeverTakesItsOriginalsArchive(t *testing.T) {
 	t.Parallel()
 	for _, used := range []bool{true, false} {
 		f := newFixture(t).fill(april, 12)
-		f.sql(`select dedup_claim_home_1(jsonb_build_object('ledger', ledger_id, 'cache', ledger_id, 'addresses', '["db:5432/dedup"]'::jsonb, 'archive', $1::text))
+		f.sql(`select dedup_claim_home(jsonb_build_object('ledger', ledger_id, 'cache', ledger_id, 'addresses', '["db:5432/dedup"]'::jsonb, 'archive', $1::text))
 			from dedup_meta`, f.Store.String())
 		if used {
 			f.run(RunOptions{})

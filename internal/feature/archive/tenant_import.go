@@ -66,20 +66,20 @@ where (m.origin_topic, m.origin_partition) = (g.topic_id, g.partition)
   and (g.from_epoch, g.from_offset) <= (m.origin_epoch, m.origin_offset) and (m.origin_epoch, m.origin_offset) < (g.to_epoch, g.to_offset)`
 
 	lockMovedSQL = `
-select dedup_lock_scopes_1(3::smallint, array_agg(scope::text order by scope), null, array_agg(max_window order by scope))
+select dedup_lock_scopes(3::smallint, array_agg(scope::text order by scope), null, array_agg(max_window order by scope))
 from json_populate_recordset(null::dedup_scope, $1::json->'scopes') where scope in (select scope from dedup_moved) having count(*) > 0`
 
 	// On the records' clock, a late record still meets an expired row.
 	selectRowsSQL = `
 delete from dedup_moved where expires_at <= now() and window_end is null;
-select dedup_month_1(month) from (select distinct date_trunc('month', first_seen_at, 'UTC') as month from dedup_moved) x`
+select dedup_month(month) from (select distinct date_trunc('month', first_seen_at, 'UTC') as month from dedup_moved) x`
 
 	// A dismissed item still keeps its copies from opening another.
 	selectEventsSQL = `
 delete from dedup_moved m where not exists (
-    select from dedup_ledger d where d.h = dedup_digest_1(m.scope, coalesce(m.row_key, m.key)) and d.first_seen_at = m.row_first_seen_at offset 0);
+    select from dedup_ledger d where d.h = dedup_digest(m.scope, coalesce(m.row_key, m.key)) and d.first_seen_at = m.row_first_seen_at offset 0);
 update dedup_moved set action = null, state = case when state = 'open' then 'dismissed' else state end where state is not null;
-select dedup_month_1(month) from (select distinct date_trunc('month', seen_at, 'UTC') as month from dedup_moved) x`
+select dedup_month(month) from (select distinct date_trunc('month', seen_at, 'UTC') as month from dedup_moved) x`
 
 	sameOrigin = `(d.scope, d.key, d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset, d.origin_attempt)
         is not distinct from (m.scope, m.key, m.origin_topic, m.origin_partition, m.origin_epoch, m.origin_offset, m.origin_attempt)`
@@ -101,7 +101,7 @@ select exists (select from known where closes)`
 	knownEventsSQL = `
 with known as materialized (
     select m.ctid as moved, d.place, m.seen_at, m.delivered_as, m.state = 'released' and d.state <> m.state as released
-    from dedup_moved m, lateral (select e.place, (e.event).* from dedup_row_events_1(m.scope, coalesce(m.row_key, m.key), m.row_first_seen_at) e) d
+    from dedup_moved m, lateral (select e.place, (e.event).* from dedup_row_events(m.scope, coalesce(m.row_key, m.key), m.row_first_seen_at) e) d
     where d.seen_at = m.seen_at and ` + sameOrigin + `
 ), updated as (
     update dedup_sighting s set state = 'released', delivered_as = k.delivered_as from known k where k.released and s.ctid = k.place and s.seen_at = k.seen_at

@@ -61,15 +61,15 @@ func TestAnImportIsRepeatedAndCarriesEveryColumn(t *testing.T) {
 	require.Equal(t, "acme", outdated)
 
 	t.Log("and a rejection, but not its count")
-	from.sql(`select dedup_give_back_1(false, 'erp', 'unknown supplier', scope, key, first_seen_at, delivery, 'raw/0/12', false)
-		from dedup_ledger, dedup_deliveries_1(scope, key, first_seen_at) where key = 'hdr:12' limit 1`)
+	from.sql(`select dedup_give_back(false, 'erp', 'unknown supplier', scope, key, first_seen_at, delivery, 'raw/0/12', false)
+		from dedup_ledger, dedup_versions(scope, key, first_seen_at) where key = 'hdr:12' limit 1`)
 	o = from.exportToMove()
 	for range 2 {
 		_, err = to.ImportTenant(t.Context(), o)
 		require.NoError(t, err)
 	}
-	require.Equal(t, "{pass}", to.value(`select array_agg(wanted) from dedup_ledger, dedup_rejections_1(scope, key, first_seen_at) r,
-		dedup_wanted_1(scope, key, first_seen_at, r.payload, r.version, null)`))
+	require.Equal(t, "{pass}", to.value(`select array_agg(wanted) from dedup_ledger, dedup_rejections(scope, key, first_seen_at) r,
+		dedup_wanted(scope, key, first_seen_at, r.payload, r.version, null)`))
 	require.Empty(t, to.rows("dedup_handled"))
 }
 

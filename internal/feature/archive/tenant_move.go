@@ -51,7 +51,7 @@ select (select rules from dedup_meta), json_build_object(
                coalesce(p.topic || '/' || origin_partition || '/' || origin_offset,
                         case origin_gate when 3 then origin_client || origin_attempt else concat('api:', origin_client, '/', origin_attempt) end))
         from (select * from dedup_sighting
-              union all select i.* from dedup_decision r, dedup_rejection_item_1(r) i where r.item_state = 'open') item
+              union all select i.* from dedup_decision r, dedup_rejection_item(r) i where r.item_state = 'open') item
         left join positions p on (p.topic_id, p.partition) = (origin_topic, origin_partition)
         where %[1]s and state = 'open' order by seen_at, origin_offset))`
 

@@ -114,7 +114,7 @@ const atStakeSQL = `select count(*) filter (where closed_at is null and expires_
 count(*) filter (where first_seen_at >= ($2 || '-01Z')::timestamptz) + (
     select coalesce(sum(row_count), 0)::bigint from dedup_archive join dedup_archive_file using (sequence)
     where tenant = $1 and kind = 'ledger' and state = 'archived' and (month >= $2 or retain_until > now())),
-dedup_held_1($1)
+dedup_held($1)
 from dedup_ledger where `
 
 func (a *Archive) countAtStake(ctx context.Context, o *EraseOptions, e *Erasure) error {

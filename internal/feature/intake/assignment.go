@@ -162,7 +162,9 @@ func (x *session) save(ctx context.Context) {
 	defer cancel()
 	err := x.Positions.Flush(ctx, advances)
 	for _, p := range parts {
-		if p.Decided, p.due = p.Committed, time.Now().Add(saveEvery); err != nil {
+		p.Decided = p.Committed
+		p.due = time.Now().Add(saveEvery)
+		if err != nil {
 			x.suspend(p, 0)
 		}
 	}

@@ -47,7 +47,8 @@ func (x *session) locate(ctx context.Context, w partition, was position) (p posi
 		return p, err
 	}
 	id, _ := l.ID(w.topic)
-	p.Partition, p.Token = ledger.Partition{Topic: id, Partition: w.number}, ledger.NewFencingToken()
+	p.Partition = ledger.Partition{Topic: id, Partition: w.number}
+	p.Token = ledger.NewFencingToken()
 	key := ledger.PositionKey{Partition: p.Partition, Topic: w.topic, Group: x.Kafka.SplitGroup(), Intake: true}
 	row, found, claimErr := x.Positions.Fence(asking, key, p.Token)
 	offsets, offsetsErr := resume.Offsets(asking, x.cl, key.Group, map[ledger.Partition]string{p.Partition: w.topic})
@@ -65,7 +66,8 @@ func (x *session) locate(ctx context.Context, w partition, was position) (p posi
 		at, exact = at.Max(was.Committed), true
 	}
 	p.Outputs = row.Outputs
-	if p.Committed = row.Committed.Max(at); !found {
+	p.Committed = row.Committed.Max(at)
+	if !found {
 		if err = x.checkNew(asking, key, l, offset, end.Offset > 0); err == nil && !exact {
 			p.Committed, err = resume.Resolve(asking, x.adm, start.Offset, start, end)
 		}
@@ -149,7 +151,9 @@ func (x *session) fitLog(ctx context.Context, p *position, start, end kadm.Liste
 		return err
 	}
 	fresh, err := x.Positions.RecordGap(ctx, &p.Advance, gap)
-	if p.Committed, p.next = p.Committed.Max(gap.To), gap.To; fresh {
+	p.Committed = p.Committed.Max(gap.To)
+	p.next = gap.To
+	if fresh {
 		x.lost.Add(float64(gap.Offsets()))
 		x.Log.Error("files were deleted from an intake topic before they were split; ask their senders to resend",
 			"topic", start.Topic, "partition", start.Partition, "from", gap.From.Offset, "offsets", gap.Offsets(), "before", x.oldestFile(ctx, start))

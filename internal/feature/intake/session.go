@@ -96,7 +96,8 @@ func (x *session) end(ctx context.Context, ends map[*part]ledger.Position, commi
 	committed, err := x.gts.End(ctx, commit)
 	if committed {
 		for p, at := range ends {
-			p.Committed, p.next = at, at
+			p.Committed = at
+			p.next = at
 		}
 	} else if marks != nil && err == nil {
 		err = errors.New("a commit was not confirmed")

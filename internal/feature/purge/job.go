@@ -1,7 +1,7 @@
 // Package purge deletes rows and events whose flows set purge_after (docs/engineer/how-long-keys-are-kept.md).
 //
 // It sweeps the tables page by page, because an index on the expiry would slow every
-// registration. dedup_purge_1 decides what must stay.
+// registration. dedup_purge decides what must stay.
 package purge
 
 import (

@@ -121,7 +121,8 @@ func (w *LagWatch) uncommitted(ctx context.Context, logs map[ledger.Partition]ka
 	}
 	committed, others := map[ledger.Partition]int64{}, map[ledger.Partition]bool{}
 	for _, s := range states {
-		committed[s.Partition], others[s.Partition] = s.Committed.Offset, s.Retired || s.Group != w.Group
+		committed[s.Partition] = s.Committed.Offset
+		others[s.Partition] = s.Retired || s.Group != w.Group
 		if _, listed := logs[s.Partition]; !listed && !others[s.Partition] && !s.Unfiltered {
 			return nil, fmt.Errorf("%s/%d is no visible raw partition: grant the ACLs, or give all filters the same topics; if it is gone for good, run dedup topics retire", s.Topic, s.Partition.Partition)
 		}

@@ -59,7 +59,8 @@ func TestLagWatchReportsOnlyWhatIsCommitted(t *testing.T) {
 	all, err := w.Kafka.ListTopics(t.Context())
 	require.NoError(t, err)
 	p.states = []ledger.PartitionState{{Partition: ledger.Partition{Topic: ledger.TopicID(all["raw"].ID)}, Topic: "raw"}}
-	p.states[0].Group, p.states[0].Committed.Offset = "dedup", 1
+	p.states[0].Group = "dedup"
+	p.states[0].Committed.Offset = 1
 	send()
 	require.NoError(t, w.Check(t.Context()))
 	require.EqualValues(t, 1, p.caughtUp, "the second record came later")

@@ -164,19 +164,14 @@ func (m KeyRules) WithHistory(history []Replaced) KeyRules {
 	if !m.versioned() {
 		return m
 	}
-	version, _ := m.Version()
-	asDiffs := version >= msgkey.Version7 // an older release may have to read any other
 
 	history = slices.Clone(history)
 	bases := newDiffBases(m)
 	for i := range history {
 		r := &history[i]
 		all := r.resolved()
-		if asDiffs {
-			r.Rules, r.Diff = nil, all.diff(bases.of(r.Tenant))
-		} else {
-			r.Rules = all.keyRules()
-		}
+		r.Rules = nil
+		r.Diff = all.diff(bases.of(r.Tenant))
 		bases.newer[r.Tenant] = all
 	}
 

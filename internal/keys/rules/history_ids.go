@@ -115,23 +115,10 @@ func coversTopic(only, topic string) bool { return only == "" || topics.Succeeds
 // NamesTopic reports whether a value of --wrong-keys is a topic. It could match no tenant:flow.
 func NamesTopic(glob string) bool { return glob != "" && !strings.ContainsAny(glob, ":*?{") }
 
-// An older release would ignore topics.ids, and give a listed topic's records other keys. But it stops
-// at a key version that it does not know, and activates no file over it without --force. So the stored
-// key version has this further item while there is an entry.
+// needsIDs is a further item of the key version, in the rules that 0.11.0 has stored with an entry.
 const needsIDs = "with topics.ids"
 
-// markedForOlderReleases returns the rules as they are stored.
-func (m KeyRules) markedForOlderReleases() KeyRules {
-	if !m.versioned() || !slices.ContainsFunc(m, isIDs) {
-		return m
-	}
-
-	m = slices.Clone(m)
-	m[0].Set = map[string][]string{versionSetting: append(slices.Clip(m[0].Set[versionSetting]), needsIDs)}
-	return m
-}
-
-// unmark undoes markedForOlderReleases.
+// unmark removes needsIDs.
 func (m KeyRules) unmark() {
 	if !m.versioned() {
 		return

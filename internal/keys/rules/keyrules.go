@@ -131,7 +131,7 @@ func (m KeyRules) Fingerprint() string {
 
 // Encode returns the JSON that the ledger stores.
 func (m KeyRules) Encode() ([]byte, error) {
-	text, err := json.Marshal(m.markedForOlderReleases())
+	text, err := json.Marshal(m)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the key rules: %w", err)
 	}

@@ -20,7 +20,7 @@ const (
 const PurgeNever = "never"
 
 // Window is the time for which a record holds its key under window_clock: record, if it is NEW.
-// It is the rule of dedup_record_windows_1 without a database.
+// It is the rule of dedup_record_windows without a database.
 type Window struct{ Start, End time.Time }
 
 // WindowOf returns the window of a record with a key that is filtered at now. A timestamp that

@@ -61,7 +61,7 @@ func ListMonths(ctx context.Context, cfg *config.Config, log *slog.Logger) ([]le
 func EnsureMonths(ctx context.Context, cfg *config.Config, say func(string, ...any), log *slog.Logger) (*ledger.Ensured, error) {
 	_, chosen := cfg.Places["months.payload_index"] // a run without the configuration file must not undo "all"
 	set, invalid := cfg.Rules()
-	purges := invalid == nil && set.Purges() // see dedup_payload_tree_1
+	purges := invalid == nil && set.Purges() // see dedup_payload_tree
 	done, err := cold.Ensure(ctx, commandConfig(cfg, "dedup months", log), cold.Upkeep{
 		Ahead: cfg.Months.Ahead, IndexAll: cfg.Months.PrefixIndex == "all",
 		PayloadAll: cfg.Months.PayloadIndex == "all" || purges, KeepPayloadTrees: !chosen, Say: say,

@@ -102,7 +102,7 @@ func (a *app) processorConfig() processor.Config {
 		Parallel: max(1, filterCores/c.Sessions()), BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
 		Counters: a.verdicts, Router: e.Router, Input: e.Input, Keyer: e.Keyer, Sender: explain.Sender, Numbers: explain.Numbers, Values: e.Values, OnBatch: a.onBatch(), Fix: doctor.Fix,
 		Ledger: processor.Ledger{
-			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Rights: a.cold, Cache: a.tiers,
+			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Privileges: a.cold, Cache: a.tiers,
 			Previous: a.cold, Preparer: a,
 		},
 		Log: a.Log, OutageLogged: a.outageLogged, ClientOptions: append(a.kafkaOptions(), a.ClientOptions...),

@@ -55,7 +55,7 @@ func requireOneDatabase(ctx context.Context, conn *pgx.Conn, other *config.Confi
 	var here, there string
 	if err == nil {
 		defer func() { _ = second.Close(context.WithoutCancel(ctx)) }()
-		const identity = "select dedup_database_1() || ' ' || dedup_server_1()"
+		const identity = "select dedup_database() || ' ' || dedup_server()"
 		err = errors.Join(conn.QueryRow(ctx, identity).Scan(&here), second.QueryRow(ctx, identity).Scan(&there))
 	}
 	const advice = "Owner commands such as `dedup tenant erase` act on archive.postgres_url, so correct the one that is outdated"

@@ -47,7 +47,7 @@ func (s slots) named(slot int, err error) int {
 }
 
 // connectionName returns the application_name, from which doctor reads each process's
-// key rules, and a rejection whether it is of an older release.
+// key rules.
 func (a *app) connectionName(slot int) string {
 	return fmt.Sprintf("dedup slot %d schema %d rules %s", slot, migrations.Version(), a.keyRules.Fingerprint)
 }

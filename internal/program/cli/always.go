@@ -91,7 +91,7 @@ func effectOf(a *client.FeedAnswer) string {
 // printCoverage says which files a wide answer covers.
 func printCoverage(c *cobra.Command, done *client.AnswerResponse) {
 	covers := done.Covers
-	if covers == nil { // an answer for one content, or an older server
+	if covers == nil { // an answer for one content
 		return
 	}
 

@@ -70,7 +70,7 @@ func newConfigActivate(p *program) *cobra.Command {
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().StringArrayVar(&o.WrongKeys, "wrong-keys", nil, "declare the replaced keys of a topic, or of a tenant:flow `GLOB`, wrong, so that they hold back no distinct record; repeatable")
-	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: with filters of an older release, or beyond 8 replaced sets of rules for the same match and key")
+	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: beyond 8 replaced sets of rules for the same match and key")
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
 	return c
 }

@@ -31,7 +31,7 @@ func reportPartners(c *cobra.Command, p *program, q url.Values, limit int) error
 		fetch: pagesOf((*client.Client).Partners), limit: limit, head: []string{"TENANT", "PARTNER", "RESENDS", "REVIEW", "DEAD LETTERS", "LOOPS", "NEW VERSIONS", "DRIFTS"},
 		row: func(x *client.Partner) []string {
 			estimated = estimated || x.Estimated
-			o := cmp.Or(x.Outcomes, client.Outcomes{Resends: x.Resends, Review: x.Drifts}) // an older server has none
+			o := x.Outcomes
 			return []string{
 				x.Tenant, review.ShownPartner(x.Partner), estimateMark(x) + fmt.Sprint(o.Resends), fmt.Sprint(o.Review), fmt.Sprint(x.DeadLetters), fmt.Sprint(x.Loops), fmt.Sprint(o.Versions), fmt.Sprint(x.Drifts),
 			}

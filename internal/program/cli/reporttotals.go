@@ -10,13 +10,10 @@ import (
 	"dedupledger/client"
 )
 
-// outcomesOf also reads the answer of an older server.
-func outcomesOf(a *client.PeriodCounts) *client.Outcomes {
-	return cmp.Or(a.Outcomes, &client.Outcomes{Delivered: a.New.Count, Resends: a.Seen.Count, Unreadable: a.Invalid.Count, Unknown: a.Drift.Count})
-}
-
 func countsRow(a *client.PeriodCounts) []string {
-	o, more, clean := outcomesOf(a), "", "unknown"
+	o := a.Outcomes
+	more := ""
+	clean := "unknown"
 	if o.Unknown > 0 {
 		more = "+"
 	}
@@ -60,7 +57,7 @@ func monthTotals(rows []reportRow) string {
 	var reviews, clean string
 	for i := range rows {
 		a := &rows[i].read
-		x := outcomesOf(a)
+		x := a.Outcomes
 		in, o.Delivered, o.Versions, o.Resends = in+a.In.Count, o.Delivered+x.Delivered, o.Versions+x.Versions, o.Resends+x.Resends
 		o.Review, o.Unreadable, o.Unknown = o.Review+x.Review, o.Unreadable+x.Unreadable, o.Unknown+x.Unknown
 		if x := a.Reviews; x == nil {

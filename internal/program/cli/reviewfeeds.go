@@ -13,7 +13,7 @@ import (
 const sectionFeeds = "feeds"
 
 // sectionsOf divides a query of the review queue so that its feeds come last. A queue without
-// feeds, such as an older server's, stays one list.
+// feeds stays one list.
 func sectionsOf(ctx context.Context, server *apiClient, q url.Values) ([]url.Values, error) {
 	filter := maps.Clone(q)
 	filter.Del("order")

@@ -22,7 +22,7 @@ const (
 // The ledger's clock cannot be set back, so the rows are inserted as if imported.
 const oldRowsSQL = `
 insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
-select dedup_digest_1($1::text, key), at, at, at + interval '30 days', 3, $1::text, key, sha256(payload), 'raw', 'edifact'
+select dedup_digest($1::text, key), at, at, at + interval '30 days', 3, $1::text, key, sha256(payload), 'raw', 'edifact'
 from unnest($2::text[], $3::bytea[]) with ordinality m (key, payload, n),
      lateral (select timestamptz '` + oldMonth + `-15 14:02Z' + n * interval '1 second' as at) t`
 
@@ -44,7 +44,7 @@ func (d *demo) archiveOldMonth(ctx context.Context) error {
 	for n := range oldInvoices {
 		keys[n], payloads[n] = oldInvoice(n)
 	}
-	if _, err = conn.Exec(ctx, "select dedup_month_1('"+oldMonth+"-15')"); err == nil {
+	if _, err = conn.Exec(ctx, "select dedup_month('"+oldMonth+"-15')"); err == nil {
 		_, err = conn.Exec(ctx, oldRowsSQL, partners()[0].scope, keys, payloads)
 	}
 	if err != nil {

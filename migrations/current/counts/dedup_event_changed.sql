@@ -1,6 +1,7 @@
 -- Trigger function: notes that a past event was added, changed or deleted, so that the sums
 -- of its day are ignored and computed again. Each transaction writes rows of its own, so it
 -- waits for no other. Runs with the owner's privileges.
+-- Only the owner may call it.
 create or replace function dedup_event_changed() returns trigger
 language plpgsql volatile security definer
 set search_path = pg_catalog, public, pg_temp

@@ -1,6 +1,7 @@
 -- Trigger function on dedup_sighting: keeps one row in dedup_waiting for each open review item. That small table
--- tells dedup_close_items_1 cheaply whether a payload waits for review. An item that is held only because its hash
+-- tells dedup_close_items cheaply whether a payload waits for review. An item that is held only because its hash
 -- differs also has a row in dedup_comparison. Runs with the owner's privileges.
+-- Only the owner may call it.
 create or replace function dedup_item_changed() returns trigger
 language plpgsql volatile security definer
 set search_path = pg_catalog, public, pg_temp

@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/released"
 )
 
 func main() {

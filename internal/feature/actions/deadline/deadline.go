@@ -72,7 +72,7 @@ from (select split_part(d.scope, ':', 1) as tenant, d.flow::text, d.origin_topic
              coalesce(case when d.status = 'INVALID' then d.reason in ('` + topics.CodeRecordTooLarge + `', '` + topics.CodeOutputRejected + `')
                            when d.retry_number > $1::bigint and (d.reason = 'drift.rejected' or d.seen_at < (select min(tstamp) from dedup_migration where version_id = 76)) then (
                                select l.drift_count > $1 from dedup_ledger l
-                               where l.h = dedup_digest_1(d.scope, coalesce(d.row_key, d.key)) and l.first_seen_at = d.row_first_seen_at limit 1) end, false) as only_in_raw,
+                               where l.h = dedup_digest(d.scope, coalesce(d.row_key, d.key)) and l.first_seen_at = d.row_first_seen_at limit 1) end, false) as only_in_raw,
              d.window_end is not null as rejected,
              array_agg(d.window_end order by d.n, d.stamp, d.window_end) filter (where d.window_end is not null) as window_ends,
              min(d.seen_at) as oldest, count(*), array_agg(d.stamp order by d.n, d.stamp) as stamps,
@@ -89,7 +89,7 @@ const (
 	openEvents = `
     select ` + heldColumns + `, null::bigint as n from dedup_sighting d where d.state = 'open'
     union all
-    select ` + rejectedColumns + `, null from dedup_decision r, dedup_rejection_item_1(r) d
+    select ` + rejectedColumns + `, null from dedup_decision r, dedup_rejection_item(r) d
     where r.item_state = 'open'`
 
 	givenEvents = `
@@ -100,7 +100,7 @@ const (
              where d.origin_topic = e.topic and d.origin_partition = e.partition and d.origin_offset = e."offset" and d.state is not null
              union all
              select ` + rejectedColumns + `
-             from dedup_rejections_at_1(array[e.topic], e.partition, e."offset", e.client, e.attempt) r, dedup_rejection_item_1(r) d
+             from dedup_rejections_at(array[e.topic], e.partition, e."offset", e.client, e.attempt) r, dedup_rejection_item(r) d
              offset 0) d
     where d.seen_at = e.at and d.state = 'open'`
 )

@@ -28,6 +28,7 @@ type Store interface {
 	ledger.Withdrawer
 	ledger.Drainer
 	ledger.LiveReader
+	ledger.CacheOutdater
 	ID() uuid.UUID
 	APIScopes(ctx context.Context) ([]string, error)
 }
@@ -35,7 +36,7 @@ type Store interface {
 // Cache is Redis.
 type Cache interface {
 	ledger.CacheReader
-	ledger.CacheWriter
+	ledger.TierCache
 	ledger.Queue
 }
 
@@ -69,7 +70,6 @@ func (c *Caller) Running(scope string) time.Duration { return c.store.slots.Held
 // Start builds the registration path. Its shutdown steps flush the duplicates that
 // Redis answered, so they must run before the tiers close.
 func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
-	outdater, _ := o.Store.(ledger.CacheOutdater)
 	store := newFairStore(o.Store, o.Config.Postgres.Pool.Max)
 	o.Store = store
 	log := o.Log.With("component", "api")
@@ -90,7 +90,7 @@ func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
 	o.OnStop("repeats that Redis answered", repeats.Close)
 	h = ledger.NewHotCaller(ledger.HotCallerConfig{
 		Next: ledger.NewBatcher(ledger.BatcherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout}),
-		Hot:  o.Cache, Duplicates: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Outdate: outdater, Confirm: o.Tiers.Confirm,
+		Hot:  o.Cache, Duplicates: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Outdate: o.Store, Confirm: o.Tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { o.Observe(ledger.TierHot, took, err) },
 	})
 	registerDuplicateMetrics(o.Registry, repeats, h)

@@ -57,7 +57,8 @@ func TestRetryOvertakesTheWithdrawal(t *testing.T) {
 			u := newUndelivered(l, uuid.Nil, time.Second, slog.New(slog.DiscardHandler))
 			register := func(attempt string) Outcome {
 				r := ledger.Request{Named: named}
-				r.Origin, r.Keys = ledger.Origin{Ingress: ledger.IngressAPI, Attempt: attempt}, []ledger.Key{{Scope: "a:b", Key: "k"}}
+				r.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Attempt: attempt}
+				r.Keys = []ledger.Key{{Scope: "a:b", Key: "k"}}
 				return Batch{Ledger: l, Undelivered: u, Timeout: time.Second, OnError: func(error) {}}.Register(t.Context(), []ledger.Request{r})[0]
 			}
 			l.down.Store(true)
@@ -75,7 +76,8 @@ func TestRetryOvertakesTheWithdrawal(t *testing.T) {
 
 func anonymousRequest() *ledger.Request {
 	r := &ledger.Request{}
-	r.Origin, r.Keys = ledger.Origin{Ingress: ledger.IngressAPI, Attempt: "1"}, []ledger.Key{{Scope: "a:b", Key: "k"}}
+	r.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Attempt: "1"}
+	r.Keys = []ledger.Key{{Scope: "a:b", Key: "k"}}
 	return r
 }
 

@@ -57,7 +57,8 @@ func (p *page) listCopies(s *Source) {
 			c.Came = explain.Came(e.Row.Scope, e.Row.Flow, e.Row.SourceName)
 			c.Result, c.Detail = describeAccepted(e.Row, s.Now)
 		} else {
-			c.Through, c.Came = e.Record.SourceService, explain.Came(s.Scope, e.Record.Flow, e.Record.SourceName)
+			c.Through = e.Record.SourceService
+			c.Came = explain.Came(s.Scope, e.Record.Flow, e.Record.SourceName)
 			c.Result, c.Detail = describeRepeat(e.Record, c.original)
 		}
 		c.before = c.original
@@ -72,7 +73,9 @@ func (p *page) listCopies(s *Source) {
 	}
 	p.summarize(s)
 	for _, c := range p.Copies {
-		if r, x := c.event.Row, c.event.Record; r != nil && r.Rejected != "" || x != nil && x.Rejected != "" && !c.foreign && c.Result != heldResult {
+		r := c.event.Row
+		x := c.event.Record
+		if r != nil && r.Rejected != "" || x != nil && x.Rejected != "" && !c.foreign && c.Result != heldResult {
 			p.Summary += fmt.Sprintf(" The receiver rejected copy %d.", c.Number)
 		}
 	}
@@ -147,7 +150,9 @@ func (p *page) summarize(s *Source) {
 	var sent, versions, accepted, resent, held, rejected, redriven, foreign, unlisted int64
 	var last time.Time
 	for _, c := range p.Copies {
-		switch r, x := c.event.Row, c.event.Record; {
+		r := c.event.Row
+		x := c.event.Record
+		switch {
 		case r != nil:
 			if delivered(r) {
 				sent++

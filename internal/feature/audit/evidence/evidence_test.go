@@ -34,7 +34,8 @@ func accepted(key, payload string) *history {
 	}
 	h.row = &ledger.Found{Forwarded: ledger.ForwardedCommitted}
 	h.row.Scope, h.row.Key, h.row.PayloadSHA256, h.row.FirstSeenAt = h.Scope, key, h.keep(payload), h.next()
-	h.row.Origin.Ingress, h.row.RecordTime = ledger.IngressKafka, h.next().Add(-time.Hour)
+	h.row.Origin.Ingress = ledger.IngressKafka
+	h.row.RecordTime = h.next().Add(-time.Hour)
 	h.Events = []ledger.Event{{At: h.next(), Row: h.row}}
 	return h
 }
@@ -93,14 +94,20 @@ func TestSaysWhatIsUnknownOrMissing(t *testing.T) {
 	}{
 		"time of receipt is unknown":           {func(h *history, _ *ledger.RecordEvent) { h.row.RecordTime = time.Time{} }, true},
 		"499 further copies were only counted": {func(h *history, _ *ledger.RecordEvent) { h.row.RetryCount = 500 }, true},
-		"arrived 501 times":                    {func(h *history, _ *ledger.RecordEvent) { h.row.RetryCount, h.row.DriftCount = 500, 1 }, true},
-		"Not known: the sender":                {func(*history, *ledger.RecordEvent) {}, true},
-		"copy 1 is missing: expired":           {func(h *history, _ *ledger.RecordEvent) { delete(h.payloads, h.row.PayloadSHA256) }, false},
-		"The copy is binary":                   {func(h *history, x *ledger.RecordEvent) { x.PayloadSHA256 = h.keep("\x00") }, false},
-		"at least 2 times":                     {func(h *history, _ *ledger.RecordEvent) { h.Truncated = true }, false},
-		"further copies: 2025-01":              {func(h *history, _ *ledger.RecordEvent) { h.Unsearched = []string{"2025-01"} }, false},
-		"Who decided on copy 2":                {func(_ *history, x *ledger.RecordEvent) { x.State, x.Action = "dismissed", 9 }, false},
-		"accepted copy is not listed":          {func(h *history, _ *ledger.RecordEvent) { h.Events = h.Events[1:] }, false},
+		"arrived 501 times": {func(h *history, _ *ledger.RecordEvent) {
+			h.row.RetryCount = 500
+			h.row.DriftCount = 1
+		}, true},
+		"Not known: the sender":      {func(*history, *ledger.RecordEvent) {}, true},
+		"copy 1 is missing: expired": {func(h *history, _ *ledger.RecordEvent) { delete(h.payloads, h.row.PayloadSHA256) }, false},
+		"The copy is binary":         {func(h *history, x *ledger.RecordEvent) { x.PayloadSHA256 = h.keep("\x00") }, false},
+		"at least 2 times":           {func(h *history, _ *ledger.RecordEvent) { h.Truncated = true }, false},
+		"further copies: 2025-01":    {func(h *history, _ *ledger.RecordEvent) { h.Unsearched = []string{"2025-01"} }, false},
+		"Who decided on copy 2": {func(_ *history, x *ledger.RecordEvent) {
+			x.State = "dismissed"
+			x.Action = 9
+		}, false},
+		"accepted copy is not listed": {func(h *history, _ *ledger.RecordEvent) { h.Events = h.Events[1:] }, false},
 		"not the 3 others": {func(h *history, _ *ledger.RecordEvent) {
 			for i := range maxComparisons + 2 {
 				h.resend(ledger.Drift, fmt.Sprint(i))

@@ -66,13 +66,22 @@ func TestHistory(t *testing.T) {
 		{"seen by a canonical hash", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Seen, 0x41, nil)}, repeats, []string{
 			open, "Resend, SEEN: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, payload 412c0000… counts as 9f2c0000… of the first (hash raw).",
 		}},
-		{"drift", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Drift, 0x41, func(x *ledger.RecordEvent) { x.State, x.Action = "dismissed", 17 })}, repeats, []string{
+		{"drift", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Drift, 0x41, func(x *ledger.RecordEvent) {
+			x.State = "dismissed"
+			x.Action = 17
+		})}, repeats, []string{
 			open, "Review, DRIFT: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, same key, payload 412c0000… differs from 9f2c0000… of the first. A reviewer dismissed it, so it was not passed on.",
 		}},
-		{"the row is not among it", day(5), []ledger.Event{sighting(2, ledger.Drift, 0x41, func(x *ledger.RecordEvent) { x.RowKey, x.Matched = "p", "k" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"the row is not among it", day(5), []ledger.Event{sighting(2, ledger.Drift, 0x41, func(x *ledger.RecordEvent) {
+			x.RowKey = "p"
+			x.Matched = "k"
+		})}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"Review, DRIFT: raw-ingest.as2/3/2 is a duplicate of the message registered under p at 2026-11-01T12:00:00.000Z; its payload is 412c0000…; found by the key k. An earlier copy with the same content went to review, and that decision covers this one.",
 		}},
-		{"invalid", day(5), []ledger.Event{sighting(2, ledger.Invalid, 0, func(x *ledger.RecordEvent) { x.Reason, x.State = "edifact.no_unz", "open" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"invalid", day(5), []ledger.Event{sighting(2, ledger.Invalid, 0, func(x *ledger.RecordEvent) {
+			x.Reason = "edifact.no_unz"
+			x.State = "open"
+		})}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"Unreadable, INVALID edifact.no_unz: raw-ingest.as2/3/2 was not accepted. It awaits a decision.",
 		}},
 		{"closed", day(5), []ledger.Event{row(1, withdrawn), sighting(2, ledger.Seen, 0x9f, nil)}, "The next copy is NEW: the window was closed by withdrawn at 2026-11-03T12:00:00.000Z.", []string{

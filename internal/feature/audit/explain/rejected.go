@@ -35,7 +35,9 @@ type delivery struct {
 // deliveries lists those of the row that was first seen at a time, oldest first.
 func deliveries(events []ledger.Event, first time.Time) (all []delivery) {
 	for _, e := range events {
-		if r, x := e.Row, e.Record; r != nil && r.FirstSeenAt.Equal(first) {
+		r := e.Row
+		x := e.Record
+		if r != nil && r.FirstSeenAt.Equal(first) {
 			all = append(all, delivery{first, cmp.Or(r.CanonicalSHA256, r.PayloadSHA256), !stands(r.Rejection)})
 		} else if x != nil && x.RowFirstSeenAt.Equal(first) && !x.DeliveredAt().IsZero() && x.Reason != ledger.ReasonOtherDocument {
 			d := delivery{x.DeliveredAt(), contentOf(x), !stands(x.Rejection)}

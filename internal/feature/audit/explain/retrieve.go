@@ -30,7 +30,9 @@ type Arrival struct {
 func ArrivalOf(e *ledger.Event) *Arrival {
 	var a Arrival
 	var flow string
-	switch r, x := e.Row, e.Record; {
+	r := e.Row
+	x := e.Record
+	switch {
 	case r != nil:
 		a.Arrival = records.Arrival{Topic: r.Topic, Origin: r.Origin, Verdict: ledger.New, DecidedAt: r.FirstSeenAt, RecordTime: r.RecordTime}
 		a.Key, a.SHA256, flow = ledger.Key{Scope: r.Scope, Key: cmp.Or(r.AliasOf, r.Key)}, r.PayloadSHA256, r.Flow

@@ -67,7 +67,9 @@ func TestInstallationWithoutAccessToTheGroup(t *testing.T) {
 	require.Equal(t, client.LevelFail, levels(after(stalledAfter))[areaLag])
 	require.Equal(t, 1, reads, "a record that still waits is not read again")
 
-	row.Committed.Offset, row.Blocked, row.BlockedWhy = 2, "rights", "an ACL is missing"
+	row.Committed.Offset = 2
+	row.Blocked = "rights"
+	row.BlockedWhy = "an ACL is missing"
 	s = after(reuseLook)
 	require.Equal(t, []string{client.LevelOK, client.LevelFail}, []string{levels(s)[areaLag], levels(s)["Partitions"]})
 

@@ -33,7 +33,9 @@ func TestRecordedOutcomeOfAHangingTransaction(t *testing.T) {
 	commit := &kgo.Record{Topic: offsetsTopic, Key: key.AppendTo(nil), Value: value.AppendTo(nil)}
 	at := func(committed, group int64, ours bool) []progress {
 		p := progress{group: groupOffset{ours: ours, at: ledger.Position{Offset: group}}}
-		p.state.Topic, p.state.Partition.Partition, p.state.Committed.Offset = "raw", 3, committed
+		p.state.Topic = "raw"
+		p.state.Partition.Partition = 3
+		p.state.Committed.Offset = committed
 		return []progress{p}
 	}
 	fresh := output("NEW")

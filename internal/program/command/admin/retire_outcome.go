@@ -64,7 +64,8 @@ func (c *outcome) add(o *topics.Output, partition int32) (at ledger.Position, ou
 		return at, false
 	}
 
-	w, d := c.state.Committed, c.state.Decided
+	w := c.state.Committed
+	d := c.state.Decided
 	if !at.Less(d) {
 		c.addNewer(at, delivered)
 	}
@@ -111,7 +112,8 @@ func (c *outcome) followsBackup(at ledger.Position) bool {
 
 // epochOf returns the leader epoch of a record in clean, and the decided one for any other output.
 func (c *outcome) epochOf(o *topics.Output) (epoch int32, inClean bool) {
-	id, d := c.state.Partition.Topic, c.state.Decided
+	id := c.state.Partition.Topic
+	d := c.state.Decided
 	latest := max(c.epoch, d.Epoch)
 	if epoch, inClean = o.Epoch(id, 0, latest); !inClean && o.Origin.Offset >= d.Offset {
 		epoch, inClean = o.Epoch(id, latest+1, latest+laterEpochs)

@@ -104,7 +104,8 @@ func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, i
 		if !state.Committed.Less(state.Decided) {
 			continue
 		}
-		if c.rows, err = s.Ledger.Orphans(ctx, state.Partition, ledger.Range{From: state.Committed, To: state.Decided}); err != nil {
+		c.rows, err = s.Ledger.Orphans(ctx, state.Partition, ledger.Range{From: state.Committed, To: state.Decided})
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", partitionName(state), err)
 		}
 	}

@@ -19,13 +19,13 @@ const areaChannels = "channels"
 // No index leads from a flow to its rows, so this reads a sample of about 64 MB, or all if $1 is true.
 // API calls and imports that bring their own keys stay apart under any rules.
 const trafficSQL = `
-select split_part(scope, ':', 1) || ':' || flow, bool_or(document_kind is not null or dedup_numbered_1(key))
+select split_part(scope, ':', 1) || ':' || flow, bool_or(document_kind is not null or dedup_numbered(key))
 from dedup_ledger tablesample system ((
     select case when $1 then 100 else least(100, 100 * 64e6 / (1 + sum(pg_relation_size(c.oid)))) end
     from pg_inherits join pg_class c on c.oid = inhrelid
     where inhparent = 'dedup_ledger'::regclass and c.relname >= 'dedup_ledger_' || to_char(now() - interval '31 days', 'YYYY_MM'))) repeatable (0)
 where first_seen_at > now() - interval '31 days' and closed_at is null
-  and (document_kind is not null or origin_gate = 1 and (split_part(key, ':', 1) in ('edifact', 'x12') or dedup_numbered_1(key)))
+  and (document_kind is not null or origin_gate = 1 and (split_part(key, ':', 1) in ('edifact', 'x12') or dedup_numbered(key)))
 group by 1
 union all
 select scope, true from dedup_scope where split_part(scope, ':', 2) = '_documents' and max_window > 0`

@@ -39,7 +39,7 @@ from flows f
 cross join lateral (select * from items i where i.account = f.account order by i.seen_at desc limit 50) s
 cross join lateral (
     select d.* from dedup_ledger d
-    where d.h = dedup_digest_1(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
+    where d.h = dedup_digest(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
       and d.scope = s.scope limit 1) d
 join names own on own.topic_id = s.origin_topic
 join names firsts on firsts.topic_id = d.origin_topic

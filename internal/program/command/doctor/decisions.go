@@ -51,7 +51,7 @@ func (p *checker) checkHome(ctx context.Context) {
 }
 
 const heldErasuresSQL = `
-select coalesce(string_agg(distinct doc->>'place', ', '), '') from dedup_decision where erase_table is not null and dedup_held_1(doc->>'place')`
+select coalesce(string_agg(distinct doc->>'place', ', '), '') from dedup_decision where erase_table is not null and dedup_held(doc->>'place')`
 
 func (p *checker) checkHeldErasures(ctx context.Context) {
 	var tenants string

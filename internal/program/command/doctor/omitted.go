@@ -54,7 +54,8 @@ func (s *Stores) describeOmitted(snap *snapshot, topic string, ends kadm.ListedO
 			about.Offset, about.Epoch, about.Metadata = g.At, g.LeaderEpoch, g.Metadata
 		}
 		state := about.State()
-		o.Open, o.Lost = o.Open || state.At.Less(row.Decided), o.Lost || state.Ours && state.Recovers
+		o.Open = o.Open || state.At.Less(row.Decided)
+		o.Lost = o.Lost || state.Ours && state.Recovers
 		if end.Err == nil && len(snap.offsets[topic]) > 0 { // deleting the group's offsets ends the warning
 			o.Waiting += max(0, end.Offset-state.At.Offset)
 		}

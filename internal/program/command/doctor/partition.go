@@ -157,7 +157,7 @@ func (s *Stores) read(ctx context.Context) (*snapshot, error) {
 const rowsSQL = `
 select topic_id, partition, topic, group_name, seq, d_epoch, d_offset, w_epoch, w_offset, outputs::text,
 	case when held_claim = claim then coalesce(held, '') else '' end, case when held_claim = claim then coalesce(held_why, '') else '' end,
-	(topic_id, partition) in (select f.topic_id, f.partition from dedup_filtered_positions_1() f where f.known_by <> (select dedup_server_1()))
+	(topic_id, partition) in (select f.topic_id, f.partition from dedup_filtered_positions() f where f.known_by <> (select dedup_server()))
 from dedup_position where retired_at is null and not intake`
 
 func (p *snapshot) readRows(ctx context.Context, q Querier) error {

@@ -32,7 +32,9 @@ func TestJudgePositions(t *testing.T) {
 	requireOne(t, judged(func(*Partition) {}), "ok positions 1 partition consistent with Kafka", "")
 	requireOne(t, judged(func(p *Partition) { p.Row, p.Stand, p.Offset, p.Next = nil, processor.PartitionState{}, -1, at(0) }), "ok positions 1 partition consistent with Kafka", "")
 	unusedAfterACommand := func(p *Partition) {
-		p.Row, p.Stand, p.Offset = &ledger.PositionRow{Group: "g", Seq: 1}, processor.PartitionState{Recovers: true}, -1
+		p.Row = &ledger.PositionRow{Group: "g", Seq: 1}
+		p.Stand = processor.PartitionState{Recovers: true}
+		p.Offset = -1
 	}
 	beforeItsFirstCommit := func(p *Partition) {
 		p.Row.Committed = at(p.Start)
@@ -41,9 +43,18 @@ func TestJudgePositions(t *testing.T) {
 	}
 	requireOne(t, judged(beforeItsFirstCommit), "ok positions 1 partition consistent with Kafka", "")
 	requireOne(t, judged(unusedAfterACommand), "ok positions 1 partition consistent with Kafka", "")
-	requireOne(t, judged(func(p *Partition) { p.Row.Seq, p.Stand = 0, processor.PartitionState{Recovers: true}; p.Offset = -1 }), "ok positions 1 partition consistent with Kafka", "")
+	requireOne(t, judged(func(p *Partition) {
+		p.Row.Seq = 0
+		p.Stand = processor.PartitionState{Recovers: true}
+		p.Offset = -1
+	}), "ok positions 1 partition consistent with Kafka", "")
 	verify := processor.PartitionState{Found: true, Recovers: true, From: at(7741), At: at(7741)}
-	foreign := func(p *Partition) { p.Offset, p.Stand, p.Row.Committed, p.Next = 0, verify, at(7741), at(7741) }
+	foreign := func(p *Partition) {
+		p.Offset = 0
+		p.Stand = verify
+		p.Row.Committed = at(7741)
+		p.Next = at(7741)
+	}
 	requireOne(t, judged(foreign), "warn positions raw-ingest.as2/3: another tool set offset 0. The filter ignores this and resumed after its last committed output, at 7741 or later; "+
 		"its next commit corrects the offset. To reread messages, rewind your own group on the clean topic. To skip records: dedup skip raw-ingest.as2/3 --to OFFSET --reason ...", "")
 	for name, c := range map[string]struct {
@@ -56,14 +67,17 @@ func TestJudgePositions(t *testing.T) {
 		},
 		"outputs gone": {
 			func(p *Partition) {
-				p.Offset, p.Row.Committed, p.Row.Decided = -1, at(8790), at(8812)
+				p.Offset = -1
+				p.Row.Committed = at(8790)
+				p.Row.Decided = at(8812)
 				p.Stand = processor.PartitionState{Recovers: true, From: at(8790), At: at(8790), Gone: "duplicates/3 starts at 1301, needed from 1290"}
 			}, "FAIL positions raw-ingest.as2/3 blocked: offset deleted, and duplicates/3 starts at 1301, needed from 1290: whether 8790..8811 have outputs is unknown",
 			"dedup repair raw-ingest.as2/3 --assume committed|aborted --reason ...",
 		},
 		"outputs gone, ours": {
 			func(p *Partition) {
-				p.Row.Committed, p.Row.Decided = at(100), at(100)
+				p.Row.Committed = at(100)
+				p.Row.Decided = at(100)
 				p.Stand = processor.PartitionState{Found: true, Ours: true, Recovers: true, From: at(100), At: at(8812), Gone: "clean.as2/3 starts at 9, needed from 1"}
 			}, "FAIL positions raw-ingest.as2/3 blocked: PostgreSQL lost commits up to 8812, and clean.as2/3 starts at 9, needed from 1: the keys of 100..8811 cannot all be recovered",
 			"restore a newer backup, or: dedup repair raw-ingest.as2/3 --accept-gap --reason ...",
@@ -89,7 +103,8 @@ func TestJudgePositions(t *testing.T) {
 		},
 		"open": {func(p *Partition) { p.Open, p.Offset = true, -1 }, "warn positions raw-ingest.as2/3: an open transaction holds the group's offset", "run dedup doctor again in a moment; if it stays: dedup topics hanging"},
 		"behind": {func(p *Partition) {
-			p.Row.Committed, p.Row.Decided = at(8000), at(8000)
+			p.Row.Committed = at(8000)
+			p.Row.Decided = at(8000)
 			p.Stand = processor.PartitionState{Found: true, Ours: true, Recovers: true, From: at(8000), At: at(8812)}
 		}, "warn positions raw-ingest.as2/3: Kafka has committed up to 8812 but PostgreSQL has not (failover or restore): the filter recovers 8000..8811 from the outputs automatically", ""},
 	} {
@@ -141,7 +156,8 @@ func TestJudgeDrained(t *testing.T) {
 		"drained": {func(*Partition) {}, "ok drained 1 partition of 1 raw topic filtered to the end: committed = decided = end, none blocked"},
 		"empty":   {func(p *Partition) { p.Row, p.Start = nil, p.End }, "ok drained 1 partition of 1 raw topic filtered to the end: committed = decided = end, none blocked"},
 		"reset after": {func(p *Partition) {
-			p.Offset, p.Stand = 0, processor.PartitionState{Found: true, Recovers: true, From: at(8812), At: at(8812)}
+			p.Offset = 0
+			p.Stand = processor.PartitionState{Found: true, Recovers: true, From: at(8812), At: at(8812)}
 		}, "ok drained 1 partition of 1 raw topic filtered to the end: committed = decided = end, none blocked"},
 		"left":    {func(p *Partition) { p.End, p.Stable = 8815, 8815 }, "FAIL drained raw-ingest.as2/3: 3 offsets left"},
 		"in hand": {func(p *Partition) { p.Row.Decided = at(8813) }, "FAIL drained raw-ingest.as2/3: records were decided and not committed"},

@@ -24,7 +24,7 @@ type Server struct {
 	SynchronousCommit, Isolation, JIT        string // on the filter's connections
 	MaxWAL, SharedBuffers, CheckpointSeconds int64  // bytes, bytes, seconds
 	KeyIndexes                               int64  // bytes, of the months in which a new key is looked up by digest
-	Avoidable                                int64  // those bytes that prefix indexes would save; see dedup_candidates_1
+	Avoidable                                int64  // those bytes that prefix indexes would save; see dedup_candidates
 	WindowDays                               int64  // the longest window that a key has had
 	LargerKeyIndex                           int64  // bytes, of the largest of those months
 	SharedPayloadTree                        bool   // left by an upgrade

@@ -29,7 +29,7 @@ func (p *checker) checkRegistration(ctx context.Context) {
 	}
 	p.found.add(OK, areaLedger, "", "registration works (tried: a new key and a duplicate, as filter and as API, rolled back)")
 	var fallback bool
-	if err := p.conn.QueryRow(ctx, "select dedup_timeline_1() < 0").Scan(&fallback); err == nil && fallback {
+	if err := p.conn.QueryRow(ctx, "select dedup_timeline() < 0").Scan(&fallback); err == nil && fallback {
 		p.found.add(OK, areaLedger, "", "WAL functions are unavailable, so a failover is detected by the server's start time")
 	}
 }

@@ -37,7 +37,7 @@ order by 1`
 
 	oldestItemsSQL = `
 select split_part(scope, ':', 1) || ':' || flow, coalesce(row_key, key), extract(epoch from now() - seen_at)::float8,
-       extract(epoch from now() - dedup_window_start_1(record_time, seen_at))::float8
+       extract(epoch from now() - dedup_window_start(record_time, seen_at))::float8
 from dedup_sighting where state = 'open' and status = 'DRIFT' order by seen_at limit 10000`
 )
 

@@ -26,7 +26,7 @@ select held_on.topic, first_on.topic, min(s.scope), min(s.key)
 from recent s
 cross join lateral (
     select d.origin_topic from dedup_ledger d
-    where d.h = dedup_digest_1(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
+    where d.h = dedup_digest(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
       and d.scope = s.scope limit 1) first_copy
 join names held_on on held_on.topic_id = s.origin_topic
 join names first_on on first_on.topic_id = first_copy.origin_topic

@@ -55,7 +55,7 @@ select exists (select from pg_index where pg_relation_size(indrelid) > 64 << 20
                and indexrelid = to_regclass('dedup_ledger' || to_char(now() at time zone 'UTC', '_YYYY_MM') || '_payload_bloom'))`
 
 	waitingSQL = `
-select distinct p.group_name from dedup_filtered_positions_1() p left join dedup_caught_up c using (group_name)
+select distinct p.group_name from dedup_filtered_positions() p left join dedup_caught_up c using (group_name)
 where coalesce(c.caught_up_at, (select min(hour) from dedup_hour), now()) < now() - make_interval(secs => $1) order by 1`
 )
 

@@ -21,7 +21,7 @@ func delivers(r *ledger.Registration) bool {
 	return r.OnDrift.Passes() || r.Observe || r.Document.Kind != ""
 }
 
-// otherDocument is dedup_other_documents_1 for a record whose nth key found a row.
+// otherDocument is dedup_other_documents for a record whose nth key found a row.
 func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool {
 	if r.Document.Kind != "" {
 		return nth > 0 || isFile(r) && j.result.Matched != ""
@@ -39,7 +39,7 @@ func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool 
 	})
 }
 
-// meetIssuers is dedup_meet_issuers_2. It changes r.
+// meetIssuers is dedup_meet_issuers. It changes r.
 func (m *memory) meetIssuers(r *ledger.Registration) {
 	n := slices.IndexFunc(r.Keys, isDocument)
 	if n < 0 || n == 0 && r.Document.Kind == "" || r.RecordClock {
@@ -76,7 +76,7 @@ func (m *memory) noteIssuer(k ledger.Key) {
 	}
 }
 
-// reverts is dedup_reverts_1: r brings a delivered payload in a new envelope, after another version.
+// reverts is dedup_reverts: r brings a delivered payload in a new envelope, after another version.
 // It changes r.
 func (m *memory) reverts(of *row, r *ledger.Registration, nth int) bool {
 	ownKey := r.Document.Kind != ""
@@ -95,7 +95,7 @@ func (m *memory) reverts(of *row, r *ledger.Registration, nth int) bool {
 	return m.note(version{of: of, hash: r.PayloadSHA256, envelope: "any"}) && of.payload != short(&r.PayloadSHA256) && replaced
 }
 
-// rewrapped is dedup_rewrapped_1. It notes r.
+// rewrapped is dedup_rewrapped. It notes r.
 func (m *memory) rewrapped(of *row, r *ledger.Registration) bool {
 	if r.OnDrift != ledger.DriftDeclared || r.Document.Kind == "" {
 		return false
@@ -114,7 +114,7 @@ func (m *memory) rewrapped(of *row, r *ledger.Registration) bool {
 	return !sameWrapping
 }
 
-// noteStanding keeps what dedup_standing_hashes_1 returns. A bare document covers no other copy.
+// noteStanding keeps what dedup_standing_hashes returns. A bare document covers no other copy.
 func (m *memory) noteStanding(of *row, r *ledger.Registration) {
 	delete(m.standing, of)
 	if r.Document.Kind != "" && docalias.MayBePackage(r.CanonicalSHA256) {
@@ -122,7 +122,7 @@ func (m *memory) noteStanding(of *row, r *ledger.Registration) {
 	}
 }
 
-// expects is dedup_follows_1.
+// expects is dedup_follows.
 func (m *memory) expects(of *row, kind string) bool {
 	return docalias.IsOriginal(kind) && of.onlyChanges || kind == docalias.Release && of.unreleased ||
 		kind == docalias.Shipment && of.cancelled && of.kind != m.shortText(docalias.Cancellation)

@@ -38,7 +38,7 @@ type row struct {
 // pageRows is the size of a page. One growing slice would need twice the memory while it is copied.
 const pageRows = 1 << 14
 
-// memory is a ledger. It matches keys as dedup_match_aliases_2 does. Under window_clock: ledger
+// memory is a ledger. It matches keys as dedup_match_aliases does. Under window_clock: ledger
 // no key expires, because a first run filters the records within moments.
 type memory struct {
 	seeds     [2]maphash.Seed

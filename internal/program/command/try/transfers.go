@@ -10,7 +10,7 @@ func isFile(r *ledger.Registration) bool { return len(r.Keys) > 0 && docalias.Is
 // transferOf names a file's transport ID within its flow.
 func transferOf(r *ledger.Registration) string { return r.TenantFlow + " " + r.Document.Envelope }
 
-// rowOfTransfer is dedup_match_transfers_1: the row that an earlier file with r's transport ID has, or nil.
+// rowOfTransfer is dedup_match_transfers: the row that an earlier file with r's transport ID has, or nil.
 func (m *memory) rowOfTransfer(r *ledger.Registration) *row {
 	if !isFile(r) {
 		return nil
@@ -40,7 +40,7 @@ func (m *memory) noteFirstSender(made *row, r *ledger.Registration) {
 	}
 }
 
-// equalFile is dedup_equal_files_1: it reports whether a file with a known key needs a review.
+// equalFile is dedup_equal_files: it reports whether a file with a known key needs a review.
 func (m *memory) equalFile(of *row, r *ledger.Registration) bool {
 	known := func(text string) bool {
 		_, is := m.keys[m.digestOf(version{of: of, envelope: text})]

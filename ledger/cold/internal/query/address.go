@@ -26,7 +26,7 @@ from (
     select d.* from dedup_sighting d
     where d.origin_client = $4::text and d.origin_attempt = $5::text and d.origin_client is not null and d.state is not null
     union all -- a rejected import, which has no other address
-    select i.* from dedup_rejections_at_1(null, null, null, $4, $5) r, dedup_rejection_item_1(r) i) d
+    select i.* from dedup_rejections_at(null, null, null, $4, $5) r, dedup_rejection_item(r) i) d
 where $6::text[] is null or split_part(d.scope, ':', 1) = any($6)
 order by d.seen_at, ` + tie + ` limit $7`
 

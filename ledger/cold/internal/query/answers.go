@@ -37,7 +37,7 @@ where a.answer = 'counts' and d.feed = a.feed and d.first_seen_at >= a.at and ` 
 group by 1
 union all
 select (select d.canonical_sha256 from dedup_ledger d
-        where d.ctid = any(dedup_places_1(s.scope, s.key, s.row_first_seen_at, null))
+        where d.ctid = any(dedup_places(s.scope, s.key, s.row_first_seen_at, null))
           and d.first_seen_at = s.row_first_seen_at limit 1),
        array_agg(s.seen_at)
 from dedup_sighting s

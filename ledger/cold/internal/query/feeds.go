@@ -137,33 +137,33 @@ func (r *Reader) HeldFiles(ctx context.Context, q *review.HeldQuery) (*ledger.Re
 // before the event x. A copy that the answer has held since does not count: it may be held because of x.
 const followsCopySQL = `(
     exists (select from dedup_sighting s
-            where s.feed = x.feed and s.seen_at >= least(x.arrived, x.seen) - dedup_loop_pause_1() - interval '1 hour'
-              and s.row_key is null and dedup_is_upload_1(s.reason)
+            where s.feed = x.feed and s.seen_at >= least(x.arrived, x.seen) - dedup_loop_pause() - interval '1 hour'
+              and s.row_key is null and dedup_is_upload(s.reason)
               and coalesce(s.canonical_sha256 = d.canonical_sha256, s.key = x.key)
               and (s.reason is distinct from '` + ledger.ReasonFeedRepeats + `' or s.seen_at < x.seen)
-              and coalesce(s.record_time, s.seen_at) between x.arrived - dedup_loop_pause_1() and x.arrived
+              and coalesce(s.record_time, s.seen_at) between x.arrived - dedup_loop_pause() and x.arrived
               and (coalesce(s.record_time, s.seen_at) < x.arrived or s.state = 'open' and s.origin_offset < x.o))
     or exists (select from dedup_ledger r
                where r.feed = x.feed and r.canonical_sha256 = d.canonical_sha256
-                 and r.first_seen_at >= least(x.arrived, x.seen) - dedup_loop_pause_1() - interval '1 hour'
-                 and coalesce(r.record_time, r.first_seen_at) between x.arrived - dedup_loop_pause_1() and x.arrived))`
+                 and r.first_seen_at >= least(x.arrived, x.seen) - dedup_loop_pause() - interval '1 hour'
+                 and coalesce(r.record_time, r.first_seen_at) between x.arrived - dedup_loop_pause() and x.arrived))`
 
 // The first copy of each equal file: its hash, and its sender if that is another. The last column says whether an
 // open file is the first after a pause, although its content has the answer repeats.
 const firstCopiesSQL = `
 select x.i - 1, coalesce(d.canonical_sha256, d.payload_sha256),
-       case when dedup_other_sender_1(x.flow, nullif(x.sender, ''), x.id, d.flow, d.sent_by, d.envelope)
-            then dedup_sender_1(d.sent_by, d.envelope) else '' end,
+       case when dedup_other_sender(x.flow, nullif(x.sender, ''), x.id, d.flow, d.sent_by, d.envelope)
+            then dedup_sender(d.sent_by, d.envelope) else '' end,
        case when x.waits and exists (
                 select
-                from dedup_content_answer_1(split_part(x.scope, ':', 1) || ':' || x.flow, x.feed, d.canonical_sha256) a
+                from dedup_content_answer(split_part(x.scope, ':', 1) || ':' || x.flow, x.feed, d.canonical_sha256) a
                 where a.answer = 'repeats')
             then not ` + followsCopySQL + ` else false end
 from unnest($1::text[], $2::text[], $3::timestamptz[], $4::text[], $5::text[], $6::text[], $7::text[],
             $8::boolean[], $9::timestamptz[], $10::timestamptz[], $11::bigint[]) with ordinality
      x (scope, key, first, flow, sender, id, feed, waits, arrived, seen, o, i),
      lateral (select d.* from dedup_ledger d
-              where d.ctid = any(dedup_places_1(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first limit 1) d`
+              where d.ctid = any(dedup_places(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first limit 1) d`
 
 // markEqualFiles compares the equal files among some events with their first copies. The event of a file that an
 // answer holds has no hash, and gets that of its first copy.

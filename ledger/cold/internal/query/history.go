@@ -160,7 +160,8 @@ func finishEvents(ctx context.Context, s snapshot, events []event) ([]ledger.Eve
 		case kindRow:
 			told.Row, founds = &founds[0], founds[1:]
 		case kindSighting:
-			told.Record, seens = &seens[0], seens[1:]
+			told.Record = &seens[0]
+			seens = seens[1:]
 		}
 		all = append(all, told)
 	}

@@ -91,7 +91,8 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 }
 
 func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
-	span, least := ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}, min(q.MinDuplicates, int64(r.KeepPerKey))
+	span := ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}
+	least := min(q.MinDuplicates, int64(r.KeepPerKey))
 	args, err := filterArgs(ctx, s, &review.Filter{Tenants: q.Tenants}, span.Since, span.Until)
 	if err != nil {
 		return nil, err

@@ -27,7 +27,7 @@ from (select distinct on (1, 2) r.doc->>'scope' as account, substr(r.doc->>'key'
       where d.feed = a.feed and d.first_seen_at > $1 and d.first_seen_at <= $2 and ` + byAnswerSQL + `
       group by d.scope, d.canonical_sha256 having count(*) >= $3) c
 where a.doc->>'place' = 'counts' and a.doc#>>'{feed,empty}' is null
-  and not exists (select from dedup_content_answer_1(a.account, a.feed, c.contents) o where o.answer <> 'none')`
+  and not exists (select from dedup_content_answer(a.account, a.feed, c.contents) o where o.answer <> 'none')`
 
 // $4: tenants, $5: scope, each null for any. The cursor: $6 time, $7 scope, $8 key. $9: limit.
 // The row is the loop's newest copy.

@@ -22,13 +22,13 @@ const (
 const nearbyRowsSQL = `
 with w as not materialized (select d.* from dedup_ledger d
     where d.h + 0 = $1::bigint and d.window_end is not null and (d.scope, d.key) is not distinct from ($2::text, $3::text))` + rowColumns + `
-from ((select * from w where window_end <= dedup_window_start_1($4, $5) order by window_end desc limit 3)
-      union (select * from w where window_end > dedup_window_start_1($4, $5) order by window_end limit 3)
+from ((select * from w where window_end <= dedup_window_start($4, $5) order by window_end desc limit 3)
+      union (select * from w where window_end > dedup_window_start($4, $5) order by window_end limit 3)
       union (select * from w order by window_end desc limit 1)) d
 where exists (select from w offset 9)`
 
 const nearbySightingsSQL = sightingColumns + `
-from (select (e.event).* from unnest($3::timestamptz[]) first, dedup_row_events_1($1, $2, first) e) d
+from (select (e.event).* from unnest($3::timestamptz[]) first, dedup_row_events($1, $2, first) e) d
 order by d.seen_at, ` + tie + ` limit $4`
 
 // nearbyEvents returns the windows around q.Near, or no row if the whole history must be read.

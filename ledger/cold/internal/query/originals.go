@@ -29,7 +29,7 @@ const originalCountsSQL = `
 select x.nth, d.retry_count, d.drift_count, d.last_seen_at
 from unnest($1::text[], $2::text[], $3::timestamptz[], $4::integer[]) x(scope, key, first, nth)
 cross join lateral (select d.* from dedup_ledger d
-    where d.h = dedup_digest_1(x.scope, x.key) and d.scope = x.scope and d.key = x.key and d.first_seen_at = x.first and d.alias_of is null
+    where d.h = dedup_digest(x.scope, x.key) and d.scope = x.scope and d.key = x.key and d.first_seen_at = x.first and d.alias_of is null
     limit 1) d`
 
 // finishSearch is finish, and gives each alias the counters of its original, where

@@ -24,15 +24,15 @@ func OpenRejection(tenants string) string {
 // rejected deliveries of a parameter's tenants.
 func Queue(tenants string) string {
 	return `(select * from dedup_sighting union all
-    select i.* from dedup_decision r, dedup_rejection_item_1(r) i where ` + OpenRejection(tenants) + `)`
+    select i.* from dedup_decision r, dedup_rejection_item(r) i where ` + OpenRejection(tenants) + `)`
 }
 
-// $1, $2: scopes and keys. dedup_give_back_1 describes the facts.
+// $1, $2: scopes and keys. dedup_give_back describes the facts.
 const rejectionsSQL = `
-select dedup_rejection_id_1(f.delivery, decode(f.sha256, 'hex')), a.actor, a.reason, a.at,
+select dedup_rejection_id(f.delivery, decode(f.sha256, 'hex')), a.actor, a.reason, a.at,
        coalesce(f."deliveredAt", a.at), coalesce(f."offset", 0),
        coalesce((select d.item_state from dedup_decision d
-                 where d.id = dedup_rejection_id_1(f.delivery, decode(f.sha256, 'hex'))), ''),
+                 where d.id = dedup_rejection_id(f.delivery, decode(f.sha256, 'hex'))), ''),
        a.scope, a.key, (a.detail->>'firstSeenAt')::timestamptz, decode(f.sha256, 'hex'), decode(f.version, 'hex'),
        f.topic, coalesce(f.partition, 0), f.delivery ~ '^[0-9a-f-]{36}$',
        case when f.topic is null and not f.released
@@ -49,7 +49,7 @@ order by a.at`
 const standingSQL = `
 select v.topic, v.partition, v."offset"
 from (select distinct * from unnest($1::text[], $2::text[], $3::timestamptz[]) m (scope, key, first)) m,
-     dedup_versions_1(m.scope, m.key, m.first) v
+     dedup_versions(m.scope, m.key, m.first) v
 where not v.rejected and not v.queued and v.topic is not null`
 
 type rawRecord struct {

@@ -167,7 +167,8 @@ func finishSeen(ctx context.Context, q snapshot, rows []seen) ([]ledger.RecordEv
 	if err != nil {
 		return nil, err
 	}
-	all, events := make([]ledger.RecordEvent, len(rows)), make([]*ledger.RecordEvent, len(rows))
+	all := make([]ledger.RecordEvent, len(rows))
+	events := make([]*ledger.RecordEvent, len(rows))
 	for i := range rows {
 		all[i], events[i] = rows[i].RecordEvent, &all[i]
 		all[i].NameReused = s.nameReused(&all[i].Origin)

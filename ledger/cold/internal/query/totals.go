@@ -12,7 +12,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// The days from $1 to $2 that have valid sums; see dedup_sum_day_1.
+// The days from $1 to $2 that have valid sums; see dedup_sum_events.
 const summedDaysSQL = `
 select t, t + interval '24 hours'
 from generate_series((select min(day) from dedup_day where ` + ByTime + ` and day >= $1),

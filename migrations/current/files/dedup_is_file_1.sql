@@ -1,6 +1,0 @@
--- Says whether a kind is that of a file without a number; see docalias.UnknownFile. The planner inlines it.
-create or replace function dedup_is_file_1(p_kind text) returns boolean
-language sql immutable
-as $$
-    select coalesce(p_kind in ('file', 'file.once', 'file.copy'), false)
-$$;

@@ -1,8 +1,0 @@
--- Returns a text that the files of one sender share, like docalias.Sender.ID. The planner inlines it.
-create or replace function dedup_sender_id_1(p_flow text, p_sent_by text, p_id text) returns text
-language sql immutable
-as $$
-    select case when public.dedup_sender_1(p_sent_by, p_id) = public.dedup_transport_sender_1(p_id)
-                then public.dedup_transport_sender_1(p_id)
-                else p_flow || '/' || p_sent_by end
-$$;

@@ -1,0 +1,22 @@
+-- Returns the events of one row, without reading those of its key's other rows. The planner inlines it.
+--
+--   p_scope, p_key, p_first  the row: ledger scope, primary key, first_seen_at
+--   place, version           the event's ctid and xmin
+--   event                    all its columns
+create or replace function dedup_row_events(p_scope text, p_key text, p_first timestamptz) returns table (
+    place tid, version xid, seen_at timestamptz, key text, row_key text, matched text,
+    status text, state text, reason text,
+    origin_topic uuid, origin_partition integer, origin_epoch integer, origin_offset bigint, event dedup_sighting
+)
+language sql stable
+as $$
+    select s.ctid, s.xmin, s.seen_at, s.key::text, s.row_key::text, s.matched::text,
+           s.status::text, s.state::text, s.reason::text,
+           s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset, s
+    from public.dedup_sighting s
+    -- The first two conditions have the form in which the index holds them. The third is exact.
+    where s.row_first_seen_at at time zone 'UTC' = p_first at time zone 'UTC'
+      and hashtext(coalesce(s.row_key, s.key)) = hashtext(p_key)
+      and (s.scope, coalesce(s.row_key, s.key)) is not distinct from (p_scope, p_key)
+    offset 0
+$$;

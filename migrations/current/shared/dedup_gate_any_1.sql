@@ -1,6 +1,0 @@
--- Tells dedup_lock_scopes_1 to lock scopes of any ingress, and to leave their ingress as it is. An import does that.
-create or replace function dedup_gate_any_1() returns smallint
-language sql immutable parallel safe
-as $$
-    select public.dedup_gate_import_1()
-$$;

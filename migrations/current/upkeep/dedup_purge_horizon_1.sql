@@ -1,9 +1,0 @@
--- Returns the time from which purge_after counts back: now, or when the slowest consumer group
--- last had no lag. A record that waits in a raw topic may be a duplicate of any later window.
-create or replace function dedup_purge_horizon_1() returns timestamptz
-language sql stable
-set search_path = pg_catalog, public, pg_temp
-as $$
-    select least(now(), min(coalesce(c.caught_up_at, 'epoch')))
-    from dedup_filtered_positions_1() p left join dedup_caught_up c using (group_name)
-$$;
