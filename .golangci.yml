@@ -5,7 +5,7 @@ version: "2"
 run:
   timeout: 0s # none: .ci/run lints at the lowest priority, so it may end only after the tests
   tests: true
-  build-tags: [docker, faultpoints, long, schemathesis, tools]
+  build-tags: [docker, faultpoints, long, releases, schemathesis, tools]
   modules-download-mode: readonly
   allow-parallel-runners: true
 

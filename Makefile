@@ -147,7 +147,7 @@ long-integration: ## test-slow in ./integration
 	@$(NATIVE) test-slow PACKAGES=./integration
 long-packages: ## test-slow in all other packages
 	@$(NATIVE) test-slow PACKAGES='$(call all_but,integration)'
-long-releases: services ## the upgrade tests for every release; CI has the oldest and the two newest
+long-releases: services ## the tests that build and run the releases; CI has only their dumps
 	@DEDUP_TEST_SERVICES=native $(WITH_SERVICES) $(SUITE) releases $(TESTFLAGS)
 long-race-integration: ## the race detector on the unmarked tests of ./integration/...
 	@$(NATIVE) test TESTFLAGS='-race -count=1 $(TESTFLAGS)' PACKAGES=./integration/...

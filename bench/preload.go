@@ -49,7 +49,14 @@ func preload(ctx context.Context, c *pgx.Conn, rows, months int64) error {
 
 func loadMonth(ctx context.Context, c *pgx.Conn, month time.Time, from, to int64) error {
 	const step = 2_000_000
-	if _, err := c.Exec(ctx, "select dedup_month($1)", month); err != nil {
+
+	// The ledger can be that of a release whose functions have numbers.
+	const findFunction = "select coalesce(to_regproc('dedup_month'), to_regproc('dedup_month_1'))::text"
+	var createMonth string
+	if err := c.QueryRow(ctx, findFunction).Scan(&createMonth); err != nil {
+		return err
+	}
+	if _, err := c.Exec(ctx, "select "+createMonth+"($1)", month); err != nil {
 		return err
 	}
 	for ; from < to; from += step {

@@ -8,9 +8,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"dedupledger/internal/dev/released"
-	"dedupledger/ledger"
 )
 
 // mixedQueue leaves 50 open items. It also returns the amounts that the consumer must get for each invoice.
@@ -54,16 +51,4 @@ func TestClerkFollowsTheAdvice(t *testing.T) {
 		got[m[1]] += " " + m[2]
 	}
 	require.Equal(t, want, got)
-}
-
-func TestUpgradeNamesOpenOtherDocuments(t *testing.T) {
-	t.Parallel()
-	o := withOperatorTopic(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: billingRule}))
-	o.grant(t)
-	o.releasedCommand(t, released.V040, []string{"DEDUP_POSTGRES_URL=" + o.db.OwnerURL}, "migrate", "up")
-	o.releasedCommand(t, released.V040, nil, "topics", "ensure", o.raw[0])
-	o.f = o.startReleased(t, released.V040, 0)
-	at := o.feed(t, bill(1, "R1", 100, usualAccount), bill(1, "R2", 100, usualAccount), bill(1, "R1", 90, usualAccount), bill(2, "R1", 80, usualAccount))
-	o.upgrade(t)
-	require.Equal(t, []string{at[1].String()}, o.openItems(t, "reason", ledger.ReasonOtherDocument))
 }

@@ -3,26 +3,10 @@
 package integration
 
 import (
-	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"dedupledger/internal/dev/released"
 )
-
-func TestNoRejectionWhileAnOlderFilterRuns(t *testing.T) {
-	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
-	old := o.startReleased(t, released.V060, 0)
-	place := o.feed(t, versions("acme:x", "k", "a")...)[0].String()
-	o.f = o.start(t, 1)
-	o.refused(t, "older release", "reject", place)
-	old.term(t)
-	until(t, "the rejection succeeds", func(context.Context) (bool, error) { return o.act(t, "reject", place).code == 0, nil })
-	o.feed(t, versions("acme:x", "k", "a", "a")...)
-	require.Equal(t, "a a", o.cleanValues(t))
-}
 
 func TestAClerkRejectsADelivery(t *testing.T) {
 	t.Parallel()

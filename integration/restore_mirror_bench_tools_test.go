@@ -20,7 +20,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
@@ -28,17 +27,13 @@ import (
 )
 
 // BenchmarkRetireMemory reports the peak RSS of `dedup topics retire` on a complete mirror of a
-// splitting hub, beside that of the release which kept every record: -benchtime 1x.
+// splitting hub: -benchtime 1x.
 func BenchmarkRetireMemory(b *testing.B) {
 	m := newLongMirror(b)
-	earlier, err := released.V0100.Program(b.Context())
-	require.NoError(b, err)
-
 	for _, documents := range []int64{400_000, 1_200_000} {
 		b.Run(fmt.Sprint(documents), func(b *testing.B) {
 			m.growTo(b, documents)
 			b.ReportMetric(m.peakOfRetire(b, m.dedup.Path), "MB")
-			b.ReportMetric(m.peakOfRetire(b, earlier), "MB-of-0.10.0")
 		})
 	}
 }

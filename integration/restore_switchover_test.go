@@ -13,7 +13,6 @@ import (
 
 	"dedupledger/integration/proxy"
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/released"
 )
 
 // at returns the database as it is reached at another host and port.
@@ -66,29 +65,6 @@ func TestSwitchoverAndBackWithRollingURLChange(t *testing.T) {
 		require.Equal(t, "NEW", api.check(t, "", "acme:api", round, shaOne).verdict())
 		one, two = two, one
 	}
-}
-
-func TestMarkOfRelease040IsLiftedAfterASwitchover(t *testing.T) {
-	t.Parallel()
-	b, one, two := bundleOnPair(t, setup{Partitions: 1, Unprepared: true, Flows: readsX12})
-	o, env := &operated{bundle: b}, expiresSoon(oneSession, "DEDUP_PROCESSOR_SLOT=1")
-	o.releasedCommand(t, released.V040, []string{"DEDUP_POSTGRES_URL=" + o.db.OwnerURL}, "migrate", "up")
-	o.releasedCommand(t, released.V040, nil, "topics", "ensure", o.raw[0])
-	old := o.startReleased(t, released.V040, 0, oneSession)
-	first := in0(order("acme:edifact", "1", 5))
-	o.verdictsOf(t, first)
-	o.switchOver(t, one, two)
-	program, err := released.V040.Program(t.Context())
-	require.NoError(t, err)
-	o.launchCommand(t, program, "run", env...).requireRefused(t, "is a copy")
-	old.kill(t)
-
-	o.upgrade(t)
-	api := o.launchServe(t)
-	api.awaitReason(t, "start a filter")
-	o.start(t, 0, oneSession)
-	require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, first))
-	api.awaitReady(t)
 }
 
 // The clone is promoted like the new primary, and starts first.
@@ -145,29 +121,6 @@ func TestFormerPrimaryIsRefusedWhenItReturns(t *testing.T) {
 	require.NoError(t, one.Promote(t.Context()))
 	o.start(t, 0, oneSession)
 	require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, second))
-}
-
-func TestReleasesReadTheMarkersAfterATakeover(t *testing.T) {
-	t.Parallel()
-	forEachRelease(t, func(t *testing.T, r released.Release) {
-		o := &operated{bundle: newReleasedBundle(t, r, setup{Partitions: 1, Flows: readsX12})}
-		send := func(f *filter, number, verdict string) {
-			require.Equal(t, []string{verdict}, o.verdictsOf(t, in0(order("acme:edifact", number, 5))))
-			f.requireOffsetsAccepted(t)
-			f.term(t)
-			o.vacate(t)
-		}
-		send(o.startReleased(t, r, 0, oneSession), "1", "NEW")
-		o.upgrade(t)
-		former := o.db
-		o.moveTo(t, o.copyDatabase(t, "moved"))
-		send(o.start(t, 0, oneSession), "2", "NEW")
-		send(o.startReleased(t, r, 0, oneSession), "2", "SEEN")
-
-		o.moveTo(t, former)
-		o.asOwner(t, `update dedup_home set newest_generation = 0`) // only the release's marker tells
-		o.launch(t, 0, oneSession).requireRefused(t, wasReplaced)
-	})
 }
 
 func TestHoldThroughAPortForwardAfterARestart(t *testing.T) {

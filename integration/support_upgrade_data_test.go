@@ -27,3 +27,13 @@ func (b *bundle) registerCached(t *testing.T, f *filter, key string) answered {
 	})
 	return first
 }
+
+// requireOffsetsAccepted requires that the filter recognized the offset markers
+// of its predecessor and had nothing to recover from the output topics.
+func (f *filter) requireOffsetsAccepted(t *testing.T) {
+	t.Helper()
+	_, metrics, err := f.get(t.Context(), "/metrics")
+	require.NoError(t, err)
+	require.Contains(t, metrics, "dedup_foreign_offsets_total{")
+	require.NotRegexp(t, `(?m)^dedup_(foreign_offsets|learned_records)_total\S* [1-9]`, metrics)
+}

@@ -33,9 +33,8 @@ type lifeHub struct {
 	sent    []*arrival
 	items   map[int64]bool // the offsets that have had an open item
 
-	// The program at this path activates the rules before round movesIn, so the hub has its key version.
-	activator string
-	movesIn   int
+	// Before this round, the hub keeps the rules and the key version of the release that installed it.
+	movesIn int
 
 	alwaysWraps bool // that key version opens packages too
 
@@ -52,15 +51,13 @@ func (h *lifeHub) live(path string, backUp, restore int) {
 	h.items = map[int64]bool{}
 	var backup *devservices.Database
 	for h.round = range rounds {
-		if h.current = h.round >= h.olderRounds; h.round == h.olderRounds {
-			h.upgrade()
-		}
+		h.current = h.round >= h.olderRounds
 		for _, n := range h.tenants {
 			n.opensTar = h.current && h.round >= h.movesIn
 			n.wraps = n.opensTar || h.alwaysWraps
 		}
 		require.NoError(h.t, h.config().Write(h.program.Config))
-		h.activate()
+		h.upgradeAndActivate()
 		if h.round == 0 && h.current {
 			h.importHistory()
 		}
@@ -83,14 +80,22 @@ func (h *lifeHub) restore(backup *devservices.Database) {
 	require.NoError(h.t, h.program.Migrate(h.t.Context(), h.db.OwnerURL))
 }
 
-func (h *lifeHub) activate() {
-	p := h.program
-	if h.round < h.movesIn {
-		p.Path = h.activator
+// upgradeAndActivate does what is due at the start of a round.
+func (h *lifeHub) upgradeAndActivate() {
+	if h.round == 0 && h.movesIn > 0 {
+		h.activate() // with the release
 	}
-	said, err := p.Command(h.t.Context(), "config", "activate", "--reason", fmt.Sprint("round ", h.round))
-	require.NoError(h.t, err)
-	if h.activator != "" {
+	if h.round == h.olderRounds {
+		h.upgrade()
+	}
+	if h.round >= h.movesIn {
+		h.activate()
+	}
+}
+
+func (h *lifeHub) activate() {
+	said := h.command("config", "activate", "--reason", fmt.Sprint("round ", h.round))
+	if h.movesIn > 0 {
 		require.Equal(h.t, h.round == h.movesIn, strings.Contains(said, "Key version"), said)
 	}
 }

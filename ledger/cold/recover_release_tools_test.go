@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -38,6 +39,7 @@ func TestRecoveryEqualsTheOneOutputAtATime(t *testing.T) {
 // recoveryOfRelease returns the source of a release's dedup_learn and its own steps.
 func recoveryOfRelease(t *testing.T, release released.Release) (functions []string) {
 	t.Helper()
+	functions = []string{referenceOutputSQL}
 	dir := t.TempDir()
 	require.NoError(t, release.Unpack(t.Context(), dir))
 	for _, pattern := range []string{"dedup_learn_*.sql", "dedup_displace_*.sql", "dedup_early_duplicates_*.sql"} {
@@ -47,10 +49,26 @@ func recoveryOfRelease(t *testing.T, release released.Release) (functions []stri
 		for _, file := range files {
 			text, err := os.ReadFile(file)
 			require.NoError(t, err)
-			functions = append(functions, string(text))
+			functions = append(functions, withTodaysNames(string(text)))
 		}
 	}
 	return functions
+}
+
+// The argument of the release's steps.
+const referenceOutputSQL = `
+create type reference_output as (
+    line integer, topic uuid, partition integer, epoch integer, "offset" bigint,
+    status text, reason text, observed boolean, account text, source text,
+    scope text, key text, h bigint, aliases text[], alias_h bigint[], matched text,
+    bytes bigint, payload bytea, mode text, canonical bytea,
+    first_seen_at timestamptz, expires_at timestamptz, record_time timestamptz, window_end timestamptz
+)`
+
+// withTodaysNames takes the numbers out of the names of functions and types.
+func withTodaysNames(sql string) string {
+	sql = strings.ReplaceAll(sql, "dedup_output_1", "reference_output")
+	return regexp.MustCompile(`\b(dedup_[a-z_]+)_[0-9]+\b`).ReplaceAllString(sql, "$1")
 }
 
 // withReopenedEarlierRows corrects the release, which left an earlier row of a reopened key open.

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"dedupledger/internal/dev/released"
 )
 
 // failoverFaults are sequences that release 0.10.0 fails, each with the kind of its violation.
@@ -63,18 +61,4 @@ func TestAMirrorLacksADeliveryThatWentByKey(t *testing.T) {
 		onlyHeld,
 	}))
 	require.Zero(t, onlyHeld.counts["retire asked for "+askJudgeAgain])
-}
-
-// Release 0.10.0 judges everything behind a record without an output again, holds the resends of
-// deliveries that the mirror lacks, and filters one raw topic while the keys of another are missing.
-func TestTheOracleFindsTheFailoverFaultsOfRelease0100(t *testing.T) {
-	t.Parallel()
-	path, err := released.V0100.Program(t.Context())
-	require.NoError(t, err)
-
-	jobs := failoverJobs(t)
-	require.Error(t, hiredFor(t, path, campaign{}, 2).conduct(t.Context(), jobs))
-	for i, j := range jobs {
-		requireViolation(t, failoverFaults[i].kind, j.err)
-	}
 }

@@ -139,6 +139,14 @@ func (o *options) programPath(ctx context.Context) (string, error) {
 	return all[i].Program(ctx)
 }
 
+// previousPath returns the program that an upgrade to the one at path replaces.
+func (o *options) previousPath(ctx context.Context, path string) (string, error) {
+	if o.release != "" { // the last release may be newer
+		return path, nil
+	}
+	return released.Last().Program(ctx)
+}
+
 func (o *options) conduct(ctx context.Context) (err error) {
 	jobs, err := o.jobs()
 	if err != nil {
@@ -154,11 +162,13 @@ func (o *options) conduct(ctx context.Context) (err error) {
 		return err
 	}
 	if o.steady {
-		if o.campaign.steady, err = newSteadyOptions(ctx, o.patience); err != nil {
+		previous, err := o.previousPath(ctx, path)
+		if err != nil {
 			return err
 		}
-		if o.release != "" { // the last release may be newer
-			o.campaign.steady.previous = path
+		o.campaign.steady, err = newSteadyOptions(ctx, previous, o.patience)
+		if err != nil {
+			return err
 		}
 	}
 	services, err := devservices.Start(ctx, devservices.Options{Connect: docker.Connect})

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/released"
 	"dedupledger/internal/dev/rig"
 )
 
@@ -36,15 +35,12 @@ type steadyOptions struct {
 	alerts   alertRules
 }
 
-func newSteadyOptions(ctx context.Context, patience time.Duration) (o *steadyOptions, err error) {
+func newSteadyOptions(ctx context.Context, previous string, patience time.Duration) (o *steadyOptions, err error) {
 	if patience <= 0 || patience > stepLimit/2 {
 		return nil, fmt.Errorf("-patience must be above 0 and at most %s", stepLimit/2)
 	}
-	o = &steadyOptions{patience: patience}
-	if o.alerts, err = loadAlertRules(ctx); err != nil {
-		return nil, err
-	}
-	o.previous, err = released.Last().Program(ctx)
+	o = &steadyOptions{previous: previous, patience: patience}
+	o.alerts, err = loadAlertRules(ctx)
 	return o, err
 }
 

@@ -218,9 +218,14 @@ func (s *steady) upgrade(ctx context.Context, _ step) error {
 	if err := s.sendInvoice(ctx, step{variant: "transactional"}); err != nil {
 		return err
 	}
+	sameVersion := s.program == s.latest
 	s.program = s.latest
 	if err := s.dedup().Migrate(ctx, s.database.OwnerURL); err != nil {
 		return violated("refused", "%v", err)
 	}
-	return s.roll(ctx)
+	if sameVersion {
+		return s.roll(ctx)
+	}
+	// The migration has stopped the release's filters, or they are about to end.
+	return s.restartFilters(ctx, step{variant: "kill"})
 }

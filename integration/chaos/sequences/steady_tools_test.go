@@ -7,11 +7,15 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/integration/program"
 )
 
 func TestSteadySequences(t *testing.T) {
 	t.Parallel()
-	options, err := newSteadyOptions(t.Context(), defaultPatience)
+	path, err := program.Path()
+	require.NoError(t, err)
+	options, err := newSteadyOptions(t.Context(), path, defaultPatience)
 	require.NoError(t, err)
 	var jobs []*job
 	for name, text := range map[string]string{

@@ -1,8 +1,8 @@
 // Package released builds the released versions from Git history, for the
-// upgrade tests and the benchmarks. A test that calls
-// Program or Unpack needs git, and therefore the build tag tools or long.
+// upgrade tests and the benchmarks. A test that calls Program has the build tags
+// tools and releases, which keep it out of CI. Unpack needs only git, and the tag tools.
 //
-//	for _, r := range released.Tested() {
+//	for _, r := range released.All() {
 //		program, err := r.Program(ctx)
 //	}
 package released
@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 )
@@ -44,16 +43,6 @@ var (
 // All returns the releases, oldest first.
 func All() []Release {
 	return []Release{V010, V020, V030, V040, V050, V060, V070, V080, V090, V0100, V0110}
-}
-
-// Tested returns the releases that the compatibility check and the upgrade tests build: the oldest
-// and the two newest. With DEDUP_TEST_RELEASES=all, as in `make long-releases`, it returns All.
-func Tested() []Release {
-	all := All()
-	if os.Getenv("DEDUP_TEST_RELEASES") == "all" {
-		return all
-	}
-	return slices.Delete(all, 1, len(all)-2)
 }
 
 // Last returns the newest release.

@@ -55,9 +55,12 @@ func TestCIRunsNoTestTwice(t *testing.T) {
 
 func TestLongReleasesRunsWhatCILeavesOut(t *testing.T) {
 	t.Parallel()
-	long := "\n" + strings.Join(suite(t, "releases", ""), "\n")
-	leftOut := regexp.MustCompile(`(?m)^Test\w+`).FindAllString(readRoot(t, ".ci/older-releases.txt"), -1)
-	for _, test := range append(leftOut, "TestUpgradeAndRollBack") {
-		require.Contains(t, long, "\n"+test+" ")
+	long := suite(t, "releases", "")
+	ci := slices.Concat(suite(t, "quick", ""), suite(t, "full", ""))
+	isUpgradeTest := func(test string) bool { return strings.HasPrefix(test, "TestUpgradeKeepsTheInvariants ") }
+
+	require.True(t, slices.ContainsFunc(long, isUpgradeTest))
+	for _, test := range long {
+		require.NotContains(t, ci, test)
 	}
 }

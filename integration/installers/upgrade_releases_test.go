@@ -1,4 +1,4 @@
-//go:build tools
+//go:build tools && releases
 
 package installers
 
@@ -38,8 +38,7 @@ func TestAnUpgradeKeepsItsKeysUntilTheHubIsMoved(t *testing.T) {
 			first, topics := s.send(t, "acme:as2", inbox), s.topics(t)
 			require.NotEqual(t, version5Verdicts, verdicts(first))
 
-			s.binary = current(t)
-			s.up(t, files.upgraded)
+			s.upgrade(t, files.upgraded)
 			require.Equal(t, topics, s.topics(t))
 			require.Equal(t, verdicts(first), verdicts(s.send(t, "beta:as2", inbox)), "a new tenant")
 			clean := s.clean(t)
@@ -59,8 +58,8 @@ func TestAnUpgradeKeepsItsKeysUntilTheHubIsMoved(t *testing.T) {
 // The preset under key version 5 reads neither the payment file nor its ZIP.
 const version5Verdicts = "NEW NEW SEEN NEW NEW DRIFT NEW SEEN INVALID INVALID INVALID"
 
-// The last release installs a hub with the preset and splitting. Each program must hold the resends of the other.
-func TestAHubWithThePresetIsUpgradedAndRolledBack(t *testing.T) {
+// The last release installs a hub with the preset and splitting. Its files are still held after the upgrade.
+func TestAHubWithThePresetIsUpgraded(t *testing.T) {
 	t.Parallel()
 	old := t.TempDir()
 	require.NoError(t, released.Last().Unpack(t.Context(), old))
@@ -72,15 +71,19 @@ func TestAHubWithThePresetIsUpgradedAndRolledBack(t *testing.T) {
 	first, topics := s.send(t, "acme:as2", inbox), s.topics(t)
 	require.Equal(t, inboxVerdicts, verdicts(first))
 
-	replace := func(binary, files, known, added string) {
-		clean := s.clean(t)
-		s.binary = binary
-		s.up(t, compose(t, files))
-		require.Equal(t, topics, s.topics(t))
-		require.Equal(t, keys(first), keys(s.send(t, known+":sftp", inbox)))
-		require.Equal(t, clean, s.clean(t), "resends of %s over another channel", known)
-		require.Equal(t, inboxVerdicts, verdicts(s.send(t, added+":as2", inbox)), added)
-	}
-	replace(current(t), checkout, "acme", "beta")
-	replace(oldBinary, old, "beta", "gamma")
+	clean := s.clean(t)
+	s.upgrade(t, compose(t, checkout))
+	require.Equal(t, topics, s.topics(t))
+	require.Equal(t, keys(first), keys(s.send(t, "acme:sftp", inbox)))
+	require.Equal(t, clean, s.clean(t), "resends over another channel")
+	require.Equal(t, inboxVerdicts, verdicts(s.send(t, "beta:as2", inbox)))
+}
+
+// upgrade stops a release's filter, and starts the current program.
+func (s *site) upgrade(t *testing.T, all containers) {
+	t.Helper()
+	require.NoError(t, s.filter.Terminate(t.Context()))
+	s.filter = nil
+	s.binary = current(t)
+	s.up(t, all)
 }

@@ -1,4 +1,4 @@
-//go:build tools
+//go:build tools && releases
 
 package integration
 
@@ -23,8 +23,8 @@ func TestAChangeStreamMovesToKeyVersion4(t *testing.T) {
 	}
 	old := b.startReleased(t, released.V040, 0)
 	send(rowChange("d", 10, 0, 1), tombstone(), rowChange("c", 20, 1, 1), rowChange("d", 10, 0, 2))
-	b.upgrade(t)
 	old.term(t)
+	b.upgrade(t)
 	b.command(t, nil, "config", "activate")
 	b.start(t, 0, patient)
 	send(tombstone(), rowChange("c", 20, 1, 2), rowChange("d", 10, 0, 3), tombstone(), rowChange("c", 20, 1, 3))

@@ -1,4 +1,4 @@
-//go:build tools
+//go:build tools && releases
 
 package integration
 
@@ -20,8 +20,7 @@ func TestFailoverAndRestoreOfRelease030(t *testing.T) {
 	o := withOperatorTopic(t, b)
 	o.grant(t)
 	owner := func(b *bundle) []string { return []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL} }
-	o.releasedCommand(t, released.V030, owner(b), "migrate", "up")
-	o.releasedCommand(t, released.V030, nil, "topics", "ensure", o.raw[0])
+	o.installRelease(t, released.V030)
 	o.f = o.startReleased(t, released.V030, 0, oneSession)
 	kept, reopened, erased := order("acme:edifact", "1", 5), keyed("acme:rest", "a", []byte("x")), order("beta:edifact", "1", 5)
 	changed := o.feed(t, kept, reopened, erased, order("acme:edifact", "1", 6))[3]
@@ -40,9 +39,9 @@ func TestFailoverAndRestoreOfRelease030(t *testing.T) {
 		o.releasedCommand(t, released.V030, owner(b), "tenant", "hold", "acme", "--reason", why)
 	}
 
+	o.f.term(t)
 	o.upgrade(t)
 	require.Contains(t, o.runAsOwner(t, "tenant", "hold", "acme", "--release", "--name", "court order"), "tax audit")
-	o.f.term(t)
 	o.f = o.start(t, 0, oneSession)
 	o.awaitSQL(t, `select bool_and(replay_lsn >= pg_current_wal_flush_lsn()) from pg_stat_replication`)
 	require.NoError(t, primary.Stop(t.Context()))
@@ -73,4 +72,26 @@ func TestFailoverAndRestoreOfRelease030(t *testing.T) {
 	s.runAsOwner(t, "copy", "declare")
 	s.f = s.start(t, 0, oneSession)
 	require.Equal(t, []string{"SEEN", "SEEN"}, s.verdictsOf(t, in(0, kept, erased)...), "production's receipts do not apply")
+}
+
+func TestMarkOfRelease040IsLiftedAfterASwitchover(t *testing.T) {
+	t.Parallel()
+	b, one, two := bundleOnPair(t, setup{Partitions: 1, Unprepared: true, Flows: readsX12})
+	o, env := &operated{bundle: b}, expiresSoon(oneSession, "DEDUP_PROCESSOR_SLOT=1")
+	o.installRelease(t, released.V040)
+	old := o.startReleased(t, released.V040, 0, oneSession)
+	first := in0(order("acme:edifact", "1", 5))
+	o.verdictsOf(t, first)
+	o.switchOver(t, one, two)
+	program, err := released.V040.Program(t.Context())
+	require.NoError(t, err)
+	o.launchCommand(t, program, "run", env...).requireRefused(t, "is a copy")
+	old.kill(t)
+
+	o.upgrade(t)
+	api := o.launchServe(t)
+	api.awaitReason(t, "start a filter")
+	o.start(t, 0, oneSession)
+	require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, first))
+	api.awaitReady(t)
 }

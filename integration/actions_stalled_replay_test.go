@@ -1,5 +1,3 @@
-//go:build tools
-
 package integration
 
 import (
@@ -9,21 +7,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/dev/released"
 )
 
-// Release 0.1.0 filters beside the actions, and later recovers from a clean topic that
-// holds their records. A stalled replay wakes up after another has finished its work.
-func TestActionsBesideTheLastRelease(t *testing.T) {
+// A stalled replay wakes up after another has finished its work. After a restore, the filter
+// recovers from a clean topic that holds the records of a release, a redrive and that replay.
+//
+//suite:full
+func TestAStalledReplayAndARestore(t *testing.T) {
 	t.Parallel()
 	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, NoTopics: true})
 	o := operate(t, b, true)
-	startOld := func() *filter { // it accepts only the default name
-		o.edit(t, "  operator:", "  #operator:")
-		defer o.edit(t, "  #operator:", "  operator:")
-		return o.startReleased(t, released.V010, 1)
-	}
-	old := startOld()
+	o.f = o.start(t, 0)
 	o.asOwner(t, `insert into dedup_scope (scope, gate) values ('acme:api', 2)`)
 	refused := order("acme:api", "1", 5)
 	accepted := refused.Want
@@ -42,7 +36,6 @@ func TestActionsBesideTheLastRelease(t *testing.T) {
 	o.due("replay r", drift)
 	o.due("redrive", dead)
 
-	o.f = o.start(t, 0)
 	require.Equal(t, client.StateReleased, o.resent(t, "release", drift.String()).State)
 	require.Equal(t, "NEW", o.resent(t, "redrive", dead.String()).Verdict)
 	replay := []string{"replay", "--topic", o.raw[0], "--offsets", "0:0-21", "--id", "r"}
@@ -55,10 +48,9 @@ func TestActionsBesideTheLastRelease(t *testing.T) {
 	require.Zero(t, code, log)
 
 	o.f.term(t)
-	old.term(t)
 	o.vacate(t)
 	o.putBack(t, pg, backup)
-	startOld()
+	o.f = o.start(t, 0)
 	o.feed(t, orders[0], order("acme:api", "1", 5))
 	o.verify(t)
 }

@@ -1,4 +1,4 @@
-//go:build tools || long
+//go:build tools && releases
 
 package integration
 
@@ -15,7 +15,7 @@ import (
 	"dedupledger/migrations"
 )
 
-// forEachRelease runs test once for each of released.Tested, in parallel.
+// forEachRelease runs test once for each release, in parallel.
 func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 	t.Helper()
 	forEachReleaseFrom(t, released.V010, test)
@@ -24,7 +24,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 // forEachReleaseFrom leaves out the releases before first.
 func forEachReleaseFrom(t *testing.T, first released.Release, test func(*testing.T, released.Release)) {
 	t.Helper()
-	for _, r := range released.Tested() {
+	for _, r := range released.All() {
 		if r.Schema < first.Schema {
 			continue
 		}
@@ -41,10 +41,35 @@ func newReleasedBundle(t *testing.T, r released.Release, s setup) *bundle {
 	t.Helper()
 	s.Unprepared = true
 	b := newBundle(t, s)
+	b.installRelease(t, r)
+	return b
+}
+
+// operateRelease is newReleasedBundle with an operator topic, which 0.1.0 lacks.
+func operateRelease(t *testing.T, r released.Release, s setup) *operated {
+	t.Helper()
+	s.Unprepared = true
+	o := withOperatorTopic(t, newBundle(t, s))
+	o.grant(t)
+	o.installRelease(t, r)
+	return o
+}
+
+func (b *bundle) installRelease(t *testing.T, r released.Release) {
+	t.Helper()
 	b.releasedCommand(t, r, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "migrate", "up")
 	b.releasedCommand(t, r, nil, append([]string{"topics", "ensure"}, b.raw...)...)
 	require.Equal(t, r.Schema, b.schemaVersion(t))
-	return b
+}
+
+// addTodaysNames lets the tests' SQL fill the ledger of a release whose functions have numbers.
+func (b *bundle) addTodaysNames(t *testing.T) {
+	t.Helper()
+	b.asOwner(t, `set check_function_bodies = off;
+		create schema todays;
+		create function todays.dedup_month(timestamptz) returns void language sql as 'select public.dedup_month_1($1)';
+		create function todays.dedup_digest(text, text) returns bigint language sql as 'select public.dedup_digest_1($1, $2)';
+		alter role current_user in database `+b.db.Name+` set search_path = public, todays`)
 }
 
 // releasedCommand runs a command of a release and requires exit code 0.
@@ -72,7 +97,7 @@ func (b *bundle) startReleased(t *testing.T, r released.Release, slot int, env .
 }
 
 // upgrade applies the current migrations and requires every value of every
-// existing ledger row to survive. Nothing may be registered while it runs.
+// existing ledger row to survive. Stop the release first.
 func (b *bundle) upgrade(t *testing.T) {
 	t.Helper()
 	const rows = `select coalesce(jsonb_agg(d), '[]') from dedup_ledger d`
@@ -85,16 +110,6 @@ func (b *bundle) upgrade(t *testing.T) {
 func (b *bundle) schemaVersion(t *testing.T) int64 {
 	t.Helper()
 	return ask[int64](t, b, "select max(version_id) from dedup_migration")
-}
-
-// requireOffsetsAccepted requires that the filter recognized the offset markers
-// of its predecessor and had nothing to recover from the output topics.
-func (f *filter) requireOffsetsAccepted(t *testing.T) {
-	t.Helper()
-	_, metrics, err := f.get(t.Context(), "/metrics")
-	require.NoError(t, err)
-	require.Contains(t, metrics, "dedup_foreign_offsets_total{")
-	require.NotRegexp(t, `(?m)^dedup_(foreign_offsets|learned_records)_total\S* [1-9]`, metrics)
 }
 
 // requireCached requires the first answer about a key to come from Redis, and

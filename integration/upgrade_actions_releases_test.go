@@ -1,4 +1,4 @@
-//go:build tools
+//go:build tools && releases
 
 package integration
 
@@ -9,15 +9,13 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/dev/released"
+	"dedupledger/ledger"
 )
 
 // Release 0.2.0 opened an item for each identical copy, and its receipts have no topic ID.
 func TestUpgradeKeepsReviewItemsUsable(t *testing.T) {
 	t.Parallel()
-	o := withOperatorTopic(t, newBundle(t, setup{Partitions: 1, Unprepared: true}))
-	o.grant(t)
-	o.releasedCommand(t, released.V020, []string{"DEDUP_POSTGRES_URL=" + o.db.OwnerURL}, "migrate", "up")
-	o.releasedCommand(t, released.V020, nil, "topics", "ensure", o.raw[0])
+	o := operateRelease(t, released.V020, setup{Partitions: 1})
 	o.f = o.startReleased(t, released.V020, 0)
 	o.asOwner(t, `insert into dedup_scope (scope, gate) values ('acme:api', 2)`)
 	dead := o.feed(t, versions("acme:api", "k", "dead")...)[0]
@@ -25,45 +23,33 @@ func TestUpgradeKeepsReviewItemsUsable(t *testing.T) {
 	at := o.feed(t, versions("acme:x", "k", "a", "b", "b", "b", "c", "c", "d")...)
 	first := o.resent(t, "release", at[1].String())
 	require.Len(t, o.openItems(t), 6)
-	forgetReceipts := func() { o.asOwner(t, `delete from dedup_resend; delete from dedup_journal`) }
 
-	o.upgrade(t)
-	later := o.feed(t, versions("acme:x", "k", "b", "e", "e")...)
-	require.Len(t, o.openItems(t), 7, "the running release opens one item per payload")
-	second := o.resent(t, "release", later[1].String())
 	o.f.term(t)
+	o.upgrade(t)
 	o.f = o.start(t, 0)
+	later := o.feed(t, versions("acme:x", "k", "b", "e", "e")...)
+	require.Len(t, o.openItems(t), 7, "each payload has one item")
+	second := o.resent(t, "release", later[1].String())
 
 	require.Equal(t, first.DedupID, o.resent(t, "release", at[2].String()).DedupID)
 	require.Equal(t, second.DedupID, o.resent(t, "release", later[2].String()).DedupID)
-	third := o.resent(t, "release", at[5].String())
+	o.resent(t, "release", at[5].String())
 	require.Equal(t, "DRIFT", o.f.asked(t, "/v1/explain", "place", at[6].String())["place"].(map[string]any)["status"])
 	actDone[client.DismissResponse](t, o, "dismiss", at[6].String())
 	o.expireRaw(t, dead.Offset+1)
 	require.Equal(t, "NEW", o.resent(t, "redrive", "--reason-code", "scope.fed_by_api").Verdict)
 	require.Empty(t, o.openItems(t))
 
-	forgetReceipts()
+	o.asOwner(t, `delete from dedup_resend; delete from dedup_journal`) // only the receipts are left
 	require.Equal(t, first.DedupID, o.resent(t, "release", later[0].String()).DedupID)
 	require.EqualValues(t, 3, actDone[client.Replay](t, o, "replay", "--topic", o.raw[0], "--offsets", "0:1-10").Counts.Released)
-	const clean = "a b e c dead a b c e"
-	require.Equal(t, clean, o.cleanValues(t))
-
-	// After a rollback the release reads the new receipts.
-	o.f.term(t)
-	forgetReceipts()
-	o.f = o.startReleased(t, released.V020, 0)
-	require.Equal(t, third.To, o.resent(t, "release", at[5].String()).To)
-	require.Equal(t, clean, o.cleanValues(t))
+	require.Equal(t, "a b e c dead a b c e", o.cleanValues(t))
 }
 
 // Release 0.3.0 left the items of delivered payloads open, and stored no keys with a release.
 func TestUpgradeKnowsEarlierDeliveries(t *testing.T) {
 	t.Parallel()
-	o := withOperatorTopic(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: deliveredSetup.Flows}))
-	o.grant(t)
-	o.releasedCommand(t, released.V030, []string{"DEDUP_POSTGRES_URL=" + o.db.OwnerURL}, "migrate", "up")
-	o.releasedCommand(t, released.V030, nil, "topics", "ensure", o.raw[0])
+	o := operateRelease(t, released.V030, setup{Partitions: 1, Flows: deliveredSetup.Flows})
 	o.f = o.startReleased(t, released.V030, 0)
 	keyed := o.feed(t, versions("acme:x", "k", "a", "b", "c")...)
 	o.awaitSQL(t, `select bool_and(w_offset = d_offset) from dedup_position`)
@@ -73,10 +59,11 @@ func TestUpgradeKnowsEarlierDeliveries(t *testing.T) {
 	o.resent(t, "release", at[2].String())
 	require.Len(t, o.openItems(t), 3)
 
-	o.upgrade(t)
 	o.feed(t, invoiceIn(3, "10", "77", "10"))
-	require.Len(t, o.openItems(t), 3, "the running release would misread a change back")
+	require.Len(t, o.openItems(t), 3, "the release does not see a change back")
 	o.f.term(t)
+
+	o.upgrade(t)
 	o.f = o.start(t, 0)
 	o.awaitSQL(t, `select bool_and(doc ? 'rowKey') from dedup_resend`)
 	o.refused(t, "--again", "release", at[1].String())
@@ -85,4 +72,16 @@ func TestUpgradeKnowsEarlierDeliveries(t *testing.T) {
 	require.ElementsMatch(t, []string{keyed[2].String(), back.String()}, o.openItems(t))
 	o.resent(t, "release", keyed[2].String(), back.String())
 	require.Len(t, o.committed(t, o.clean[0]), 6)
+}
+
+func TestUpgradeNamesOpenOtherDocuments(t *testing.T) {
+	t.Parallel()
+	o := operateRelease(t, released.V040, setup{Partitions: 1, Flows: billingRule})
+	o.f = o.startReleased(t, released.V040, 0)
+	at := o.feed(t, bill(1, "R1", 100, usualAccount), bill(1, "R2", 100, usualAccount), bill(1, "R1", 90, usualAccount), bill(2, "R1", 80, usualAccount))
+	o.f.term(t)
+
+	o.upgrade(t)
+	o.f = o.start(t, 0)
+	require.Equal(t, []string{at[1].String()}, o.openItems(t, "reason", ledger.ReasonOtherDocument))
 }

@@ -1,4 +1,4 @@
-//go:build tools
+//go:build tools && releases
 
 package consumer
 
@@ -87,7 +87,10 @@ func TestAHubOfRelease050MovesToThePresetAndBack(t *testing.T) {
 	m := &mover{channelHub: newChannelHub(t, old)}
 	filter := runFilter(t, m.with(old))
 	m.pass(t, append(m.round(0, 30, 0), m.round(all, 0, 0)...)...)
+	require.NoError(t, filter.Terminate(t.Context()))
 	require.NoError(t, m.with(path).Migrate(t.Context(), m.owner))
+	filter = runFilter(t, m.with(path))
+	m.pass(t, m.round(all, 0, 0)...)
 
 	filter = m.move(t, filter, m.with(path, withPreset))
 	m.pass(t, append(m.round(all, 30, 1), m.round(all, 0, 2)...)...)
@@ -100,7 +103,7 @@ func TestAHubOfRelease050MovesToThePresetAndBack(t *testing.T) {
 	m.requireEachVersionOnce(t, m.pass(t, m.round(all, 0, 0)...))
 }
 
-func TestVersionsUnderThePresetGoOnAcrossAnUpgradeAndBack(t *testing.T) {
+func TestVersionsUnderThePresetGoOnAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	old, err := released.V060.Program(t.Context())
 	require.NoError(t, err)
@@ -108,10 +111,10 @@ func TestVersionsUnderThePresetGoOnAcrossAnUpgradeAndBack(t *testing.T) {
 	require.NoError(t, err)
 	m := &mover{channelHub: newChannelHub(t, old)}
 	var clean []*kgo.Record
-	for channel, binary := range []string{old, path, old} {
+	for channel, binary := range []string{old, path} {
+		require.NoError(t, m.with(binary).Migrate(t.Context(), m.owner))
 		filter := runFilter(t, m.with(binary, withPreset))
 		m.pass(t, m.round(len(m.versions), 15, channel)...)
-		require.NoError(t, m.with(path).Migrate(t.Context(), m.owner))
 		clean = m.pass(t, m.round(len(m.versions), 0, channel+1)...)
 		require.NoError(t, filter.Terminate(t.Context()))
 	}

@@ -1,4 +1,4 @@
-//go:build tools
+//go:build tools && releases
 
 package integration
 
@@ -19,8 +19,8 @@ func TestAReleasedLedgerMovesToTheRecordClock(t *testing.T) {
 	old, since := b.startReleased(t, released.V030, 0), time.Now().Add(-5*time.Hour)
 	b.copyIn(t, b.hourlyReports(since, 0), false)
 	b.awaitDrained(t)
-	b.upgrade(t)
 	old.term(t)
+	b.upgrade(t)
 	// Half of the rows have expired on the ledger's clock.
 	b.asOwner(t, `select dedup_month(now() - interval '2h'); update dedup_ledger set first_seen_at = first_seen_at - interval '1h', expires_at = expires_at - interval '1h' where key like '%1_'`)
 

@@ -1,4 +1,4 @@
-//go:build tools
+//go:build tools && releases
 
 package consumer
 
@@ -45,7 +45,9 @@ func moveInTheMiddle(t *testing.T, from released.Release) {
 	require.NoError(t, err)
 	var hubs []*lifeHub
 	found := livesGoneWrong(t, old, 0, func(h *lifeHub) {
-		h.activator, h.movesIn, hubs = old, 1+h.tenants[0].random.IntN(rounds-3), append(hubs, h)
+		hubs = append(hubs, h)
+		h.movesIn = 1 + h.tenants[0].random.IntN(rounds-3)
+		h.postponeChanges()
 		h.alwaysWraps = from == released.V080 || from == released.V090
 		for _, n := range h.tenants {
 			n.imports = true // release 0.6.0 keeps replaced rules only for a tenant with enforced documents
@@ -63,6 +65,19 @@ func moveInTheMiddle(t *testing.T, from released.Release) {
 			}
 		}
 		t.Logf("moved in round %d; %d versions had one item each", h.movesIn, len(reviewed))
+	}
+}
+
+// postponeChanges delays the changes of rules until the move, because any activation would make it.
+func (h *lifeHub) postponeChanges() {
+	changes := []*int{&h.vanJoins}
+	for _, n := range h.tenants {
+		changes = append(changes, &n.as2Enforces, &n.allEnforce, &n.dropsYear, &n.takesYearBack)
+	}
+	for _, round := range changes {
+		if *round > 0 {
+			*round = max(*round, h.movesIn)
+		}
 	}
 }
 
