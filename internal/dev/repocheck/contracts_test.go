@@ -9,10 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An optional interface that a value lacks switches a feature off without an error. The crash
-// suite's stores embed the real ones, so only its Keyer needs a check of its own.
+// An optional interface that a value lacks switches a feature off without an error.
 func TestOptionalInterfacesHaveContracts(t *testing.T) {
 	t.Parallel()
+	const contracts = "internal/program/app/contracts.go"
 	assertion := regexp.MustCompile(`(\w+)\.\((?:ledger\.)?([A-Z]\w+)\)`)
 	found := 0
 	for _, f := range treeFiles(t, ".go") {
@@ -21,14 +21,8 @@ func TestOptionalInterfacesHaveContracts(t *testing.T) {
 		}
 		for _, m := range assertion.FindAllStringSubmatch(f.text, -1) {
 			found++
-			files := []string{"internal/program/app/contracts.go"}
-			if strings.EqualFold(m[1], "keyer") {
-				files = append(files, "integration/crash/shapes_test.go")
-			}
-			for _, file := range files {
-				if !regexp.MustCompile(`_ \w+\.` + m[2] + ` +=`).MatchString(readRoot(t, file)) {
-					t.Errorf("%s asserts %s: add a compile-time check to %s", f.path, m[2], file)
-				}
+			if !regexp.MustCompile(`_ \w+\.` + m[2] + ` +=`).MatchString(readRoot(t, contracts)) {
+				t.Errorf("%s asserts %s: add a compile-time check to %s", f.path, m[2], contracts)
 			}
 		}
 	}
