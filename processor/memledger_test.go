@@ -306,13 +306,19 @@ func (m *memLedger) count(v ledger.Verdict) int {
 	return m.counts[v]
 }
 
-// The tests on PostgreSQL cover what follows. Here no position is stale or removed, no scope is
-// locked, and the cache is empty.
-
-func (m *memLedger) PositionsInSync(ctx context.Context) (string, map[ledger.Partition]bool, error) {
-	server, err := m.Server(ctx)
-	return server, nil, err
+func (m *memLedger) PositionsInSync(context.Context) (string, map[ledger.Partition]bool, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	server := strconv.Itoa(m.restored)
+	inSync := map[ledger.Partition]bool{}
+	for id, p := range m.positions {
+		inSync[id] = p.known == server
+	}
+	return server, inSync, nil
 }
+
+// The tests on PostgreSQL cover what follows. Here no topic is removed, no scope is locked, and the
+// cache is empty.
 
 func (*memLedger) PartitionStates(context.Context) ([]ledger.PartitionState, error) { return nil, nil }
 

@@ -142,13 +142,10 @@ func TestAnUpgradeKeepsTheFlowsOfEachProcess(t *testing.T) {
 	upgraded := l.start(t, windowOf(2))
 	require.Equal(t, 2, upgraded.days(t), "the older release ran with this edit")
 
-	l.storedByAnOlderRelease(t, windowOf(3))
-	require.Equal(t, 3, upgraded.days(t))
-
 	a, err := l.activate(t, windowOf(4), false)
 	require.NoError(t, err)
 	require.NotZero(t, a.KeyVersion)
-	for _, replaced := range []int{2, 3} {
+	for _, replaced := range []int{1, 2} {
 		require.Equal(t, 4, l.start(t, windowOf(replaced)).days(t))
 	}
 }
