@@ -100,7 +100,7 @@ func (in *instance) configure(w workload) (args []string, err error) {
 		return ensure, os.WriteFile(in.program.Config, []byte(rules), 0o600)
 	case w.format == formatJSON:
 		in.program.Config = in.file(".yaml")
-		return []string{"init", raw, "--key", "/id"}, nil
+		return []string{"init", raw, "--id", "/id"}, nil
 	case w.extract:
 		in.program.Config = in.file(".yaml")
 		return []string{"init", raw}, nil

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -29,7 +28,7 @@ func (s *shop) replayed(t *testing.T, code int, id, selection string) (sent []st
 func TestATenantAndABareIDSelectDeliveriesFromBeforeASeparation(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.command(t, nil, slices.Concat([]string{"init", s.topic, "--key=/messageId", "--scope-from=topic"}, s.flags)...)
+	s.writeMergedFile(t)
 	f := s.start(t, 0)
 	s.judged(t, 0, inField("acme:shop", 1, 5), inField("beta:shop", 2, 5), inField("acme:shop", 3, 5))
 	f.term(t)

@@ -89,7 +89,7 @@ func TestSend(t *testing.T) {
 	hub, dir := b.plainTopic(t, "edi", map[string]*string{"max.message.bytes": new("20000")}), t.TempDir()
 	orders := b.plainTopic(t, "orders", nil)
 	b.command(t, nil, slices.Concat([]string{"init", "--split=false", hub, "--set=topics.raw=^(" + hub + ")$", "--set=topics.scope_from=header"}, flags)...)
-	b.command(t, nil, "init", orders, "--key", "/id")
+	b.command(t, nil, "init", orders, "--id", "/id")
 	noise := make([]byte, 30000)
 	_, _ = rand.Read(noise)
 	require.NoError(t, os.WriteFile(dir+"/large", noise, 0o600))

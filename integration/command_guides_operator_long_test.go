@@ -85,7 +85,7 @@ func addRawTopics(term *terminal) {
 	term.drained()
 	term.delivered("clean.shop", 1)
 	term.run("dedup try raw-ingest.shop && dedup topics ensure raw-ingest.shop")
-	term.run("dedup init raw-ingest.late --key /id && dedup init raw-ingest.late --only")
+	term.run("dedup init raw-ingest.late --id /id && dedup init raw-ingest.late --only")
 	term.run("dedup search 'unkeyed:*' && dedup actions --kind close --since 2d --limit 0")
 
 	term.run(produce, `"m-1"`, `"m-1","total":2`)

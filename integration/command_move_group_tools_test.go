@@ -23,7 +23,7 @@ func TestPythonConsumerMovesUnderLoad(t *testing.T) {
 	// Not parallel: the sender does not wait for the filter.
 	b, flags := newPlainBundle(t)
 	source, group := b.plainTopic(t, "orders", nil), "billing-"+b.id
-	b.command(t, nil, slices.Concat([]string{"init", source, "--key", "/id"}, flags)...)
+	b.command(t, nil, slices.Concat([]string{"init", source, "--id", "/id", b.ownPattern()}, flags)...)
 	b.start(t, 0)
 
 	var sent []string // the first copies, which are all that clean gets

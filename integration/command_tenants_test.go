@@ -47,6 +47,21 @@ func shopOf(t *testing.T, b *bundle, flags []string) *shop {
 	return s
 }
 
+// writeOlderFile sets the topic up as earlier releases did: with no preset, and its ID in a rule.
+func (s *shop) writeOlderFile(t *testing.T, rule string, flags ...string) {
+	t.Helper()
+	s.firstInit(t, append(flags, "--split=false", "--set=preset=none", "--set=topics.raw=^("+regexp.QuoteMeta(s.topic)+")$")...)
+	settings := regexp.MustCompile(`(?m)^ *(preset|intake):.*\n`).ReplaceAllString(s.configText(t), "")
+	rule = "flows:\n  - {" + rule + ", extractors: [json], json_pointers: [/messageId], window_clock: record}\n"
+	require.NoError(t, os.WriteFile(s.config, []byte(settings+rule), 0o600))
+}
+
+// writeMergedFile gives all tenants of the topic one scope.
+func (s *shop) writeMergedFile(t *testing.T) {
+	t.Helper()
+	s.writeOlderFile(t, fmt.Sprintf("match: %q", topics.TopicScope(s.topic)), "--set=topics.scope_from=topic")
+}
+
 // shell runs a line as a user would, in the folder of dedup.yaml.
 func (s *shop) shell(t *testing.T, code int, line string) string {
 	t.Helper()
@@ -120,7 +135,7 @@ func TestAKeyOnARawIngestTopicKeepsTenantsApart(t *testing.T) {
 	s.sendPlain(t, s.topic, inField("tenant40:as4", 1, 5), inField("tenant41:as4", 2, 5))
 	page := []string{
 		"dedup try " + s.topic + " --kafka " + s.brokers[0],
-		"dedup init " + s.topic + " --key /messageId '" + strings.Join(s.flags, "' '") + "'",
+		"dedup init " + s.topic + " --id /messageId '--set=topics.raw=^(" + s.topic + ")$' '" + strings.Join(s.flags, "' '") + "'",
 	}
 	require.Regexp(t, "dedup init .*ACLs", s.shell(t, 1, strings.Replace(page[0], s.topic, s.topic+"x", 1)))
 	said := s.shell(t, 0, page[0])
@@ -167,7 +182,7 @@ func TestAFilteredTopicGetsAnID(t *testing.T) {
 	require.Contains(t, s.shell(t, 2, printedCommands(said)[0]), "--id 'dedup-key or header:message-id'")
 	require.Equal(t, before, s.configText(t), "one record would be a dead letter")
 
-	said = s.shell(t, 0, "dedup init "+s.topic+" --key header:message-id")
+	said = s.shell(t, 0, "dedup init "+s.topic+" --id 'dedup-key or header:message-id'")
 	require.NotContains(t, said, "is ready")
 	require.Equal(t, []string{"dedup config activate --wrong-keys " + s.topic + " -c dedup.yaml"}, printedCommands(said))
 	require.Zero(t, ask[int](t, s.bundle, `select count(*) from dedup_action where kind = 'config.activate'`))
@@ -201,7 +216,7 @@ func TestMergedTenantsAreSeparated(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	merged := topics.TopicScope(s.topic).String()
-	s.command(t, nil, slices.Concat([]string{"init", s.topic, "--key=/messageId", "--scope-from=topic"}, s.flags)...)
+	s.writeMergedFile(t)
 	f := s.start(t, 0)
 	s.judged(t, 0, inField("a:as4", 9, 5), inField("b:as4", 9, 5))
 	require.Equal(t, []string{"NEW " + merged, "SEEN " + merged, "SEEN " + merged, "DRIFT " + merged, "DRIFT " + merged, "SEEN " + merged, "DRIFT " + merged, "DRIFT " + merged},
@@ -213,12 +228,10 @@ func TestMergedTenantsAreSeparated(t *testing.T) {
 
 	written := s.configText(t)
 	require.Contains(t, s.shell(t, 0, "dedup doctor"), "several tenants")
-	require.NotContains(t, s.shell(t, 0, "dedup init "+s.topic+" --key /messageId"), "is ready")
-	require.Contains(t, s.shell(t, 2, "dedup init "+s.topic+" --key /messageId --scope-from key"), "separate-tenants.md")
+	require.NotContains(t, s.shell(t, 0, "dedup init "+s.topic+" --id /messageId"), "is ready")
+	require.Contains(t, s.shell(t, 2, "dedup init "+s.topic+" --id /messageId --scope-from key"), "separate-tenants.md")
 	require.Contains(t, s.shell(t, 0, "echo 'scope,key,sha256,first_seen\na:as4,m-7,"+strings.Repeat("a", 64)+",'$(date +%s) | dedup import - --dry-run"), "fixed scope")
-	require.NoError(t, os.Remove(s.config))
-	s.command(t, nil, slices.Concat([]string{"init", s.topic, "--key=/messageId"}, s.flags)...)
-	require.Equal(t, written, s.configText(t), "a new file for this ledger")
+	require.Equal(t, written, s.configText(t))
 
 	page := s.commandsOf(t, "operator/separate-tenants.md")
 	require.Contains(t, s.shell(t, 1, page[1]), "edit it first")

@@ -196,12 +196,11 @@ func TestTheWindowOfAListedTopicNeverReachesDocuments(t *testing.T) {
 }
 
 //suite:full
-func TestTopicsJoinAFileFromKey(t *testing.T) {
+func TestTopicsJoinAFileWithOneIDForAll(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	first := s.topic
-	s.firstInit(t, "--key=/messageId", "--window=2d")
-	require.NotContains(t, s.configText(t), "ids:")
+	s.writeOlderFile(t, `match: "*:*", aliases: [], window: 2d`)
 	f := s.start(t, 0)
 	s.judged(t, 0, inField("acme:orders", 1, 5))
 
@@ -212,7 +211,7 @@ func TestTopicsJoinAFileFromKey(t *testing.T) {
 
 	t.Log("the three commands of earlier releases")
 	third := s.useBacklog(t, "third", nil, inField("acme:web", 1, 5), inHeader("acme:web", "dedup-key", 1, 5))
-	s.shell(t, 0, "dedup init "+third+" --key /messageId && dedup config activate && dedup init "+third+" --only")
+	s.shell(t, 0, "dedup init "+third+" --id dedup-key,/messageId && dedup config activate && dedup init "+third+" --only")
 
 	edi := s.use("edi")
 	said = s.shell(t, 0, "dedup init "+edi)

@@ -143,7 +143,7 @@ func TestAllRecipesForAnyTopic(t *testing.T) {
 }
 
 // plainOrders are originals, resends, changed copies, tombstones and records without an ID. Every
-// kind of --key finds the ID. Copies share a partition, which fixes the original.
+// kind of --id finds the ID. Copies share a partition, which fixes the original.
 func plainOrders(n int) (records []*kgo.Record) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range n {
@@ -176,11 +176,11 @@ func TestTryAndTheFilterAgreeForEachKindOfKey(t *testing.T) {
 			b, flags := newPlainBundle(t)
 			topic := b.plainTopic(t, "orders", nil, plainOrders(n)...)
 			b.openTransaction(t, topic, 0)(kgo.TryAbort)
-			want := b.withoutConfiguration().tryTopic(t, topic, "--key", key, "--kafka", b.brokers[0]).Verdicts
+			want := b.withoutConfiguration().tryTopic(t, topic, "--id", key, "--kafka", b.brokers[0]).Verdicts
 			require.Positive(t, min(want["NEW"], want["SEEN"], want["INVALID"]))
 			require.Equal(t, key != "content", want["DRIFT"] > 0)
 
-			b.command(t, nil, slices.Concat([]string{"init", topic, "--key", key}, flags)...)
+			b.command(t, nil, slices.Concat([]string{"init", topic, "--id", key, b.ownPattern()}, flags)...)
 			f := b.start(t, 0)
 			require.Equal(t, want, countStatuses(b.awaitPlainOutputs(t, topic, n)))
 			f.term(t)
@@ -221,7 +221,7 @@ func TestTryUsesTheConfiguredLoginAndScopes(t *testing.T) {
 	b := newBundle(t, setup{})
 	b.produce(t, order("acme:edifact", "1", 5), order("acme:edifact", "1", 5), order("beta:edifact", "1", 5))
 	require.Equal(t, map[string]int{"NEW": 2, "SEEN": 1, "DRIFT": 0, "INVALID": 0}, b.tryTopic(t, b.raw[0]).Verdicts)
-	require.Equal(t, 2, b.tryTopic(t, b.raw[0], "--key", "record-key").Verdicts["NEW"])
+	require.Equal(t, 2, b.tryTopic(t, b.raw[0], "--id", "record-key").Verdicts["NEW"])
 }
 
 //suite:full
@@ -231,18 +231,18 @@ func TestTryAndInitWarnOfAChangelogAndAWrongKey(t *testing.T) {
 	topic := b.plainTopic(t, "customers", map[string]*string{"cleanup.policy": new("compact"), "retention.ms": new("-1")},
 		&kgo.Record{Key: []byte("1"), Value: []byte(`{"id":1,"event":"e7"}`)})
 	bare, kafka := b.withoutConfiguration(), "--kafka="+b.brokers[0]
-	require.Empty(t, bare.tryTopic(t, topic, kafka, "--key=/event").Warnings)
+	require.Empty(t, bare.tryTopic(t, topic, kafka, "--id=/event").Warnings)
 	for _, key := range []string{"record-key", "/id", "content"} {
-		require.Contains(t, bare.try(t, nil, "try", topic, kafka, "--key="+key).stderr, "is compacted", key)
+		require.Contains(t, bare.try(t, nil, "try", topic, kafka, "--id="+key).stderr, "is compacted", key)
 	}
-	said := b.try(t, nil, slices.Concat([]string{"init", topic, "--key=/id"}, flags)...)
+	said := b.try(t, nil, slices.Concat([]string{"init", topic, "--id=/id", b.ownPattern()}, flags)...)
 	require.Zero(t, said.code, said.stderr)
 	require.Regexp(t, `(?s)keeps every record for ever.*repeats the record key`, said.stderr)
 	require.NotContains(t, said.stdout, "ready")
 
 	other := b.plainTopic(t, "orders", nil, plainOrders(20)...)
 	require.Contains(t, b.try(t, nil, "init", other).stderr, "give --id")
-	require.Contains(t, b.try(t, nil, "init", other, "--key=/mistyped").stderr, "json.pointer_not_found")
+	require.Contains(t, b.try(t, nil, "init", other, "--id=/mistyped").stderr, "json.pointer_not_found")
 }
 
 //suite:full
@@ -256,12 +256,12 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 	b.check(t)
 	topic := b.plainTopic(t, "orders", nil, &kgo.Record{Value: []byte(`{"id":"history"}`)})
 
-	said := b.try(t, nil, "init", topic, "--key=/id")
+	said := b.try(t, nil, "init", topic, "--id=/id")
 	require.Zero(t, said.code, said.stderr+said.stdout)
 	require.NotContains(t, said.stderr+said.stdout, "dedup config activate")
 	require.Regexp(t, `(?s)once the group is empty.*--reset-offsets.*dedup run`, said.stderr)
 	written := b.configText(t)
-	require.Equal(t, 2, b.try(t, nil, "init", topic, "--key=content").code)
+	require.Equal(t, 2, b.try(t, nil, "init", topic, "--id=content").code)
 	f.term(t)
 
 	// What the printed kafka-consumer-groups.sh does.
@@ -271,7 +271,7 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 	latest := kadm.Offsets{}
 	ends.Each(func(end kadm.ListedOffset) { latest.AddOffset(topic, end.Partition, end.Offset, -1) })
 	require.NoError(t, b.admin.CommitAllOffsets(t.Context(), b.group, latest))
-	require.Contains(t, b.try(t, nil, "init", topic, "--key=/id").stderr, "will continue")
+	require.Contains(t, b.try(t, nil, "init", topic, "--id=/id").stderr, "will continue")
 	require.Equal(t, written, b.configText(t))
 
 	f = b.start(t, 0)

@@ -63,7 +63,7 @@ func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[A
 	return all
 }
 
-// readsOnlyIDs reports whether a flow has a rule as from `dedup init --key`. Its earlier records
+// readsOnlyIDs reports whether a flow has a rule for its producers' own IDs. Its earlier records
 // were unknown files to the preset, but no documents.
 func (f *Flow) readsOnlyIDs() bool {
 	extractors := slices.DeleteFunc(slices.Clone(f.Extractors), func(name string) bool { return name == msgkey.Header })

@@ -94,7 +94,7 @@ func TestTryComparesWithTheLastDeliveredVersion(t *testing.T) {
 		"a.jsonl":   strings.Join([]string{`{"id":1,"n":1}`, `{"id":1,"n":2}`, `{"id":1,"n":3}`, `{"id":1,"n":3}`, `{"id":`, `{"id":1,"n":1}`}, "\n"),
 		"pass.yaml": "flows: [{match: 'a:b', extractors: [json], json_pointers: [/id], on_drift: pass}]",
 	})
-	r := tryFiles(t, exitDone, dir+"/a.jsonl", "--key", "/id")
+	r := tryFiles(t, exitDone, dir+"/a.jsonl", "--id", "/id")
 	require.Equal(t, try.Verdicts{New: 1, Seen: 1, Drift: 3, Invalid: 1}, r.Verdicts)
 	require.Equal(t, "n 1 → 3", r.Documents[2].Changes[0].String())
 
@@ -145,7 +145,7 @@ func TestTryNamesLenient(t *testing.T) {
 func TestTrySaysWhyAKeyFindsNothing(t *testing.T) {
 	t.Parallel()
 	dir := folderOf(t, map[string]string{"a.jsonl": "# export\n{\"id\":1}\n", "b.csv": "id;total\n1;2\n"})
-	r := tryFiles(t, exitDone, dir, sampleInbox+"/2-batch.edi", sampleInbox+"/3-invoice.xml", "--key", "/id")
+	r := tryFiles(t, exitDone, dir, sampleInbox+"/2-batch.edi", sampleInbox+"/3-invoice.xml", "--id", "/id")
 	require.Equal(t, try.Verdicts{New: 1, Invalid: 4}, r.Verdicts)
 	for _, i := range []int{0, 2, 3, 4} {
 		require.Contains(t, r.Documents[i].Cause, "Not JSON")
@@ -163,7 +163,7 @@ func TestTryFindsCopiesOfPlainPDFs(t *testing.T) {
 
 	known := folderOf(t, map[string]string{"dedup.yaml": "{preset: hub, formats: known}"}) + "/dedup.yaml"
 	require.Contains(t, tryFiles(t, exitDone, dir, "-c", known).Documents[0].Cause, "--id content")
-	require.Regexp(t, `b\.pdf repeats \S+a\.pdf\n`, call{}.run(t, "try", dir, "--key", "content").stdout)
+	require.Regexp(t, `b\.pdf repeats \S+a\.pdf\n`, call{}.run(t, "try", dir, "--id", "content").stdout)
 }
 
 func TestLinkToAnOuterFolderIsALoop(t *testing.T) {
@@ -197,7 +197,7 @@ func TestDiffOfTwoFiles(t *testing.T) {
 func TestFileCommandsRefuseBadArguments(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
-		"try ./none": "no such file", "try . --since 1h": "--since", "try . --key record-key": "no record key", "try . --order size": "name or time",
+		"try ./none": "no such file", "try . --since 1h": "--since", "try . --id record-key": "no record key", "try . --order size": "name or time",
 		"try . --scope acme": "tenant:flow", "try orders --order time": "for files", "try orders -o csv": "for files",
 		"diff none diff.go": "no such file", "diff . diff.go": "directory", "diff diff.go": "two files", "diff a/0/1 none": "no such file",
 		"demo none": "no such file",

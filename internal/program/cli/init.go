@@ -117,7 +117,6 @@ func (i *initCommand) parseFlags(environment setup.Settings) (setup.Settings, er
 func (i *initCommand) parseKey(names []string) (setup.Rule, error) {
 	rule, err := i.rule()
 	hasID := rule.Key.Extractor != ""
-	i.work.ByKey = i.byKey
 	switch {
 	case err != nil:
 		return rule, err

@@ -151,9 +151,6 @@ func (t *tryCommand) prepare(c *cobra.Command, topic string) (*try.Options, erro
 
 	t.asLoaded = *t.cfg
 	t.asLoaded.Flows = slices.Clone(t.cfg.Flows)
-	if t.file() == "" && inRecords && t.byKey {
-		rule.RecordClock = true // as in the new file that init would write
-	}
 	if err := setup.ForTry(t.cfg, topic, rule, inRecords); err != nil {
 		return nil, usage(c, err)
 	}
@@ -266,11 +263,19 @@ func (t *tryCommand) firstInit(topic, key string) string {
 	if t.kafka != "" {
 		words = append(words, "--kafka", setup.ShellWord(t.kafka))
 	}
-	with := "your database's URL"
-	if t.registry != "" || len(t.assignments) > 0 { // not repeated, because they can hold passwords
-		with += " and your other flags"
+	var lacking []string
+	if t.cfg.Postgres.URL.Empty() {
+		lacking = append(lacking, "your database's URL")
+		words = append(words, "--postgres postgres://me@localhost/dedup")
 	}
-	return fmt.Sprintf("To filter by %s, run this with %s:\n  %s --postgres postgres://me@localhost/dedup", key, with, strings.Join(words, " "))
+	if t.registry != "" || len(t.assignments) > 0 { // not repeated, because they can hold passwords
+		lacking = append(lacking, "your other flags")
+	}
+	with := ""
+	if len(lacking) > 0 {
+		with = " with " + strings.Join(lacking, " and ")
+	}
+	return fmt.Sprintf("To filter by %s, run this%s:\n  %s", key, with, strings.Join(words, " "))
 }
 
 // advise says whose keys were compared, and how to filter by an ID that the rules do not read.

@@ -18,11 +18,11 @@ func TestTryRefusesBadArguments(t *testing.T) {
 		"orders":                           "--kafka",
 		"inbxo":                            "no file or folder",
 		"a,b":                              "not a topic name",
-		"orders --key id":                  "did you mean /id?",
+		"orders --id id":                   "did you mean /id?",
 		"orders --limit -1":                "--limit",
 		"orders --since yesterday":         "--since",
 		"orders --window 1000d":            "--window",
-		"orders --key /id --against new":   "omit --id",
+		"orders --id /id --against new":    "omit --id",
 		"orders --schema-registry ftp://a": "--schema-registry",
 		"orders --set log.level=loud":      "dedup try: log.level",
 		"orders --kafka 127.0.0.1:1 --against none": "none: no such file",
@@ -61,7 +61,7 @@ func TestTryUsesTheScopesOfItsConfiguration(t *testing.T) {
 		return report
 	}
 	require.Equal(t, map[string]int{"NEW": 2, "SEEN": 1, "DRIFT": 0, "INVALID": 0}, try(hub).Verdicts)
-	require.Equal(t, 2, try(hub, "--key", "content", "-c", current).Verdicts["NEW"], "tenants stay apart")
+	require.Equal(t, 2, try(hub, "--id", "content", "-c", current).Verdicts["NEW"], "tenants stay apart")
 	require.Equal(t, 1, try("duplicates").Verdicts["NEW"], "any other topic is one scope")
 	require.Equal(t, 2, try(hub, "-c", current, "--against", other).Against.Changed)
 }

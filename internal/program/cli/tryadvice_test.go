@@ -119,10 +119,18 @@ func TestTryPrintsACommandOnlyIfTheSampleDecides(t *testing.T) {
 			require.Contains(t, r.NextSteps, want)
 			require.Equal(t, want == "", r.NextSteps == "")
 		}
-		for _, flag := range []string{"--id", "--key"} {
-			require.Contains(t, tried(t, "--kafka", broker, flag, "/delivery_id").Warnings[0], "against")
-		}
+		require.Contains(t, tried(t, "--kafka", broker, "--id", "/delivery_id").Warnings[0], "against")
 	}
+}
+
+func TestTryPrintsNoPlaceholderForAConfiguredDatabase(t *testing.T) {
+	t.Parallel()
+	broker := brokerWith(t, []*kgo.Record{{Key: []byte("acme:hooks"), Value: []byte(`{"eventId":1}`)}})
+	require.Contains(t, tried(t, "--kafka", broker).NextSteps, "--postgres")
+
+	said := tried(t, "--kafka", broker, "--set", "postgres.url=postgres://me:hunter2@db/dedup").NextSteps
+	require.Contains(t, said, "dedup init")
+	require.NotRegexp(t, "--postgres|hunter2", said)
 }
 
 func TestTryJudgesFilesAsATopicWould(t *testing.T) {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -20,31 +19,14 @@ import (
 type topicFlags struct {
 	kafka, registry, window string
 	scopeFrom               string
-	keys, assignments       []string // keys has the values of --id and --key
-	byID, byKey             bool     // which of the two was given
-}
-
-// idFlag is --id, or its older name --key.
-type idFlag struct {
-	values *[]string
-	given  *bool
-}
-
-func (idFlag) String() string { return "" }
-func (idFlag) Type() string   { return "stringArray" }
-
-func (f idFlag) Set(value string) error {
-	*f.values = append(*f.values, value)
-	*f.given = true
-	return nil
+	keys, assignments       []string // keys has the values of --id
 }
 
 func (f *topicFlags) add(c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringVar(&f.kafka, "kafka", "", "`BROKERS` as host[:port],...; SSL:// or SASL_SSL:// turns TLS on")
-	flags.Var(idFlag{&f.keys, &f.byID}, "id", "where a record has its ID: `PLACE` is dedup-key, JSON pointers such as /id or /shop,/order/no, header:NAME, "+
+	flags.StringArrayVar(&f.keys, "id", nil, "where a record has its ID: `PLACE` is dedup-key, JSON pointers such as /id or /shop,/order/no, header:NAME, "+
 		"cloudevents, content, debezium or record-key; record-key can join others, as in record-key,/state")
-	flags.Var(idFlag{&f.keys, &f.byKey}, "key", "the older form of --id; `KEY` is written like its PLACE")
 	flags.StringVar(&f.scopeFrom, "scope-from", "", "`SOURCE` of a record's scope: key if each record key is tenant:flow, or topic to compare all records with each other (default: key on a raw-ingest topic, otherwise topic)")
 	flags.StringVar(&f.window, "window", "", "`DURATION` for which a key suppresses resends (default 30d)")
 	flags.StringVar(&f.registry, "schema-registry", "", "`URL` of the Schema Registry, for Avro values")
@@ -66,9 +48,6 @@ func (f *topicFlags) settings(environment setup.Settings) (setup.Settings, error
 
 // rule returns --id and --window as a rule without Match.
 func (f *topicFlags) rule() (r setup.Rule, err error) {
-	if f.byID && f.byKey {
-		return r, errors.New("--key is the older form of --id: give only one of them")
-	}
 	if len(f.keys) > 0 {
 		if r.Key, err = setup.ParseKey(f.keys); err != nil {
 			return r, err

@@ -85,7 +85,7 @@ func worstOriginals(kept map[string]time.Duration, router *topics.Router, needOf
 	return worst, found
 }
 
-// mayHaveDocuments is false if a rule gives all flows the producers' own ID, as in the file of `dedup init --key`.
+// mayHaveDocuments is false if a rule gives all flows the producers' own ID, as older files do.
 func mayHaveDocuments(c *config.Config) bool {
 	return !slices.ContainsFunc(c.Flows, func(r rules.Rule) bool {
 		readsOwnID := slices.ContainsFunc(r.Extractors.Value, func(name string) bool {

@@ -33,6 +33,9 @@ func (a *Addition) Extend(path string, environ []string) (backup string, err err
 		return "", err
 	}
 	staged := path + ".new"
+	if err := os.Remove(staged); err != nil && !errors.Is(err, os.ErrNotExist) { // an interrupted run has left it
+		return "", err
+	}
 	if err := create(staged, text); err != nil {
 		return "", err
 	}

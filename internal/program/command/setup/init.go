@@ -24,8 +24,7 @@ import (
 type Init struct {
 	Path, Owner    string // of the configuration; the URL of --postgres-owner
 	Environ        []string
-	Keyed          []string // the topics of --id or --key
-	ByKey          bool     // the flag is --key
+	Keyed          []string // the topics of --id
 	Scope          string   // --scope
 	ScopeFrom      string   // --scope-from
 	Only           bool     // --only
@@ -54,7 +53,7 @@ type Init struct {
 	keying     keying   // the work of --id
 	overridden Settings // what variables and flags set
 
-	formerPattern string   // the topics.raw of running filters; "" if unknown
+	formerPattern string   // the topics.raw of running filters
 	newInput      []string // the named topics that the file did not filter
 	active        ledger.Rules
 	starts        starts
@@ -85,9 +84,7 @@ func (i *Init) Configure(names []string, rule Rule, flags, environment Settings)
 	if err != nil {
 		return err
 	}
-	if !i.keying.narrowed {
-		i.formerPattern = i.cfg.Topics.Names.Raw
-	}
+	i.formerPattern = i.cfg.Topics.Names.Raw
 	router, err := i.cfg.Router()
 	if err != nil {
 		return err
@@ -102,9 +99,6 @@ func (i *Init) Configure(names []string, rule Rule, flags, environment Settings)
 	i.keying.rule = rule
 	return errors.Join(i.fixScope(names), i.saveInput(), i.addIntake())
 }
-
-// byID is false for --key, whose new file filters only the named topics and has no preset.
-func (i *Init) byID() bool { return len(i.Keyed) > 0 && !i.ByKey }
 
 // loadExisting refuses flags that contradict the file. A topic may bring the first Schema Registry.
 func (i *Init) loadExisting(flags Settings) error {
@@ -128,9 +122,6 @@ func (i *Init) loadExisting(flags Settings) error {
 }
 
 func (i *Init) loadNew(flags, environment Settings) error {
-	if i.ByKey {
-		i.keying.narrowed = flags.OnlyTopics(i.Keyed, environment)
-	}
 	maps.Copy(environment, flags)
 	i.unsaved = environment
 	var absent []string

@@ -32,7 +32,7 @@ func (i *Init) addHubTopics() {
 		return
 	}
 
-	// The file of --key has had no documents, so they start as on a new hub.
+	// A file with one ID for all topics has had no documents, so they start as on a new hub.
 	if isFromKey && !i.NoSplit && !c.IsSet("preset") && c.BuiltinRules {
 		i.addition.keepPresetOut(c)
 		i.Split = true
@@ -45,7 +45,7 @@ func (i *Init) addHubTopics() {
 	}
 }
 
-// hasIDForAll reports whether a rule is like that in a new file of --key.
+// hasIDForAll reports whether a rule gives all flows one ID, as in files that earlier releases have written.
 func hasIDForAll(r rules.Rule) bool {
 	return r.Match.Value == everyScope && r.Extractors.Set && r.Aliases.Set && len(r.Aliases.Value) == 0
 }

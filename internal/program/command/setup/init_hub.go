@@ -39,7 +39,7 @@ func (i *Init) addIntake() error {
 	const path = "topics.intake"
 	switch {
 	case i.Split && len(i.Keyed) > 0:
-		return errors.New("--split is for a hub's EDIFACT and X12 files, and cannot be combined with --id or --key")
+		return errors.New("--split is for a hub's EDIFACT and X12 files, and cannot be combined with --id")
 	case i.NoSplit && i.cfg.Topics.Intake != "":
 		return errors.New("--split=false contradicts topics.intake; remove one of them")
 	case !i.Split:
@@ -79,7 +79,7 @@ func (i *Init) chooseRules(ctx context.Context) error {
 	if i.NoSplit && !c.IsSet("topics.intake") && active.Empty {
 		i.write("topics.intake", "") // or the next init would turn it on
 	}
-	isNewFile := i.unsaved != nil && !i.ByKey
+	isNewFile := i.unsaved != nil
 	isNew := isNewFile || len(i.Keyed) == 0 && active.Empty
 	if asked == rules.PresetAuto || isNew && !c.IsSet("preset") {
 		if err := i.CheckNewHub(ctx, c, active); err != nil {

@@ -37,7 +37,6 @@ func (i *Init) addKeyed(ctx context.Context) error {
 	k.a = &i.addition
 	k.topics = i.Keyed
 	k.from = i.ScopeFrom
-	k.byKey = i.ByKey
 	k.isNew = i.unsaved != nil
 	k.readLatest = i.ReadLatest
 	k.fixedInLedger = func(topic string) bool { return fixesScope(active(), topic) }

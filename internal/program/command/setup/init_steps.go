@@ -334,11 +334,11 @@ func (i *Init) isOfOtherRecords(f *doctor.Finding) bool {
 	return f.Level == doctor.Fail && f.Area == "records" && len(i.starts.named) > 0 && !slices.Contains(i.starts.named, topic)
 }
 
-// describeNextStep fails if a topic of --id is left without outputs. Scripts with --key or --only expect success.
+// describeNextStep fails if a topic of --id is left without outputs. Scripts with --only expect success.
 func (i *Init) describeNextStep() error {
 	waiting := i.starts.waiting
 	switch {
-	case len(waiting) > 0 && i.byID():
+	case len(waiting) > 0 && len(i.Keyed) > 0:
 		return fmt.Errorf("%s is not filtered yet; run the commands above", strings.Join(waiting, ", "))
 	case len(i.starts.named) == 0 && len(i.starts.skipped) > len(waiting):
 		return errNotAll

@@ -26,10 +26,8 @@ type keying struct {
 	topics []string
 	rule   Rule
 	from   string // --scope-from
-	byKey  bool   // the flag is --key
 
-	isNew    bool // the file does not exist yet
-	narrowed bool // OnlyTopics has chosen its input
+	isNew bool // the file does not exist yet
 	// fixedInLedger reports whether the active rules give a topic a fixed scope. Only a new file needs it.
 	fixedInLedger func(topic string) bool
 	readLatest    ReadLatest
@@ -68,13 +66,13 @@ func (k *keying) run(ctx context.Context) (err error) {
 	if err := k.addFixed(before); err != nil {
 		return err
 	}
-	return k.addIDs(ctx, before)
+	return k.addIDs(ctx)
 }
 
 // addFixed gives each topic with a fixed scope its rule.
 func (k *keying) addFixed(before *topics.Router) error {
 	r := k.rule
-	if k.isNew && !k.byKey {
+	if k.isNew {
 		r.Aliases = []string{} // or the preset, which the file gets later, would read the records as documents
 	}
 	for _, topic := range k.topics {
@@ -116,7 +114,7 @@ func (k *keying) chooseScope(before *topics.Router, topic string) error {
 	}
 	found := k.samples[topic]
 	_, fixed := before.FixedScope(topic)
-	isSettled := fixed && !k.narrowed || k.isNew && found.filtered && k.fixedInLedger(topic)
+	isSettled := fixed || k.isNew && found.filtered && k.fixedInLedger(topic)
 
 	switch isAsked := k.from != ""; {
 	case isSettled && isAsked:
@@ -141,7 +139,7 @@ func (k *keying) keepsScope(before *topics.Router, topic string) bool {
 // extendPattern makes topics.raw match the topics whose records name their scopes. That is
 // possible only in a pattern that lists names, because its group also names the clean topics.
 func (k *keying) extendPattern(before *topics.Router) error {
-	isMissing := func(topic string) bool { return k.narrowed || !before.IsRaw(topic) }
+	isMissing := func(topic string) bool { return !before.IsRaw(topic) }
 	missing := slices.IndexFunc(k.inRecords, isMissing)
 	if missing < 0 {
 		return nil

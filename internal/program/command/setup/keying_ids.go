@@ -25,23 +25,8 @@ type Trial struct {
 }
 
 // addIDs gives an entry of topics.ids to each topic whose records name their scopes.
-func (k *keying) addIDs(ctx context.Context, before *topics.Router) error {
-	if len(k.inRecords) == 0 {
-		return nil
-	}
-	existing, err := listTopics(ctx, k.sampler.admin, k.c)
-	if err != nil {
-		return err
-	}
-	isOther := func(topic string) bool { return before.IsRaw(topic) && !slices.Contains(k.topics, topic) }
-	if k.byKey && k.isNew && !slices.ContainsFunc(slices.Concat(existing, before.Listed()), isOther) {
-		return k.addRuleForAll()
-	}
-
+func (k *keying) addIDs(ctx context.Context) error {
 	for _, topic := range k.inRecords {
-		if k.byKey && k.hasRule(before, topic) {
-			continue
-		}
 		if err := k.list(ctx, topic); err != nil {
 			return err
 		}
@@ -52,29 +37,6 @@ func (k *keying) addIDs(ctx context.Context, before *topics.Router) error {
 	return nil
 }
 
-// addRuleForAll writes the new file of --key, which has one rule in place of entries.
-func (k *keying) addRuleForAll() error {
-	r := k.rule
-	r.Match = everyScope
-	r.Aliases = []string{} // without aliases, the preset leaves a flow alone
-	r.forNewTopic(k.c, "")
-	return k.a.addLast(k.c, r) // it matches the fixed scopes too
-}
-
-// hasRule reports whether the same --key has given a topic a rule before, so that a repeat changes nothing.
-func (k *keying) hasRule(before *topics.Router, topic string) bool {
-	if _, listed := k.c.Topics.IDs[topic]; listed || !before.IsRaw(topic) {
-		return false
-	}
-	found := k.samples[topic]
-	for scope := range found.scopes {
-		if !k.rule.isFirstIn(k.c, scope.String()) {
-			return false
-		}
-	}
-	return found.filtered && len(found.scopes) > 0 || k.rule.isFirstIn(k.c, everyScope)
-}
-
 // list writes a topic's entry, unless the file has it.
 func (k *keying) list(ctx context.Context, topic string) error {
 	found := k.samples[topic]
@@ -82,9 +44,6 @@ func (k *keying) list(ctx context.Context, topic string) error {
 	was, err := rules.ParseID(k.c.Topics.IDs[topic])
 	wasListed := err == nil
 
-	if keepsHeader := was.AfterHeader || !wasListed && found.explicit; k.byKey && keepsHeader && id.Extractor != msgkey.Header {
-		id.AfterHeader = true
-	}
 	if wasListed && was.Equal(id) {
 		return nil
 	}

@@ -143,12 +143,6 @@ func (r *Rule) in(c *config.Config) bool {
 	return false
 }
 
-// isFirstIn reports whether a scope already gets its key from this rule.
-func (r *Rule) isFirstIn(c *config.Config, scope string) bool {
-	f := ruleWithKey(c, scope)
-	return f != nil && r.is(f)
-}
-
 // is reports whether f has the key and window of r.
 func (r *Rule) is(f *rules.Rule) bool {
 	extractors := f.Extractors.Value

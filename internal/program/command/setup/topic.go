@@ -28,23 +28,6 @@ const (
 	scopeSource = "topics.scope_from"
 )
 
-// OnlyTopics makes the named topics the filter's input, each with a fixed scope. It does nothing,
-// and returns false, if s or environment already choose the input.
-func (s Settings) OnlyTopics(names []string, environment Settings) bool {
-	for _, path := range []string{rawPattern, scopeSource, "topics.scopes", "topics.tenant_from_topic"} {
-		if s[path]+environment[path] != "" {
-			return false
-		}
-	}
-	for _, name := range names {
-		if topics.CleanName(name) != "clean."+name {
-			return false // only topics.scopes shortens the output's name
-		}
-	}
-	s[rawPattern], s[scopeSource] = patternOf(names), topics.ScopeFromTopic
-	return true
-}
-
 // patternOf matches only the names. Each is its own $1.
 func patternOf(names []string) string {
 	quoted := make([]string, len(names))
@@ -65,8 +48,8 @@ func namesIn(pattern string) []string {
 	return strings.Split(strings.ReplaceAll(match[1], `\`, ""), "|")
 }
 
-// AddHubTopics undoes OnlyTopics, in c and in a, if names are raw topics under the defaults.
-// The topics of --key move to topics.scopes, and keep their scopes and outputs. It leaves any
+// AddHubTopics makes a file whose topics.raw lists topics with fixed scopes filter raw-ingest topics too,
+// in c and in a. The listed topics move to topics.scopes, and keep their scopes and outputs. It leaves any
 // other configuration alone.
 func (a *Addition) AddHubTopics(c *config.Config, names []string) {
 	keyed := namesIn(c.Topics.Names.Raw)

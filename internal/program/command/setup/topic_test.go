@@ -39,29 +39,9 @@ func requireFiltered(t *testing.T, cfg *config.Config, topic string, r Rule) {
 	require.True(t, r.in(cfg))
 }
 
-func TestANewFileFiltersOnlyItsTopics(t *testing.T) {
-	t.Parallel()
-	rule := Rule{Key: Key{"json", []string{"/a: #b", "/{c}"}, false, false}, Window: 36 * time.Hour}
-	names := []string{"shop.orders", "123", strings.Repeat("x", 60)}
-	s := Settings{}
-	s.OnlyTopics(names, nil)
-	cfg, _, err := config.Load("", append(services(), s.Environ()...))
-	require.NoError(t, err)
-	var a Addition
-	for _, name := range names {
-		require.NoError(t, a.Add(cfg, name, rule, false))
-	}
-	file := filepath.Join(t.TempDir(), "dedup.yaml")
-	require.NoError(t, s.Write(file, a.Rules...))
-
-	cfg = load(t, file)
-	require.Equal(t, []string{"topic"}, cfg.Topics.ScopeFrom)
-	for _, name := range names {
-		requireFiltered(t, cfg, name, rule)
-	}
-	router, err := cfg.Router()
-	require.NoError(t, err)
-	require.False(t, router.IsRaw("shop-orders") || router.IsRaw("raw-ingest.edi"))
+// onlyTopics returns the input of a file from an earlier release, whose topics all have fixed scopes.
+func onlyTopics(names ...string) Settings {
+	return Settings{rawPattern: patternOf(names), scopeSource: topics.ScopeFromTopic}
 }
 
 func TestANewTopicRunsOnTheRecordsClock(t *testing.T) {
@@ -96,6 +76,7 @@ func TestATopicIsAddedToAnyFile(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(old), 0o600))
 		require.NoError(t, os.Chmod(file, 0o640))
 		require.NoError(t, os.Symlink(file, link))
+		require.NoError(t, os.WriteFile(file+".new", []byte("of an interrupted run"), 0o600))
 		before := load(t, link)
 		a := Addition{Settings: Settings{"schema_registry.url": "http://a:1"}}
 		require.NoError(t, a.Add(load(t, link), "007", rule, true))
@@ -131,8 +112,8 @@ func TestAHubTopicIsAddedToTheFileOfKeyedTopics(t *testing.T) {
 	t.Parallel()
 	rule := Rule{Key: Key{"json", []string{"/id"}, false, false}}
 	names := []string{"shop.orders", "a-b_c"}
-	s, first := Settings{}, Addition{}
-	s.OnlyTopics(names, nil)
+	s := onlyTopics(names...)
+	var first Addition
 	cfg, _, err := config.Load("", append(services(), s.Environ()...))
 	require.NoError(t, err)
 	for _, name := range names {
@@ -165,8 +146,7 @@ func TestAHubTopicIsAddedToTheFileOfKeyedTopics(t *testing.T) {
 func TestATopicWithScopesInItsRecordsJoinsAPatternOfNames(t *testing.T) {
 	t.Parallel()
 	rule := Rule{Key: Key{"json", []string{"/id"}, false, false}, Match: "default:orders"}
-	s := Settings{}
-	s.OnlyTopics([]string{"orders"}, nil)
+	s := onlyTopics("orders")
 	file := filepath.Join(t.TempDir(), "dedup.yaml")
 	require.NoError(t, s.Write(file, rule))
 
