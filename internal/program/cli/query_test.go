@@ -84,7 +84,7 @@ func TestExplainCommand(t *testing.T) {
 func TestReport(t *testing.T) {
 	t.Parallel()
 	s, c := startAPI(t)
-	s.answer = `{"items":[{"at":"2026-11-29T00:00:00.000Z","scope":"acme:as2","in":{"count":4},"new":{"count":1},"seen":{"count":2},"drift":{"count":1},"invalid":{"count":0}}],"next":null}`
+	s.answer = `{"items":[{"at":"2026-11-29T00:00:00.000Z","scope":"acme:as2","in":{"count":4},"new":{"count":1},"seen":{"count":2},"drift":{"count":1},"invalid":{"count":0},"outcomes":{"delivered":1,"resends":2,"unknown":1}}],"next":null}`
 	o := c.run(t, "report", "--tenant", "acme", "--by", "day", "--since", "30d")
 	require.Equal(t, exitDone, o.code)
 	require.Regexp(t, `CLEAN +NEW +SEEN +DRIFT +INVALID\n2026-11-29T00:00:00.000Z +acme:as2 +4 +1\+ +2\+ +0\+ +0 +unknown +1 +2 +1 +0\n`, o.stdout, "counts without outcomes")
