@@ -137,7 +137,8 @@ services:
     environment:
       <<: *kafka
       DEDUP_REDIS_ADDRS: redis:6379
-    ports: ["127.0.0.1:${HTTP_PORT:-28080}:8080"]
+      DEDUP_HTTP_OPS_LISTEN: ":9090"
+    ports: ["127.0.0.1:${HTTP_PORT:-28080}:9090"]
     restart: unless-stopped
     stop_grace_period: 30s
     healthcheck:

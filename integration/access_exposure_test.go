@@ -42,7 +42,6 @@ func TestTenantMetricsNeedAToken(t *testing.T) {
 		require.Contains(t, text, `dedup_messages_total{status="NEW"} 1`)
 		require.Equal(t, token == "all", strings.Contains(text, "acme"), "token %q", token)
 	}
-	f.awaitLog(t, "http.ops_listen")
 }
 
 func TestBodyBudget(t *testing.T) {

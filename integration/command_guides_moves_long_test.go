@@ -88,7 +88,7 @@ flows: [{match: "*:*", aliases: [document], invoice_date: year}]
 	term.write("new.yaml", term.read("dedup.yaml")+term.page.yaml[0])
 	term.followAll("dedup topics ensure", "dedup config activate --dry-run")
 	term.launch("dedup run -c new.yaml")
-	term.await("activate", "curl -s http://127.0.0.1:8080/readyz")
+	term.await("activate", `curl -s http://127.0.0.1:8080/readyz -H "Authorization: Bearer $(dedup token secret)"`)
 	term.follow("dedup config activate -c")
 	term.ready(term.filter)
 	term.run("cp new.yaml dedup.yaml && dedup send inbox/2-batch.edi reset.edi --scope acme:edi")

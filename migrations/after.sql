@@ -11,10 +11,11 @@ begin
             ('dedup_app', 'select', 'dedup_migration dedup_ledger_v dedup_archive dedup_archive_file dedup_archive_owner dedup_purged dedup_waiting dedup_meta'),
             ('dedup_app', 'select insert', 'dedup_action dedup_gap dedup_handled'),
             ('dedup_app', 'select insert delete', 'dedup_day_change dedup_flows'),
+            ('dedup_app', 'select insert update delete', 'dedup_signed_out'),
             ('dedup_app', 'select insert update', 'dedup_ledger dedup_hour dedup_scope dedup_position dedup_sum_partner dedup_sum_key
                 dedup_resend dedup_replay dedup_journal dedup_lease dedup_decision dedup_outdated_cache dedup_caught_up'),
             ('dedup_app', 'select insert update delete', 'dedup_sighting dedup_flush dedup_day dedup_sum_day dedup_process'),
-            ('dedup_app', 'select update', 'dedup_watch dedup_comparison'),
+            ('dedup_app', 'select update', 'dedup_watch dedup_comparison dedup_secret'),
             ('dedup_app', 'select delete', 'dedup_sum_change'),
             ('dedup_app', 'update', 'dedup_gap.acknowledged_at dedup_gap.action dedup_meta.fingerprint dedup_meta.rules dedup_meta.rules_at
                 dedup_meta.witness_kafka dedup_meta.witness_api dedup_meta.witness_last_at dedup_meta.witness_last'),
@@ -22,7 +23,7 @@ begin
                 dedup_sum_day dedup_sum_partner dedup_sum_key dedup_sum_change dedup_outdated_cache dedup_bloom dedup_waiting dedup_purged dedup_caught_up
                 dedup_archive dedup_archive_file dedup_archive_change dedup_archive_owner dedup_tenant dedup_home dedup_flows dedup_process
                 dedup_migration dedup_ledger dedup_ledger_v dedup_sighting dedup_hour dedup_scope
-                dedup_position dedup_gap dedup_action dedup_watch dedup_flush dedup_meta dedup_comparison')
+                dedup_position dedup_gap dedup_action dedup_watch dedup_flush dedup_meta dedup_comparison dedup_signed_out')
         ), functions as (
             select p.oid::regprocedure as name, p.proacl, p.provolatile <> 'v' and not p.prosecdef as only_reads,
                    p.proname <> all(m.app_functions) as owner_only
@@ -45,6 +46,9 @@ begin
             where n.nspname = 'public' and has_schema_privilege(n.oid, 'usage with grant option')
         )
         select format('revoke all on function %s from public', f.name) from functions f where has_function_privilege('public', f.name, 'execute')
+        union all
+        -- Default privileges, or a grant on all tables, would show the secret to readers.
+        select 'revoke all on dedup_secret from public, dedup_read' where has_table_privilege(to_regrole('dedup_read'), 'dedup_secret', 'select')
         union all
         (select format('grant %s %s to %I', string_agg(w.privilege, ', '), w.target, w.role) from wanted w
          where to_regrole(w.role) is not null

@@ -628,6 +628,13 @@ CREATE TABLE dedup_scope (
     CONSTRAINT dedup_scope_window CHECK (max_window >= 0 AND max_window <= 34560000)
 ) WITH (fillfactor=50);
 
+CREATE TABLE dedup_secret (
+    one    boolean NOT NULL DEFAULT true,
+    secret text NOT NULL DEFAULT replace(gen_random_uuid()::text || gen_random_uuid()::text, '-'::text, ''::text),
+    CONSTRAINT dedup_secret_one CHECK (one),
+    CONSTRAINT dedup_secret_pkey PRIMARY KEY (one)
+);
+
 CREATE TABLE dedup_sighting (
     seen_at           timestamptz NOT NULL,
     row_first_seen_at timestamptz,
@@ -700,6 +707,12 @@ CREATE TRIGGER dedup_item_deleted AFTER DELETE ON dedup_sighting FOR EACH ROW WH
 CREATE TRIGGER dedup_item_opened AFTER INSERT ON dedup_sighting FOR EACH ROW WHEN (new.state::text = 'open'::text) EXECUTE FUNCTION dedup_item_changed();
 CREATE TRIGGER dedup_reason_changed AFTER UPDATE OF reason ON dedup_sighting FOR EACH ROW WHEN (old.reason::text IS DISTINCT FROM new.reason::text) EXECUTE FUNCTION dedup_event_changed();
 CREATE TRIGGER dedup_review_once BEFORE INSERT OR UPDATE OF row_first_seen_at ON dedup_sighting FOR EACH ROW WHEN (new.status::text = 'DRIFT'::text AND new.state::text = 'open'::text) EXECUTE FUNCTION dedup_review_once();
+
+CREATE TABLE dedup_signed_out (
+    session    text COLLATE "C" NOT NULL,
+    expires_at timestamptz NOT NULL,
+    CONSTRAINT dedup_signed_out_pkey PRIMARY KEY (session)
+);
 
 CREATE TABLE dedup_sum_change (
     day      timestamptz NOT NULL,

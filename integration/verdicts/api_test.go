@@ -79,7 +79,7 @@ func newServer(t testing.TB) *server {
 	t.Helper()
 	s := &server{}
 	s.handler = api.New(api.Config{
-		Auth: &auth.Authenticator{}, Rules: s, Ledger: postgres, CallTimeout: time.Minute,
+		Auth: &auth.Authenticator{TrustLoopback: true}, Rules: s, Ledger: postgres, CallTimeout: time.Minute,
 		Decode: func(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
 			return s.flow.Request(ctx, postgres, scope, rec, o)
 		},

@@ -57,9 +57,10 @@ type HTTP struct {
 	Listen    string // host:port; "" = disabled
 	OpsListen string // host:port; "" = at Listen
 	TLS       connect.Listener
-	// TokensFile binds tokens and certificates to tenants and roles; "" = only
-	// loopback may call.
+	// TokensFile binds tokens and certificates to tenants and roles; "" = the only
+	// token is the ledger's secret.
 	TokensFile    string
+	TrustLoopback bool   // local callers need no secret
 	DefaultTenant string // assumed when a multi-tenant client gives only a flow
 	UserHeader    string // names the user in requests from TrustedProxies
 	// TrustedProxies are addresses and networks in CIDR notation.

@@ -1,5 +1,5 @@
 {{- if .Values.api.enabled -}}
-{{- /* Without tokens, loopback callers have every right, and a sidecar delivers other pods' calls from loopback. */ -}}
+{{- /* Without tokens, the only caller is an operator, who uses kubectl port-forward and the ledger's secret. */ -}}
 {{- $open := include "dedup.hasTokens" . | empty | not -}}
 {{- $env := dict "DEDUP_HTTP_LISTEN" ($open | ternary ":8080" "127.0.0.1:8080") "DEDUP_HTTP_SHUTDOWN_DELAY" (printf "%ds" (int .Values.api.shutdownDelaySeconds)) -}}
 {{- range include "dedup.apiFiles" . | fromJsonArray }}{{ $_ := set $env .variable (print "/etc/dedup/secrets/" .path) }}{{ end -}}

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,8 +11,6 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"dedupledger/internal/keys/rules"
 )
 
 // LocalName is the client name when there is no tokens file.
@@ -29,7 +28,12 @@ const maxPerson = 200
 
 // Authenticator identifies API callers.
 type Authenticator struct {
-	File *File // nil accepts loopback only
+	File *File // nil: the only token is the ledger's secret
+	// Ledger has that secret and the sign-outs, once it is open.
+	Ledger Ledger
+	// TrustLoopback lets direct local callers in without the secret. File must be nil.
+	TrustLoopback   bool
+	SessionLifetime time.Duration
 	// Provider, if set, verifies bearer tokens that are not in File. It needs File.
 	Provider *Provider
 	// UserHeader, if set, names the user in requests from Proxies.
@@ -38,8 +42,8 @@ type Authenticator struct {
 	Now        func() time.Time // nil: time.Now
 }
 
-// Authenticate identifies the client by bearer token, a trusted proxy's user header or a
-// verified certificate, in that order. Errors never contain the token.
+// Authenticate identifies the client by session or bearer token, a trusted proxy's user header or
+// a verified certificate, in that order. Errors never contain the token.
 func (d *Authenticator) Authenticate(r *http.Request) (Client, error) {
 	from, user := peer(r), ""
 	// A second value means that the proxy appended to a header that the user sent.
@@ -47,41 +51,68 @@ func (d *Authenticator) Authenticate(r *http.Request) (Client, error) {
 		user = person(users[0])
 	}
 	c, err := d.client(r, from, user)
-	if err == nil && user != "" {
-		c.Person = user
+	if err != nil {
+		return Client{}, err
 	}
-	return c, err
+	actor, _ := url.PathUnescape(r.Header.Get(ActorHeader)) // empty after an error
+	switch {
+	case user != "":
+		c.Person = user
+	case d.File == nil && PrintableName(actor):
+		c.Person = actor
+	}
+	return c, nil
 }
 
 func (d *Authenticator) client(r *http.Request, from netip.Addr, user string) (Client, error) {
-	if d.File == nil {
-		return loopback(r, from)
+	if d.File == nil && d.TrustLoopback && isLocal(r, from) {
+		return localClient(), nil
 	}
-	now := time.Now
-	if d.Now != nil {
-		now = d.Now
-	}
-	tokenSet := d.File.Now()
 	header := r.Header.Get("Authorization")
-	if secret, ok := bearer(header); ok {
-		c, err := tokenSet.Find(secret, now())
-		if d.Provider == nil || !errors.Is(err, ErrUnknown) {
-			return found(c, err)
-		}
-		id, err := d.Provider.identify(r.Context(), secret, tokenSet)
-		if err != nil {
-			return Client{}, err
-		}
-		return tokenSet.clientOf(id, now()), nil
+	if cookie, is := strings.CutPrefix(header, SessionScheme); is {
+		return d.sessionClient(r.Context(), cookie)
+	}
+	if token, is := bearer(header); is {
+		return d.tokenClient(r.Context(), token)
+	}
+	if d.File == nil {
+		return Client{}, ErrSecretMissing
 	}
 	// Other credentials, such as Basic, were meant for the proxy.
-	if c, err := tokenSet.findUser(user, now()); !errors.Is(err, ErrUnknown) {
+	if c, err := d.tokens().findUser(user, d.now()); !errors.Is(err, ErrUnknown) {
 		return found(c, err)
 	}
 	if header == "" && r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
-		return found(tokenSet.FindCert(r.TLS.VerifiedChains[0][0].Subject.CommonName, now()))
+		return found(d.tokens().FindCert(r.TLS.VerifiedChains[0][0].Subject.CommonName, d.now()))
 	}
 	return Client{}, ErrAuthMissing
+}
+
+func (d *Authenticator) tokenClient(ctx context.Context, token string) (Client, error) {
+	tokenSet := d.tokens()
+	c, err := tokenSet.Find(token, d.now())
+	if d.Provider == nil || !errors.Is(err, ErrUnknown) {
+		return found(c, err)
+	}
+	id, err := d.Provider.identify(ctx, token, tokenSet)
+	if err != nil {
+		return Client{}, err
+	}
+	return tokenSet.clientOf(id, d.now()), nil
+}
+
+func (d *Authenticator) tokens() *TokenSet {
+	if d.File == nil {
+		return d.Ledger.tokens()
+	}
+	return d.File.Now()
+}
+
+func (d *Authenticator) now() time.Time {
+	if d.Now == nil {
+		return time.Now()
+	}
+	return d.Now()
 }
 
 func found(c *Client, err error) (Client, error) {
@@ -101,17 +132,9 @@ func bearer(header string) (secret string, ok bool) {
 // istioInbound is the address from which Istio's sidecar delivers the calls of other pods.
 const istioInbound = "127.0.0.6"
 
-// loopback accepts local requests, except those a local proxy forwarded from elsewhere.
-func loopback(r *http.Request, from netip.Addr) (Client, error) {
-	if !from.IsLoopback() || from.String() == istioInbound || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" {
-		return Client{}, ErrAuthUnset
-	}
-	all, err := rules.NewTenants("*")
-	c := Client{Name: LocalName, Tenants: all, Roles: Roles()}
-	if actor, _ := url.PathUnescape(r.Header.Get(ActorHeader)); PrintableName(actor) { // empty after an error
-		c.Person = actor
-	}
-	return c, err
+// isLocal accepts loopback requests, except those that a local proxy says it has forwarded.
+func isLocal(r *http.Request, from netip.Addr) bool {
+	return from.IsLoopback() && from.String() != istioInbound && r.Header.Get("Forwarded") == "" && r.Header.Get("X-Forwarded-For") == ""
 }
 
 // peer returns the remote address, or the zero Addr.

@@ -61,9 +61,9 @@ func TestAuthenticator(t *testing.T) {
 	require.ErrorIs(t, err, ErrAuthMissing, "a certificate that nobody has verified")
 }
 
-func TestWithoutTokensOnlyLoopback(t *testing.T) {
+func TestTrustLoopback(t *testing.T) {
 	t.Parallel()
-	authenticator := &Authenticator{}
+	authenticator := &Authenticator{TrustLoopback: true}
 	for _, from := range []string{"127.0.0.1:4000", "127.9.9.9:1", "[::1]:4000"} {
 		c, err := authenticator.Authenticate(call(from, ""))
 		require.NoError(t, err, from)
@@ -72,14 +72,14 @@ func TestWithoutTokensOnlyLoopback(t *testing.T) {
 		require.Equal(t, Roles(), c.Roles)
 	}
 	for _, from := range []string{"192.0.2.1:4000", "[2001:db8::1]:4000", "@", "", "localhost:80"} {
-		_, err := authenticator.Authenticate(call(from, "Bearer one"))
-		require.ErrorIs(t, err, ErrAuthUnset, from)
+		_, err := authenticator.Authenticate(call(from, ""))
+		require.ErrorIs(t, err, ErrSecretMissing, from)
 	}
 	for _, header := range []string{"Forwarded", "X-Forwarded-For"} {
 		r := call("127.0.0.1:4000", "")
 		r.Header.Set(header, "192.0.2.1")
 		_, err := authenticator.Authenticate(r)
-		require.ErrorIs(t, err, ErrAuthUnset, "through a proxy on this machine")
+		require.ErrorIs(t, err, ErrSecretMissing, "through a proxy on this machine")
 	}
 }
 

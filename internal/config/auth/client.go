@@ -98,8 +98,8 @@ func (c *Client) OnlyTenant() (tenant string, only bool) { return c.Tenants.Only
 var (
 	ErrAuthMissing = errors.New("auth: no credentials")
 	ErrAuthInvalid = errors.New("auth: unknown or expired credentials")
-	// ErrAuthUnset means that there is no tokens file and the caller is remote.
-	ErrAuthUnset = errors.New("auth: no tokens are set, only loopback is served")
+	// ErrSecretMissing is ErrAuthMissing on a server without a tokens file.
+	ErrSecretMissing = errors.New("auth: the ledger's secret was not sent")
 	// ErrProvider means that the credentials could not be checked.
 	ErrProvider = errors.New("auth: the identity provider is unavailable")
 )

@@ -82,12 +82,8 @@ type identity struct {
 	gap string // why the user may lack an entry; not kept in a session
 }
 
-// identify returns the user of a bearer token or a session.
+// identify returns the user of a bearer token.
 func (p *Provider) identify(ctx context.Context, token string, tokenSet *TokenSet) (*identity, error) {
-	if sealed, is := strings.CutPrefix(token, sessionPrefix); is {
-		var id identity
-		return &id, p.open(forSession, sealed, &id)
-	}
 	has, err := p.verify(ctx, token, cmp.Or(p.cfg.Audience, p.cfg.ClientID))
 	if err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ type OIDC struct {
 	ConsoleURL      string
 	Scopes          []string
 	SessionKey      connect.Password
-	SessionLifetime time.Duration
+	SessionLifetime time.Duration // also of a session that began with a token
 }
 
 // Provider verifies what an OpenID Connect provider has signed. It keeps the last keys that it

@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"log/slog"
 	"maps"
@@ -75,7 +74,8 @@ func withProvider(t *testing.T) *providerBundle {
 	require.NoError(t, err)
 	start := time.Now()
 	p.now = func() time.Time { return start.Add(b.ahead) }
-	b.Authenticator = &Authenticator{Provider: p}
+	b.Authenticator = &Authenticator{Provider: p, Now: p.now, SessionLifetime: time.Hour}
+	require.NoError(t, b.Ledger.Open(t.Context(), &memoryStore{secret: "the secret"}))
 	b.File, b.fileName, _ = opened(t, append(tokens("one"), groupEntries...))
 	return b
 }
@@ -189,7 +189,6 @@ func TestInvalidBearerTokensAreRefused(t *testing.T) {
 		"symmetric":        symmetric,
 		"changed":          valid[0] + "." + other[1] + "." + valid[2],
 		"no signature":     valid[0] + "." + valid[1] + ".",
-		"session":          sessionPrefix + base64.RawURLEncoding.EncodeToString([]byte(`{"exp":99999999999}`)),
 		"no JWT":           "two",
 	} {
 		_, err := b.present(token)
@@ -239,16 +238,17 @@ func TestSessionsExpire(t *testing.T) {
 	t.Parallel()
 	b := withProvider(t)
 	cfg := &b.Provider.cfg
-	cfg.ConsoleURL, cfg.SessionLifetime, cfg.SessionKey.File = "https://dedup.invalid", time.Hour, b.fileName // any long text
+	cfg.ConsoleURL = "https://dedup.invalid"
+	cfg.SessionKey.File = b.fileName // any long text
 	id, err := b.Provider.identify(t.Context(), b.signed(t, nil), b.File.Now())
 	require.NoError(t, err)
-	token, err := b.SignIn().session(id)
+	cookie, err := b.SignIn().session(id)
 	require.NoError(t, err)
 	b.ahead = time.Hour - time.Second
-	_, err = b.present(token)
+	_, err = inSession(b.Authenticator, cookie)
 	require.NoError(t, err)
 	b.ahead = time.Hour
-	_, err = b.present(token)
+	_, err = inSession(b.Authenticator, cookie)
 	require.ErrorIs(t, err, ErrAuthInvalid)
 }
 

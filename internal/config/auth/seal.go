@@ -13,15 +13,12 @@ import (
 	"dedupledger/internal/base/connect"
 )
 
-// What a browser keeps is encrypted with http.oidc.session_key, so any replica can read it.
-// Each purpose has its own key.
+// What a browser keeps is encrypted with a secret that all replicas have. Each purpose has its
+// own key.
 const (
-	forSession = "session"
+	forSession = "console session"
 	forSignIn  = "sign-in"
 )
-
-// sessionPrefix starts the bearer token of a browser's session.
-const sessionPrefix = "session:"
 
 const minSessionKey = 32
 
@@ -39,48 +36,44 @@ type envelope struct {
 	Value   any   `json:"value"`
 }
 
-func (p *Provider) cipher(purpose string) (cipher.AEAD, error) {
-	secret, err := ReadSessionKey(p.cfg.SessionKey)
+type sealer struct{ aead cipher.AEAD }
+
+func newSealer(secret, purpose string) (sealer, error) {
+	key, err := hkdf.Key(sha256.New, []byte(secret), nil, purpose, 32)
 	if err != nil {
-		return nil, fmt.Errorf("http.oidc.session_key: %w", err)
-	}
-	key, err := hkdf.Key(sha256.New, []byte(secret), nil, purpose+" "+p.cfg.Issuer+" "+p.cfg.ClientID, 32)
-	if err != nil {
-		return nil, err
+		return sealer{}, err
 	}
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		return nil, err
+		return sealer{}, err
 	}
-	return cipher.NewGCMWithRandomNonce(block)
+	aead, err := cipher.NewGCMWithRandomNonce(block)
+	return sealer{aead}, err
 }
 
-func (p *Provider) seal(purpose string, value any, lifetime time.Duration) (string, error) {
-	aead, err := p.cipher(purpose)
+func (p *Provider) sealer(purpose string) (sealer, error) {
+	secret, err := ReadSessionKey(p.cfg.SessionKey)
+	if err != nil {
+		return sealer{}, fmt.Errorf("http.oidc.session_key: %w", err)
+	}
+	return newSealer(secret, purpose+" "+p.cfg.Issuer+" "+p.cfg.ClientID)
+}
+
+func (s sealer) seal(value any, expires time.Time) (string, error) {
+	text, err := json.Marshal(envelope{expires.Unix(), value})
 	if err != nil {
 		return "", err
 	}
-	text, err := json.Marshal(envelope{p.now().Add(lifetime).Unix(), value})
-	if err != nil {
-		return "", err
-	}
-	return base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, text, nil)), nil //nolint:gosec // the cipher picks a random nonce
+	return base64.RawURLEncoding.EncodeToString(s.aead.Seal(nil, nil, text, nil)), nil //nolint:gosec // the cipher picks a random nonce
 }
 
 // open returns ErrAuthInvalid for a text that is damaged, expired or made with another key.
-func (p *Provider) open(purpose, sealed string, into any) error {
-	if p.cfg.ConsoleURL == "" {
-		return ErrAuthInvalid
-	}
-	aead, err := p.cipher(purpose)
-	if err != nil {
-		return err
-	}
+func (s sealer) open(sealed string, now time.Time, into any) (expires time.Time, err error) {
 	encrypted, _ := base64.RawURLEncoding.DecodeString(sealed) // damaged text fails to decrypt
-	text, err := aead.Open(nil, nil, encrypted, nil)
+	text, err := s.aead.Open(nil, nil, encrypted, nil)
 	e := envelope{Value: into}
-	if err != nil || json.Unmarshal(text, &e) != nil || p.now().Unix() >= e.Expires {
-		return ErrAuthInvalid
+	if err != nil || json.Unmarshal(text, &e) != nil || now.Unix() >= e.Expires {
+		return time.Time{}, ErrAuthInvalid
 	}
-	return nil
+	return time.Unix(e.Expires, 0), nil
 }

@@ -19,8 +19,8 @@ const (
 	CallbackPath = "/v1/signin/callback"
 	// SignInTime is how long a user may stay at the provider.
 	SignInTime = 15 * time.Minute
-	// maxSession keeps the cookie, which is in Base64, below the 4,096 bytes that browsers store.
-	maxSession = 3000
+	// maxSession keeps the cookie, with its name and attributes, below the 4,096 bytes that browsers store.
+	maxSession = 3900
 )
 
 // RefusedError says why a sign-in was refused. The user may see its text.
@@ -34,7 +34,7 @@ type pendingSignIn struct{ State, Nonce, Verifier, Page string }
 // SignIn is the authorization code flow with PKCE. It holds no state.
 type SignIn struct {
 	provider *Provider
-	file     *File
+	auth     *Authenticator
 }
 
 // SignIn returns nil unless browsers can sign in through a provider. d may be nil.
@@ -42,7 +42,7 @@ func (d *Authenticator) SignIn() *SignIn {
 	if d == nil || d.Provider == nil || d.Provider.cfg.ConsoleURL == "" {
 		return nil
 	}
-	return &SignIn{d.Provider, d.File}
+	return &SignIn{d.Provider, d}
 }
 
 // ConsoleURL is the console's address for browsers, without a final slash.
@@ -60,25 +60,31 @@ func (s *SignIn) Begin(ctx context.Context, page string, prompt bool) (address, 
 	if prompt {
 		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
 	}
-	pending, err = s.provider.seal(forSignIn, started, SignInTime)
+	key, err := s.provider.sealer(forSignIn)
+	if err != nil {
+		return "", "", err
+	}
+	pending, err = key.seal(started, s.provider.now().Add(SignInTime))
 	return flow.AuthCodeURL(started.State, options...), pending, err
 }
 
-// Finish turns the provider's answer into a session's bearer token, and returns the page that
+// Finish turns the provider's answer into a session's cookie, and returns the page that
 // Begin got. The error is a RefusedError, wraps ErrProvider, or is about this server.
-func (s *SignIn) Finish(ctx context.Context, pending string, answer url.Values) (token, page string, err error) {
+func (s *SignIn) Finish(ctx context.Context, pending string, answer url.Values) (cookie, page string, err error) {
 	p := s.provider
 	defer func() {
 		if refusal, is := errors.AsType[RefusedError](err); is {
 			p.log.Info("refused a sign-in", "cause", string(refusal))
 		}
 	}()
-	var started pendingSignIn
-	switch err := p.open(forSignIn, pending, &started); {
-	case errors.Is(err, ErrAuthInvalid), err == nil && answer.Get("state") != started.State:
-		return "", "", RefusedError("This sign-in took too long, or did not start in this browser at " + s.ConsoleURL() + ".")
-	case err != nil:
+	key, err := p.sealer(forSignIn)
+	if err != nil {
 		return "", "", err
+	}
+	var started pendingSignIn
+	switch _, err := key.open(pending, p.now(), &started); {
+	case err != nil, answer.Get("state") != started.State:
+		return "", "", RefusedError("This sign-in took too long, or did not start in this browser at " + s.ConsoleURL() + ".")
 	case answer.Has("error"):
 		return "", "", RefusedError(fmt.Sprintf("The identity provider answered %.60q. %.300s", answer.Get("error"), answer.Get("error_description")))
 	}
@@ -90,17 +96,17 @@ func (s *SignIn) Finish(ctx context.Context, pending string, answer url.Values) 
 	if err != nil {
 		return "", "", err
 	}
-	token, err = s.session(id)
-	return token, started.Page, err
+	cookie, err = s.session(id)
+	return cookie, started.Page, err
 }
 
 func (s *SignIn) session(id *identity) (string, error) {
 	p := s.provider
-	c := s.file.Now().clientOf(id, p.now())
+	c := s.auth.tokens().clientOf(id, p.now())
 	if !slices.Contains(c.Roles, RoleRead) {
 		return "", RefusedError(c.Person + " has no access. Tell an administrator that " + c.WhyNot(RoleRead) + ".")
 	}
-	sealed, err := p.seal(forSession, id, p.cfg.SessionLifetime)
+	sealed, err := s.auth.sealSession(session{User: id})
 	switch {
 	case err != nil:
 		return "", err
@@ -108,7 +114,7 @@ func (s *SignIn) session(id *identity) (string, error) {
 		return "", RefusedError(fmt.Sprintf("%s matches %d entries of the tokens file, too many for a session. Ask an administrator to join some.", c.Person, len(c.grants)))
 	}
 	p.log.Info("signed in", "user", c.Person, "client", c.Name, "note", id.gap)
-	return sessionPrefix + sealed, nil
+	return sealed, nil
 }
 
 // redeem exchanges the code for an ID token and verifies it.
@@ -135,7 +141,7 @@ func (s *SignIn) redeem(ctx context.Context, code string, started *pendingSignIn
 	if has.text("nonce") != started.Nonce {
 		return nil, fmt.Errorf("%w: the ID token has another nonce", ErrAuthInvalid)
 	}
-	tokenSet := s.file.Now()
+	tokenSet := s.auth.tokens()
 	if len(has.missing(tokenSet)) > 0 || p.personOf(has) == "" {
 		if has, err = p.withUserInfo(ctx, has, tokens.AccessToken); err != nil {
 			p.log.Warn("cannot read a user's claims; using only the ID token's", "error", err)

@@ -65,10 +65,14 @@ func parse(name string, text []byte) (*TokenSet, error) {
 // compares every entry, to avoid a timing leak.
 func (b *TokenSet) Find(secret string, now time.Time) (*Client, error) {
 	sum := sha256.Sum256([]byte(secret))
+	return b.findSum(sum[:], now)
+}
+
+func (b *TokenSet) findSum(sum []byte, now time.Time) (*Client, error) {
 	found := -1
 	for i := range b.entries {
 		e := &b.entries[i]
-		same := subtle.ConstantTimeCompare(sum[:], e.sum[:])
+		same := subtle.ConstantTimeCompare(sum, e.sum[:])
 		if e.cert != "" || e.user != "" || e.claim.name != "" {
 			same = 0
 		}

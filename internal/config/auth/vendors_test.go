@@ -17,7 +17,8 @@ import (
 func (b *providerBundle) signIn(t *testing.T, changes jwt.MapClaims) (Client, error) {
 	t.Helper()
 	cfg := &b.Provider.cfg
-	cfg.ConsoleURL, cfg.SessionLifetime, cfg.SessionKey.File = "https://dedup.invalid", SignInTime, b.fileName // any long text
+	cfg.ConsoleURL = "https://dedup.invalid"
+	cfg.SessionKey.File = b.fileName // any long text
 	address, pending, err := b.SignIn().Begin(t.Context(), "/", false)
 	require.NoError(t, err)
 	to, err := url.Parse(address)
@@ -29,7 +30,7 @@ func (b *providerBundle) signIn(t *testing.T, changes jwt.MapClaims) (Client, er
 	if err != nil {
 		return Client{}, err
 	}
-	return b.present(session)
+	return inSession(b.Authenticator, session)
 }
 
 func TestOktaSignInReadsGroupsFromUserInfo(t *testing.T) {
@@ -157,8 +158,8 @@ func TestAuditNameFallsBackToVerifiedEmail(t *testing.T) {
 
 func TestIstioSidecarIsNotLocal(t *testing.T) {
 	t.Parallel()
-	for from, want := range map[string]error{"127.0.0.1:4000": nil, "127.0.0.6:4000": ErrAuthUnset, "[::ffff:127.0.0.6]:4000": ErrAuthUnset} {
-		_, err := new(Authenticator).Authenticate(call(from, ""))
+	for from, want := range map[string]error{"127.0.0.1:4000": nil, "127.0.0.6:4000": ErrSecretMissing, "[::ffff:127.0.0.6]:4000": ErrSecretMissing} {
+		_, err := (&Authenticator{TrustLoopback: true}).Authenticate(call(from, ""))
 		require.ErrorIs(t, err, want, from)
 	}
 }

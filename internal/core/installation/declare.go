@@ -59,6 +59,7 @@ select (select count(*) from resends) + (select count(*) from replays)`
     archives = '{}', addresses = '{}', cache_id = null, beside = false, beside_mark = null, newest_generation = 0, former_servers = '{}',
     copied_at = now(), database_id = dedup_database(), server_id = dedup_server();
 update dedup_meta set ledger_id = gen_random_uuid();
+update dedup_secret set secret = default;
 update dedup_position set retired_at = coalesce(retired_at, now()), known_by = null, claim = gen_random_uuid();
 delete from dedup_archive_file;
 delete from dedup_archive;

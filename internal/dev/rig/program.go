@@ -87,7 +87,7 @@ func (p Program) Install(ctx context.Context, c Config, ownerURL string, raw ...
 // Start runs a command in the background and appends its output to the file log. The process has
 // a URL if the program's variables include DEDUP_HTTP_LISTEN.
 func (p Program) Start(log string, args ...string) (*Process, error) {
-	child, err := devservices.StartChildIn(Environ(p.Env), p.Path, p.arguments(args), log)
+	child, err := devservices.StartChildIn(Environ(trusting(p.Env)), p.Path, p.arguments(args), log)
 	if err != nil {
 		return nil, err
 	}
@@ -98,6 +98,14 @@ func (p Program) Start(log string, args ...string) (*Process, error) {
 		}
 	}
 	return started, nil
+}
+
+// trusting lets callers on loopback use a server without tokens, unless env says otherwise.
+func trusting(env []string) []string {
+	if slices.ContainsFunc(env, func(v string) bool { return strings.HasPrefix(v, "DEDUP_HTTP_TOKENS_FILE=") }) {
+		return env
+	}
+	return append([]string{"DEDUP_HTTP_TRUST_LOOPBACK=true"}, env...)
 }
 
 const listenVariable = "DEDUP_HTTP_LISTEN="

@@ -67,8 +67,8 @@ func (s *server) authenticate(r *http.Request) (auth.Client, *Problem) {
 		return c, nil
 	case errors.Is(err, auth.ErrAuthMissing):
 		return c, newProblem(client.CodeAuthMissing, "Send the header Authorization: Bearer <token>.")
-	case errors.Is(err, auth.ErrAuthUnset):
-		return c, newProblem(client.CodeAuthMissing, "http.tokens_file is not set, so the server accepts only direct requests over loopback.")
+	case errors.Is(err, auth.ErrSecretMissing):
+		return c, newProblem(client.CodeAuthMissing, "Send the header Authorization: Bearer <token>. This server has no tokens file, so its token is what `dedup token secret` prints.")
 	case errors.Is(err, auth.ErrAuthInvalid):
 		requestInfoOf(r.Context()).refusal = err.Error()
 		return c, newProblem(client.CodeAuthInvalid, "")

@@ -2,11 +2,8 @@ package app
 
 import (
 	"context"
-	"fmt"
 	"math"
-	"net/netip"
 
-	"dedupledger/internal/config/auth"
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/feature/api"
 	"dedupledger/internal/feature/api/register"
@@ -25,53 +22,9 @@ const (
 	apiCacheEntries = 32_000
 )
 
-// openAuth loads the tokens. It runs before any port is opened.
-func (a *app) openAuth(ctx context.Context) (*auth.Authenticator, error) {
-	c := a.Config.HTTP
-	if a.drain == nil {
-		return nil, nil //nolint:nilnil // there is no API
-	}
-	d := &auth.Authenticator{UserHeader: c.UserHeader}
-	for _, text := range c.TrustedProxies {
-		p, err := prefix(text)
-		if err != nil {
-			return nil, fmt.Errorf("http.trusted_proxies: %w", err)
-		}
-		d.Proxies = append(d.Proxies, p)
-	}
-	if c.TokensFile == "" {
-		a.Log.Warn("http.tokens_file is not set: the API accepts only loopback requests, and gives them every right. " +
-			"Behind a reverse proxy or a sidecar on this host, that includes whoever can reach the proxy")
-		return d, nil
-	}
-	file, err := auth.Open(c.TokensFile, a.Log.With("component", "api"))
-	if err != nil {
-		return nil, err
-	}
-	d.File = file
-	a.background(ctx, "tokens", file.Watch)
-	if a.Config.OIDC.Issuer == "" {
-		return d, nil
-	}
-	if d.Provider, err = auth.NewProvider(a.Config.OIDC, a.Log.With("component", "api")); err != nil {
-		return nil, err
-	}
-	a.background(ctx, "identity provider", d.Provider.Watch)
-	a.signIn = d.SignIn()
-	return d, nil
-}
-
-// prefix reads a network, or the address of one host.
-func prefix(text string) (netip.Prefix, error) {
-	if addr, err := netip.ParseAddr(text); err == nil {
-		return netip.PrefixFrom(addr, addr.BitLen()), nil
-	}
-	return netip.ParsePrefix(text)
-}
-
 // openAPI starts serving the API. Both tiers must be open and this process's key rules
 // active.
-func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, set *rules.Set) error {
+func (a *app) openAPI(ctx context.Context, set *rules.Set) error {
 	if a.drain == nil {
 		return nil
 	}
@@ -100,7 +53,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		return err
 	}
 	handler := api.New(api.Config{
-		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(), Archive: archived,
+		Auth: a.auth, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(), Archive: archived,
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Purged: a.cold.Purged, Installation: Installation(a.Config),
 		Judge: a.evaluator, Previous: a.cold,
@@ -118,7 +71,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	a.background(ctx, "API rules watcher", func(ctx context.Context) {
 		a.watcher().Watch(ctx, "not serving the API", func(mismatch string) {
 			a.ready.SetRulesMismatch(mismatch)
-			if mismatch != "" && c.TokensFile != "" { // it names flows, and the caller is not authenticated yet
+			if mismatch != "" && !c.TrustLoopback { // it names flows, and the caller is not authenticated yet
 				mismatch = "the configured key rules are not the active ones; the server's log says how they differ"
 			}
 			a.drain.Reject(mismatch)
@@ -126,8 +79,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	})
 	a.drain.Open(handler)
 	a.cleanup.onStop("requests", a.drain.Stop)
-	a.Log.Info("the console and the API are open", "url", a.consoleURL)
-	return nil
+	return a.announceConsole()
 }
 
 // records returns a reader of single Kafka records, or nil if no brokers are

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -50,6 +51,8 @@ type Options struct {
 	Leaving <-chan struct{}
 	// NoAPI makes Run serve only health and metrics on http.listen.
 	NoAPI bool
+	// Terminal, if set, gets a link that signs in to the console.
+	Terminal io.Writer
 	// ClientOptions are added to every Kafka client; for tests.
 	ClientOptions []kgo.Opt
 }
@@ -89,7 +92,7 @@ type app struct {
 	component   string        // filter, api
 	drain       *health.Drain // nil: there is no API
 	consoleURL  string
-	signIn      *auth.SignIn // nil: browsers sign in with tokens only
+	auth        *auth.Authenticator // nil: there is no API, and no token counts
 }
 
 func newApp(o Options, component string) *app {
@@ -151,11 +154,10 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err := a.openTracing(ctx); err != nil {
 		return nil, err
 	}
-	authenticator, err := a.openAuth(ctx)
-	if err != nil {
+	if err := a.openAuth(ctx); err != nil {
 		return nil, err
 	}
-	addr, err := a.listen(ctx, a.opsHandler(ctx, authenticator))
+	addr, err := a.listen(ctx, a.opsHandler())
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +191,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err := a.openActions(ctx, set); err != nil {
 		return nil, err
 	}
-	if err := a.openAPI(ctx, authenticator, set); err != nil {
+	if err := a.openAPI(ctx, set); err != nil {
 		return nil, err
 	}
 	if err := a.awaitKafka(ctx, a.evaluator.Router); err != nil {

@@ -64,7 +64,7 @@ func (a *app) mainHandler(ops http.Handler) http.Handler {
 	}
 	switch {
 	case a.drain != nil:
-		mux.Handle("/", console.WithSignIn(console.New(a.drain, a.Config.HTTP.TokensFile == ""), a.signIn, a.Log.With("component", "api")))
+		mux.Handle("/", console.New(a.drain, a.auth, a.Log.With("component", "api")))
 	case a.Config.HTTP.OpsListen != "":
 		mux.Handle("/", ops)
 	}

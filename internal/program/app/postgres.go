@@ -24,6 +24,10 @@ func (a *app) openCold(ctx context.Context, name string) error {
 		return err
 	}
 	a.cleanup.onStop("postgres", func(context.Context) error { a.cold.Close(); return nil })
+	// Before admit, which may wait: /readyz tells its cause only to a caller with the secret.
+	if err := a.watchAccess(ctx); err != nil {
+		return err
+	}
 	return a.admit(ctx)
 }
 

@@ -38,11 +38,10 @@ func (a *app) startServe(ctx context.Context) error {
 	if err := a.openTracing(ctx); err != nil {
 		return err
 	}
-	authenticator, err := a.openAuth(ctx)
-	if err != nil {
+	if err := a.openAuth(ctx); err != nil {
 		return err
 	}
-	addr, err := a.listen(ctx, a.opsHandler(ctx, authenticator))
+	addr, err := a.listen(ctx, a.opsHandler())
 	if err != nil {
 		return err
 	}
@@ -68,7 +67,7 @@ func (a *app) startServe(ctx context.Context) error {
 	if err := a.openActions(ctx, set); err != nil {
 		return err
 	}
-	if err := a.openAPI(ctx, authenticator, set); err != nil {
+	if err := a.openAPI(ctx, set); err != nil {
 		return err
 	}
 	a.startPurge(ctx, set)

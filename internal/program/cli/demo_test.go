@@ -123,10 +123,10 @@ func TestDemoLookAround(t *testing.T) {
 }
 
 func TestDemoOfFilesEndsOnTheirReviewQueue(t *testing.T) {
-	hint := regexp.MustCompile(`(http://\S+)/review$`)
+	hint := regexp.MustCompile(`(http://\S+)/review#secret=(\w+)$`)
 	for lines := startDemo(t, sampleInbox); lines.Scan(); {
 		if m := hint.FindStringSubmatch(lines.Text()); m != nil {
-			o := call{}.run(t, "review", "--server", m[1], "-o", "jsonl")
+			o := call{}.run(t, "review", "--server", m[1], "--token-file", fileWith(t, m[2]), "-o", "jsonl")
 			require.Equal(t, 2, strings.Count(o.stdout, "\n"), o.stdout+o.stderr)
 			require.Contains(t, o.stdout, "RE-17")
 			require.Contains(t, o.stdout, "edifact.no_unz")

@@ -34,6 +34,7 @@ type program struct {
 	configFile     string
 	server         string
 	tokenFile      string
+	tokenAdvice    string // for a refusal of a command that has no token file
 	output         string
 	quiet, verbose bool
 	showVersion    bool
@@ -92,8 +93,8 @@ func (p *program) exit(err error) int {
 			return exitFailed
 		}
 		return exitUsage
-	case errors.As(err, &refused) && refused.Code == client.CodeAuthMissing:
-		p.note("dedup: %s\nName a file with your token in --token-file or DEDUP_TOKEN_FILE.", err)
+	case errors.As(err, &refused) && p.tokenAdvice != "" && (refused.Code == client.CodeAuthMissing || refused.Code == client.CodeAuthInvalid):
+		p.note("dedup: %s\n%s", err, p.tokenAdvice)
 		return exitFailed
 	case errors.As(err, &usage):
 		p.note("dedup: %s\nSee '%s --help'.", usage, usage.command)

@@ -19,9 +19,9 @@ func newServe(p *program) *cobra.Command {
 			"At startup it waits for PostgreSQL. After that, /readyz returns 503 only if both PostgreSQL and a\n" +
 			"configured Redis are unreachable. While PostgreSQL is down, requests that need it get 503 with\n" +
 			"Retry-After.\n\n" +
-			"http.tokens_file lists the allowed clients (see `dedup token new`); without it only loopback clients\n" +
-			"are served, with every right. http.tls configures TLS and client certificates. These files are\n" +
-			"reloaded when they change.",
+			"http.tokens_file lists the allowed clients (see `dedup token new`); without it the only token is\n" +
+			"the ledger's secret (see `dedup token secret`). http.tls configures TLS and client certificates.\n" +
+			"These files are reloaded when they change.",
 		Example:     "  dedup serve -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		Args:        arguments(cobra.NoArgs),
@@ -40,5 +40,5 @@ func (p *program) serve(ctx context.Context, cfg *config.Config) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go paceCollector(ctx, serveGC())
-	return app.Serve(ctx, app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg)})
+	return app.Serve(ctx, app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg), Terminal: p.terminal()})
 }

@@ -56,8 +56,12 @@ func (p *program) client(c *cobra.Command) (*apiClient, error) {
 	case c.Flags().Lookup("reason") != nil:
 		p.progress("the audit log records the token's name, not DEDUP_ACTOR")
 	}
+	var secret string
+	if tokenFile == "" {
+		secret, p.tokenAdvice = p.ledgerSecret(c.Context(), server)
+	}
 	calls, err := client.New(server, client.Options{
-		TokenFile: tokenFile, UserAgent: "dedup/" + p.version, Transport: t, Tries: 1, Timeout: callTimeout,
+		Token: secret, TokenFile: tokenFile, UserAgent: "dedup/" + p.version, Transport: t, Tries: 1, Timeout: callTimeout,
 	})
 	if err != nil {
 		return nil, usage(c, err)
@@ -97,7 +101,7 @@ func (p *program) expectedServer(cfg *config.Config) url.Values {
 	if cfg.Places["kafka.group"] == (setting.Place{}) { // the server may get its group from a variable
 		expected.Del("kafka.group")
 	}
-	// A server that was not restarted with its first tokens file would give this token every right.
+	// A server that was not restarted with its first tokens file may give this token every right.
 	if cfg.HTTP.TokensFile == "" || p.orVariable(p.tokenFile, "DEDUP_TOKEN_FILE") == "" {
 		expected.Del("http.tokens_file")
 	}

@@ -52,7 +52,7 @@ func TestACommandNamesItsActorToTheConfiguredServer(t *testing.T) {
 	t.Parallel()
 	people := make(chan string, 1)
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		c, _ := new(auth.Authenticator).Authenticate(r)
+		c, _ := (&auth.Authenticator{TrustLoopback: true}).Authenticate(r)
 		people <- c.Person
 		w.WriteHeader(http.StatusTeapot)
 	}))

@@ -22,13 +22,14 @@ const secretBytes = 32
 
 func newToken(p *program) *cobra.Command {
 	return withSubcommands(&cobra.Command{
-		Use:   "token new|hash",
-		Short: "new | hash: manage API tokens",
+		Use:   "token new|hash|secret",
+		Short: "new | hash | secret: manage API tokens",
 		Long: "A token identifies an API client. http.tokens_file stores only its SHA-256, tenants and roles,\n" +
-			"so a lost token cannot be recovered: create a new one.",
+			"so a lost token cannot be recovered: create a new one. Without that file, the only token is the\n" +
+			"ledger's secret.",
 		Example:     "  dedup token new as4-gateway --tenants 'acme,beta' --roles register",
 		Annotations: map[string]string{heading: underRun, opens: opensNone},
-	}, newTokenNew(p), newTokenHash(p))
+	}, newTokenNew(p), newTokenHash(p), newTokenSecret(p))
 }
 
 // tokenLine holds the input and output of `dedup token new`.

@@ -135,6 +135,10 @@ func (d *demo) start(ctx context.Context) error {
 	if d.filter, err = newFilter(folder, &d.Options, d.front, d.services); err != nil {
 		return err
 	}
+	d.filter.secret, err = d.registry.secret(ctx)
+	if err != nil {
+		return err
+	}
 	if err := d.filter.start(); err != nil {
 		return err
 	}
@@ -186,9 +190,9 @@ func (d *demo) stayUp(ctx context.Context) error {
 // hints are commands that work as they are printed.
 func (d *demo) hints(sample, archived string) {
 	hint := func(what, how, why string) { d.line("   %-9s %-60s  %s", what, how, why) }
-	server := ""
-	if !strings.HasSuffix(d.front.addr, ":"+strconv.Itoa(usualPort)) || slices.ContainsFunc(d.Environ, func(v string) bool { return strings.HasPrefix(v, "DEDUP_SERVER=") }) {
-		server = " --server http://" + d.front.addr
+	server := " -c " + d.filter.config
+	if slices.ContainsFunc(d.Environ, func(v string) bool { return strings.HasPrefix(v, "DEDUP_SERVER=") }) {
+		server += " --server http://" + d.front.addr
 	}
 	d.line("")
 	d.line("Look around (the demo stays up; Ctrl-C ends it)")
@@ -205,7 +209,7 @@ func (d *demo) hints(sample, archived string) {
 	hint("ledger", "postgres://dedup_read@"+d.services.PostgresAddr+"/"+d.services.Database.Name, "select * from dedup_ledger_v")
 	hint("for real", "docker compose up", "see README")
 	d.line("")
-	d.line("Open the console: http://%s/", d.front.addr)
+	d.line("Open the console: %s", d.filter.link("/"))
 	d.line("   The changed invoice of part 1 waits under Review: compare it with the original, then release it.")
 	d.line("   The charts' earlier hours and the archived month %s are generated.", oldMonth)
 }

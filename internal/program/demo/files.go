@@ -39,7 +39,7 @@ func (d *demo) showFiles(ctx context.Context) error {
 	d.line("The demo stays up; Ctrl-C ends it. To send more files:")
 	d.line("   %s send -c %s --scope %s FILE", d.Command, d.filter.config, filesScope)
 	d.line("")
-	d.line("Open your review queue: http://%s/review", d.front.addr)
+	d.line("Open your review queue: %s", d.filter.link("/review"))
 	if ended := d.stayUp(ctx); ended != nil {
 		return d.withLog(ended)
 	}

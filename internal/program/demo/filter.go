@@ -17,6 +17,7 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/feature/api/console"
 )
 
 // filter is `dedup run` as a process of its own.
@@ -26,6 +27,7 @@ type filter struct {
 	config  string
 	log     string
 	archive string
+	secret  string // the ledger's
 	front   *front
 	addr    string // of its own HTTP listener; another one after each start
 	http    *http.Client
@@ -55,12 +57,12 @@ func newFilter(folder string, o *Options, at *front, e *devservices.Embedded) (*
 	text := fmt.Sprintf(`log: {level: info, format: text}
 kafka: {brokers: [%q], group: %q, session_timeout: 6s}
 processor: {sessions: %d, slot: "%d", batch_records: 1000, chunk_records: 250}
-http: {search_timeout: 1m}
+http: {listen: %q, search_timeout: 1m}
 redis: {addrs: [%q]}
 postgres: {url: %q}
 archive: {enabled: true, dir: %q, allow_ephemeral: true, postgres_url: %q}
 topics: {intake: %q}
-%s`, e.KafkaAddr, group, sessions, slot, e.RedisAddr, e.Database.AppURL, f.archive, e.Database.OwnerURL, config.DefaultIntake, flows)
+%s`, e.KafkaAddr, group, sessions, slot, at.addr, e.RedisAddr, e.Database.AppURL, f.archive, e.Database.OwnerURL, config.DefaultIntake, flows)
 	if err := os.WriteFile(f.config, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("writing the filter's configuration: %w", err)
 	}
@@ -146,6 +148,11 @@ func (f *filter) awaitReady(ctx context.Context) error {
 	return nil
 }
 
+// link opens a page of the console, and signs in.
+func (f *filter) link(path string) string {
+	return console.SignInLink("http://"+f.front.addr+path, f.secret)
+}
+
 // foreign returns how many externally set group offsets the filter ignored.
 func (f *filter) foreign(ctx context.Context) (int, error) {
 	body, err := f.get(ctx, "/metrics")
@@ -171,6 +178,7 @@ func (f *filter) get(ctx context.Context, path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("asking the filter for %s: %w", path, err)
 	}
+	request.Header.Set("Authorization", "Bearer "+f.secret)
 	answer, err := f.http.Do(request)
 	if err != nil {
 		return nil, fmt.Errorf("asking the filter for %s: %w", path, err)

@@ -58,7 +58,7 @@ func (f *front) proxy() http.Handler {
 		ErrorHandler: gone,
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(f.filter.Load())
-			r.Out.Host = r.In.Host // the tokenless API checks it
+			r.Out.Host = r.In.Host // the API compares it with Origin
 		},
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

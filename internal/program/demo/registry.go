@@ -32,6 +32,14 @@ func (r *registry) close(ctx context.Context) error {
 	return nil
 }
 
+func (r *registry) secret(ctx context.Context) (string, error) {
+	var secret string
+	if err := r.conn.QueryRow(ctx, "select secret from dedup_secret").Scan(&secret); err != nil {
+		return "", fmt.Errorf("reading the ledger's secret: %w", err)
+	}
+	return secret, nil
+}
+
 // decided is how many raw records the ledger has decided.
 func (r *registry) decided(ctx context.Context) (int, error) {
 	var n int

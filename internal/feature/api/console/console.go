@@ -8,9 +8,12 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"net/http"
 	"strings"
 	"time"
+
+	"dedupledger/internal/config/auth"
 )
 
 //go:embed web
@@ -20,11 +23,15 @@ var embedded embed.FS
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
-// New adds the console to an API handler. tokenless means that the API trusts every
-// loopback caller.
-func New(api http.Handler, tokenless bool) http.Handler {
-	return Pages(embedded, guard(withSession(api), tokenless))
+// New adds the console and its sessions to an API handler.
+func New(api http.Handler, authenticator *auth.Authenticator, log *slog.Logger) http.Handler {
+	guarded := guard(&sessions{next: api, auth: authenticator, log: log}, authenticator.TrustLoopback)
+	return withSignIn(Pages(embedded, withEvidenceSignIn(guarded, authenticator)), authenticator, log)
 }
+
+// SignInLink returns an address that opens a page and signs in with the ledger's secret. Browsers
+// send the part after # to no server or proxy.
+func SignInLink(page, secret string) string { return page + "#secret=" + secret }
 
 // Pages serves the folder web of files and passes other requests to next.
 func Pages(files fs.FS, next http.Handler) http.Handler {

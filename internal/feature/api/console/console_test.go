@@ -1,14 +1,19 @@
 package console
 
 import (
+	"context"
+	"log/slog"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/config/auth"
 )
 
 const (
@@ -16,18 +21,34 @@ const (
 	reachedAPI = http.StatusTeapot
 )
 
+// memoryStore is a ledger whose secret is "a".
+type memoryStore struct{ ended []string }
+
+func (m *memoryStore) Access(context.Context) (string, []string, error) { return "a", m.ended, nil }
+
+func (m *memoryStore) SignOut(_ context.Context, session string, _ time.Time) error {
+	m.ended = append(m.ended, session)
+	return nil
+}
+
+func (m *memoryStore) SignedOut(_ context.Context, session string) (bool, error) {
+	return slices.Contains(m.ended, session), nil
+}
+
 // send calls the handler directly. The stand-in API echoes the credentials it got.
-func send(t *testing.T, tokenless bool, method, target string, headers ...string) *httptest.ResponseRecorder {
+func send(t *testing.T, trustLoopback bool, method, target string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, target, http.NoBody)
 	for pair := range slices.Chunk(headers, 2) {
 		r.Header.Set(pair[0], pair[1])
 	}
 	w := httptest.NewRecorder()
+	authenticator := &auth.Authenticator{TrustLoopback: trustLoopback, SessionLifetime: time.Hour}
+	require.NoError(t, authenticator.Ledger.Open(t.Context(), &memoryStore{}))
 	New(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Got", r.Header.Get("Authorization"))
 		w.WriteHeader(reachedAPI)
-	}), tokenless).ServeHTTP(w, r)
+	}), authenticator, slog.New(slog.DiscardHandler)).ServeHTTP(w, r)
 	return w
 }
 
@@ -55,14 +76,14 @@ func TestOtherOriginsAreRefused(t *testing.T) {
 		{"Sec-Fetch-Site", "same-origin"}:   reachedAPI,
 		{"Origin", local}:                   reachedAPI,
 	} {
-		for _, tokenless := range []bool{true, false} {
-			require.Equal(t, want, send(t, tokenless, "POST", local+"/v1/release", header[:]...).Code, header)
-			require.Equal(t, want, send(t, tokenless, "GET", local+"/v1/diff", header[:]...).Code, header)
+		for _, trustLoopback := range []bool{true, false} {
+			require.Equal(t, want, send(t, trustLoopback, "POST", local+"/v1/release", header[:]...).Code, header)
+			require.Equal(t, want, send(t, trustLoopback, "GET", local+"/v1/diff", header[:]...).Code, header)
 		}
 	}
 }
 
-func TestTokenlessChecksTheHost(t *testing.T) {
+func TestTrustLoopbackChecksTheHost(t *testing.T) {
 	t.Parallel()
 	for _, host := range []string{"LOCALHOST", "127.0.0.1:8080", "[::1]:8080", "dedup.localhost."} {
 		require.Equal(t, reachedAPI, send(t, true, "GET", "http://"+host+"/v1/hours").Code, host)
@@ -75,17 +96,19 @@ func TestTokenlessChecksTheHost(t *testing.T) {
 
 func TestSession(t *testing.T) {
 	t.Parallel()
-	w := send(t, false, "POST", local+sessionPath, consoleHeader, "1", "Authorization", "Bearer a;b", "Origin", "https://localhost:8080")
+	w := send(t, false, "POST", local+sessionPath, consoleHeader, "1", "Authorization", "Bearer a", "Origin", "https://localhost:8080")
 	c, err := http.ParseSetCookie(w.Header().Get("Set-Cookie"))
 	require.NoError(t, err)
 	require.True(t, c.HttpOnly)
 	require.True(t, c.Secure)
+	require.Equal(t, 3600, c.MaxAge)
+	require.Equal(t, http.StatusUnauthorized, send(t, false, "POST", local+sessionPath, consoleHeader, "1", "Authorization", "Bearer b").Code)
 	require.Equal(t, http.SameSiteStrictMode, c.SameSite)
 
 	got := func(headers ...string) string {
 		return send(t, false, "POST", local+"/v1/release", append(headers, "Cookie", c.Name+"="+c.Value)...).Header().Get("Got")
 	}
-	require.Equal(t, "Bearer a;b", got(consoleHeader, "1"))
+	require.Equal(t, auth.SessionScheme+c.Value, got(consoleHeader, "1"))
 	require.Empty(t, got(), "a form cannot use the cookie")
 	require.Equal(t, "Bearer proxy", got(consoleHeader, "1", "Authorization", "Bearer proxy"))
 	require.Contains(t, send(t, false, "DELETE", local+sessionPath, consoleHeader, "1").Header().Get("Set-Cookie"), "Max-Age=0")

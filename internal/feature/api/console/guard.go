@@ -12,7 +12,7 @@ import (
 
 // guard stops other sites from using what a browser sends by itself: the session
 // cookie, a client certificate, a proxy's login or a loopback address.
-func guard(next http.Handler, tokenless bool) http.Handler {
+func guard(next http.Handler, trustLoopback bool) http.Handler {
 	hostname, _ := os.Hostname() // without it, localhost still works
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -20,8 +20,8 @@ func guard(next http.Handler, tokenless bool) http.Handler {
 			next.ServeHTTP(w, r)
 		case crossOrigin(r):
 			api.Unauthenticated(w, r, "Requests from pages of another origin are refused.")
-		case tokenless && maybeBrowser(r) && !localHost(r.Host, hostname):
-			api.Unauthenticated(w, r, "http.tokens_file is not set, so the server accepts only loopback requests addressed to localhost, its host name or an IP address. Change the URL or the Host header, or configure tokens.")
+		case trustLoopback && maybeBrowser(r) && !localHost(r.Host, hostname):
+			api.Unauthenticated(w, r, "With http.trust_loopback, the server accepts only requests addressed to localhost, its host name or an IP address. Change the URL or the Host header, or turn that setting off.")
 		default:
 			next.ServeHTTP(w, r)
 		}

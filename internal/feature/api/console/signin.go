@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"dedupledger/internal/config/auth"
 )
@@ -23,16 +24,18 @@ const (
 	maxReturn       = 1500 // bytes; it must fit in pendingCookie
 )
 
-// WithSignIn adds the routes of single sign-on to the console. They lie outside guard,
-// because the provider is another site. flow may be nil.
-func WithSignIn(console http.Handler, flow *auth.SignIn, log *slog.Logger) http.Handler {
-	s := &signIn{flow: flow, log: log}
+// withSignIn adds the routes of single sign-on to the console. They lie outside guard,
+// because the provider is another site.
+func withSignIn(console http.Handler, authenticator *auth.Authenticator, log *slog.Logger) http.Handler {
+	flow := authenticator.SignIn()
+	s := &signIn{flow: flow, lifetime: authenticator.SessionLifetime, log: log}
+	ways := map[string]bool{"oidc": flow != nil, "secret": authenticator.File == nil}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch route := r.Method + " " + r.URL.Path; {
 		case route == "GET "+sessionPath:
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
-			_ = json.NewEncoder(w).Encode(map[string]bool{"oidc": flow != nil}) // fails only if the client has disconnected
+			_ = json.NewEncoder(w).Encode(ways) // fails only if the client has disconnected
 		case flow == nil:
 			console.ServeHTTP(w, r)
 		case route == "GET "+signInPath:
@@ -49,8 +52,9 @@ func WithSignIn(console http.Handler, flow *auth.SignIn, log *slog.Logger) http.
 }
 
 type signIn struct {
-	flow *auth.SignIn
-	log  *slog.Logger
+	flow     *auth.SignIn
+	lifetime time.Duration
+	log      *slog.Logger
 }
 
 func (s *signIn) begin(w http.ResponseWriter, r *http.Request) {
@@ -72,12 +76,12 @@ func (s *signIn) begin(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *signIn) finish(w http.ResponseWriter, r *http.Request) {
-	token, page, err := s.flow.Finish(r.Context(), cookieValue(r, pendingCookie), r.URL.Query())
+	value, page, err := s.flow.Finish(r.Context(), cookieValue(r, pendingCookie), r.URL.Query())
 	if err != nil {
 		s.fail(w, err)
 		return
 	}
-	session := s.cookie(cookieName, encodeCredentials("Bearer "+token), "/v1", 0) //nolint:gosec // cookie sets the attributes
+	session := s.cookie(cookieName, value, "/v1", int(s.lifetime.Seconds())) //nolint:gosec // cookie sets the attributes
 	session.SameSite = http.SameSiteStrictMode
 	http.SetCookie(w, session)
 	http.SetCookie(w, s.cookie(pendingCookie, "", signInPath, -1))

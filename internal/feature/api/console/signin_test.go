@@ -27,6 +27,7 @@ type site struct {
 	jar      http.CookieJar
 	replicas []http.Handler
 	turn     int
+	ledger   memoryStore
 }
 
 const siteURL = "https://hub.invalid/dedup"
@@ -50,10 +51,11 @@ func (s *site) replica(t *testing.T, key string) http.Handler {
 	require.NoError(t, os.WriteFile(name, []byte("tokens: [{group: design, tenants: [acme], roles: [read]}]"), 0o600))
 	cfg := auth.OIDC{
 		Issuer: s.mock.Issuer(), ClientID: s.mock.ClientID, UserClaim: "preferred_username",
-		ConsoleURL: siteURL + "/", Scopes: []string{"profile", "groups"}, SessionLifetime: time.Hour,
+		ConsoleURL: siteURL + "/", Scopes: []string{"profile", "groups"},
 	}
 	cfg.ClientSecret.Inline, cfg.SessionKey.Inline = setting.NewSecret(s.mock.ClientSecret), setting.NewSecret(strings.Repeat(key, 32))
-	a := &auth.Authenticator{}
+	a := &auth.Authenticator{SessionLifetime: time.Hour}
+	require.NoError(t, a.Ledger.Open(t.Context(), &s.ledger))
 	var err error
 	a.File, err = auth.Open(name, log)
 	require.NoError(t, err)
@@ -64,7 +66,7 @@ func (s *site) replica(t *testing.T, key string) http.Handler {
 			fmt.Fprint(w, c.Person, c.Roles)
 		}
 	})
-	return http.StripPrefix("/dedup", WithSignIn(New(api, false), a.SignIn(), log))
+	return http.StripPrefix("/dedup", New(api, a, log))
 }
 
 func (s *site) send(t *testing.T, method, target string, headers ...string) *httptest.ResponseRecorder {
@@ -120,7 +122,7 @@ func (s *site) caller(t *testing.T) string {
 func TestSignInAcrossReplicas(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	require.JSONEq(t, `{"oidc": true}`, s.send(t, "GET", siteURL+sessionPath).Body.String())
+	require.JSONEq(t, `{"oidc": true, "secret": false}`, s.send(t, "GET", siteURL+sessionPath).Body.String())
 	request := s.begin(t, "/m?key=a%2Fb")
 	require.Equal(t, []string{"S256", siteURL + auth.CallbackPath, ""}, []string{request.Get("code_challenge_method"), request.Get("redirect_uri"), request.Get("prompt")})
 	callback := s.authorize(t, request)
@@ -184,19 +186,19 @@ func TestOutsideReturnAddressesAreRefused(t *testing.T) {
 
 func TestWithoutAProvider(t *testing.T) {
 	t.Parallel()
-	s := &site{replicas: []http.Handler{WithSignIn(http.NotFoundHandler(), nil, slog.New(slog.DiscardHandler))}}
+	s := &site{replicas: []http.Handler{New(http.NotFoundHandler(), &auth.Authenticator{}, slog.New(slog.DiscardHandler))}}
 	s.jar, _ = cookiejar.New(nil)
-	require.JSONEq(t, `{"oidc": false}`, s.send(t, "GET", local+sessionPath).Body.String())
+	require.JSONEq(t, `{"oidc": false, "secret": true}`, s.send(t, "GET", local+sessionPath).Body.String())
 	require.Equal(t, http.StatusNotFound, s.send(t, "GET", local+signInPath).Code)
 }
 
 func TestEvidenceLinksUseTheSession(t *testing.T) {
 	t.Parallel()
 	got := func(path string, headers ...string) string {
-		return send(t, false, "GET", local+path, append(headers, "Cookie", cookieName+"="+encodeCredentials("Bearer a"))...).Header().Get("Got")
+		return send(t, false, "GET", local+path, append(headers, "Cookie", cookieName+"=a")...).Header().Get("Got")
 	}
-	require.Equal(t, "Bearer a", got("/v1/evidence", "Sec-Fetch-Site", "same-origin"))
-	require.Equal(t, "Bearer a", got("/v1/evidence", "Referer", local+"/m"))
+	require.Equal(t, "Session a", got("/v1/evidence", "Sec-Fetch-Site", "same-origin"))
+	require.Equal(t, "Session a", got("/v1/evidence", "Referer", local+"/m"))
 	require.Empty(t, got("/v1/evidence", "Sec-Fetch-Site", "same-site"))
 	require.Empty(t, got("/v1/evidence", "Referer", "http://localhost:3000/"))
 	require.Empty(t, got("/v1/evidence"))

@@ -18,11 +18,10 @@ const (
 	hiddenText  = "details need a token for all tenants, and are in the log"
 )
 
-// Guard keeps tenants' names and counts in /metrics and /readyz from callers who lack access
+// Guard keeps the names of tenants and topics in /metrics and /readyz from callers who lack access
 // to all tenants. Scrapers and probes without a token keep working.
 type Guard struct {
-	Auth              *auth.Authenticator // nil admits nobody
-	TopicsNameTenants bool
+	Auth *auth.Authenticator // nil admits nobody
 }
 
 func (g Guard) choose(full, public http.Handler) http.Handler {
@@ -44,7 +43,7 @@ func (g Guard) Metrics(all prometheus.Gatherer) http.Handler {
 		families, err := all.Gather()
 		families = slices.DeleteFunc(families, func(f *dto.MetricFamily) bool { return hasLabel(f, "tenant", "flow", "scope", "match", "key") })
 		for _, f := range families {
-			if g.TopicsNameTenants && hasLabel(f, "topic") {
+			if hasLabel(f, "topic") {
 				mergeTopics(f)
 			}
 		}
@@ -108,10 +107,7 @@ func (g Guard) Readiness(r *Readiness) http.Handler {
 		body, ready := r.body()
 		switch b := body.(type) {
 		case report:
-			if b.Waiting = hideRules(b.Waiting); g.TopicsNameTenants {
-				b = b.withoutTopics()
-			}
-			body = b
+			body = b.withoutTopics()
 		case apiReport:
 			b.Waiting, b.Rules = hideRules(b.Waiting), hide(b.Rules)
 			body = b

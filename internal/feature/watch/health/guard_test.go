@@ -13,7 +13,7 @@ import (
 	"dedupledger/processor"
 )
 
-// askAs calls as a client of all tenants or as a stranger. Without a tokens file, loopback is the former.
+// askAs calls as a client of all tenants or as a stranger. With TrustLoopback, loopback is the former.
 func askAs(t *testing.T, h http.Handler, admitted bool) *httptest.ResponseRecorder {
 	t.Helper()
 	r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody), httptest.NewRecorder()
@@ -40,7 +40,7 @@ func TestMetricsMergeTenantsTopics(t *testing.T) {
 		total.WithLabelValues(topic).Add(n)
 		took.WithLabelValues(topic).Observe(n)
 	}
-	h := Guard{Auth: &auth.Authenticator{}, TopicsNameTenants: true}.Metrics(reg)
+	h := Guard{Auth: &auth.Authenticator{TrustLoopback: true}}.Metrics(reg)
 	before := askAs(t, h, true).Body.String()
 	public := askAs(t, h, false).Body.String()
 	require.NotContains(t, public, "raw.")
@@ -52,7 +52,7 @@ func TestMetricsMergeTenantsTopics(t *testing.T) {
 	}
 	require.Contains(t, before, "raw.beta")
 	require.Equal(t, before, askAs(t, h, true).Body.String(), "merging leaves the collectors alone")
-	require.Equal(t, before, askAs(t, Guard{}.Metrics(reg), false).Body.String(), "shared topics keep their names")
+	require.Equal(t, public, askAs(t, Guard{}.Metrics(reg), true).Body.String(), "without an authenticator")
 }
 
 type troubledFilter struct{}
@@ -76,12 +76,11 @@ func TestReadinessHidesTenants(t *testing.T) {
 	paused.SetWaiting("rules", "acme:* differs")
 	api.SetRulesMismatch("acme:* differs")
 	for _, r := range []*Readiness{filter, paused, api} {
-		h := Guard{Auth: &auth.Authenticator{}, TopicsNameTenants: r == filter}.Readiness(r)
+		h := Guard{Auth: &auth.Authenticator{TrustLoopback: true}}.Readiness(r)
 		public, full := askAs(t, h, false), askAs(t, h, true)
 		require.Equal(t, []int{http.StatusServiceUnavailable, http.StatusServiceUnavailable}, []int{public.Code, full.Code})
 		require.Contains(t, public.Body.String(), `"status":"not ready"`)
 		require.NotContains(t, public.Body.String(), "acme")
 		require.Contains(t, full.Body.String(), "acme")
 	}
-	require.Contains(t, askAs(t, Guard{}.Readiness(filter), false).Body.String(), "raw.acme/0", "shared topics keep their names")
 }

@@ -14,7 +14,7 @@ import { overview } from "./pages/overview.js";
 import { partners } from "./pages/partners.js";
 import { review } from "./pages/review.js";
 import { search } from "./pages/search.js";
-import { brand, signIn, signOut } from "./pages/signin.js";
+import { brand, followSignInLink, signIn, signOut } from "./pages/signin.js";
 import { rowCount } from "./queue.js";
 import { statusPill } from "./status.js";
 import { suggestions } from "./suggest.js";
@@ -108,6 +108,7 @@ function dragFile(event) {
 }
 
 async function start() {
+  await followSignInLink();
   const response = await request("/v1/whoami");
   const show = frame(await response.json(), response.headers.has("X-Dedup-Console"));
   history.scrollRestoration = "manual"; // pages load after the browser would scroll
@@ -119,4 +120,10 @@ async function start() {
   show();
 }
 
-start().catch(signIn);
+function open() {
+  start().catch((error) => signIn(error, open));
+}
+
+// A link that differs from the open page only after # loads nothing.
+addEventListener("hashchange", () => location.hash.startsWith("#secret=") && location.reload());
+open();
