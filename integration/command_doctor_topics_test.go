@@ -9,34 +9,6 @@ import (
 )
 
 //suite:full
-func TestDoctorAndTheLogWarnOfOneIDOnTwoTopics(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1, Topics: []string{"billing", "shipping"}, Flows: `- {match: "acme:{web,app}", namespace: shop}`})
-	billing := b.raw[0]
-	shipping := b.raw[1]
-	f := b.start(t, 0, oneSession)
-	send := func(topic, scope string, id, decided int) {
-		b.sendPlain(t, topic, inHeader(scope, "dedup-key", id, 5))
-		b.awaitSQL(t, `select (select count(*) from dedup_ledger) + (select count(*) from dedup_sighting) = $1`, decided)
-	}
-
-	// A resend on its own topic, and flows that are meant to share their keys.
-	send(billing, "acme:orders", 1, 1)
-	send(billing, "acme:orders", 1, 2)
-	send(billing, "acme:web", 2, 3)
-	send(shipping, "acme:app", 2, 4)
-	require.NotContains(t, b.try(t, nil, "doctor").stdout, "had their IDs first")
-
-	send(shipping, "acme:orders", 1, 5)
-	require.Regexp(t, `warn +records +`+shipping+`: .*`+billing+` had their IDs first.*`+b.clean[0]+`.*`+b.clean[1], b.try(t, nil, "doctor").stdout)
-
-	f.term(t)
-	f = b.start(t, 0, oneSession) // it looks at once, and then only each minute
-	f.awaitLog(t, billing+" had their IDs first")
-	f.term(t)
-}
-
-//suite:full
 func TestDoctorKnowsAListedTopic(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Hub: true, Partitions: 1, Flows: `- {match: "acme:sftp", on_missing_key: invalid}`})

@@ -350,6 +350,15 @@ CREATE INDEX dedup_decision_record ON dedup_decision USING btree (((doc #>> '{re
 CREATE INDEX dedup_decision_tenant ON dedup_decision USING btree (split_part(doc ->> 'scope'::text, ':'::text, 1)) WHERE item_state = 'open'::text;
 CREATE INDEX dedup_decision_written ON dedup_decision USING btree (written_to);
 
+CREATE TABLE dedup_destination (
+    imported    boolean NOT NULL DEFAULT false,
+    tenant_flow text COLLATE "C" NOT NULL,
+    topic       text COLLATE "C" NOT NULL,
+    scope       text COLLATE "C" NOT NULL,
+    clean       text COLLATE "C",
+    CONSTRAINT dedup_destination_pkey PRIMARY KEY (tenant_flow, topic)
+);
+
 CREATE TABLE dedup_flows (
     digest   text COLLATE "C" NOT NULL,
     noted_at timestamptz NOT NULL DEFAULT clock_timestamp(),

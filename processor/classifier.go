@@ -24,6 +24,7 @@ type classifier struct {
 	rejected map[ledger.Origin]rejection // records an output refused, until they are committed
 	narrow   narrowing
 	locked   lockedScopes
+	placers  map[string]*placer // by raw topic
 }
 
 // judge decodes and registers a batch, and decides its verdicts. It starts to decode the batch
@@ -39,6 +40,9 @@ func (cl *classifier) judge(owned context.Context, b, ahead, committing *batch) 
 		cl.decodeInBackground(owned, ahead)
 	}
 	if err := cl.losses.checkStale(owned, b); err != nil {
+		return err
+	}
+	if err := cl.place(owned, b); err != nil {
 		return err
 	}
 	cached := cl.losses.startLookup(owned, b)

@@ -64,6 +64,11 @@ func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.Ear
 	if err := d.decode(ctx, &r, &keyed, it.rec, it.reg.Origin, c.routes[it.rec.Topic]); err != nil {
 		return err
 	}
+	if !ofOtherTenant(&r, it.reg) {
+		if err := c.placers[it.rec.Topic].placeEarlier(ctx, rules.Keyer, &r, &keyed); err != nil {
+			return err
+		}
+	}
 	r.RecordTime = it.reg.RecordTime
 	r.Observe = it.reg.Observe
 	it.keyGlobs = append(it.keyGlobs, keyed.KeyGlobs...) // for the older rules

@@ -37,6 +37,8 @@ type keyChooser struct {
 	ledger  ledger.PayloadFinder // if nil, each record keeps its own keys
 	// verify fails if PostgreSQL has lost the row of a key that is about to be looked up. It may be nil.
 	verify func(context.Context, *batch) error
+	// placers have moved the keys of the items, by raw topic. A topic may lack one.
+	placers map[string]*placer
 }
 
 // choose gives a record its keys under replaced rules if one of them is live with

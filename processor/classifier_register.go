@@ -47,7 +47,10 @@ func (cl *classifier) findKeys(ctx context.Context, p *part, b *batch) error {
 		cl.awaitSchema(p, e)
 		return errAwaitsSchema
 	}
-	return errors.Join(ctx.Err(), cl.chooseKeys(ctx, b))
+	if err := errors.Join(ctx.Err(), cl.place(ctx, b)); err != nil {
+		return err
+	}
+	return cl.chooseKeys(ctx, b)
 }
 
 // chooseKeys decides between the current and the previous keys of decoded records.
@@ -56,7 +59,7 @@ func (cl *classifier) chooseKeys(ctx context.Context, b *batch) error {
 		_, err := cl.losses.verifyOrigins(ctx, cl.losses.startLookup(ctx, lookups)())
 		return err
 	}
-	return keyChooser{&newDecoders(cl.cfg)[0], cl.router.routes, cl.cfg.Ledger.Previous, verify}.choose(ctx, b.items)
+	return keyChooser{&newDecoders(cl.cfg)[0], cl.router.routes, cl.cfg.Ledger.Previous, verify, cl.placers}.choose(ctx, b.items)
 }
 
 // registerChunk registers a chunk. If PostgreSQL rejects its data, it bisects the

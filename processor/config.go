@@ -28,6 +28,8 @@ type Registrar interface {
 
 // Positions reads and writes dedup_position (ARCHITECTURE §4).
 type Positions interface {
+	Destinations
+
 	// Fence writes a fencing token and returns the row, if it exists.
 	Fence(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error)
 	// OpenPosition creates the row. It returns false if one exists.

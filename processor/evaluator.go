@@ -20,12 +20,15 @@ type Evaluator struct {
 	Keyer     topics.Keyer
 	Values    ValueDecoder // nil without a Schema Registry
 	MaxRecord int64
+
+	Destinations Destinations // nil without a ledger
 }
 
 // TopicEvaluator evaluates the records of one raw topic. It is not safe for concurrent use.
 type TopicEvaluator struct {
 	decoder decoder
 	route   *topics.Route
+	placer  *placer // may be nil
 }
 
 // Topic returns an evaluator for many records of one raw topic.
@@ -37,16 +40,16 @@ func (a *Evaluator) Topic(topic string) *TopicEvaluator {
 
 	d := decoder{input: a.Input, keyer: a.Keyer, values: valuesOf(a.Values, topic, true), maxRecord: a.MaxRecord}
 	d.selectTopic(topic, route.Fixed())
-	return &TopicEvaluator{d, route}
+	return &TopicEvaluator{decoder: d, route: route, placer: a.placerFor(route, d.keyer)}
 }
 
 // Registration builds the registration for a raw record in an empty ledger. Its Account is
 // ledger.UnreadableScope if the scope cannot be parsed. An error means that the Schema
-// Registry did not answer; it says nothing about the record.
+// Registry or the ledger did not answer; it says nothing about the record.
 func (t *TopicEvaluator) Registration(ctx context.Context, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
 	r := ledger.Registration{Origin: o}
 	it := item{rec: rec, reg: &r}
-	err := t.decoder.decodeItem(ctx, &it, t.route, nil)
+	err := t.decodeAndPlace(ctx, &it)
 	if r.Observe = it.observe && len(r.Keys) > 0; err != nil {
 		r.Reason = topics.CodeRegistryUnavailable
 	}
@@ -59,11 +62,12 @@ func (t *TopicEvaluator) Registrations(ctx context.Context, previous ledger.Payl
 	regs, items, routes := make([]ledger.Registration, len(recs)), make([]item, len(recs)), map[string]*topics.Route{}
 	for i, rec := range recs {
 		regs[i].Origin, items[i], routes[rec.Topic] = origins[i], item{rec: rec, reg: &regs[i]}, t.route
-		if err := t.decoder.decodeItem(ctx, &items[i], t.route, nil); err != nil {
+		if err := t.decodeAndPlace(ctx, &items[i]); err != nil {
 			return regs, err
 		}
 	}
-	return regs, keyChooser{current: &t.decoder, routes: routes, ledger: previous}.choose(ctx, items)
+	placers := map[string]*placer{t.route.Raw: t.placer}
+	return regs, keyChooser{current: &t.decoder, routes: routes, ledger: previous, placers: placers}.choose(ctx, items)
 }
 
 // Choose is [TopicEvaluator.Registrations] for one record.
@@ -75,7 +79,7 @@ func (a *Evaluator) Choose(ctx context.Context, previous ledger.PayloadFinder, r
 // Request is Choose for a document that came through the API. It is keyed as on the record's topic, if
 // that is set.
 func (a *Evaluator) Request(ctx context.Context, previous ledger.PayloadFinder, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
-	t := TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: a.Values, maxRecord: a.MaxRecord}, &topics.Route{Scope: scope}}
+	t := TopicEvaluator{decoder: decoder{input: a.Input, keyer: a.Keyer, values: a.Values, maxRecord: a.MaxRecord}, route: &topics.Route{Scope: scope}}
 	if rec.Topic != "" {
 		t.decoder.keyer = a.Keyer.ForTopic(rec.Topic)
 	}

@@ -21,6 +21,9 @@ type Keyer interface {
 	// LedgerScopeAt is LedgerScope under the rules that were active when a key was first seen.
 	LedgerScopeAt(s Scope, key string, firstSeen time.Time) string
 
+	// HasNamespace reports whether a rule gives a key of a tenant:flow a namespace.
+	HasNamespace(tenantFlow, key string) bool
+
 	// ForTopic returns the Keyer of a raw topic's records.
 	ForTopic(topic string) Keyer
 	// Listed reports whether that topic says where its ID is.

@@ -96,6 +96,8 @@ func (k keyer) ForTopic(string) topics.Keyer { return k }
 
 func (keyer) Listed() bool { return false }
 
+func (keyer) HasNamespace(string, string) bool { return false }
+
 func (k keyer) KeyAt(_ time.Time, s topics.Scope, value []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
 	return k.Key(s, value, header)
 }

@@ -23,6 +23,7 @@ func needs() (privileges, objects []string) {
 		{"select insert update delete", "dedup_flush"},
 		{"select insert update", "dedup_hour"},
 		{"select insert update", "dedup_scope"},
+		{"select insert update", "dedup_destination"},
 		{"select insert update", "dedup_position"},
 		{"select insert", "dedup_gap"},
 		{"update", "dedup_gap.acknowledged_at"},

@@ -211,7 +211,7 @@ func (s *Service) keyAsSent(ctx context.Context, rec *kgo.Record, r *state.Resen
 
 // errNoSchema refuses an action while the Schema Registry, which a key needs, is unavailable.
 func errNoSchema() error {
-	return refuse(client.CodeRecordsUnavailable, "the Schema Registry is unavailable; dedup doctor says why. Repeat the action when it answers")
+	return refuse(client.CodeRecordsUnavailable, "the Schema Registry is unavailable, or PostgreSQL; dedup doctor says why. Repeat the action when it answers")
 }
 
 // rebuildRaw restores the producer's dedup-* headers, which the filter replaced.

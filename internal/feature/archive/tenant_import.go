@@ -42,6 +42,9 @@ with positions as (
     insert into dedup_position (topic_id, partition, topic, group_name, d_epoch, d_offset, w_epoch, w_offset, seq, timeline, claim, outputs, updated_at, retired_at)
     select topic_id, partition, topic, group_name, d_epoch, d_offset, d_epoch, d_offset, 0, 0, gen_random_uuid(), '{}', 'epoch', now()
     from json_populate_recordset(null::dedup_position, $1::json->'positions') on conflict do nothing
+), destinations as (
+    insert into dedup_destination (tenant_flow, topic, clean, scope, imported)
+    select tenant_flow, topic, clean, scope, true from json_populate_recordset(null::dedup_destination, $1::json->'destinations') on conflict do nothing
 ), releases as (
     insert into dedup_resend (id, queued_at, state, reviewed, doc)
     select id, queued_at, 'sent', true, case when state = 'sent' then doc else doc || jsonb_build_object('sentAt', queued_at) end

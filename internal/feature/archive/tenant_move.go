@@ -41,6 +41,7 @@ positions as (
     where topic_id in (select origin_topic from dedup_ledger where %[1]s union select origin_topic from dedup_sighting where %[1]s))
 select (select rules from dedup_meta), json_build_object(
     'scopes', array(select s from scopes s), 'positions', array(select p from positions p),
+    'destinations', array(select d from dedup_destination d where %[1]s),
     'gaps', array(select to_jsonb(g) - 'note' from dedup_gap g where topic_id in (select topic_id from positions)),
     'rejections', array(select a from dedup_action a join scopes s on s.scope = a.scope where a.kind = 'reject' and a.detail ? 'rejected'),
     'answers', array(select a.doc from (select doc, doc->>'scope' collate "C" as scope from dedup_decision where kind = 'feed.answer') a where %[1]s),

@@ -174,6 +174,7 @@ func (m KeyRules) WithKeys(patterns, ledgerScopes []string) []string {
 	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
 		tenant, flows, _ := strings.Cut(pattern, ":")
 		spaces := glob{newAlternative(pattern)}
+		spaces = append(spaces, newAlternative(tenant+":"+ledger.FurtherNamespace+"*")) // its name may be shortened
 		if slices.ContainsFunc(channels, func(flow string) bool { return wildcard(flows, flow) }) {
 			spaces = append(spaces, newAlternative(ledger.SharedScope(pattern)), newAlternative(ledger.ObservedScope(pattern)))
 		}

@@ -50,6 +50,9 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if flow.ownKeys && k.Scheme == docalias.FileScheme {
 		return Found, "" // no other setting changes the hash of a file's contents
 	}
+	if ledger.IsFurtherScope(k.Scope) && now.Namespace == "" {
+		now.LedgerScope = k.Scope // no rule changes a destination
+	}
 	if ledger.IsShared(k.Scope) && ledger.IsShared(flow.documents) && !ledger.HasNumber(k.Scheme) {
 		now.LedgerScope = k.Scope // see shareUnnumbered
 	}

@@ -26,6 +26,7 @@ func newActions(cfg *config.Config, set *rules.Set, l *cold.Ledger, home *instal
 	if err != nil {
 		return nil, err
 	}
+	evaluator.Destinations = l
 	decoderAt := func(topic string, firstSeen time.Time) actions.Decoder {
 		then := *evaluator
 		then.Keyer = rules.NewKeyer(set).At(firstSeen)
@@ -98,7 +99,7 @@ func rulesOfLedger(ctx context.Context, cfg *config.Config, l *cold.Ledger) (*ru
 
 func (a *app) reopener(cache *ledger.HotCaller) func(context.Context, *ledger.Reopening) (*ledger.Reopened, error) {
 	return func(ctx context.Context, r *ledger.Reopening) (*ledger.Reopened, error) {
-		return cache.Reopen(ctx, a.cold, r)
+		return reopenEverywhere(ctx, cache, a.cold, r)
 	}
 }
 

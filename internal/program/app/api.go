@@ -47,6 +47,7 @@ func (a *app) openAPI(ctx context.Context, set *rules.Set) error {
 	clock := &register.ClockSync{Read: a.cold.Clock, Set: calls.SetClock, Interval: clockInterval}
 	clock.Sync(ctx)
 	a.background(ctx, "clock sync", clock.Run)
+	a.evaluator.Destinations = a.cold
 	router, input := a.evaluator.Router, a.evaluator.Input
 	archived, err := a.archiveSearcher()
 	if err != nil {

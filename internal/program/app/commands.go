@@ -108,8 +108,14 @@ func LongestImported(cfg *config.Config) time.Duration {
 
 // Import registers the keys in o.In. The report is nil if the import did not start.
 func Import(ctx context.Context, cfg *config.Config, o *importer.Order, log *slog.Logger) (*importer.Report, error) {
-	return withImportGuard(ctx, cfg, o.DryRun, log, func(_ *cold.Ledger, set *rules.Set, guard *rollout.ImportGuard) (*importer.Report, error) {
-		o.Rules, o.Longest, o.Ledger = set, LongestImported(cfg), guard
+	return withImportGuard(ctx, cfg, o.DryRun, log, func(l *cold.Ledger, set *rules.Set, guard *rollout.ImportGuard) (*importer.Report, error) {
+		target, err := newImportTarget(cfg, set, l, o)
+		if err != nil {
+			return nil, err
+		}
+		o.Rules = set
+		o.Longest = LongestImported(cfg)
+		o.Ledger = placedImport{Ledger: guard, target: target}
 		report, err := importer.Run(ctx, o)
 		if _, inFile := errors.AsType[*importer.FileError](err); err != nil && !inFile {
 			err = ExplainPostgres(cfg.Postgres, err)

@@ -67,6 +67,7 @@ func (r *activatedRules) compile(ctx context.Context, rulesAt time.Time) (*actio
 	if err != nil {
 		return nil, err
 	}
+	evaluator.Destinations = r.store.Ledger
 	return &actions.Activated{RulesAt: rulesAt, Set: set, Decoder: evaluator.Decoder}, nil
 }
 

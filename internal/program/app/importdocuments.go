@@ -29,6 +29,10 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 		if err != nil {
 			return nil, err
 		}
+		target, err := newImportTarget(cfg, set, l, o)
+		if err != nil {
+			return nil, err
+		}
 		keyer := rules.NewKeyer(set).OnTopic(o.Topic)
 		e.Keyer, o.Ledger = keyer.Enforcing(), guard
 		o.CheckTenant(ctx, from.Scope.Tenant)
@@ -43,6 +47,9 @@ func ImportDocuments(ctx context.Context, cfg *config.Config, o *importer.Order,
 			},
 			Register: func(ctx context.Context, regs []ledger.Registration, dryRun bool) ([]ledger.ImportResult, error) {
 				if err := guard.Recheck(ctx); err != nil {
+					return nil, err
+				}
+				if err := target.placeDocuments(ctx, regs); err != nil {
 					return nil, err
 				}
 				addTransportScopes(regs, keyer, from.Scope)

@@ -25,18 +25,22 @@ type separateCommand struct {
 	options          separate.Options
 	oldScope, reason string
 	scopes           []string
+	ownIDs           bool
 }
 
 func newTopicsSeparate(p *program) *cobra.Command {
 	s := &separateCommand{program: p}
 	c := &cobra.Command{
 		Use:   "separate TOPIC --reason WHY",
-		Short: "give the tenants of a topic that had one fixed scope their own keys",
+		Short: "give the tenants of a topic, or its clean topic, their own keys",
 		Long: "Run it after you have stopped the filters and activated a configuration that takes the topic's scopes\n" +
 			"from its record keys, and before you start them again (docs/operator/separate-tenants.md).\n\n" +
 			"It imports the key of each record in clean into the scope of its record key, so that earlier resends\n" +
 			"stay held. It then appends to the raw topic each record that another scope's message has held back.\n" +
 			"If clean has lost a key's record, every scope gets that key, and its next copy goes to review.\n\n" +
+			"With --own-ids it instead parts the topic's clean topic from others with which it shares a flow's IDs,\n" +
+			"and appends what either side has held back to its raw topic. The filters can keep running\n" +
+			"(docs/engineer/one-id-on-two-topics.md).\n\n" +
 			"It exits with 1 if a held record needs a person, and is safe to repeat. Needs postgres.url,\n" +
 			"kafka.brokers, Read on the topic and its outputs, and Write on the topic.",
 		Example: "  dedup topics separate raw-ingest.orders --dry-run\n  dedup topics separate raw-ingest.orders --reason 'tenants shared a scope'",
@@ -48,6 +52,9 @@ func newTopicsSeparate(p *program) *cobra.Command {
 	f.StringArrayVar(&s.scopes, "scope", nil, "a `TENANT:FLOW` that has sent within the window, but has no record left in the outputs; repeatable")
 	f.StringVar(&s.reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	f.BoolVar(&s.options.DryRun, "dry-run", false, "count what would be done, change nothing")
+	f.BoolVar(&s.ownIDs, "own-ids", false, "give the topic's clean topic its own IDs in the flows that it shares with other clean topics")
+	c.MarkFlagsMutuallyExclusive("own-ids", "old-scope")
+	c.MarkFlagsMutuallyExclusive("own-ids", "scope")
 	return c
 }
 
@@ -76,6 +83,10 @@ func (s *separateCommand) run(c *cobra.Command, args []string) (err error) {
 	if o.Config, err = s.loadHub("kafka.brokers", "postgres.url"); err != nil {
 		return err
 	}
+	if s.ownIDs {
+		return s.runOwnIDs(c)
+	}
+
 	note := func(problem setting.Problem) { s.note("warning: %s", problem.Error()) }
 	order := &importer.Order{Reason: s.reason, DryRun: o.DryRun, Say: func(string, ...any) {}, Bad: note, Warn: note}
 	order.Name = "keys of " + o.Topic
@@ -107,20 +118,30 @@ func (s *separateCommand) printReport(w io.Writer, r *separate.Report) error {
 		text.WriteString("This was a dry run; nothing was changed.\n")
 	} else if len(r.Obsolete) > 0 {
 		text.WriteString("Start the filter. Then close the old review items of those records, because a release would deliver them twice:\n")
-		for places := range slices.Chunk(r.Obsolete, placesPerRequest) {
-			fmt.Fprintf(&text, "  dedup dismiss %s --reason 'judged again in its own scope'\n", strings.Join(places, " "))
-		}
+		writeDismissals(&text, r.Obsolete)
 	}
 	if old := s.options.OldScope; !r.DryRun {
 		fmt.Fprintf(&text, "Earlier review items, dead letters and counts stay in the scope %s, so select them with --tenant %s --flow %s.\n",
 			old, old.Tenant, old.Flow)
 	}
-	if _, err := io.WriteString(w, text.String()); err != nil || len(r.Undecided) == 0 {
+	if _, err := io.WriteString(w, text.String()); err != nil {
 		return err
 	}
+	return printUndecided(w, r.Undecided)
+}
 
+func writeDismissals(text *strings.Builder, obsolete []string) {
+	for places := range slices.Chunk(obsolete, placesPerRequest) {
+		fmt.Fprintf(text, "  dedup dismiss %s --reason 'judged again in its own scope'\n", strings.Join(places, " "))
+	}
+}
+
+func printUndecided(w io.Writer, undecided []separate.Undecided) error {
+	if len(undecided) == 0 {
+		return nil
+	}
 	t := table.New(w, "STILL HELD", "SCOPE", "WHY")
-	for _, held := range r.Undecided {
+	for _, held := range undecided {
 		t.Row(held.Place, held.Scope, held.Why)
 	}
 	return t.Flush()

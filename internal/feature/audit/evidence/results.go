@@ -56,6 +56,7 @@ func whyClosed(code string) string {
 		"output.rejected": "it could not be passed on",
 		"learned":         "another acceptance was found after a restore",
 		"orphan":          "it was lost before it was passed on",
+		"separated":       "it was moved to the keys of its own clean topic",
 		"withdrawn":       "it was withdrawn",
 		"reopened":        "an operator allowed another copy",
 	}[code], code)

@@ -61,7 +61,7 @@ func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place 
 	switch {
 	case q.reg == nil:
 	case q.reg.Reason == topics.CodeRegistryUnavailable:
-		q.Unread = "its schema is needed, and the Schema Registry is unavailable"
+		q.Unread = "the Schema Registry is unavailable, or PostgreSQL, so its key is unknown"
 	default:
 		in.reevaluate(q)
 	}

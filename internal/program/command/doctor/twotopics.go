@@ -8,21 +8,25 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/core/review"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// AnotherFlow is the repair for one ID on two topics.
-const AnotherFlow = "if both clean topics need the message, give each destination a flow of its own, as in acme:billing and acme:shipping; " +
-	"a service that forwards its input's headers must replace dedup-key. Then have the held messages sent again"
+// Two clean topics share a flow's IDs only if one of their raw topics is not listed, or if they did so
+// before the ledger had destinations.
 
-// crossingsSQL groups the last day's newest duplicates whose first copy came through another raw topic.
-// Flows that share their keys, as a hub's channels do, have a ledger scope that is not their own.
+// sharersSQL lists the raw topics of each flow whose own ledger scope has several.
+const sharersSQL = `
+select tenant_flow, array_agg(topic) from dedup_destination where scope = tenant_flow group by 1 having count(*) > 1`
+
+// crossingsSQL groups the newest duplicates in the ledger scopes $1 whose first copy came through another raw
+// topic, if both topics still use that scope.
 const crossingsSQL = `
 with names as (select distinct topic_id, topic::text from dedup_position),
 recent as (
-    select * from dedup_sighting where seen_at > now() - interval '1 day' order by seen_at desc limit 2000)
-select held_on.topic, first_on.topic, min(s.scope), min(s.key)
+    select * from dedup_sighting where scope = any($1) and seen_at > now() - interval '30 days' order by seen_at desc limit 2000)
+select held_on.topic, first_on.topic, s.scope, min(s.key)
 from recent s
 cross join lateral (
     select d.origin_topic from dedup_ledger d
@@ -32,8 +36,10 @@ join names held_on on held_on.topic_id = s.origin_topic
 join names first_on on first_on.topic_id = first_copy.origin_topic
 where held_on.topic <> first_on.topic and split_part(s.scope, ':', 2) = s.flow
   and s.reason is distinct from '` + ledger.ReasonCorrection + `'
-group by held_on.topic, first_on.topic, split_part(s.key, ':', 1)
-order by 1, 2`
+  and 2 = (select count(*) from dedup_destination d
+           where d.tenant_flow = s.scope and d.scope = s.scope and d.topic in (held_on.topic, first_on.topic))
+group by held_on.topic, first_on.topic, s.scope, split_part(s.key, ':', 1)
+order by 1, 2, 3`
 
 // Crossing is a raw topic with records that were held for first copies on another one.
 type Crossing struct {
@@ -44,25 +50,25 @@ type Crossing struct {
 // Topics identifies a crossing.
 func (c *Crossing) Topics() [2]string { return [2]string{c.Held, c.First} }
 
-// AskCrossings reads no event unless the filtered topics have at least two clean topics.
+// AskCrossings reads no event unless two clean topics share a flow.
 func AskCrossings(ctx context.Context, q Querier, router *topics.Router) ([]Crossing, error) {
-	rows, _ := q.Query(ctx, `select distinct topic::text from dedup_position`) // CollectRows returns the error
-	known, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	if err != nil {
-		return nil, fmt.Errorf("listing the filtered topics: %w", err)
-	}
-
-	cleanTopics := map[string]bool{}
-	for _, raw := range known {
-		if clean, err := router.Clean(raw); err == nil {
-			cleanTopics[clean] = true
+	var shared, rawTopics []string
+	var tenantFlow string
+	rows, _ := q.Query(ctx, sharersSQL) // ForEachRow returns the error
+	_, err := pgx.ForEachRow(rows, []any{&tenantFlow, &rawTopics}, func() error {
+		if countCleanTopics(router, rawTopics) > 1 {
+			shared = append(shared, tenantFlow)
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing the shared flows: %w", err)
 	}
-	if len(cleanTopics) < 2 {
+	if len(shared) == 0 {
 		return nil, nil
 	}
 
-	rows, _ = q.Query(ctx, crossingsSQL)
+	rows, _ = q.Query(ctx, crossingsSQL, shared)
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Crossing])
 	if err != nil {
 		return nil, fmt.Errorf("looking for one ID on two topics: %w", err)
@@ -70,11 +76,23 @@ func AskCrossings(ctx context.Context, q Querier, router *topics.Router) ([]Cros
 	return all, nil
 }
 
+func countCleanTopics(router *topics.Router, rawTopics []string) int {
+	cleanTopics := map[string]bool{}
+	for _, raw := range rawTopics {
+		if clean, err := router.Clean(raw); err == nil {
+			cleanTopics[clean] = true
+		}
+	}
+	return len(cleanTopics)
+}
+
 // MissedCopies keeps one crossing for each pair of topics where a consumer misses messages. A spare
-// topic feeds the same clean topic, and a mirror takes the place of its source, so neither counts.
-func MissedCopies(all []Crossing, router *topics.Router) (missed []MissedCopy) {
+// topic feeds the same clean topic, a mirror takes the place of its source, and a namespace says that
+// the IDs are shared on purpose, so none of those counts.
+func MissedCopies(all []Crossing, router *topics.Router, keyer rules.Keyer) (missed []MissedCopy) {
 	for _, c := range all {
-		if !review.IsProducerID(c.Key) || topics.Succeeds(c.Held, c.First) {
+		held := keyer.OnTopic(c.Held)
+		if !review.IsProducerID(c.Key) || topics.Succeeds(c.Held, c.First) || held.HasNamespace(c.Scope, c.Key) {
 			continue
 		}
 		lacking, heldErr := router.Clean(c.Held)
@@ -82,7 +100,8 @@ func MissedCopies(all []Crossing, router *topics.Router) (missed []MissedCopy) {
 		if heldErr != nil || firstErr != nil || lacking == having {
 			continue
 		}
-		missed = append(missed, MissedCopy{Crossing: c, lacking: lacking, having: having})
+		listed := held.Listed() && keyer.OnTopic(c.First).Listed()
+		missed = append(missed, MissedCopy{Crossing: c, lacking: lacking, having: having, listed: listed})
 	}
 	return slices.CompactFunc(missed, func(a, b MissedCopy) bool { return a.Topics() == b.Topics() })
 }
@@ -91,21 +110,36 @@ func MissedCopies(all []Crossing, router *topics.Router) (missed []MissedCopy) {
 type MissedCopy struct {
 	Crossing
 	lacking, having string
+	listed          bool // both topics are
 }
 
 // String leaves out the key, which must stay out of the log.
 func (m *MissedCopy) String() string {
 	return fmt.Sprintf("%s: records are held because %s had their IDs first: %s got those messages, and %s did not. "+
-		"IDs are compared within a scope, such as %s, whatever the topic", m.Held, m.First, m.having, m.lacking, m.Scope)
+		"The two topics share the IDs of %s", m.Held, m.First, m.having, m.lacking, m.Scope)
+}
+
+// Fix names both remedies, because only the operator knows whether both clean topics need the messages.
+func (m *MissedCopy) Fix() string {
+	scope, _ := topics.ParseScope(m.Scope) // the filter has stored it
+	first := ""
+	if !m.listed {
+		first = "give both topics an entry in topics.ids, and "
+	}
+	return fmt.Sprintf("if each clean topic needs every message, %srun `dedup topics separate %s --own-ids --reason WHY`. "+
+		"If one copy is enough, activate the rule {match: '*:%s', namespace: %[3]s}", first, m.Held, scope.Flow)
 }
 
 func (p *checker) checkCrossings(ctx context.Context) {
+	if p.inUse == nil { // checkRules has said why
+		return
+	}
 	all, err := AskCrossings(ctx, p.conn, p.router)
 	if err != nil {
 		p.failed(areaRecords, "", err)
 		return
 	}
-	for _, missed := range MissedCopies(all, p.router) {
-		p.found.add(Warn, areaRecords, AnotherFlow, "%s", missed.String())
+	for _, missed := range MissedCopies(all, p.router, rules.NewKeyer(p.inUse)) {
+		p.found.add(Fail, areaRecords, missed.Fix(), "%s", missed.String())
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/keys/rules"
 )
 
 func TestOnlyAProducersIDThatMissesACleanTopicWarns(t *testing.T) {
@@ -13,6 +14,8 @@ func TestOnlyAProducersIDThatMissesACleanTopicWarns(t *testing.T) {
 	c := config.Default()
 	c.Topics.Names.Raw = `^raw-ingest\.(.+?)(?:\.spare)?$`
 	router, err := c.Router()
+	require.NoError(t, err)
+	set, err := c.Rules()
 	require.NoError(t, err)
 
 	for name, test := range map[string]struct {
@@ -26,13 +29,14 @@ func TestOnlyAProducersIDThatMissesACleanTopicWarns(t *testing.T) {
 		"a removed topic": {"raw-ingest.shipping", "old.billing", "hdr:order-1", false},
 	} {
 		crossing := Crossing{Held: test.held, First: test.first, Scope: "acme:orders", Key: test.key}
-		missed := MissedCopies([]Crossing{crossing, crossing}, router)
+		missed := MissedCopies([]Crossing{crossing, crossing}, router, rules.NewKeyer(set))
 		if !test.warns {
 			require.Empty(t, missed, name)
 			continue
 		}
 		require.Len(t, missed, 1, name)
 		require.Regexp(t, `raw-ingest.shipping.*raw-ingest.billing.*clean.billing.*clean.shipping`, missed[0].String())
+		require.Regexp(t, `topics.ids.*separate raw-ingest.shipping --own-ids.*namespace: orders`, missed[0].Fix())
 		require.NotContains(t, missed[0].String(), "order-1")
 	}
 }

@@ -59,13 +59,18 @@ func newHeldCopies() heldCopies {
 }
 
 func (s *separation) noteHeld(o *output) error {
-	m := message{o.owner, o.Key, o.PayloadSHA256}
-	if o.Scope != s.OldScope {
-		s.held.heldAgain[m] = true
-		return nil
+	if o.Scope == s.OldScope {
+		s.held.add(o)
+	} else {
+		s.held.heldAgain[message{o.owner, o.Key, o.PayloadSHA256}] = true
 	}
-	if _, known := s.held.delivered[m]; known {
-		return nil
+	return nil
+}
+
+func (h *heldCopies) add(o *output) {
+	m := message{o.owner, o.Key, o.PayloadSHA256}
+	if _, known := h.delivered[m]; known {
+		return
 	}
 	original, _ := topics.Last(o.record.Headers, topics.HeaderFirstOrigin)
 	held := heldCopy{message: m, raw: o.Origin, value: o.Origin, original: string(original)}
@@ -75,13 +80,12 @@ func (s *separation) noteHeld(o *output) error {
 		held.value = topics.RecordAddress{Topic: o.record.Topic, Partition: o.record.Partition, Offset: o.record.Offset}
 	}
 
-	if opener, known := s.held.openers[held.item()]; held.inReview && (!known || held.nth < opener.nth) {
-		s.held.openers[held.item()] = held
+	if opener, known := h.openers[held.item()]; held.inReview && (!known || held.nth < opener.nth) {
+		h.openers[held.item()] = held
 	}
-	s.held.all = append(s.held.all, held)
-	s.held.delivered[m] = false
-	s.held.owners[held.original] = topics.Scope{}
-	return nil
+	h.all = append(h.all, held)
+	h.delivered[m] = false
+	h.owners[held.original] = topics.Scope{}
 }
 
 func (h *heldCopies) noteDelivery(o *output) {

@@ -95,6 +95,9 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 		return nil, err
 	}
 	defer s.kafka.Close()
+	if s.route.Fixed() || !slices.Contains(o.Config.Topics.ScopeFrom, topics.ScopeFromKey) {
+		return nil, fmt.Errorf("this configuration does not take the scopes of %s from its record keys; edit it first (docs/operator/separate-tenants.md)", s.Topic)
+	}
 
 	if err := s.noteAppended(ctx); err != nil {
 		return nil, err
@@ -117,9 +120,6 @@ func (s *separation) open() (err error) {
 	}
 	if s.route, err = s.router.Route(s.Topic); err != nil {
 		return err
-	}
-	if s.route.Fixed() || !slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromKey) {
-		return fmt.Errorf("this configuration does not take the scopes of %s from its record keys; edit it first (docs/operator/separate-tenants.md)", s.Topic)
 	}
 	if s.rules, err = c.Rules(); err != nil {
 		return err

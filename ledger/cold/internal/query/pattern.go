@@ -19,9 +19,14 @@ const quickSearch = 1700 * time.Millisecond
 // of the flow $12 or of that scope's own flow.
 const inScope = ` and ($11::text in ('', d.scope) or d.flow = coalesce($12::text, split_part($11, ':', 2)))`
 
-// inScope3 selects the ledger scope $3, with the documents that its flow keeps in the tenant's shared scope.
+// inScope3 selects the ledger scope $3, with what its flow keeps in the tenant's shared scope and for further
+// clean topics.
 const inScope3 = `(d.scope = $3 or d.flow = split_part($3, ':', 2)
-	and d.scope in (split_part($3, ':', 1) || ':` + ledger.SharedNamespace + `', split_part($3, ':', 1) || ':` + ledger.ObservedNamespace + `'))`
+	and (d.scope in (split_part($3, ':', 1) || ':` + ledger.SharedNamespace + `', split_part($3, ':', 1) || ':` + ledger.ObservedNamespace + `')
+	     or starts_with(d.scope, split_part($3, ':', 1) || ':` + ledger.FurtherNamespace + `')))`
+
+// furtherScopesSQL lists the ledger scopes that the tenant:flow $1 has for further clean topics.
+const furtherScopesSQL = `select distinct scope from dedup_destination where tenant_flow = $1 and scope <> $1`
 
 // matches tests the cheapest condition first. $13: whole keys; $14, $15: LIKE and ILIKE
 // patterns; $16: regular expression, null for any key.
@@ -80,10 +85,8 @@ func searchedScopes(ctx context.Context, s snapshot, q *ledger.RegistrationsQuer
 	} else {
 		scopes, err = scopesOf(ctx, s, q.Tenants, q.Scope)
 	}
-	for _, shared := range []string{ledger.SharedScope(q.Scope), ledger.ObservedScope(q.Scope)} {
-		if q.Scope != "" && !slices.Contains(scopes, shared) {
-			scopes = append(scopes, shared)
-		}
+	if err == nil && q.Scope != "" {
+		scopes, err = withRelatedScopes(ctx, s, scopes, q.Scope)
 	}
 	if err != nil {
 		return nil, err
@@ -104,4 +107,15 @@ func probes(scopes, keys []string) (digests []int64, of []string) {
 		}
 	}
 	return digests, of
+}
+
+// withRelatedScopes adds the other ledger scopes in which a tenant:flow can have rows without a namespace.
+func withRelatedScopes(ctx context.Context, s snapshot, scopes []string, tenantFlow string) ([]string, error) {
+	further, err := collect(ctx, s, pgx.RowTo[string], furtherScopesSQL, tenantFlow)
+	for _, scope := range append(further, ledger.SharedScope(tenantFlow), ledger.ObservedScope(tenantFlow)) {
+		if !slices.Contains(scopes, scope) {
+			scopes = append(scopes, scope)
+		}
+	}
+	return scopes, err
 }

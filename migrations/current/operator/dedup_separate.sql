@@ -1,0 +1,70 @@
+-- Gives the raw topics of one clean topic their own ledger scopes, in flows that they have shared with other clean
+-- topics. Afterwards each side has a row for every key that it has delivered, and for no other. It can be repeated,
+-- and returns the number of rows that it has moved.
+--
+--   p_flows, p_scopes  each tenant:flow, which is also the shared ledger scope, and its new one
+create or replace function dedup_separate(p_topics text[], p_flows text[], p_scopes text[]) returns bigint
+language plpgsql volatile
+set search_path = pg_catalog, public, pg_temp
+as $$
+declare
+    v_ids   constant uuid[] := array(select distinct p.topic_id from dedup_position p where p.topic = any(p_topics));
+    v_moved bigint;
+begin
+    perform dedup_lock_scopes(
+        dedup_gate_any(), array_agg(x.scope order by x.scope collate "C"), null,
+        array_agg(coalesce(s.max_window, 0) order by x.scope collate "C"))
+    from unnest(p_flows || p_scopes, p_flows || p_flows) x (scope, flow) left join dedup_scope s on s.scope = x.flow;
+
+    -- A session remembers destinations only while its fencing token is valid.
+    update dedup_position p set claim = gen_random_uuid()
+    where (p.topic_id, p.partition) in (
+        select f.topic_id, f.partition from dedup_filtered_positions() f where f.topic = any(p_topics));
+
+    perform pg_advisory_xact_lock(hashtext('dedup_destination'));
+    update dedup_destination d set scope = x.scope from unnest(p_flows, p_scopes) x (flow, scope)
+    where d.tenant_flow = x.flow and d.topic = any(p_topics);
+
+    with crossed as (
+        -- A release or a correction has delivered the key to the side that lacks its row.
+        select distinct on (d.scope, d.key, d.first_seen_at)
+               d as old, case when s.origin_topic = any(v_ids) then x.scope else x.flow end as scope,
+               jsonb_build_object(
+                   'origin_topic', s.origin_topic, 'origin_partition', s.origin_partition,
+                   'origin_epoch', s.origin_epoch, 'origin_offset', s.origin_offset,
+                   'payload_sha256', s.payload_sha256,
+                   'canonical_sha256', case when s.status = 'SEEN' then d.canonical_sha256 else s.canonical_sha256 end,
+                   'hash_mode', case when s.status = 'SEEN' then d.hash_mode else coalesce(s.hash_mode, 'raw') end
+               ) as changes
+        from unnest(p_flows, p_scopes) x (flow, scope)
+        join dedup_sighting s on s.scope = x.flow
+        join dedup_ledger d on d.h = dedup_digest(s.scope, s.key) and d.first_seen_at = s.row_first_seen_at
+                           and (d.scope, d.key) = (s.scope, s.key)
+        where (s.state = 'released' or s.reason = 'correction' or s.delivered_as is not null)
+          and (s.origin_topic = any(v_ids)) <> (d.origin_topic = any(v_ids)) and d.closed_at is null
+        order by d.scope, d.key, d.first_seen_at, s.seen_at
+    ), closed as (
+        update dedup_ledger d set closed_at = clock_timestamp(), closed_by = 'separated'
+        from unnest(p_flows, p_scopes) x (flow, scope)
+        where d.scope = x.flow and d.origin_topic = any(v_ids) and d.closed_at is null
+          and (d.expires_at > now() or d.window_end is not null) -- a late record still meets the latter
+        returning d as old, x.scope, '{}'::jsonb as changes
+    ), wanted as (
+        select (jsonb_populate_record(w.old, w.changes || jsonb_build_object(
+                   'scope', w.scope, 'h', dedup_digest(w.scope, (w.old).key), 'closed_at', null, 'closed_by', null,
+                   'retry_count', 0, 'drift_count', 0))) as new, w.old
+        from (table crossed union all table closed) w
+        offset 0
+    ), inserted as (
+        insert into dedup_ledger
+        select (w.new).* from wanted w
+        where not exists (
+            select from dedup_ledger d
+            where d.h = (w.new).h and (d.scope, d.key) = ((w.new).scope, (w.new).key) and d.closed_at is null
+              and d.first_seen_at < (w.new).expires_at and d.expires_at > (w.new).first_seen_at
+              and (d.scope, d.first_seen_at) <> ((w.old).scope, (w.old).first_seen_at))
+    )
+    select count(*) into v_moved from closed;
+    return v_moved;
+end
+$$;
