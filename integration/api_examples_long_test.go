@@ -23,12 +23,7 @@ import (
 func TestTypeScriptRunner(t *testing.T) {
 	t.Parallel()
 	dir := installTypeScript(t)
-	for _, client := range []string{"confluent", "kafkajs"} {
-		t.Run(client, func(t *testing.T) {
-			t.Parallel()
-			require.Contains(t, runIn(t, dir, append(outboxAndBrokers(t), "CLIENT="+client), "node", "--test-reporter=tap", "runner.test.mjs"), "# fail 0")
-		})
-	}
+	require.Contains(t, runIn(t, dir, outboxAndBrokers(t), "node", "--test-reporter=tap", "runner.test.mjs"), "# fail 0")
 }
 
 // TestExamples follows examples/README.md: both senders, the relay, the filter with its

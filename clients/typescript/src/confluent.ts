@@ -1,6 +1,10 @@
-import type { Admin, BatchPayload, Client, Driver, Letter, Logger, Subscription } from "./kafka.js";
+import type { Admin, Batch, Client, Driver, Letter, Logger, Subscription } from "./kafka.js";
 
-interface Payload extends BatchPayload {
+/** The argument of eachBatch. */
+interface Payload {
+  batch: Pick<Batch, "topic" | "partition" | "messages">;
+  resolveOffset(offset: string): void;
+  pause(): () => void;
   isStale(): boolean;
 }
 

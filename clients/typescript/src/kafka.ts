@@ -1,4 +1,4 @@
-// What the runner needs of a Kafka client. confluent.ts and kafkajs.ts provide it.
+// What the runner needs of a Kafka client. confluent.ts provides it.
 
 export type RecordHeaders = Record<string, Buffer | string | (Buffer | string)[] | undefined>;
 
@@ -54,8 +54,6 @@ export interface Subscription {
   /** The user's settings for the client's consumer. */
   config: object;
   handle(batch: Batch): Promise<void>;
-  /** Receives an error that has stopped the consumer. */
-  fail(error: unknown): void;
 }
 
 export interface Driver {
@@ -63,13 +61,6 @@ export interface Driver {
   producer(): Producer;
   /** The client consumes while it is connected. */
   consumer(subscription: Subscription): Client;
-}
-
-/** The part of eachBatch's argument that both clients have. */
-export interface BatchPayload {
-  batch: Pick<Batch, "topic" | "partition" | "messages">;
-  resolveOffset(offset: string): void;
-  pause(): () => void;
 }
 
 /** Connects a client for the duration of `use`. */

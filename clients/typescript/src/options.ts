@@ -2,7 +2,6 @@ import type { ConfluentKafka } from "./confluent.js";
 import type { Delivery } from "./deadletter.js";
 import type { Facts } from "./facts.js";
 import { toName } from "./inbox.js";
-import type { KafkaJs } from "./kafkajs.js";
 import type { Connection, Pool } from "./transaction.js";
 
 /** A record and its dedup-id. */
@@ -24,8 +23,8 @@ export interface Counts {
 
 export interface RunnerOptions<C extends Connection = Connection> {
   pool: Pool<C>;
-  /** A `KafkaJS.Kafka` of @confluentinc/kafka-javascript; kafkajs is deprecated. Its logger receives the runner's log. */
-  kafka: ConfluentKafka | KafkaJs;
+  /** A `KafkaJS.Kafka` of @confluentinc/kafka-javascript. Its logger receives the runner's log. */
+  kafka: ConfluentKafka;
   /** Names the marks and the consumer group. A new name handles everything again. */
   consumer: string;
   topics: string[];

@@ -49,34 +49,35 @@ export class OutboxError extends Error {
 
 const maxPayload = 32 << 20;
 
-const warnedOf = new WeakSet<Transaction>();
-
-/** Warns once for each node-postgres Pool, and for each idle client of a version that reports its status. */
-function warnOfAutocommit(tx: Transaction & { getTransactionStatus?(): unknown }): void {
-  if (warnedOf.has(tx) || !("totalCount" in tx || tx.getTransactionStatus?.() === "I")) return;
-  warnedOf.add(tx);
-  process.emitWarning(
-    "put() ran outside a transaction, so the message is sent even if your work rolls back. Pass a client on which you have run BEGIN.",
-    { type: "DeprecationWarning", code: "DEDUP_PUT_OUTSIDE_TRANSACTION" },
-  );
+/** What node-postgres adds to a pool, and to a client of a version that reports its status. */
+interface Status {
+  readonly totalCount?: never;
+  getTransactionStatus?(): unknown;
 }
 
-/** @deprecated A pool commits the message at once, even if your work rolls back. Pass a client on which you have run BEGIN. */
-export function put(pool: Transaction & { readonly totalCount: number }, message: OutboxMessage): Promise<PutResult>;
+/** Reports whether a statement on `tx` would commit at once. */
+async function autocommits(tx: Transaction & Status): Promise<boolean> {
+  if ("totalCount" in tx) return true;
+  const idle = (): boolean => tx.getTransactionStatus?.() === "I";
+  if (idle()) await tx.query("select"); // the caller's BEGIN may still be queued
+  return idle();
+}
+
 /**
  * Stores a message, to be sent once `tx` commits. Repeating an intention returns its row,
  * unless the payload differs. After an error, roll `tx` back.
  */
-export function put(tx: Transaction, message: OutboxMessage): Promise<PutResult>;
-export async function put(tx: Transaction, message: OutboxMessage): Promise<PutResult> {
+export async function put(tx: Transaction & Status, message: OutboxMessage): Promise<PutResult> {
   const { partner, intention, payload, type = "", headers = {} } = message;
   if (Buffer.byteLength(payload) > maxPayload) throw new OutboxError("invalid", "the payload exceeds 32 MiB");
   const malformed = malformedField({ partner, intention, payload, type, headers });
   if (malformed !== undefined) throw new OutboxError("invalid", `${malformed} contains a lone surrogate`);
+  if (await autocommits(tx)) {
+    throw new OutboxError("invalid", "put needs a client on which you have run BEGIN, or the message would be sent even if your work rolls back");
+  }
   try {
     const values = [partner, intention, Buffer.from(payload), type, JSON.stringify(headers)];
     const { rows } = await tx.query("select id::text, key, created from dedup_outbox_put($1, $2, $3, $4, $5)", values);
-    warnOfAutocommit(tx); // only now, because the caller's BEGIN may have been queued
     return rows[0] as PutResult;
   } catch (cause) {
     const code = (codesByState as Partial<Record<string, OutboxErrorCode>>)[String(sqlState(cause))];

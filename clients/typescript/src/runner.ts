@@ -4,7 +4,6 @@ import { Batches, type Source } from "./batch.js";
 import { confluentDriver } from "./confluent.js";
 import { fromDeadLetter } from "./deadletter.js";
 import { connected, type Admin, type Driver } from "./kafka.js";
-import { kafkaJsDriver, type KafkaJs } from "./kafkajs.js";
 import { toSettings, type Counts, type Handler, type RunnerOptions, type Settings } from "./options.js";
 import type { Connection } from "./transaction.js";
 import { Worker } from "./worker.js";
@@ -16,12 +15,9 @@ export class KafkaRunner<C extends Connection = Connection> {
   readonly #settings: Settings<C>;
   readonly #driver: Driver;
 
-  /** @deprecated kafkajs is unmaintained, and delivers aborted records when transactions overlap. Use @confluentinc/kafka-javascript. */
-  constructor(options: RunnerOptions<C> & { kafka: KafkaJs }, handler: Handler<C>);
-  constructor(options: RunnerOptions<C>, handler: Handler<C>);
   constructor(options: RunnerOptions<C>, private readonly handler: Handler<C>) {
     this.#settings = toSettings(options);
-    this.#driver = "logger" in options.kafka ? kafkaJsDriver(options.kafka) : confluentDriver(options.kafka);
+    this.#driver = confluentDriver(options.kafka);
   }
 
   /**
@@ -77,7 +73,7 @@ export class KafkaRunner<C extends Connection = Connection> {
         return history.finished || !stop.aborted;
       });
       const { group, topics } = source;
-      await connected(this.#driver.consumer({ group, topics, workers, config, fail, handle: (batch) => batches.handle(batch) }), () => wait(stop));
+      await connected(this.#driver.consumer({ group, topics, workers, config, handle: (batch) => batches.handle(batch) }), () => wait(stop));
     });
     failed.signal.throwIfAborted();
   }

@@ -1,6 +1,6 @@
 // TestTypeScriptPackage runs this file on a database that has an outbox and the partner globex.
 import assert from "node:assert/strict";
-import process, { env } from "node:process";
+import { env } from "node:process";
 import { after, test } from "node:test";
 import { idempotencyKey, Inbox, isNewer, put, TransactionEndedError, upsertIfNewer } from "dedup-ledger-client";
 import pg from "pg";
@@ -92,16 +92,12 @@ test("put commits with the handler's transaction", async () => {
   }
 });
 
-test("put outside a transaction still stores, and warns", async (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => {});
-  const message = (intention) => ({ partner: "globex", intention, payload: "UNB+UNOC:3+A+B+261102:0930+'UNH+1+ORDERS:D:96A:UN'UNT+2+1'UNZ+1+'" });
-  await inbox.handle("warn", "1", (tx) => put(tx, message("in a transaction")));
-  assert.equal(warn.mock.callCount(), 0);
-  const idle = await pool.connect();
-  t.after(() => idle.release());
-  for (const [name, outside] of Object.entries({ pool, idle })) {
-    warn.mock.resetCalls();
-    for (const n of [1, 2]) assert.equal((await put(outside, message(`${name}/${n}`))).created, true);
-    assert.deepEqual(warn.mock.calls.map((call) => call.arguments[1].code), ["DEDUP_PUT_OUTSIDE_TRANSACTION"], name);
-  }
+test("put stores nothing outside a transaction", async (t) => {
+  const message = { partner: "globex", intention: "outside", payload: "UNB+UNOC:3+A+B+261102:0930+'UNH+1+ORDERS:D:96A:UN'UNT+2+1'UNZ+1+'" };
+  const client = await pool.connect();
+  t.after(() => client.release());
+  for (const outside of [pool, client]) await assert.rejects(put(outside, message), { code: "invalid", message: /BEGIN/ });
+  const [, stored] = await Promise.all([client.query("begin"), put(client, message)]);
+  await client.query("rollback");
+  assert.equal(stored.created, true);
 });

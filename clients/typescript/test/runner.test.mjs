@@ -1,7 +1,6 @@
-// TestTypeScriptRunner runs this file against real Kafka and PostgreSQL, once for each client.
+// TestTypeScriptRunner runs this file against real Kafka and PostgreSQL.
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
-import process from "node:process";
 import { describe, test } from "node:test";
 import { HandlerError, UnavailableError, unreadable } from "dedup-ledger-client";
 import { newStream, pool, until } from "./stream.mjs";
@@ -11,9 +10,6 @@ const codes = (letters) => letters.map((headers) => `${headers["dedup-inbox-code
 const numbers = (n) => Array.from({ length: n }, (_, i) => String(i));
 const messageTooLarge = 10;
 const anHour = { patienceMs: 3600_000 };
-const kafkajs = process.env.CLIENT === "kafkajs";
-const warnings = [];
-process.on("warning", ({ code }) => warnings.push(code));
 
 function skipAhead(ms) {
   const now = performance.now.bind(performance);
@@ -127,25 +123,22 @@ describe("KafkaRunner", { concurrency: 4 }, () => {
     assert.deepEqual((await s.effects()).sort(), ["0", "1"]);
   });
 
-  test(`overlapping transactions: ${kafkajs ? "kafkajs delivers aborted records, and the runner warns" : "aborted records are not handled"}`, async (t) => {
+  test("overlapping transactions: aborted records are not handled", async (t) => {
     const s = await newStream(t);
     const producers = await Promise.all([s.transactional(), s.transactional()]);
     for (const [round, ends] of [["abort", "abort"], ["commit", "abort"], ["abort", "commit"]].entries()) {
       const transactions = await Promise.all(producers.map((producer) => producer.transaction()));
       for (const i of [0, 1]) await s.produce([["k", `${ends[i]} ${round}`]], transactions[i]);
-      // kafkajs fails only if the transaction that began last has the first marker.
+      // The hard case for a client: the transaction that began last has the first marker.
       for (const i of [1, 0]) await s.end(transactions[i], ends[i]);
     }
     await s.produce([["k", "last"]]);
     s.start(s.runner(s.apply));
     await until("the last record is handled", async () => (await s.effects()).includes("last"));
-    const effects = await s.effects();
-    if (kafkajs) assert.ok(effects.includes("abort 0"));
-    else assert.deepEqual(effects, ["commit 1", "commit 2", "last"]);
-    assert.equal(warnings.includes("DEDUP_KAFKAJS"), kafkajs);
+    assert.deepEqual(await s.effects(), ["commit 1", "commit 2", "last"]);
   });
 
-  test(`LZ4: ${kafkajs ? "kafkajs has no codec, and the runner stops" : "the handler gets the bytes"}`, async (t) => {
+  test("LZ4: the handler gets the bytes", async (t) => {
     const s = await newStream(t);
     const value = Buffer.from("FTX+M\xfcller'".repeat(20_000), "latin1");
     const transaction = await (await s.transactional()).transaction();
@@ -153,7 +146,6 @@ describe("KafkaRunner", { concurrency: 4 }, () => {
     await transaction.commit();
     const values = [];
     const runner = s.runner(async (_, m) => values.push(m.value));
-    if (kafkajs) return assert.rejects(runner.run(), /LZ4/);
     await s.consume(runner, 1);
     assert.deepEqual(values, [value]);
   });

@@ -1,4 +1,4 @@
-// One consumer's topics on real Kafka, for runner.test.mjs. CLIENT names the runner's client.
+// One consumer's topics on real Kafka, for runner.test.mjs. A second client, kafkajs, sets them up and reads them.
 import { randomUUID } from "node:crypto";
 import { env } from "node:process";
 import { after } from "node:test";
@@ -24,11 +24,6 @@ after(async () => {
   await Promise.all([admin.disconnect(), watermarks.disconnect(), producer.disconnect(), pool.end()]);
 });
 
-const clients = {
-  confluent: { kafka: confluent, consumerConfig: { "fetch.wait.max.ms": 20, "heartbeat.interval.ms": 100 } },
-  kafkajs: { kafka, consumerConfig: { maxWaitTimeInMs: 20, heartbeatInterval: 100 } },
-};
-
 export async function until(what, done) {
   for (const deadline = Date.now() + 90_000; !(await done()); await sleep(20)) {
     if (Date.now() > deadline) throw new Error(`timed out waiting until ${what}`);
@@ -50,7 +45,7 @@ export async function newStream(t, settings = {}) {
   await until("the group has a coordinator", () => ownAdmin.fetchOffsets({ groupId: consumer, topics: [topic] }).catch(() => false));
   const options = {
     pool, consumer, topics: [topic], deadLetterTopic, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 2,
-    ...clients[env.CLIENT], ...settings,
+    kafka: confluent, consumerConfig: { "fetch.wait.max.ms": 20, "heartbeat.interval.ms": 100 }, ...settings,
   };
   const stream = {
     topic,

@@ -7,20 +7,18 @@ import ts from "typescript";
 
 const source = `
 import { KafkaJS } from "@confluentinc/kafka-javascript";
-import { KafkaRunner, put, type RunnerOptions } from "dedup-ledger-client";
-import { Kafka } from "kafkajs";
+import { KafkaRunner, put } from "dedup-ledger-client";
 import type { Pool, PoolClient } from "pg";
-declare const pool: Pool, tx: PoolClient, confluent: KafkaJS.Kafka, kafkajs: Kafka;
+declare const pool: Pool, tx: PoolClient, kafka: KafkaJS.Kafka;
 const message = { partner: "globex", intention: "order/1", payload: "" };
 const options = { pool, consumer: "billing", topics: ["clean"], deadLetterTopic: "failed" };
 put(tx, message);
-put(pool, message); // deprecated
-new KafkaRunner({ ...options, kafka: confluent }, (tx, { id }) => tx.query(id));
-new KafkaRunner({ ...options, kafka: kafkajs }, (tx, { id }) => tx.query(id)); // deprecated
-new KafkaRunner<PoolClient>({ ...options, kafka: kafkajs } as RunnerOptions<PoolClient>, (tx) => tx.query({ text: "" }));
+// @ts-expect-error
+put(pool, message);
+new KafkaRunner({ ...options, kafka }, (tx, { id }) => tx.query(id));
 `;
 
-test("a pool in put and kafkajs compile, but are deprecated", () => {
+test("the types of pg and Confluent's client fit, but a pool in put does not", () => {
   const file = resolve("caller.mts");
   const service = ts.createLanguageService({
     ...ts.sys,
@@ -32,7 +30,4 @@ test("a pool in put and kafkajs compile, but are deprecated", () => {
     getScriptSnapshot: (name) => ts.ScriptSnapshot.fromString(name === file ? source : readFileSync(name, "utf8")),
   });
   assert.deepEqual(service.getSemanticDiagnostics(file).map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, "\n")), []);
-  const lineAt = ({ start }) => source.slice(source.lastIndexOf("\n", start) + 1, source.indexOf("\n", start));
-  const deprecated = service.getSuggestionDiagnostics(file).filter(({ reportsDeprecated }) => reportsDeprecated);
-  assert.deepEqual(deprecated.map(lineAt), source.match(/.*deprecated$/gm));
 });

@@ -12,22 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// releasedAlertAnchors are the runbook's sections that the alerts of any release link to.
-// Add those of each new release, and never remove one.
-const releasedAlertAnchors = `archive behind broker down fast-doubled folder forgot gap held inbox intake-lost
-	loop months outbox outbox-rejected pinned postgres-down purge redis-down review rights stalled
-	undelivered vanished window-lag`
-
-// TestLinksOfDeployedAlerts: alert rules stay in Prometheus after an upgrade. Those up to 0.8.0
-// link to docs/runbook.md, and later ones to the runbook itself.
-func TestLinksOfDeployedAlerts(t *testing.T) {
+func TestWrongPrintedLinksAreFound(t *testing.T) {
 	t.Parallel()
-	pointers := readRoot(t, "docs/runbook.md")
-	for anchor := range strings.FieldsSeq(releasedAlertAnchors) {
-		require.Empty(t, wrongPrintedLink("docs/operator/runbook.md#"+anchor))
-		require.Regexp(t, `\n## `+anchor+`\n\n\[.+]\(operator/runbook\.md#`+anchor+`\)\n`, pointers)
-	}
-	for _, bad := range []string{"docs/no-such.md", "docs/runbook.md#down", "docs/operator/runbook.md#no-such"} {
+	require.Empty(t, wrongPrintedLink("docs/operator/runbook.md#down"))
+	for _, bad := range []string{"docs/no-such.md", "docs/operator/runbook.md#no-such"} {
 		require.NotEmpty(t, wrongPrintedLink(bad), bad)
 	}
 }
@@ -39,8 +27,6 @@ func wrongPrintedLink(target string) string {
 	switch {
 	case err != nil:
 		return err.Error()
-	case page == "docs/runbook.md":
-		return page + " is only for the alerts of older releases"
 	case anchor != "" && !slices.Contains(headings(string(text)), anchor):
 		return page + ` needs a heading with <a id="` + anchor + `"></a>`
 	}
@@ -55,7 +41,7 @@ func TestPagesLieInTheirReadersFolder(t *testing.T) {
 			atTheTop = append(atTheTop, path.Base(d.name))
 		}
 	}
-	require.ElementsMatch(t, []string{"README.md", "glossary.md", "runbook.md"}, atTheTop)
+	require.ElementsMatch(t, []string{"README.md", "glossary.md"}, atTheTop)
 }
 
 // TestLinksOfTheSource checks the pages that messages, help, alerts and comments name.
