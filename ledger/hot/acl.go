@@ -35,7 +35,7 @@ const checkValue = "check of the rights"
 // Check writes a short-lived key as PutEntries would and updates the circuit breaker. It
 // reveals ACL errors at startup and recovery while idle.
 func (h *Hot) Check(ctx context.Context) error {
-	probe, ok := h.circuit.allow()
+	done, ok := h.circuit.allow()
 	if !ok {
 		return ErrCircuitOpen
 	}
@@ -43,6 +43,6 @@ func (h *Hot) Check(ctx context.Context) error {
 	defer cancel()
 	run := run{hot: h}
 	run.all(ctx, []write{{entry: &ledger.CacheEntry{Closed: true}, key: h.base + "check", value: checkValue, px: 1}})
-	h.circuit.done(ctx, probe, run.verdict(1))
+	done(run.verdict(1))
 	return run.err(1)
 }

@@ -79,13 +79,11 @@ func TestRefusedThenGranted(t *testing.T) {
 	setUser(t, admin, "dedup", slices.DeleteFunc(slices.Clone(rules), func(r string) bool { return r == "+set" })...)
 	var log lines
 	h := open(t, addr, func(c *Config) {
-		c.Username, c.Password, c.Log, c.Circuit = "dedup", password("secret"), logTo(&log), Circuit{Errors: 100, Open: time.Millisecond}
+		c.Username = "dedup"
+		c.Password = password("secret")
+		c.Log = logTo(&log)
+		c.Circuit = Circuit{Errors: 100, Open: time.Nanosecond} // each call is a probe
 	})
-	clockHand := time.Now()
-	h.circuit.now = func() time.Time { // each look is later than the circuit is open
-		clockHand = clockHand.Add(time.Second)
-		return clockHand
-	}
 	now := clock()
 	f := fact(now, "k", 1)
 	for range 20 {

@@ -128,7 +128,7 @@ func (h *Hot) getCall(now ledger.Clock, keep int, known int64, c *ledger.Request
 
 // runGet runs recallSource behind the circuit breaker.
 func (h *Hot) runGet(ctx context.Context, call invocation) (value string, ordinal int64, err error) {
-	probe, err := h.enter(ctx)
+	done, err := h.enter(ctx)
 	if err != nil {
 		return "", 0, err
 	}
@@ -139,10 +139,10 @@ func (h *Hot) runGet(ctx context.Context, call invocation) (value string, ordina
 	reply, err := h.recall.Run(limited, h.client, call.keys, call.args...).Slice()
 
 	if isReply(err) {
-		h.circuit.done(ctx, probe, context.Canceled) // no outcome: the read that follows has one
+		done(context.Canceled) // no outcome: the read that follows has one
 		return "", 0, err
 	}
-	h.circuit.done(ctx, probe, err)
+	done(err)
 	if err != nil {
 		return "", 0, fmt.Errorf("read a cache entry from Redis: %w", err)
 	}

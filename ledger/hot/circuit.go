@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/sony/gobreaker/v2"
 )
 
 // ErrCircuitOpen is returned without contacting Redis while the circuit breaker is open.
@@ -24,66 +25,81 @@ type Circuit struct {
 //
 //	closed --Errors failures, no success for patience--> open --Open passed, one probe--> closed or open
 type circuit struct {
-	cfg Circuit
+	breaker *gobreaker.TwoStepCircuitBreaker[struct{}] // it calls note, trips and changed under its own lock
+	cfg     Circuit
 	// patience is how long calls must have failed, because one short pause of Redis or of this
 	// process fails all that are under way.
 	patience time.Duration
-	now      func() time.Time
 	log      *slog.Logger
-	grant    string // command that grants the required ACLs
 	// explain returns advice for a connection error, or "".
 	explain func(error) string
 
 	mu      sync.Mutex
+	grant   string    // command that grants the required ACLs
 	reached bool      // a call has succeeded
-	errors  int       // in a row, while closed
-	since   time.Time // of the first of them
-	open    bool
-	until   time.Time // while open: no call before
-	probing bool      // while open: the probe is out
 	why     error     // the last failure, while there is no success after it
+	since   time.Time // of the first such failure
 	words   string    // advice for why, or ""
+	logged  string    // the cause that was logged last
 }
 
-// allow says whether a call may be made, and whether it is the probe. Each
-// allowed call ends with done.
-func (c *circuit) allow() (probe, ok bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !c.open {
-		return false, true
-	}
-	if c.probing || c.now().Before(c.until) {
-		return false, false
-	}
-	c.probing = true
-	return true, true
+func newCircuit(cfg *Config) *circuit {
+	c := &circuit{cfg: cfg.Circuit, log: cfg.Log, explain: cfg.Explain, grant: cfg.grant(cfg.tagged())}
+	// As long as the other failures would take one after the other.
+	c.patience = min(time.Duration(c.cfg.Errors-1)*cfg.Timeout, time.Second)
+	c.breaker = gobreaker.NewTwoStepCircuitBreaker[struct{}](gobreaker.Settings{
+		Timeout: c.cfg.Open, IsSuccessful: c.note, ReadyToTrip: c.trips, OnStateChange: c.changed,
+		IsExcluded: func(err error) bool { return errors.Is(err, context.Canceled) },
+	})
+	return c
 }
 
-// done records a call's outcome. Only the probe changes an open circuit, because other
-// calls began before it opened.
-func (c *circuit) done(ctx context.Context, probe bool, err error) {
+// allow says whether a call may be made. Each allowed call ends with done.
+func (c *circuit) allow() (done func(error), ok bool) {
+	done, err := c.breaker.Allow()
+	return done, err == nil
+}
+
+func (c *circuit) note(err error) (succeeded bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch {
-	case probe:
-		c.probed(ctx, err)
-	case c.open, errors.Is(err, context.Canceled):
-	case err == nil:
-		c.reached, c.errors, c.why, c.words = true, 0, nil, ""
-	default:
-		c.errors++
-		if c.errors == 1 {
-			c.since = c.now()
-		}
-		c.why, c.words = err, c.explain(err)
-		refused := redis.IsPermissionError(err) // that will recur, so open at once
-		keepsFailing := c.errors >= c.cfg.Errors && c.now().Sub(c.since) >= c.patience
-		if refused || keepsFailing {
-			c.open, c.until = true, c.now().Add(c.cfg.Open)
-			c.logFailure(ctx, refused)
-		}
+	if c.why == nil {
+		c.since = time.Now()
 	}
+	c.why = err
+	if err == nil {
+		c.reached = true
+		return true
+	}
+	c.words = c.explain(err)
+	return false
+}
+
+// trips opens the circuit at once for a denied command, because that will recur.
+func (c *circuit) trips(counts gobreaker.Counts) bool {
+	return redis.IsPermissionError(c.why) || int(counts.ConsecutiveFailures) >= c.cfg.Errors && time.Since(c.since) >= c.patience
+}
+
+// changed logs an outage once, and again if its cause changes, for example from unreachable to denied.
+func (c *circuit) changed(_ string, from, to gobreaker.State) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch cause := c.refusal(); {
+	case to == gobreaker.StateClosed:
+		c.log.Info("Redis is reachable again")
+	case to == gobreaker.StateHalfOpen:
+	case from == gobreaker.StateClosed, cause != "" && cause != c.logged:
+		c.logged = cause
+		c.logFailure()
+	}
+}
+
+// refusal names the kind of the last failure, if Redis has answered at all.
+func (c *circuit) refusal() string {
+	if redis.IsPermissionError(c.why) {
+		return "denied"
+	}
+	return c.words
 }
 
 // timedOut covers the wait for a free connection, dialling and the login as well as the command.
@@ -92,51 +108,24 @@ func timedOut(err error) bool {
 	return (is && timeout.Timeout()) || errors.Is(err, redis.ErrPoolTimeout)
 }
 
-func (c *circuit) logFailure(ctx context.Context, refused bool) {
-	if refused {
-		c.log.WarnContext(ctx, "Redis denied a command to this user; continuing without the cache", "error", c.why, "grant", c.grant)
-		return
-	}
-	if c.words != "" {
-		c.log.WarnContext(ctx, "Redis refuses the connection; continuing without the cache", "why", c.words, "error", c.why)
-		return
-	}
-	if timedOut(c.why) {
-		c.log.WarnContext(ctx, "no call to Redis ends within redis.timeout, which includes waiting in this process; continuing without the cache",
-			"errors", c.errors, "for", c.now().Sub(c.since), "error", c.why)
-		return
-	}
-	c.log.WarnContext(ctx, "Redis is unreachable; continuing without the cache", "errors", c.errors, "error", c.why)
-}
-
-func (c *circuit) probed(ctx context.Context, err error) {
-	c.probing = false
+func (c *circuit) logFailure() {
 	switch {
-	case err == nil:
-		c.reached, c.open, c.errors, c.why, c.words = true, false, 0, nil, ""
-		c.log.InfoContext(ctx, "Redis is reachable again")
-	case errors.Is(err, context.Canceled): // the caller went away: the next call probes
+	case redis.IsPermissionError(c.why):
+		c.log.Warn("Redis denied a command to this user; continuing without the cache", "error", c.why, "grant", c.grant)
+	case c.words != "":
+		c.log.Warn("Redis refuses the connection; continuing without the cache", "why", c.words, "error", c.why)
+	case timedOut(c.why):
+		c.log.Warn("no call to Redis ends within redis.timeout, which includes waiting in this process; continuing without the cache",
+			"for", time.Since(c.since), "error", c.why)
 	default:
-		// Log once more if the cause changes, for example from unreachable to denied.
-		refused := redis.IsPermissionError(err)
-		words := c.explain(err)
-		newlyRefused := refused && !redis.IsPermissionError(c.why)
-		newExplanation := words != "" && words != c.words
-		changed := newlyRefused || newExplanation
-		c.until, c.why, c.words = c.now().Add(c.cfg.Open), err, words
-		if changed {
-			c.logFailure(ctx, refused)
-		}
+		c.log.Warn("Redis is unreachable; continuing without the cache", "error", c.why)
 	}
 }
 
-func (c *circuit) isOpen() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.open
-}
+func (c *circuit) isOpen() bool { return c.breaker.State() != gobreaker.StateClosed }
 
 func (c *circuit) trouble() string {
+	open := c.isOpen() // the breaker's lock comes first
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
@@ -148,7 +137,7 @@ func (c *circuit) trouble() string {
 		return "refused: " + c.why.Error()
 	case c.words != "":
 		return "refused: " + c.words
-	case c.open:
+	case open:
 		return "down"
 	default:
 		return "no answer to the last call (" + c.why.Error() + ")"

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -16,158 +17,118 @@ var (
 
 type circuitBundle struct {
 	*circuit
-	clock time.Time
-	log   lines
+	t   *testing.T
+	log lines
 }
 
-func setupCircuit(t *testing.T) *circuitBundle {
+// withCircuit runs a test on a fake clock, with a circuit that opens after three errors.
+func withCircuit(t *testing.T, timeout time.Duration, test func(*testing.T, *circuitBundle)) {
 	t.Helper()
-	b := &circuitBundle{clock: time.Unix(1_700_000_000, 0)}
-	b.circuit = &circuit{
-		cfg: Circuit{Errors: 3, Open: 2 * time.Second},
-		now: func() time.Time { return b.clock },
-		log: logTo(&b.log),
+	synctest.Test(t, func(t *testing.T) {
+		b := &circuitBundle{t: t}
+		b.circuit = newCircuit(&Config{
+			Circuit: Circuit{Errors: 3, Open: 2 * time.Second}, Timeout: timeout, Log: logTo(&b.log),
+			Explain: func(err error) string {
+				if errors.Is(err, errLogin) {
+					return "check the login"
+				}
+				return ""
+			},
+		})
+		test(t, b)
+	})
+}
 
-		explain: func(err error) string {
-			if errors.Is(err, errLogin) {
-				return "check the login"
-			}
-			return ""
-		},
+func (b *circuitBundle) call(errs ...error) {
+	b.t.Helper()
+	for _, err := range errs {
+		done, ok := b.allow()
+		require.True(b.t, ok)
+		done(err)
 	}
-	return b
 }
 
-func (b *circuitBundle) call(t *testing.T, err error) {
-	t.Helper()
-	probe, ok := b.allow()
-	require.True(t, ok)
-	b.done(t.Context(), probe, err)
+func (b *circuitBundle) probe(err error) {
+	b.t.Helper()
+	<-time.After(b.cfg.Open + 1)
+	b.call(err)
 }
 
-func (b *circuitBundle) open(t *testing.T) {
-	t.Helper()
-	for range b.cfg.Errors {
-		b.call(t, errDown)
-	}
-	require.True(t, b.isOpen())
+func (b *circuitBundle) requireRefusal() {
+	b.t.Helper()
+	_, ok := b.allow()
+	require.False(b.t, ok)
 }
 
 func TestCircuitOpensAfterErrorsInARow(t *testing.T) {
 	t.Parallel()
-	b := setupCircuit(t)
-	b.call(t, errDown)
-	b.call(t, errDown)
-	b.call(t, nil)
-	b.call(t, errDown)
-	b.call(t, context.Canceled) // the caller's doing
-	b.call(t, errDown)
-	require.False(t, b.isOpen())
-	b.call(t, errDown)
-	require.True(t, b.isOpen())
-	_, ok := b.allow()
-	require.False(t, ok)
+	withCircuit(t, 0, func(t *testing.T, b *circuitBundle) {
+		b.call(errDown, errDown, nil, errDown, context.Canceled, errDown)
+		require.False(t, b.isOpen())
+		b.call(errDown)
+		require.True(t, b.isOpen())
+		b.requireRefusal()
+	})
 }
 
 func TestAShortPauseLeavesTheCircuitClosed(t *testing.T) {
 	t.Parallel()
-	b := setupCircuit(t)
-	b.patience = open(t, realRedis(t).Addr(), func(c *Config) { c.Timeout = 0 }).circuit.patience
-	pause := func(milliseconds int) {
-		for ; milliseconds > 0 && !b.isOpen(); milliseconds-- {
-			b.clock = b.clock.Add(time.Millisecond)
-			b.call(t, context.DeadlineExceeded)
+	withCircuit(t, 100*time.Millisecond, func(t *testing.T, b *circuitBundle) {
+		pause := func(milliseconds int) {
+			for ; milliseconds > 0 && !b.isOpen(); milliseconds-- {
+				<-time.After(time.Millisecond)
+				b.call(context.DeadlineExceeded)
+			}
 		}
-	}
-	for range 3 {
-		pause(120)
-		require.False(t, b.isOpen())
-		b.call(t, nil)
-		b.clock = b.clock.Add(time.Minute) // idle time does not count
-	}
-	pause(250)
-	require.True(t, b.isOpen())
-	require.Contains(t, b.log.all()[0], "redis.timeout")
+		for range 3 {
+			pause(120)
+			require.False(t, b.isOpen())
+			b.call(nil)
+			<-time.After(time.Minute) // idle time does not count
+		}
+		pause(250)
+		require.True(t, b.isOpen())
+		require.Contains(t, b.log.all()[0], "redis.timeout")
+	})
 }
 
 func TestCircuitLetsOneProbeThrough(t *testing.T) {
 	t.Parallel()
-	b := setupCircuit(t)
-	b.open(t)
-	b.clock = b.clock.Add(b.cfg.Open - 1)
-	_, ok := b.allow()
-	require.False(t, ok)
-	b.clock = b.clock.Add(1)
-	probe, ok := b.allow()
-	require.True(t, ok)
-	require.True(t, probe)
-	_, ok = b.allow()
-	require.False(t, ok, "a second call while the probe is out")
-	b.done(t.Context(), probe, errDown)
-	_, ok = b.allow()
-	require.False(t, ok)
-	b.clock = b.clock.Add(b.cfg.Open)
-	b.call(t, nil)
-	require.False(t, b.isOpen())
+	withCircuit(t, 0, func(t *testing.T, b *circuitBundle) {
+		straggler, _ := b.allow()
+		b.call(errDown, errDown, errDown)
+		<-time.After(b.cfg.Open - 1)
+		b.requireRefusal()
+		<-time.After(2)
+		probed, ok := b.allow()
+		require.True(t, ok)
+		straggler(nil)
+		b.requireRefusal()
+		probed(errDown)
+		b.requireRefusal()
+
+		b.probe(context.Canceled)
+		require.True(t, b.isOpen(), "a cancelled probe is no answer")
+		b.call(nil)
+		require.False(t, b.isOpen())
+	})
 }
 
-func TestCircuitLogsOnceEachWay(t *testing.T) {
+func TestCircuitLogsEachCauseOnce(t *testing.T) {
 	t.Parallel()
-	b := setupCircuit(t)
-	b.open(t)
-	for range 4 {
-		b.clock = b.clock.Add(b.cfg.Open)
-		b.call(t, errDown)
-	}
-	b.clock = b.clock.Add(b.cfg.Open)
-	b.call(t, nil)
-	b.call(t, nil)
-	require.Equal(t, []string{"WARN Redis is unreachable; continuing without the cache", "INFO Redis is reachable again"}, b.log.all())
-}
-
-// A refusal that has a sentence is told with it, once, also where it comes after
-// another trouble.
-func TestCircuitTellsTheSentence(t *testing.T) {
-	t.Parallel()
-	b := setupCircuit(t)
-	b.open(t)
-	require.Equal(t, "down", b.trouble())
-	for range 3 {
-		b.clock = b.clock.Add(b.cfg.Open)
-		b.call(t, errLogin)
-	}
-	require.Equal(t, "refused: check the login", b.trouble())
-	b.clock = b.clock.Add(b.cfg.Open)
-	b.call(t, nil)
-	require.Empty(t, b.trouble())
-	require.Equal(t, []string{
-		"WARN Redis is unreachable; continuing without the cache", "WARN Redis refuses the connection; continuing without the cache", "INFO Redis is reachable again",
-	}, b.log.all())
-}
-
-// A call begun before the circuit opened ends while the probe is out.
-func TestCircuitIgnoresStragglers(t *testing.T) {
-	t.Parallel()
-	b := setupCircuit(t)
-	straggler, ok := b.allow()
-	require.True(t, ok)
-	b.open(t)
-	b.clock = b.clock.Add(b.cfg.Open)
-	probe, ok := b.allow()
-	require.True(t, ok)
-	b.done(t.Context(), straggler, nil)
-	require.True(t, b.isOpen())
-	b.done(t.Context(), probe, nil)
-	require.False(t, b.isOpen())
-}
-
-func TestCancelledProbeIsNoAnswer(t *testing.T) {
-	t.Parallel()
-	b := setupCircuit(t)
-	b.open(t)
-	b.clock = b.clock.Add(b.cfg.Open)
-	b.call(t, context.Canceled)
-	require.True(t, b.isOpen())
-	b.call(t, nil)
-	require.False(t, b.isOpen())
+	withCircuit(t, 0, func(t *testing.T, b *circuitBundle) {
+		b.call(errDown, errDown, errDown)
+		b.probe(errDown)
+		require.Equal(t, "down", b.trouble())
+		for range 3 {
+			b.probe(errLogin)
+		}
+		require.Equal(t, "refused: check the login", b.trouble())
+		b.probe(nil)
+		b.call(nil)
+		require.Empty(t, b.trouble())
+		require.Equal(t, []string{
+			"WARN Redis is unreachable; continuing without the cache", "WARN Redis refuses the connection; continuing without the cache", "INFO Redis is reachable again",
+		}, b.log.all())
+	})
 }

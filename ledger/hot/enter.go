@@ -18,25 +18,25 @@ const (
 var errBusy = errors.New("hot: all connections to Redis are busy")
 
 // enter waits until a connection is free for a request, and then asks the circuit breaker. If it succeeds,
-// the caller starts its timeout, and ends with leave.
+// the caller starts its timeout, and ends with done and leave.
 //
 // In the client's pool the wait would count against the timeout. After a short stall, each request would get its
 // connection too late, and break it. PostgreSQL would then get all requests when the CPU is already short.
-func (h *Hot) enter(ctx context.Context) (probe bool, err error) {
+func (h *Hot) enter(ctx context.Context) (done func(error), err error) {
 	select {
 	case h.requests <- struct{}{}:
 	case <-time.After(h.queueWait):
-		return false, errBusy
+		return nil, errBusy
 	case <-ctx.Done():
-		return false, fmt.Errorf("wait for a connection to Redis: %w", context.Cause(ctx))
+		return nil, fmt.Errorf("wait for a connection to Redis: %w", context.Cause(ctx))
 	}
 
-	probe, ok := h.circuit.allow()
+	done, ok := h.circuit.allow()
 	if !ok {
 		h.leave()
-		return false, ErrCircuitOpen
+		return nil, ErrCircuitOpen
 	}
-	return probe, nil
+	return done, nil
 }
 
 func (h *Hot) leave() { <-h.requests }

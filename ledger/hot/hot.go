@@ -109,7 +109,7 @@ func Open(cfg Config) (*Hot, error) {
 		ledger:  id,
 		cap:     cfg.TTLCap,
 		timeout: cfg.Timeout,
-		circuit: &circuit{cfg: cfg.Circuit, now: time.Now, log: cfg.Log, explain: cfg.Explain, grant: cfg.grant(cluster)},
+		circuit: newCircuit(&cfg),
 		now:     time.Now,
 		prefix:  cfg.Prefix,
 		compact: cfg.Compact,
@@ -121,8 +121,6 @@ func Open(cfg Config) (*Hot, error) {
 		reserve: redis.NewScript(reserveSource), take: redis.NewScript(takeSource), ack: redis.NewScript(ackSource),
 		streams: streamsOf(base, cluster), fastQueue: cfg.FastQueue, abandoned: abandonedAfter,
 	}
-	// As long as the other failures would take one after the other.
-	h.circuit.patience = min(time.Duration(cfg.Circuit.Errors-1)*cfg.Timeout, time.Second)
 	if err := h.connect(cfg); err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func (h *Hot) PutEntries(ctx context.Context, now ledger.Clock, entries []ledger
 	if len(writes) == 0 {
 		return nil, cmp.Or(bad, ledger.ErrOver)
 	}
-	probe, ok := h.circuit.allow()
+	done, ok := h.circuit.allow()
 	// Other processes may still read the entry that a tombstone replaces.
 	if !ok && slices.ContainsFunc(writes, func(w write) bool { return !w.entry.Closed }) {
 		return nil, ErrCircuitOpen
@@ -60,7 +60,7 @@ func (h *Hot) PutEntries(ctx context.Context, now ledger.Clock, entries []ledger
 	run.all(ctx, run.setAbsent(ctx, writes))
 	run.dropSuperseded(ctx)
 	if ok {
-		h.circuit.done(ctx, probe, run.verdict(len(writes)))
+		done(run.verdict(len(writes)))
 	}
 	return run.mismatches, errors.Join(bad, run.err(len(writes)))
 }

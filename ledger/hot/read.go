@@ -17,7 +17,7 @@ func (h *Hot) read(ctx context.Context, names []string) ([]string, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
-	probe, err := h.enter(ctx)
+	done, err := h.enter(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -27,7 +27,7 @@ func (h *Hot) read(ctx context.Context, names []string) ([]string, error) {
 	if values != nil {
 		err = nil
 	}
-	h.circuit.done(ctx, probe, err)
+	done(err)
 	return values, err
 }
 

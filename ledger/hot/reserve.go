@@ -21,7 +21,7 @@ const linger = time.Minute
 
 // Reserve implements ledger.Queue: it reserves free keys and queues their rows in one pipeline.
 func (h *Hot) Reserve(ctx context.Context, reservations []ledger.Reservation) []ledger.ReservationResult {
-	probe, err := h.enter(ctx)
+	done, err := h.enter(ctx)
 	if err != nil {
 		return slices.Repeat([]ledger.ReservationResult{{Err: err}}, len(reservations))
 	}
@@ -44,7 +44,7 @@ func (h *Hot) Reserve(ctx context.Context, reservations []ledger.Reservation) []
 		}
 		results[i] = h.parseReservation(&reservations[i], calls[i].keys[1], reply)
 	}
-	h.circuit.done(ctx, probe, outcome.verdict(len(reservations)))
+	done(outcome.verdict(len(reservations)))
 	return results
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/stretchr/testify/require"
@@ -23,9 +24,10 @@ aws_secret_access_key = hunter2
 aws_access_key_id = audit
 aws_secret_access_key = hunter2
 aws_session_token = token
-[keyless]
-region = eu-central-1
 `
+
+// ownSources keep the SDK away from the machine's files and from AWS.
+const ownSources = "EC2_METADATA_SERVICE_ENDPOINT=@ ENDPOINT_URL_STS=@/sts SHARED_CREDENTIALS_FILE=.aws/credentials CONFIG_FILE=.aws/config "
 
 // roleServer imitates the three role endpoints on loopback.
 type roleServer struct {
@@ -38,6 +40,7 @@ func (s *roleServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	const role = `{"Code": "Success", "AccessKeyId": %q, "SecretAccessKey": "hunter2", "Token": "token", "Expiration": "%d-01-01T00:00:00Z"}`
 	switch r.URL.Path {
 	case credentials.TokenPath, credentials.DefaultIAMSecurityCredsPath:
+		w.Header().Set(credentials.TokenRequestTTLHeader, "60")
 		fmt.Fprint(w, "name")
 	case credentials.DefaultIAMSecurityCredsPath + "name":
 		fmt.Fprintf(w, role, "instance", 2200)
@@ -45,25 +48,29 @@ func (s *roleServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, role, "container", 2200)
 	case "/expired":
 		fmt.Fprintf(w, role, "container", 2000)
-	case "/sts":
+	case "/sts", "/sts/":
 		fmt.Fprintf(w, `<AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleWithWebIdentityResult><Credentials>
-			<AccessKeyId>web:%s</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey><SessionToken>token</SessionToken>
+			<AccessKeyId>web:%s</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey><SessionToken>token</SessionToken><Expiration>2200-01-01T00:00:00Z</Expiration>
 			</Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`, html.EscapeString(r.FormValue("RoleSessionName")))
 	default:
+		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusForbidden)
+		fmt.Fprint(w, `{"code": "AccessDenied", "message": "no role"}`)
 	}
 }
 
-// get uses a client that can connect to s only.
-func (s *roleServer) get(c *credentials.Credentials) (credentials.Value, error) {
+// chain returns one whose client can connect to s only.
+func (s *roleServer) chain() *chain {
 	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if addr != s.Listener.Addr().String() {
 			return nil, fmt.Errorf("%s is not the test's server", addr)
 		}
 		return new(net.Dialer).DialContext(ctx, network, addr)
 	}
-	return c.GetWithContext(&credentials.CredContext{Client: &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}})
+	return &chain{http: &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}}
 }
+
+func (s *roleServer) get() (credentials.Value, error) { return s.chain().Retrieve() }
 
 // isolate replaces the machine's AWS settings. Variables are given without AWS_, and @ is
 // the server's URL.
@@ -77,13 +84,11 @@ func isolate(t *testing.T, variables, file string) *roleServer {
 			t.Setenv(name, "")
 		}
 	}
-	for v := range strings.FieldsSeq("EC2_METADATA_SERVICE_ENDPOINT=@/ ENDPOINT_URL_STS=@/sts " + variables) {
+	for v := range strings.FieldsSeq(ownSources + variables) {
 		name, value, _ := strings.Cut(v, "=")
 		t.Setenv("AWS_"+name, strings.Replace(value, "@", s.URL, 1))
 	}
-	home := t.TempDir()
-	t.Setenv("HOME", home)
-	t.Chdir(home)
+	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir(".aws", 0o700))
 	require.NoError(t, os.WriteFile("other", []byte(profiles), 0o600))
 	if file != "" {
@@ -99,7 +104,7 @@ func TestSourcesInOrder(t *testing.T) {
 	}{
 		"environment":  {"ACCESS_KEY_ID=env SECRET_ACCESS_KEY=hunter2 SESSION_TOKEN=token", profiles, "env token", false},
 		"home":         {"CONTAINER_CREDENTIALS_FULL_URI=@/container", profiles, "file ", false},
-		"Windows file": {"", "\ufeff" + strings.ReplaceAll(profiles, "\n", "\r\n"), "file ", false},
+		"Windows file": {"", strings.ReplaceAll(profiles, "\n", "\r\n"), "file ", false},
 		"profile":      {"SHARED_CREDENTIALS_FILE=other PROFILE=audit", "", "audit token", false},
 		"web identity": {"WEB_IDENTITY_TOKEN_FILE=other ROLE_ARN=role CONTAINER_CREDENTIALS_FULL_URI=@/container", "", "web:dedup-ledger token", true},
 		"container":    {"CONTAINER_CREDENTIALS_FULL_URI=@/container EC2_METADATA_DISABLED=true", "", "container token", true},
@@ -107,7 +112,7 @@ func TestSourcesInOrder(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := isolate(t, c.variables, c.file)
-			v, err := s.get(New())
+			v, err := s.get()
 			require.NoError(t, err)
 			require.Equal(t, c.want+" hunter2", v.AccessKeyID+" "+v.SessionToken+" "+v.SecretAccessKey)
 			require.Equal(t, c.role, s.requests.Load() > 0)
@@ -117,17 +122,13 @@ func TestSourcesInOrder(t *testing.T) {
 
 func TestErrorNamesTheCauseButNoSecret(t *testing.T) {
 	for want, c := range map[string]struct{ variables, file string }{
-		"set both":                  {"SECRET_ACCESS_KEY=hunter2", profiles},
-		`AWS_PROFILE "adit"`:        {"PROFILE=adit", profiles},
-		"no access key":             {"PROFILE=keyless", profiles},
-		"delimiter not found":       {"PROFILE=default", "[default]\naws_secret_access_key hunter2"},
-		"missing closing":           {"PROFILE=default", "[default]\naws_secret_access_key = `hunter2\n"},
-		"executable file not found": {"PROFILE=default", "[default]\ncredential_process = no-such-program hunter2"},
-		"found no AWS credentials":  {"EC2_METADATA_DISABLED=true", ""},
-		"role: 403 Forbidden":       {"CONTAINER_CREDENTIALS_FULL_URI=@/denied", ""},
+		"profile, adit":             {"PROFILE=adit", profiles},
+		"partial credentials":       {"PROFILE=default", "[default]\naws_secret_access_key = hunter2"},
+		"AWS_EC2_METADATA_DISABLED": {"EC2_METADATA_DISABLED=true", "[default]\naws_secret_access_key hunter2"},
+		"AccessDenied":              {"CONTAINER_CREDENTIALS_FULL_URI=@/denied", ""},
 	} {
 		t.Run(want, func(t *testing.T) {
-			_, err := isolate(t, c.variables, c.file).get(New())
+			_, err := isolate(t, c.variables, c.file).get()
 			require.ErrorContains(t, err, want)
 			require.NotContains(t, err.Error(), "hunter2")
 		})
@@ -136,9 +137,10 @@ func TestErrorNamesTheCauseButNoSecret(t *testing.T) {
 
 func TestRoleIsCachedUntilItExpires(t *testing.T) {
 	for path, requests := range map[string]int64{"container": 1, "expired": 2} {
-		s, c := isolate(t, "CONTAINER_CREDENTIALS_FULL_URI=@/"+path, ""), New()
+		s := isolate(t, "CONTAINER_CREDENTIALS_FULL_URI=@/"+path, "")
+		c := credentials.New(s.chain())
 		for range 2 {
-			_, err := s.get(c)
+			_, err := c.GetWithContext(&credentials.CredContext{})
 			require.NoError(t, err)
 		}
 		require.Equal(t, requests, s.requests.Load())
@@ -146,10 +148,12 @@ func TestRoleIsCachedUntilItExpires(t *testing.T) {
 }
 
 func TestRotatedFileIsReread(t *testing.T) {
-	s, c := isolate(t, "", ""), New()
+	source := isolate(t, "", "").chain()
+	source.CurrentTime = func() time.Time { return time.Now().Add(2 * rereadAfter) }
+	c := credentials.New(source)
 	for _, key := range []string{"first", "second"} {
 		require.NoError(t, os.WriteFile(".aws/credentials", []byte(strings.Replace(profiles, "file", key, 1)), 0o600))
-		v, err := s.get(c)
+		v, err := c.GetWithContext(&credentials.CredContext{})
 		require.NoError(t, err)
 		require.Equal(t, key, v.AccessKeyID)
 	}

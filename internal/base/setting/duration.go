@@ -3,11 +3,11 @@ package setting
 import (
 	"errors"
 	"fmt"
-	"math"
-	"slices"
+	"regexp"
 	"strconv"
-	"strings"
 	"time"
+
+	"github.com/prometheus/common/model"
 )
 
 // Day and Year have fixed lengths, regardless of the calendar.
@@ -16,38 +16,26 @@ const (
 	Year = 365 * Day
 )
 
-var errNotDuration = errors.New("not a duration")
-
-// durationUnits lists the valid units and their common misspellings.
 var durationUnits = []struct {
 	unit  string
 	scale time.Duration
-	words []string
 }{
-	{"ms", time.Millisecond, []string{"msec", "msecs", "millisecond", "milliseconds"}},
-	{"s", time.Second, []string{"sec", "secs", "second", "seconds"}},
-	{"m", time.Minute, []string{"min", "mins", "minute", "minutes"}},
-	{"h", time.Hour, []string{"hr", "hrs", "hour", "hours"}},
-	{"d", Day, []string{"day", "days"}},
-	{"y", Year, []string{"yr", "yrs", "year", "years"}},
+	{"d", Day}, {"h", time.Hour}, {"m", time.Minute}, {"s", time.Second}, {"ms", time.Millisecond},
 }
 
-// Duration reads a whole number and a unit: 500ms 30s 15m 12h 7d 10y. "0"
-// needs no unit. The error says what was probably meant.
+// months get an error of their own, or their writer would go on to write minutes.
+var months = regexp.MustCompile(`^\d+ *(M$|(?i:mo))`)
+
+// Duration reads Prometheus's syntax: 500ms 30s 15m 1h30m 7d 2w 10y. "0" needs no unit.
 func Duration(text string) (time.Duration, error) {
-	if text == "0" {
-		return 0, nil
+	d, err := model.ParseDuration(text)
+	switch {
+	case err == nil:
+		return time.Duration(d), nil
+	case months.MatchString(text):
+		return 0, errors.New("not a duration; for six months, write 180d")
 	}
-	number, unit := splitNumber(text)
-	for _, u := range durationUnits {
-		if d, ok := scaled(number, u.scale); u.unit == unit && (ok || number == "0") {
-			return d, nil
-		}
-	}
-	if meant := guessDuration(text); meant != "" {
-		return 0, fmt.Errorf("%w; write %s", errNotDuration, meant)
-	}
-	return 0, fmt.Errorf("%w; write a whole number with ms, s, m, h, d or y", errNotDuration)
+	return 0, errors.New("not a duration; write a whole number with ms, s, m, h, d or y")
 }
 
 // DurationWithin is Duration with bounds, which its error names.
@@ -64,55 +52,13 @@ func DurationWithin(text string, minimum, maximum time.Duration) (time.Duration,
 
 // FormatDuration formats d in the largest unit, up to days, that divides it evenly.
 func FormatDuration(d time.Duration) string {
-	for _, u := range []int{4, 3, 2, 1, 0} {
-		if unit := durationUnits[u]; d != 0 && d%unit.scale == 0 {
-			return strconv.FormatInt(int64(d/unit.scale), 10) + unit.unit
+	for _, u := range durationUnits {
+		if d != 0 && d%u.scale == 0 {
+			return strconv.FormatInt(int64(d/u.scale), 10) + u.unit
 		}
 	}
 	if d == 0 {
 		return "0"
 	}
 	return d.String()
-}
-
-// guessDuration suggests valid syntax for "60 days", "2 weeks" or "1h30m", or returns "".
-func guessDuration(text string) string {
-	number, word := splitNumber(strings.TrimSpace(text))
-	word = strings.TrimSpace(word)
-	if word != "M" { // a capital M usually means months
-		word = strings.ToLower(word)
-	}
-	if n, ok := scaled(number, 30*Day); ok && slices.Contains([]string{"M", "mo", "mon", "mons", "month", "months"}, word) {
-		return FormatDuration(n) + " for " + number + " × 30 days"
-	}
-	if n, ok := scaled(number, 7*Day); ok && (word == "w" || word == "week" || word == "weeks") {
-		return FormatDuration(n)
-	}
-	for _, u := range durationUnits {
-		for _, w := range append([]string{u.unit}, u.words...) {
-			if _, ok := scaled(number, u.scale); ok && w == word {
-				return strings.TrimLeft(number, "0") + u.unit
-			}
-		}
-	}
-	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 || d%time.Millisecond != 0 {
-		return ""
-	}
-	return FormatDuration(d)
-}
-
-// splitNumber splits text after its leading digits.
-func splitNumber(text string) (number, rest string) {
-	rest = strings.TrimLeft(text, "0123456789")
-	return text[:len(text)-len(rest)], rest
-}
-
-// scaled returns number × scale, or false if it is invalid, zero or overflows.
-func scaled(number string, scale time.Duration) (time.Duration, bool) {
-	n, err := strconv.ParseInt(number, 10, 64)
-	if err != nil || n == 0 || n > math.MaxInt64/int64(scale) {
-		return 0, false
-	}
-	return time.Duration(n) * scale, true
 }

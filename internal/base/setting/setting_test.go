@@ -18,6 +18,7 @@ func TestDuration(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"0": 0, "0s": 0, "0d": 0, "500ms": 500 * time.Millisecond, "30s": 30 * time.Second, "15m": 15 * time.Minute,
 		"12h": 12 * time.Hour, "7d": 168 * time.Hour, "10y": 87600 * time.Hour, "007d": 168 * time.Hour,
+		"1h30m": 90 * time.Minute, "2w": 336 * time.Hour,
 	} {
 		got, err := setting.Duration(text)
 		require.NoError(t, err, text)
@@ -25,31 +26,25 @@ func TestDuration(t *testing.T) {
 	}
 }
 
-func TestDurationErrorSaysWhatWasMeant(t *testing.T) {
+func TestWhatIsNoDuration(t *testing.T) {
 	t.Parallel()
-	const unknown = "not a duration; write a whole number with ms, s, m, h, d or y"
-	for text, want := range map[string]string{
-		"60 days": "not a duration; write 60d", "2 weeks": "not a duration; write 14d", "1h30m": "not a duration; write 90m",
-		"30S": "not a duration; write 30s", "5 min": "not a duration; write 5m", "1.5s": "not a duration; write 1500ms",
-		"": unknown, "30": unknown, "soon": unknown, "-1s": unknown, "s": unknown,
-		"99999999999y": unknown, "9999999999999999999999s": unknown, "1\u0661d": unknown,
-	} {
+	for _, text := range []string{"60 days", "30S", "1.5s", "", "30", "soon", "-1s", "s", "99999999999y", "9999999999999999999999s", "1\u0661d"} {
 		_, err := setting.Duration(text)
-		require.EqualError(t, err, want, text)
+		require.ErrorContains(t, err, "ms, s, m, h, d or y", text)
 	}
 }
 
 func TestWithin(t *testing.T) {
 	t.Parallel()
 	_, err := setting.DurationWithin("60 days", time.Second, 400*setting.Day)
-	require.EqualError(t, err, "not a duration; write 60d (1s to 400d)")
+	require.EqualError(t, err, "not a duration; write a whole number with ms, s, m, h, d or y (1s to 400d)")
 	_, err = setting.DurationWithin("401d", time.Second, 400*setting.Day)
 	require.EqualError(t, err, "out of range; write 1s to 400d")
 	_, err = setting.DurationWithin("0s", time.Millisecond, 5*time.Second)
 	require.EqualError(t, err, "out of range; write 1ms to 5s")
 	_, err = setting.SizeWithin("2GiB", 1024, 1<<30)
 	require.EqualError(t, err, "out of range; write 1KiB to 1GiB")
-	_, err = setting.SizeWithin("2GB", 1024, 1<<30)
+	_, err = setting.SizeWithin("1,5MiB", 1024, 1<<30)
 	require.EqualError(t, err, "not a size; write bytes as 65536, 64KiB, 10MiB or 1GiB (1KiB to 1GiB)")
 }
 

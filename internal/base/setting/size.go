@@ -5,25 +5,25 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
+
+	"github.com/dustin/go-humanize"
 )
 
 var sizeUnits = []struct {
 	unit  string
 	scale int64
 }{
-	{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"", 1}, {"B", 1},
+	{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10},
 }
 
-// Size reads a number of bytes: 65536 64KiB 10MiB 1GiB.
+// Size reads a number of bytes: 65536 64KiB 10MiB 20MB.
 func Size(text string) (int64, error) {
-	number, unit := splitNumber(text)
-	n, err := strconv.ParseInt(number, 10, 64)
-	for _, u := range sizeUnits {
-		if err == nil && u.unit == unit && n <= math.MaxInt64/u.scale {
-			return n * u.scale, nil
-		}
+	n, err := humanize.ParseBytes(text)
+	if err != nil || n > math.MaxInt64 || strings.Contains(text, ",") { // the library reads 1,5MiB as 15MiB
+		return 0, errors.New("not a size; write bytes as 65536, 64KiB, 10MiB or 1GiB")
 	}
-	return 0, errors.New("not a size; write bytes as 65536, 64KiB, 10MiB or 1GiB")
+	return int64(n), nil
 }
 
 // SizeWithin is Size with bounds, which its error names.

@@ -3,7 +3,7 @@ http:
   listen: 8080
   tls: {cert_file: /etc/cert.pem}
   tokens_file: /run/secrets/tokens.yaml
-  max_body: 20 MB
+  max_body: 20 megs
   default_tenant: "acme:as4"
   user_header: "X Forwarded User"
   trusted_proxies: [10.0.0.0/33]

@@ -34,7 +34,7 @@ func readObject(raw []byte, at string) *object {
 }
 
 func (o *object) checkUnicode(raw []byte) {
-	if o.members != nil && (!utf8.Valid(raw) || hasLoneSurrogate(raw)) {
+	if o.members != nil && !isUnicode(bytes.TrimPrefix(raw, []byte(byteOrderMark))) {
 		o.reject(client.CodeJSONMalformed, errUnicode.Error())
 	}
 }
@@ -43,7 +43,7 @@ func (o *object) checkUnicode(raw []byte) {
 func readEnvelope(raw []byte, at string) *object {
 	o := &object{at: at}
 	raw = bytes.TrimPrefix(raw, []byte(byteOrderMark))
-	if json.Valid(raw) {
+	if isJSON(raw) {
 		o.readMembers(raw)
 	} else {
 		o.reject(client.CodeJSONMalformed, "is not valid JSON")

@@ -23,7 +23,7 @@ func TestLoneSurrogate(t *testing.T) {
 		`"\ud83d\u0041"`: true, `"\uDFFF"`: true, `"\ue000\ud7ff"`: false,
 	} {
 		require.True(t, json.Valid([]byte(text)), text)
-		require.Equal(t, half, hasLoneSurrogate([]byte(text)), text)
+		require.Equal(t, !half, isUnicode([]byte(text)), text)
 	}
 }
 
@@ -96,6 +96,14 @@ func BenchmarkReadLargestBody(b *testing.B) {
 	b.SetBytes(int64(len(body)))
 	for b.Loop() {
 		readObject(body, "body")
+	}
+}
+
+func BenchmarkReadItem(b *testing.B) {
+	body := []byte(`{"scope":"acme:as4","key":"order-4711@example.com","payloadSha256":"` + hashA + `","ttlSeconds":2592000,"attempt":"a-1"}`)
+	b.ReportAllocs()
+	for b.Loop() {
+		readObject(body, "body").item()
 	}
 }
 

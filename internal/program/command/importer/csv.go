@@ -84,7 +84,7 @@ func (t *csvRecords) setColumns(headings []string, ignore func(string)) error {
 }
 
 func headerError(what string) error {
-	return fmt.Errorf("%s: a header must name the columns scope,key,sha256,first_seen and optionally window, in any order; or use JSON", what)
+	return fmt.Errorf("%s: a header must name the columns scope,key,sha256,first_seen and optionally window, in any order; or use JSON. The text must be UTF-8, or UTF-16 with a byte order mark", what)
 }
 
 func (t *csvRecords) next() (f fields, err error) {

@@ -8,12 +8,13 @@ import (
 	"io"
 
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 var errWorkbook = errors.New("the file is a workbook or a zip archive: save the sheet as CSV, or unpack it")
 
-// decoded returns the input as UTF-8 without a byte order mark. It unpacks gzip and
-// converts UTF-16.
+// decoded unpacks gzip and follows a byte order mark. Text without one keeps its bytes, because
+// keys are compared byte for byte.
 func decoded(in io.Reader) (*bufio.Reader, error) {
 	r, head, err := peek(in)
 	if err == nil && bytes.HasPrefix(head, []byte("\x1f\x8b")) {
@@ -24,25 +25,14 @@ func decoded(in io.Reader) (*bufio.Reader, error) {
 	if err != nil {
 		return nil, readError(err)
 	}
-	order := unicode.LittleEndian
-	switch start := string(head); {
-	case start == "PK\x03", start == "\xd0\xcf\x11":
+	if start := string(head); start == "PK\x03" || start == "\xd0\xcf\x11" {
 		return nil, errWorkbook
-	case start == "\xef\xbb\xbf":
-		_, _ = r.Discard(len(head)) // already buffered
-		return r, nil
-	case len(head) < 2:
-		return r, nil
-	case head[0] == 0, start[:2] == "\xfe\xff":
-		order = unicode.BigEndian
-	case head[1] != 0 && start[:2] != "\xff\xfe":
-		return r, nil
 	}
-	return bufio.NewReaderSize(unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(r), maxLine), nil
+	return bufio.NewReaderSize(transform.NewReader(r, unicode.BOMOverride(transform.Nop)), maxLine), nil
 }
 
 func peek(in io.Reader) (*bufio.Reader, []byte, error) {
-	r := bufio.NewReaderSize(in, maxLine)
+	r := bufio.NewReader(in)
 	head, err := r.Peek(3)
 	if errors.Is(err, io.EOF) {
 		err = nil

@@ -23,7 +23,7 @@ func exports(t testing.TB) map[string]string {
 	object := `{` + "\n" + `"Scope":"acme:rest","note":{"a":"\"}"},"key":"rest:a/1","sha256":"\\x` + hashA + `","firstSeen":"` + day2 + `","window":null}`
 	little, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(plain, ",", "\t"))
 	require.NoError(t, err)
-	big, err := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder().String(plain)
+	big, err := unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder().String(plain)
 	require.NoError(t, err)
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
@@ -31,19 +31,19 @@ func exports(t testing.TB) map[string]string {
 	require.NoError(t, err)
 	require.NoError(t, z.Close())
 	return map[string]string{
-		"plain":                 plain,
-		"semicolons":            "\xef\xbb\xbfsep=;\r\n" + strings.ReplaceAll(plain, ",", ";"),
-		"title and empty rows":  "[Old keys],,,\n,,,\n" + plain + ",,,\n" + header,
-		"header spelling":       "SCOPE,Key,SHA-256,First Seen\n" + row,
-		"extra columns":         "note," + header + ",\n\"two\nlines\"," + row + ",,",
-		"CR":                    strings.ReplaceAll(plain, "\n", "\r"),
-		"psql table":            strings.ReplaceAll(header+",window\n---+---\n "+row+",30 days\n(1 row)\n", ",", " | "),
-		"COPY text":             strings.NewReplacer(",", "\t", hashA, `\\x`+hashA).Replace(header + ",window\n" + row + `,\N`),
-		"UTF-16LE":              little,
-		"UTF-16BE without mark": big,
-		"gzip":                  packed.String(),
-		"JSON array":            "[\n" + object + "\n]",
-		"indented JSON":         object,
+		"plain":                plain,
+		"semicolons":           "\xef\xbb\xbfsep=;\r\n" + strings.ReplaceAll(plain, ",", ";"),
+		"title and empty rows": "[Old keys],,,\n,,,\n" + plain + ",,,\n" + header,
+		"header spelling":      "SCOPE,Key,SHA-256,First Seen\n" + row,
+		"extra columns":        "note," + header + ",\n\"two\nlines\"," + row + ",,",
+		"CR":                   strings.ReplaceAll(plain, "\n", "\r"),
+		"psql table":           strings.ReplaceAll(header+",window\n---+---\n "+row+",30 days\n(1 row)\n", ",", " | "),
+		"COPY text":            strings.NewReplacer(",", "\t", hashA, `\\x`+hashA).Replace(header + ",window\n" + row + `,\N`),
+		"UTF-16LE":             little,
+		"UTF-16BE":             big,
+		"gzip":                 packed.String(),
+		"JSON array":           "[\n" + object + "\n]",
+		"indented JSON":        object,
 	}
 }
 

@@ -135,7 +135,7 @@ func TestBadLines(t *testing.T) {
 		{csvLine("acme:as2", "k", hashA, "2026-02-30", ""), `first_seen: "2026-02-30": write an RFC 3339 time`},
 		{csvLine("acme:as2", "k", hashA, "1969-12-31", ""), `first_seen: "1969-12-31": write an RFC 3339 time`},
 		{csvLine("acme:as2", "k", hashA, "2611200930", ""), `first_seen: "2611200930": write an RFC 3339 time`},
-		{csvLine("acme:as2", "k", hashA, day2, "720 hours"), `old.csv:2: window: "720 hours": not a duration; write 720h (1s to 400d)`},
+		{csvLine("acme:as2", "k", hashA, day2, "720 hours"), `old.csv:2: window: "720 hours": not a duration; write a whole number with ms, s, m, h, d or y (1s to 400d)`},
 		{csvLine("acme:as2", "k", hashA, day2, "401d"), `window: "401d": out of range; write 1s to 400d`},
 		{csvLine("acme:as2", "k", hashA, day2, "1500ms"), `window: "1500ms": write whole seconds`},
 		{"acme:as2,k," + hashA + "\n", `old.csv:2: 3 columns; the header names 5`},
@@ -186,7 +186,7 @@ func TestUnknownFlow(t *testing.T) {
 func TestFilesThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, says string }{
-		{"scope,key,first_seen\n", "old.csv:1: no column sha256: a header must name the columns scope,key,sha256,first_seen and optionally window, in any order; or use JSON"},
+		{"scope,key,first_seen\n", "old.csv:1: no column sha256: a header must name the columns scope,key,sha256,first_seen and optionally window, in any order; or use JSON. The text must be UTF-8, or UTF-16 with a byte order mark"},
 		{"scope,key,sha256,key,first_seen\n", "column key appears twice"},
 		{"acme:as2,k," + hashA + ",2026-11-02\n", "no header"},
 		{`"scope`, "old.csv:1: no header"},
