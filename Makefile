@@ -119,6 +119,12 @@ test-tools: services example-dependencies $(NPM) ## run the tests that need Chro
 test-full: services example-dependencies $(NPM) ## run test-tools and all else that make test leaves out, except test-long
 	@$(WITH_SERVICES) $(SUITE) full $(TESTFLAGS)
 
+.PHONY: dump
+dump: services ## let RELEASE, such as 0.11.0, write its dump in integration/testdata/releases
+	@test -n '$(RELEASE)' || { echo 'name the release: make dump RELEASE=0.11.0' >&2; exit 2; }
+	@DEDUP_TEST_SERVICES=native $(WITH_SERVICES) $(CHECK) -v -tags tools,releases ./integration \
+		-run '^TestANewDumpOpens$$/^$(RELEASE)$$' -store-dumps
+
 .PHONY: test-slow
 test-slow: ## run the tests with the build tag long
 	@internal/dev/devservices/install.sh --long

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/migrations"
 )
 
 // ordersAndResends returns ten new orders, resends of those of all earlier
@@ -36,4 +38,20 @@ func (f *filter) requireOffsetsAccepted(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, metrics, "dedup_foreign_offsets_total{")
 	require.NotRegexp(t, `(?m)^dedup_(foreign_offsets|learned_records)_total\S* [1-9]`, metrics)
+}
+
+// upgrade applies the current migrations and requires every value of every
+// existing ledger row to survive. Stop the release first.
+func (b *bundle) upgrade(t *testing.T) {
+	t.Helper()
+	const rows = `select coalesce(jsonb_agg(d), '[]') from dedup_ledger d`
+	before := ask[string](t, b, "select ("+rows+")::text")
+	b.command(t, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "migrate", "up")
+	require.Equal(t, migrations.Version(), b.schemaVersion(t))
+	require.True(t, ask[bool](t, b, "select ("+rows+") @> $1::text::jsonb", before), "a migration changed or removed a ledger row")
+}
+
+func (b *bundle) schemaVersion(t *testing.T) int64 {
+	t.Helper()
+	return ask[int64](t, b, "select max(version_id) from dedup_migration")
 }

@@ -12,7 +12,6 @@ import (
 
 	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/dev/released"
-	"dedupledger/migrations"
 )
 
 // forEachRelease runs test once for each release, in parallel.
@@ -94,22 +93,6 @@ func (b *bundle) startReleased(t *testing.T, r released.Release, slot int, env .
 	f := b.launchCommand(t, program, "run", append([]string{patient, "DEDUP_PROCESSOR_SLOT=" + strconv.Itoa(slot)}, env...)...)
 	f.awaitReady(t)
 	return f
-}
-
-// upgrade applies the current migrations and requires every value of every
-// existing ledger row to survive. Stop the release first.
-func (b *bundle) upgrade(t *testing.T) {
-	t.Helper()
-	const rows = `select coalesce(jsonb_agg(d), '[]') from dedup_ledger d`
-	before := ask[string](t, b, "select ("+rows+")::text")
-	b.command(t, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "migrate", "up")
-	require.Equal(t, migrations.Version(), b.schemaVersion(t))
-	require.True(t, ask[bool](t, b, "select ("+rows+") @> $1::text::jsonb", before), "a migration changed or removed a ledger row")
-}
-
-func (b *bundle) schemaVersion(t *testing.T) int64 {
-	t.Helper()
-	return ask[int64](t, b, "select max(version_id) from dedup_migration")
 }
 
 // requireCached requires the first answer about a key to come from Redis, and
