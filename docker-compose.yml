@@ -107,11 +107,19 @@ services:
       context: .
       # minimal leaves out the demo; binary uses bin/dedup from `make build`
       target: ${DEDUP_TARGET:-minimal}
-    command: [migrate, up]
-    environment:
+    command: [migrate, up, --skip-indexes]
+    environment: &owner
       DEDUP_POSTGRES_URL: postgres://dedup_owner:${DEDUP_OWNER_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable
     depends_on:
       postgres: {condition: service_healthy}
+
+  # Builds the indexes of an upgrade. The filter does not wait for it.
+  indexes:
+    <<: *dedup
+    command: [migrate, up]
+    environment: *owner
+    depends_on:
+      migrate: {condition: service_completed_successfully}
 
   topics:
     <<: *dedup

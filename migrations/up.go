@@ -20,6 +20,9 @@ type Options struct {
 	LockTimeout time.Duration
 	// Retries is how often the upgrade is repeated after LockTimeout or a deadlock.
 	Retries int
+	// SkipIndexes leaves an existing ledger's online indexes to a later call, so that
+	// filters that wait for this one can start sooner.
+	SkipIndexes bool
 	// Logger gets one line per applied migration; nil discards.
 	Logger *slog.Logger
 }
@@ -82,6 +85,9 @@ func up(ctx context.Context, url string, o Options) error {
 		return err
 	}
 
+	if o.SkipIndexes && found > 0 {
+		return nil
+	}
 	if err := buildIndexes(ctx, conn, o.Logger, found == 0); err != nil {
 		return fmt.Errorf("building indexes (the schema is usable; run `dedup migrate up` again to finish): %w", err)
 	}

@@ -10,7 +10,7 @@ config:
   postgres:
     url: "" # required: postgres://dedup_app@postgres/dedup
 
-# The login of the schema's owner, which only the migration, months, archive and admin jobs get.
+# The login of the schema's owner, which only the migration, indexes, months, archive and admin jobs get.
 # Empty uses config.postgres.url, whose role must then own the database.
 postgresOwnerURL: ""
 
@@ -84,7 +84,7 @@ ingress:
   tlsSecret: ""
   annotations: {}
 
-# The migration, topics, activation and months jobs.
+# The migration, indexes, topics, activation and months jobs.
 jobs:
   # Runs `dedup config activate` before each upgrade and rollback, so that a change of key
   # rules needs no command. Adding a topic does not need it (deploy/README.md).

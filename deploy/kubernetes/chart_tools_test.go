@@ -84,6 +84,16 @@ func TestSecretsReachTheirPods(t *testing.T) {
 	require.Equal(t, []string{"archive run", "archive verify --skip-frozen"}, steps)
 }
 
+func TestNewPodsDoNotWaitForIndexes(t *testing.T) {
+	t.Parallel()
+	m := render(t, threeAddresses)
+	require.Equal(t, []string{"migrate", "up", "--skip-indexes"}, m.pod("dedup-migrate").main().Args)
+	require.Equal(t, []string{"migrate", "up"}, m.pod("dedup-indexes").main().Args)
+
+	hook := renderLeniently(t, threeAddresses)["Job/dedup-indexes"].Metadata.Annotations["helm.sh/hook"]
+	require.Equal(t, "post-install,post-upgrade", hook)
+}
+
 func TestPasswordsStayOutOfConfigMaps(t *testing.T) {
 	t.Parallel()
 	for _, value := range []string{"config.postgres.url=postgres://me:hunter2@db/d", "postgresOwnerURL=postgres://db/d?password=hunter2", "config.redis.password=hunter2"} {

@@ -83,7 +83,10 @@ func (m *manifests) add(text string) error {
 	}
 }
 
-func (h *header) isHook() bool { return h.Metadata.Annotations["helm.sh/hook"] != "" }
+// isHook reports whether Helm creates the object before those of the release. A later hook can use them.
+func (h *header) isHook() bool {
+	return strings.HasPrefix(h.Metadata.Annotations["helm.sh/hook"], "pre-")
+}
 
 // pods returns every pod template.
 func (m *manifests) pods() (all []*pod) {

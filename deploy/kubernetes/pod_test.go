@@ -32,7 +32,7 @@ func (p *pod) containers() []container {
 }
 
 func (p *pod) isOwner() bool {
-	return slices.Contains([]string{"dedup-migrate", "dedup-months", "dedup-archive", "dedup-admin"}, p.name)
+	return slices.Contains([]string{"dedup-migrate", "dedup-indexes", "dedup-months", "dedup-archive", "dedup-admin"}, p.name)
 }
 
 // mount writes the pod's volumes into a new folder, as the kubelet would, and returns the

@@ -79,6 +79,7 @@ func TestChartFitsAnExistingCluster(t *testing.T) {
 	require.Equal(t, map[string]string{
 		"StatefulSet/dedup": "app: proxy filter logs", "Deployment/dedup-serve": "app: proxy serve gateway",
 		"Job/dedup-topics": "app: proxy topics", "Job/dedup-activate": "app: proxy activate", "Job/dedup-migrate": "owner: proxy migrate",
+		"Job/dedup-indexes":    "owner: proxy indexes",
 		"CronJob/dedup-months": "owner: proxy months", "CronJob/dedup-archive": "owner: proxy archive verify", "CronJob/dedup-admin": "owner: proxy admin",
 	}, pods)
 	require.Equal(t, 2_000_000, all["Job/dedup-migrate"].Spec.Deadline)
@@ -104,10 +105,4 @@ func TestAReleaseNamesItsImage(t *testing.T) {
 	output(t, name(appVersion(t)))
 	filter := decodeText(t, files(t, filepath.Join(folder, "kubernetes"))["statefulset.yaml"]).pod("dedup")
 	require.Equal(t, "ghcr.io/acme/dedup:"+appVersion(t), filter.main().Image)
-}
-
-func TestAPinnedImageGetsNoPresetThatItWouldRefuse(t *testing.T) {
-	t.Parallel()
-	require.NotContains(t, output(t, template(t, threeAddresses, "--set=image.tag=0.5.0")), "preset:")
-	require.Contains(t, output(t, template(t, threeAddresses, "--set=image.tag=0.11.0")), "preset: auto")
 }

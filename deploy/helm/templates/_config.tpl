@@ -54,8 +54,6 @@ A role is "app" (filter, API, topics job), "owner" (migration, months and archiv
 {{- define "dedup.config" -}}
 {{- $ := index . 0 -}}
 {{- $c := deepCopy $.Values.config -}}
-{{- /* Values may pin an image from before this setting, which would refuse the file. */ -}}
-{{- if and (eq (toString $c.preset) "auto") (regexMatch `^v?0\.[1-5]\.\d+($|@)` (toString $.Values.image.tag)) }}{{ $c = omit $c "preset" }}{{ end -}}
 {{- if eq (index . 1) "owner" }}{{ $c = omit $c "kafka" "redis" }}{{ end -}}
 {{- if ne (index . 1) "app" -}}
   {{- $c = omit $c "http" -}}

@@ -107,7 +107,7 @@ func TestComposeIsOfThisMachineAlone(t *testing.T) {
 func TestComposeConfiguresTheProgram(t *testing.T) {
 	t.Parallel()
 	needs := map[string][]string{
-		"migrate": {"postgres.url"}, "topics": config.Required(), "dedup": config.Required(),
+		"migrate": {"postgres.url"}, "indexes": {"postgres.url"}, "topics": config.Required(), "dedup": config.Required(),
 		"clean": {"kafka.brokers"}, "duplicates": {"kafka.brokers"}, "archive": {"postgres.url"},
 		"serve": {"kafka.brokers", "redis.addrs", "postgres.url", "http.listen"}, "folder": {"kafka.brokers", "postgres.url"},
 	}

@@ -39,6 +39,7 @@ func (p *program) loadPostgres() (*config.Config, setting.Secret, error) {
 
 func newMigrateUp(p *program) *cobra.Command {
 	lockTimeout := 2 * time.Second
+	var skipIndexes bool
 	c := &cobra.Command{
 		Use:   "up",
 		Short: "apply pending migrations, create month partitions and grant privileges",
@@ -53,7 +54,7 @@ func newMigrateUp(p *program) *cobra.Command {
 				return err
 			}
 			err = migrations.Up(c.Context(), url.Reveal(), migrations.Options{
-				LockTimeout: lockTimeout, Retries: setup.LockRetries, Logger: p.logger(cfg),
+				LockTimeout: lockTimeout, Retries: setup.LockRetries, SkipIndexes: skipIndexes, Logger: p.logger(cfg),
 			})
 			if err != nil && c.Context().Err() != nil { // the driver's text lists each request that was cancelled
 				return errors.New("interrupted; run dedup migrate up again to finish")
@@ -66,6 +67,8 @@ func newMigrateUp(p *program) *cobra.Command {
 	}
 	c.Flags().Var((*durationFlag)(&lockTimeout), "lock-timeout",
 		"wait this `DURATION` for a table lock, then let other queries through and retry")
+	c.Flags().BoolVar(&skipIndexes, "skip-indexes", false,
+		"end as soon as the new version can start; a later run builds the indexes while it filters")
 	return c
 }
 
