@@ -129,6 +129,7 @@ services:
       # intake.raw-ingest.as2. Any other keeps its rules (deploy/README.md).
       DEDUP_PRESET: auto
       # Where topics have their IDs, as in raw-ingest.orders=dedup-key,raw-ingest.shop=/messageId.
+      # An entry can have further members: payments={id: /eventId, tenant: header:tenant-id}.
       # deploy/README.md has the commands that add one.
       DEDUP_TOPICS_IDS: ${TOPIC_IDS:-}
       DEDUP_POSTGRES_URL: postgres://dedup_app:${DEDUP_APP_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable

@@ -254,7 +254,7 @@ func (c *candidates) addLookup(next candidate, lookup ledger.Registration, by ra
 func (c *candidates) keyedByValue(ctx context.Context, it *item) bool {
 	route := c.routes[it.rec.Topic]
 	c.current.selectTopic(route.Raw, route.Fixed())
-	scope, err := c.current.scope(it.rec, route)
+	scope, err := topics.ParseScope(it.reg.TenantFlow)
 	if err != nil {
 		return false
 	}
@@ -263,7 +263,7 @@ func (c *candidates) keyedByValue(ctx context.Context, it *item) bool {
 		return h.Key != "__value_schema_id" && !strings.HasPrefix(h.Key, "apicurio.value.")
 	})
 	valueOnly := &kgo.Record{Topic: it.rec.Topic, Value: it.rec.Value, Headers: schema}
-	keyed, err := c.current.key(ctx, valueOnly, scope.Scope, route.Fixed())
+	keyed, err := c.current.key(ctx, valueOnly, scope, route.Fixed())
 	if err != nil || keyed.Code != "" {
 		return false
 	}

@@ -30,6 +30,9 @@ func (cl *classifier) decode(ctx context.Context, b *batch) (err error) {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if cl.proc.rerouted() {
+		return errRerouted
+	}
 	for _, parts := range d.waiting {
 		for p, e := range parts {
 			if err = errAwaitsSchema; p.phase != blocked { // unless an earlier record blocked it
@@ -174,32 +177,39 @@ func (d *decoder) decode(
 	r.SourceService = d.input.SourceService(rec.Headers)
 	r.Document.Name = d.input.SourceName(rec.Headers)
 
-	scope, scopeErr := d.scope(rec, route)
+	var scope reading
+	defer scope.end()
+	if err := d.readScope(ctx, &scope, rec, route); err != nil {
+		return err
+	}
 	tenant := route.Tenant
-	forged := scopeErr == nil && tenant != "" && scope.Tenant != tenant
+	forged := scope.code == "" && tenant != "" && scope.Tenant != tenant
 	switch {
 	case forged:
 		// Attribute the record to the topic's tenant. A producer must not reach another
 		// tenant's counts or dead letters by naming that tenant.
 		r.TenantFlow = tenant + ":" + scope.Flow
-	case scopeErr == nil:
+	case scope.code == "":
 		r.TenantFlow = scope.text
 	}
 	switch {
 	case recordSize(rec) > d.maxRecord:
 		r.Reason = topics.CodeRecordTooLarge
-	case scopeErr != nil:
-		r.Reason = topics.CodeScopeMalformed
+	case scope.code != "":
+		r.Reason = scope.code
 	case forged:
 		r.Reason = topics.CodeTenantMismatch
 		keyed.Observe = d.keyer.Observes(topics.Scope{Tenant: tenant, Flow: scope.Flow})
 	case topics.UnsentCode(rec) != "": // never observed, because it is only a notice
 		r.Reason = topics.UnsentCode(rec)
 	default:
-		err = d.keyInto(ctx, keyed, rec, scope.Scope, route.Fixed())
+		err = d.keyInto(ctx, keyed, rec, &scope, !route.NamesScope())
 		switch {
-		case rec.Value == nil && route.Fixed() && isTombstone(keyed):
+		case rec.Value == nil && !route.NamesScope() && isTombstone(keyed):
 			*keyed = ledger.Keyed{Code: ledger.ReasonTombstone, HashMode: ledger.HashRaw}
+		case scope.onlyTombstone:
+			*keyed = ledger.Keyed{Code: topics.CodeTenantMissing, HashMode: ledger.HashRaw}
+			r.TenantFlow = ledger.UnreadableScope
 		case keyed.Unkeyed && keyed.Code == ledger.ReasonHeldTombstone:
 			keyed.Key.Key, keyed.Code = changes.LoneKey(o), "" // until completeChanges finds its delete
 		case keyed.Unkeyed:
@@ -244,8 +254,8 @@ type scoped struct {
 // maxScopesKept bounds the scope cache, because producers choose the scopes.
 const maxScopesKept = 4096
 
-// scope returns a record's scope. Results are cached, because a batch has few distinct
-// scopes.
+// scope returns a fixed scope, or the one that a record names. Results are cached, because a batch
+// has few distinct scopes.
 func (d *decoder) scope(rec *kgo.Record, route *topics.Route) (scoped, error) {
 	if route.Fixed() {
 		if d.fixed.Scope != route.Scope {

@@ -87,19 +87,23 @@ const (
 // key applies the flow's rules to a record. A value that cannot be decoded is taken as it
 // is, because the key may come from the record key or a header.
 func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (keyed ledger.Keyed, err error) {
-	err = d.keyInto(ctx, &keyed, rec, scope, fixed)
+	err = d.keyInto(ctx, &keyed, rec, &reading{scoped: scoped{Scope: scope}}, fixed)
 	return keyed, err
 }
 
 // keyInto is key without a copy of the result.
-func (d *decoder) keyInto(ctx context.Context, keyed *ledger.Keyed, rec *kgo.Record, scope topics.Scope, fixed bool) error {
-	v, err := d.value(ctx, rec, scope, fixed)
-	if err != nil {
+func (d *decoder) keyInto(ctx context.Context, keyed *ledger.Keyed, rec *kgo.Record, r *reading, fixed bool) (err error) {
+	scope := r.Scope
+	v := r.value
+	if r.message != nil {
+		*keyed = d.keyer.KeyMessage(scope, r.message)
+	} else if v, err = d.value(ctx, rec, scope, fixed); err == nil {
+		*keyed = d.keyer.Key(scope, v.bytes, d.headersOf(rec))
+	} else {
 		*keyed = ledger.Keyed{HashMode: ledger.HashRaw}
 		return err
 	}
-	header := func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) }
-	*keyed = d.keyer.Key(scope, v.bytes, header)
+
 	switch {
 	case v.code != "" && blamesValue(keyed.Code) && !json.Valid(v.bytes):
 		keyed.Code, keyed.Unkeyed = v.code, false // the ID may be in the value
@@ -107,9 +111,14 @@ func (d *decoder) keyInto(ctx context.Context, keyed *ledger.Keyed, rec *kgo.Rec
 		keyed.HashMode, keyed.CanonicalSHA256 = hashDecoded, sha256.Sum256(v.bytes)
 	}
 	if v.onceOpaque {
-		addPrevious(keyed, d.keyer.Key(scope, rec.Value, header))
+		addPrevious(keyed, d.keyer.Key(scope, rec.Value, d.headersOf(rec)))
 	}
 	return nil
+}
+
+// headersOf returns the look-up of msgkey.Message.Header.
+func (d *decoder) headersOf(rec *kgo.Record) func(name string, back int) ([]byte, bool) {
+	return func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) }
 }
 
 // addPrevious lets a resend find the key that a release gave its original without decoding it,
@@ -139,8 +148,8 @@ type readValue struct {
 	onceOpaque bool // it was decoded, and release 0.3.0 could not do that
 }
 
-// value returns an Avro value as JSON, and any other as it is. fixed says that the topic has a fixed
-// scope, where every value that names a schema is Avro. So it is on a listed topic. Elsewhere the
+// value returns an Avro value as JSON, and any other as it is. fixed says that the records do not name
+// their scope. Every value that names a schema is Avro then, as on any listed topic. Elsewhere the
 // flow's rules must ask for that.
 func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (readValue, error) {
 	asIs := readValue{bytes: rec.Value}

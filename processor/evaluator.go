@@ -97,7 +97,7 @@ func (a *Evaluator) Request(ctx context.Context, previous ledger.PayloadFinder, 
 // It is valid until the next call.
 func (t *TopicEvaluator) Value(ctx context.Context, rec *kgo.Record) ([]byte, error) {
 	scope, _ := t.decoder.scope(rec, t.route) // a malformed scope matches no flow
-	value, err := t.decoder.value(ctx, rec, scope.Scope, t.route.Fixed())
+	value, err := t.decoder.value(ctx, rec, scope.Scope, !t.route.NamesScope())
 	return value.bytes, err
 }
 

@@ -130,7 +130,7 @@ func (ld *lossDetector) scanScopes(ctx context.Context, sp *stalePartition) (map
 	switch {
 	case from >= to:
 		return map[string]scopesFound{}, nil
-	case from < logStart.Offset, to > logEnd.Offset, sp.route.Fixed():
+	case from < logStart.Offset, to > logEnd.Offset, !sp.route.NamesScope():
 		return nil, nil //nolint:nilnil // the route is all that is known
 	}
 	return ld.readScopes(ctx, sp, from, to)

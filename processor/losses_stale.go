@@ -73,6 +73,8 @@ func (sp *stalePartition) mayFeed(keyer topics.Keyer, k ledger.Key) bool {
 		return false
 	case sp.route.Fixed():
 		return shares(sp.route.Scope)
+	case sp.route.TenantFrom != "": // it is never scanned, so it may feed its flow of any tenant
+		return shares(topics.Scope{Tenant: tenant, Flow: sp.route.Flow})
 	case sp.fed == nil:
 		return true
 	}

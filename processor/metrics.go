@@ -105,7 +105,7 @@ func (m *metrics) initSeries() {
 // invalidCodes lists every reason code of INVALID records.
 func invalidCodes() []string {
 	codes := []string{
-		topics.CodeScopeMalformed, topics.CodeTenantMismatch, topics.CodeFedByAPI, topics.CodeFlowUnknown,
+		topics.CodeScopeMalformed, topics.CodeTenantMissing, topics.CodeTenantMismatch, topics.CodeFedByAPI, topics.CodeFlowUnknown,
 		topics.CodeRecordTooLarge, topics.CodeOutputRejected, topics.CodeLedgerRejected, topics.CodeFileTooLarge, topics.CodeFileUnreadable,
 	}
 	for _, c := range msgkey.Codes() {

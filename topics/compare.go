@@ -77,11 +77,12 @@ func (c *comparison) note(t *topicState, repair, format string, args ...any) {
 	c.notes = append(c.notes, Mismatch{Topic: t.name, Text: fmt.Sprintf(format, args...), Repair: repair})
 }
 
-// listed notes the topics of topics.scopes that are not there.
+// listed notes the topics of topics.scopes and topics.ids that are not there.
 func (c *comparison) listed(raws map[string]*topicState) {
 	for _, name := range c.plan.Router.Listed() {
 		if skipped := c.plan.Skip != nil && c.plan.Skip(name); raws[name] == nil && !skipped {
-			c.note(&topicState{name: name}, "correct topics.scopes, or create the topic and run dedup topics ensure", "is in topics.scopes but does not exist, or ACLs hide it")
+			c.note(&topicState{name: name}, "correct "+c.plan.Router.listedIn(name)+", or create the topic and run dedup topics ensure",
+				"is in %s but does not exist, or ACLs hide it", c.plan.Router.listedIn(name))
 		}
 	}
 }
@@ -91,7 +92,7 @@ func (c *comparison) listed(raws map[string]*topicState) {
 func (c *comparison) shared(t *topicState) {
 	r := c.plan.Router
 	ofSeveralRaws := t.role == roleClean && len(t.raw) > 1
-	meantForOne := r.fixed.cleans[t.name] != "" && strings.Contains(r.names.Clean, "$")
+	meantForOne := r.isDefaultClean(t.name) && strings.Contains(r.names.Clean, "$")
 	if ofSeveralRaws && meantForOne {
 		c.add(t, "rename one of them, or filter them in separate installations", "is the clean topic of %s: its consumers would get the records of each", strings.Join(t.raw, " and "))
 	}

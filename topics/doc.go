@@ -12,6 +12,7 @@ import "dedupledger/ledger"
 // msgkey. The set is fixed, so they are safe as metric labels.
 const (
 	CodeScopeMalformed = "scope.malformed"         // the scope is not tenant:flow
+	CodeTenantMissing  = "tenant.missing"          // the record has no tenant where its topic's entry in topics.ids expects one
 	CodeTenantMismatch = "scope.tenant_mismatch"   // the tenant differs from the raw topic's (topics.tenant_from_topic)
 	CodeFedByAPI       = ledger.CodeFedByAPI       // the scope accepts only API requests; set entry: both, then redrive
 	CodeFlowUnknown    = "flow.unknown"            // builtin_rules is false and no rule matches

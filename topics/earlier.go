@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 )
 
@@ -11,6 +12,8 @@ import (
 type Keyer interface {
 	// Key returns the key in its ledger scope, or a reason code, with the flow's options.
 	Key(s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
+	// KeyMessage is Key for a message that the caller has read from, so that its JSON is scanned once.
+	KeyMessage(s Scope, m *msgkey.Message) ledger.Keyed
 	// KeyAt is Key, but hashes a copy as the row from firstSeen was hashed.
 	KeyAt(firstSeen time.Time, s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
 	// Observes reports whether the scope is in observe mode. It is used for records
@@ -28,6 +31,8 @@ type Keyer interface {
 	ForTopic(topic string) Keyer
 	// Listed reports whether that topic says where its ID is.
 	Listed() bool
+	// HasTenant reports whether that topic also says where its tenant is.
+	HasTenant() bool
 
 	// EarlierRules returns the replaced rules whose keys may be live, newest first.
 	EarlierRules() []EarlierRules

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strings"
 )
 
 // DefaultTenant is the tenant of a topic whose name is its scope, unless
@@ -60,11 +59,33 @@ func (r *Router) WithFixedScopes(all bool, listed map[string]string) (*Router, e
 	return &with, nil
 }
 
-// Listed returns the raw topics that topics.scopes names, sorted.
-func (r *Router) Listed() []string { return slices.Sorted(maps.Keys(r.fixed.listed)) }
+// Listed returns the raw topics that topics.scopes names or an entry selects, sorted.
+func (r *Router) Listed() []string {
+	names := slices.Collect(maps.Keys(r.fixed.listed))
+	for topic, e := range r.Now().entries {
+		if e.Tenant != "" {
+			names = append(names, topic)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// NamesScope is Route.NamesScope. It is true for a topic that is not filtered.
+func (r *Router) NamesScope(raw string) bool {
+	r = r.Now()
+	_, fixed := r.FixedScope(raw)
+	return !fixed && r.entries[raw].Tenant == ""
+}
 
 // FixedScope returns the scope of all records of a raw topic, if it has one.
 func (r *Router) FixedScope(raw string) (Scope, bool) {
+	switch e := r.Now().entries[raw]; {
+	case e.Tenant == TenantNone:
+		return Scope{Tenant: DefaultTenant, Flow: e.Flow}, true
+	case e.Tenant != "":
+		return Scope{}, false
+	}
 	if scope, ok := r.fixed.listed[raw]; ok || !r.fixed.all || !r.IsRaw(raw) {
 		return scope, ok
 	}
@@ -96,7 +117,7 @@ func shorten(name string, limit int) string {
 
 var groupReference = regexp.MustCompile(`\$(\{[^}]*\}|\w+)`)
 
-// listedRoute names the outputs of a topic of topics.scopes.
+// listedRoute names the outputs of a listed topic that the raw pattern does not match.
 func (r *Router) listedRoute(raw string) *Route {
 	group := func(string) string { return shorten(raw, maxTopicName/2) } // leaves room for {tenant} and {flow}
 	return &Route{
@@ -111,27 +132,18 @@ func (r *Router) listedKind(topic string) Kind {
 	if r.fixed.cleans[topic] != "" {
 		return KindClean
 	}
-	for raw, scope := range r.fixed.listed {
-		switch route := r.listedRoute(raw); topic {
-		case route.Duplicates(scope):
+	for _, raw := range slices.Concat(r.Listed(), slices.Collect(maps.Keys(r.entries))) {
+		switch route, err := r.Route(raw); {
+		case err != nil, !route.MayWrite(topic):
+		case topic == route.Clean:
+			return KindClean
+		case route.duplicates.makes(topic):
 			return KindDuplicates
-		case route.DeadLetter(scope):
+		default:
 			return KindDeadLetter
 		}
 	}
 	return KindNone
-}
-
-// pattern extends the raw pattern to the listed topics.
-func (f *fixedScopes) pattern(raw string) string {
-	if len(f.listed) == 0 {
-		return raw
-	}
-	names := slices.Sorted(maps.Keys(f.listed))
-	for i := range names {
-		names[i] = regexp.QuoteMeta(names[i])
-	}
-	return "(?:" + raw + ")|^(?:" + strings.Join(names, "|") + ")$"
 }
 
 // Fixed reports whether all records of the raw topic have the route's Scope.

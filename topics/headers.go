@@ -84,6 +84,16 @@ func Last(headers []kgo.RecordHeader, name string) (value []byte, ok bool) {
 	return Nth(headers, name, 0)
 }
 
+// LastExact is like Last, but prefers the last header whose name has the same case.
+func LastExact(headers []kgo.RecordHeader, name string) (value []byte, ok bool) {
+	for i := len(headers) - 1; i >= 0; i-- {
+		if headers[i].Key == name {
+			return headers[i].Value, true
+		}
+	}
+	return Last(headers, name)
+}
+
 // Nth is like Last but skips the last back matches.
 func Nth(headers []kgo.RecordHeader, name string, back int) (value []byte, ok bool) {
 	for _, h := range slices.Backward(headers) {

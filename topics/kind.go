@@ -42,6 +42,14 @@ func (r *Router) Kind(topic string) Kind {
 	if r.IsRaw(topic) {
 		return KindRaw
 	}
+	if kind := r.templateKind(topic); kind != KindNone {
+		return kind
+	}
+	return r.Now().listedKind(topic)
+}
+
+// templateKind classifies the names that the templates can make of the raw pattern.
+func (r *Router) templateKind(topic string) Kind {
 	name := literal(topic)
 	for _, k := range []struct {
 		kind Kind
@@ -51,5 +59,5 @@ func (r *Router) Kind(topic string) Kind {
 			return k.kind
 		}
 	}
-	return r.listedKind(topic)
+	return KindNone
 }

@@ -118,7 +118,7 @@ func (p *Plan) wanted(routes []*Route, have *Layout) []*topicState {
 		if _, listed := p.Router.fixed.listed[route.Raw]; listed && !in.present && p.Router.Intake(route.Raw) != "" {
 			in.partitions = max(1, have.topics[route.Clean].partitions) // files without a record key keep their order only in one
 		}
-		in.fixed = route.Fixed()
+		in.fixed = !route.NamesScope()
 		in.hasID = p.hasID(route.Raw)
 		inputs = append(inputs, in)
 		if name := p.Router.Intake(route.Raw); name != "" {

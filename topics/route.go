@@ -5,14 +5,22 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"dedupledger/internal/core/msgkey"
 )
 
 // Route is where the records of one raw topic go. It is immutable and safe for
 // concurrent use.
 type Route struct {
-	Raw, Clean             string
-	Tenant                 string // that every record must have; "" for any
-	Scope                  Scope  // of every record; zero if the records name theirs
+	Raw, Clean string
+	Tenant     string // that every record must have; "" for any
+	Scope      Scope  // of every record; zero if they have several
+
+	// Both are set if the topic's entry says where its tenant is.
+	TenantFrom TenantSource
+	Flow       string
+
+	tenantAt               msgkey.Pointer // TenantFrom, if that is a pointer
 	duplicates, deadLetter template
 	writes                 *regexp.Regexp // duplicates and dead-letters of any scope
 }
@@ -20,6 +28,7 @@ type Route struct {
 // Route derives a raw topic's output names. It repeats New's loop check as a safeguard
 // and checks name lengths, which depend on the raw name. Errors wrap ErrRoute.
 func (r *Router) Route(raw string) (*Route, error) {
+	r = r.Now()
 	if t := r.routes.get(raw); t != nil {
 		return t, nil
 	}
@@ -34,6 +43,9 @@ func (r *Router) Route(raw string) (*Route, error) {
 func (r *Router) derive(raw string) (*Route, error) {
 	t, err := r.name(raw)
 	if err != nil {
+		return nil, err
+	}
+	if err := r.applyEntry(t); err != nil {
 		return nil, err
 	}
 	if err := r.checkClean(t); err != nil {
@@ -62,7 +74,7 @@ func (r *Router) derive(raw string) (*Route, error) {
 
 // name fills a raw topic into the templates.
 func (r *Router) name(raw string) (*Route, error) {
-	if _, listed := r.fixed.listed[raw]; listed && !r.raw.re.MatchString(raw) {
+	if r.selects(raw) && !r.raw.re.MatchString(raw) {
 		return r.listedRoute(raw), nil
 	}
 	match := r.raw.re.FindStringSubmatchIndex(raw)
@@ -75,7 +87,7 @@ func (r *Router) name(raw string) (*Route, error) {
 		Raw: raw, Clean: expand(r.names.Clean),
 		duplicates: r.duplicates.fill(group), deadLetter: r.deadLetter.fill(group),
 	}
-	if _, listed := r.fixed.listed[raw]; listed {
+	if _, listed := r.fixed.listed[raw]; listed || r.entries[raw].Tenant == TenantNone {
 		return t, nil
 	}
 	var err error

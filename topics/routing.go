@@ -47,8 +47,8 @@ func loop(field, value, raw, name string) error {
 // the pattern, or the name made from it cannot be used.
 var ErrRoute = errors.New("no route")
 
-// Router maps raw topics to their outputs. It is immutable and safe for concurrent
-// use.
+// Router maps raw topics to their outputs. It is safe for concurrent use, and immutable unless it
+// comes from Following.
 type Router struct {
 	names      Names
 	raw        *pattern
@@ -59,6 +59,8 @@ type Router struct {
 	fixed      fixedScopes
 	intake     intake
 	routes     *routeCache
+	entries    Entries
+	follower   *follower // set by Following
 }
 
 // New compiles and validates the names. No output or operator topic may match the
@@ -115,7 +117,16 @@ func appendError(errs []error, err error) []error {
 }
 
 // Pattern matches all raw topics, for the consumer's subscription.
-func (r *Router) Pattern() string { return r.fixed.pattern(r.names.Raw) }
+func (r *Router) Pattern() string {
+	names := r.Listed()
+	if len(names) == 0 {
+		return r.names.Raw
+	}
+	for i := range names {
+		names[i] = regexp.QuoteMeta(names[i])
+	}
+	return "(?:" + r.names.Raw + ")|^(?:" + strings.Join(names, "|") + ")$"
+}
 
 // RawNames returns the ACL resource that covers the topics of the raw pattern: its
 // literal prefix, or "*" if it has none.
@@ -135,8 +146,7 @@ func (r *Router) Operator() string { return r.names.Operator }
 
 // IsRaw reports whether the topic is to be filtered.
 func (r *Router) IsRaw(topic string) bool {
-	_, listed := r.fixed.listed[topic]
-	return listed || r.raw.re.MatchString(topic)
+	return r.Now().selects(topic) || r.raw.re.MatchString(topic)
 }
 
 // PerTenant reports whether an output name depends on the record's tenant. If so,

@@ -202,7 +202,7 @@ var keysControls = []control{
 	{
 		name:    "listed topics: an entry does not cover a mirror",
 		file:    "internal/keys/rules/key_listed.go",
-		changes: []change{{`if text, listed := t[topic]; listed {`, `if text, listed := t[topic]; listed || more {`}},
+		changes: []change{{`listed && s.parsed(text).Tenant == "" {`, `listed && false {`}},
 		in:      rulesOf, test: "TestAnEntryCoversAMirrorAndNoOtherTopic", says: `dr.orders`,
 	},
 	{

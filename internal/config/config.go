@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -118,7 +119,7 @@ type Topics struct {
 	Intake         string            // template of the topics that the split stage reads; "" = no stage
 	ScopeFrom      []string          // key, header: the first non-empty one is used; or topic
 	Scopes         map[string]string // further raw topics -> their fixed tenant:flow
-	IDs            map[string]string // raw topics -> where their records have their ID
+	IDs            map[string]string // raw topics -> their entries, as rules.ParseEntry reads them
 	HeaderNames    map[string]string // standard input header name -> the sender's name
 	MaxRecordBytes int64             // of the value, uncompressed
 	Create         Create
@@ -244,11 +245,11 @@ func (c *Config) Rules() (*rules.Set, error) {
 		return nil, err
 	}
 
-	ids, problems := c.parseIDs()
+	entries, problems := c.parseEntries()
 	if len(problems) > 0 {
 		return nil, problems
 	}
-	return set.WithIDs(ids, c.placeOfIDs()), nil
+	return set.WithEntries(entries, c.placeOfIDs()), nil
 }
 
 // FastQueue is redis.fast_queue, or 0 where no rule says durability: fast.
@@ -276,6 +277,12 @@ func (c *Config) Contradictions(set *rules.Set) (warnings []Warning) {
 				strings.TrimPrefix(r.Path+".window", "."), setting.FormatDuration(r.Window.Value), setting.FormatDuration(kept))})
 		}
 	}
+	for _, topic := range slices.Sorted(maps.Keys(c.Topics.IDs)) {
+		if e, _ := c.Entry(topic); e.Window > 0 && e.Window < kept && e.WindowClock != rules.ClockRecord {
+			warnings = append(warnings, Warning{c.placeOfIDs(), fmt.Sprintf("%s: the window %s of %s is below topics.create.raw_retention (%s)",
+				idsPath, setting.FormatDuration(e.Window), topic, setting.FormatDuration(kept))})
+		}
+	}
 	return warnings
 }
 
@@ -293,7 +300,11 @@ func (c *Config) Router() (*topics.Router, error) {
 	if r, err = r.WithFixedScopes(slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic), c.Topics.Scopes); err != nil {
 		return nil, err
 	}
-	return r.WithIntake(c.Topics.Intake)
+	if r, err = r.WithIntake(c.Topics.Intake); err != nil {
+		return nil, err
+	}
+	entries, _ := c.parseEntries() // Rules reports the others
+	return r.WithEntries(entries.Routing()), nil
 }
 
 // Sessions returns the number of client sessions. With two, one uses PostgreSQL while the other

@@ -34,6 +34,15 @@ func TestIDsKeepTheirCommas(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, want, e.Config.Topics.IDs)
 
+	const long = `{id: "/shop,/no", tenant: header:T, window: 9d}`
+	e, err = explainText(t, "topics: {ids: {a: {window: 216h, tenant: 'Header: T', id: [/shop, /no]}}}")
+	require.NoError(t, err)
+	require.Equal(t, long, e.Config.Topics.IDs["a"])
+	e, err = explainText(t, "", "DEDUP_TOPICS_IDS=a="+long+`,b={"id":"/a","tenant":"none"},raw-ingest.c=/id`)
+	require.NoError(t, err)
+	require.Equal(t, long, e.Set.Entries()["a"].String())
+	require.Len(t, e.Set.Entries(), 3)
+
 	e, err = explainText(t, "topics: {ids: {raw-ingest.a: [/shop, /no]}}")
 	require.NoError(t, err)
 	require.Equal(t, "/shop,/no", e.Config.Topics.IDs["raw-ingest.a"])
@@ -42,17 +51,33 @@ func TestIDsKeepTheirCommas(t *testing.T) {
 func TestEntriesThatAreRefused(t *testing.T) {
 	t.Parallel()
 	for topics, why := range map[string]string{
-		"{ids: {orders: /id}}":                                  "not filtered",
-		"{raw: '^raw-ingest\\.([^.]+)$', ids: {orders: /id}}":   "not filtered",
-		"{ids: {'raw-ingest.*': /id}}":                          "no pattern",
-		"{ids: {orders: /id}, scopes: {orders: 'shop:orders'}}": "fixed scope shop:orders",
-		"{ids: {raw-ingest.a: /id}, scope_from: [topic]}":       "fixed scope",
-		"{ids: {raw-ingest.a: messageId}}":                      "/messageId",
-		"{ids: {raw-ingest.a: }}":                               "write dedup-key",
-		"{ids: {raw-ingest.a: {id: /a}}}":                       "write dedup-key",
-		"{ids: {raw-ingest.a: /shop,/no}}":                      "quote",
-		"{ids: {raw-ingest.a: /id, raw-ingest.a: /no}}":         "twice",
-		"{ids: [raw-ingest.a]}":                                 "write a map",
+		"{ids: {orders: /id}}":                                                    "not filtered",
+		"{raw: '^raw-ingest\\.([^.]+)$', ids: {orders: /id}}":                     "not filtered",
+		"{ids: {'raw-ingest.*': /id}}":                                            "no pattern",
+		"{ids: {orders: /id}, scopes: {orders: 'shop:orders'}}":                   "fixed scope shop:orders",
+		"{ids: {raw-ingest.a: /id}, scope_from: [topic]}":                         "fixed scope",
+		"{ids: {raw-ingest.a: messageId}}":                                        "/messageId",
+		"{ids: {raw-ingest.a: }}":                                                 "write dedup-key",
+		"{ids: {a: {tenant: none}}}":                                              "id is missing",
+		"{ids: {a: {id: /a, tenant: acme}}}":                                      "topics.ids.a.tenant",
+		"{ids: {a: {id: /a, tenant: 'header:dedup-scope'}}}":                      "reserved",
+		"{ids: {a: {id: /a, tenant: /a}}}":                                        "same place",
+		"{ids: {a: {id: /a,/b, tenant: none}}}":                                   "quote",
+		"{ids: {a: {id: /a, tenant: none, into: b}}}":                             "unknown key",
+		"{ids: {a: {id: /a, tenant: none, window: 5}}}":                           "topics.ids.a.window",
+		"{ids: {a: {id: /a, tenant: none, window_clock: wall}}}":                  "ledger or record",
+		"{ids: {a: {id: /a, tenant: none, flow: _documents}}}":                    "topics.ids.a.flow",
+		"{ids: {a: {id: debezium, tenant: /t}}}":                                  "tenant: none",
+		"{ids: {raw-ingest.a: record-key}}":                                       "needs tenant",
+		"{ids: {raw-ingest.a: {id: /a, flow: b}}}":                                "flow needs tenant",
+		"{ids: {clean.a: {id: /a, tenant: none}}}":                                "own output",
+		"{ids: {a: {id: /a, tenant: none, clean: raw-ingest.b}}}":                 "is a raw",
+		"{ids: {a: {id: /a, tenant: none, clean: duplicates}}}":                   "is a raw",
+		"{ids: {a: {id: /a, tenant: none, clean: b}, b: {id: /a, tenant: none}}}": "is a raw",
+		"{raw: '^dr\\.(a)$', ids: {a: {id: /a, tenant: none}}}":                   "write dr.a: {id: /a, tenant: none, flow: a}",
+		"{ids: {raw-ingest.a: /shop,/no}}":                                        "quote",
+		"{ids: {raw-ingest.a: /id, raw-ingest.a: /no}}":                           "twice",
+		"{ids: [raw-ingest.a]}":                                                   "write a map",
 	} {
 		_, err := explainText(t, "topics: "+topics)
 		require.ErrorContains(t, err, "topics.ids", topics)

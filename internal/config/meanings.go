@@ -66,7 +66,7 @@ func meanings() map[string]string {
 		"topics.duplicates":                   "Duplicates topic name, or a template with `$1`, `{tenant}` and `{flow}` ([topics per tenant](operator/manage-topics.md#topics-per-tenant))",
 		"topics.dead_letter":                  "Dead-letter topic name or template. `{tenant}` and `{flow}` are `unknown` if the scope is invalid",
 		"topics.scope_from":                   "Where to read `tenant:flow`: `key` (record key), `header` (`dedup-scope`) or both in order. The first non-empty source is used, even if invalid. With `[topic]`, a topic's scope is `default:TOPIC`",
-		"topics.ids":                          "Where each raw topic has its ID ([the forms](engineer/write-settings-and-rules.md#ids))",
+		"topics.ids":                          entryMeaning,
 		"topics.scopes":                       "Topics to filter besides `topics.raw`, each with its fixed scope: `{orders: \"shop:orders\"}`. The topic's name stands for `$1`",
 		"topics.header_names":                 "Renames input headers: `{message-id: X-AS2-Message-ID}`. Applies to `dedup-key`, `dedup-scope`, `source-service`, `dedup-attempt` and the [key headers](engineer/keys-of-other-messages.md#keys-from-headers). Only the new name is read, ignoring case, and it is forwarded unchanged. Part of the [key rules](engineer/write-settings-and-rules.md#rules)",
 		"topics.tenant_from_topic":            "Expression with one group, anchored at the start, that extracts the tenant from a raw topic name: `'^raw-ingest\\.([^.]+)\\.'`. Other tenants' records are INVALID `scope.tenant_mismatch`",

@@ -29,6 +29,7 @@ func (c *Config) TopicLines(set *rules.Set, names ...string) []TopicLine {
 	if err != nil { // Load reports it
 		return nil
 	}
+	router = set.Route(router)
 
 	all := slices.Concat(names, router.Listed())
 	for _, topic := range set.IDs().ListedTopics() {
@@ -51,9 +52,14 @@ func (c *Config) TopicLines(set *rules.Set, names ...string) []TopicLine {
 
 func (c *Config) lineOf(set *rules.Set, route *topics.Route) TopicLine {
 	line := TopicLine{Topic: route.Raw, Clean: route.Clean}
-	id, listed := set.ID(route.Raw)
+	entry, listed := set.Entry(route.Raw)
+	id := entry.ID
 
 	switch {
+	case entry.Tenant != "":
+		line.Listed = true
+		line.ID = id.String()
+		line.Compared = comparedUnderTenant(set, route)
 	case route.Fixed():
 		line.ID, line.Compared = describeScope(set, route.Scope.String())
 	case listed:
@@ -80,6 +86,14 @@ func (c *Config) lineOfOthers(set *rules.Set, afterOthers bool) TopicLine {
 }
 
 const eachScope = "each tenant:flow"
+
+// comparedUnderTenant serves a topic whose entry says where its tenant is.
+func comparedUnderTenant(set *rules.Set, route *topics.Route) string {
+	if route.Fixed() {
+		return comparedWithin(set, route.Scope.String())
+	}
+	return comparedWithin(set, fmt.Sprintf("the flow %s of each tenant in %s", route.Flow, route.TenantFrom))
+}
 
 // describeScope serves a topic with a fixed scope.
 func describeScope(set *rules.Set, scope string) (id, compared string) {

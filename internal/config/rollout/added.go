@@ -69,9 +69,7 @@ func (m *KeyRules) matchesPattern(topic string) bool {
 }
 
 // reads reports whether a filter with m reads the topic.
-func (m *KeyRules) reads(topic string) bool {
-	return m.matchesPattern(topic) || listedScope(m.definition, topic) != ""
-}
+func (m *KeyRules) reads(topic string) bool { return m.router.IsRaw(topic) }
 
 // inUse returns the topics and patterns of a whose keys it could alter.
 func inUse(a rules.Additions, was rules.KeyRules, u *ledger.Usage) []string {
@@ -80,12 +78,21 @@ func inUse(a rules.Additions, was rules.KeyRules, u *ledger.Usage) []string {
 	}
 
 	used := slices.DeleteFunc(a.TopicNames(), func(topic string) bool { return !slices.Contains(u.Topics, topic) })
-	listed := slices.DeleteFunc(a.ListedTopics(), func(topic string) bool { return !wasFiltered(topic, u) })
+	var listed []string
+	for _, item := range a.IDs {
+		topic, text, _ := strings.Cut(item, "=")
+		if entry, _ := rules.ParseEntry(text); wasFiltered(topic, entry, u) { // the configuration was checked
+			listed = append(listed, topic)
+		}
+	}
 	return slices.Concat(used, listed, was.WithKeys(a.Patterns(), u.Scopes))
 }
 
-// wasFiltered reports whether a filter has started a topic that an entry of this name covers.
-func wasFiltered(topic string, u *ledger.Usage) bool {
+// wasFiltered reports whether a filter has started a topic that an entry covers.
+func wasFiltered(topic string, entry rules.Entry, u *ledger.Usage) bool {
+	if entry.Tenant != "" {
+		return slices.Contains(u.Topics, topic)
+	}
 	return slices.ContainsFunc(u.Topics, func(started string) bool { return topics.Succeeds(started, topic) })
 }
 

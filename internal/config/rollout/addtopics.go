@@ -66,13 +66,13 @@ func (m *KeyRules) addIDs(ctx context.Context, l Activator, c *config.Config, ac
 	return NewIDs{Activated: inactive}, wait.For(ctx, rulesLease)
 }
 
-// inactiveIDs returns the topics whose entries theirs lack, or have with another ID.
+// inactiveIDs returns the topics whose entries theirs lack, or have with other members.
 func (m *KeyRules) inactiveIDs(theirs rules.KeyRules) []string {
-	ours := m.definition.IDs()
-	active := theirs.IDs()
+	ours := m.definition.Entries()
+	active := theirs.Entries()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(ours)), func(topic string) bool {
-		id, listed := active[topic]
-		return listed && id.Equal(ours[topic])
+		entry, listed := active[topic]
+		return listed && entry.Equal(ours[topic])
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -200,7 +201,17 @@ func (c *change) listsNewTopic(r *rules.Replaced) bool {
 	if c.usage.Incomplete { // a restore may have lost the topic's position
 		return false
 	}
-	return r.Topic != "" && r.ID == "" && !wasFiltered(r.Topic, c.usage)
+	entry, _ := c.ours.set.At(msgkey.CurrentVersion()).Entry(r.Topic)
+	return r.Topic != "" && r.ID == "" && !wasFiltered(r.Topic, entry, c.usage)
+}
+
+// rescopedTopics returns the filtered topics whose entries now give their records other scopes.
+func (c *change) rescopedTopics() []string {
+	was := c.was.Entries()
+	is := c.ours.definition.Entries()
+	return slices.DeleteFunc(slices.Sorted(slices.Values(c.usage.Topics)), func(topic string) bool {
+		return was[topic].SameScopes(is[topic], topic) || !c.ours.reads(topic)
+	})
 }
 
 // limits lists what the look-up of replaced keys does not cover in this change.
@@ -219,6 +230,9 @@ func (c *change) limits() (limits []string) {
 	const moved = " changes: a record that gets another scope is not looked up in its old one"
 	if c.ours.movesRecords(c.was, c.ours.definition) {
 		limits = append(limits, "topics.scopes"+moved)
+	}
+	if names := c.rescopedTopics(); len(names) > 0 {
+		limits = append(limits, "the tenant or flow of "+someOf(names)+moved+"; dedup topics separate gives it its earlier keys")
 	}
 	if !slices.Equal(c.was.Outside(rules.TenantFromTopic), c.ours.definition.Outside(rules.TenantFromTopic)) {
 		limits = append(limits, "topics.tenant_from_topic"+moved)

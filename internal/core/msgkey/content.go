@@ -8,7 +8,7 @@ func fromContent(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if p.format == Empty {
 		return Found{}, EmptyPayload, true
 	}
-	row, code := m.recordKey(with.WithRecordKey)
+	row, code := m.joinedRecordKey(with)
 	if code != "" {
 		return Found{}, code, true
 	}

@@ -54,6 +54,10 @@ func fromHeader(m *Message, _ payload, with *settings) (Found, Code, bool) {
 	if code != "" {
 		return Found{}, code, true
 	}
+	if with.AnyRecordKey {
+		found, code := m.explicitWithRecordKey(full, with)
+		return found, code, true
+	}
 	return newFound(full), "", true
 }
 

@@ -19,7 +19,7 @@ func fromJSON(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if !ok {
 		return Found{}, JSONNotJSON, true
 	}
-	row, code := m.recordKey(with.WithRecordKey)
+	row, code := m.joinedRecordKey(with)
 	if code != "" {
 		return Found{}, code, true
 	}
@@ -27,11 +27,15 @@ func fromJSON(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if row != nil {
 		fields = append(fields, Field{string(row)})
 	}
-	for _, pointer := range with.pointers {
-		value, code := resolve(doc, pointer)
-		if code == "" {
-			value, code = scalar(value)
+	for i := 0; with.JSONWithHeaders && i < len(with.keyHeaders); i++ {
+		value, code := m.keyHeader(with, i)
+		if code != "" {
+			return Found{}, code, true
 		}
+		fields = append(fields, Field{string(value)})
+	}
+	for _, pointer := range with.pointers {
+		value, code := m.kept.memo().scalarAt(doc, pointer)
 		if code != "" {
 			return Found{}, code, true
 		}

@@ -55,6 +55,10 @@ type Options struct {
 	KeyHeaders []string
 	// WithRecordKey adds the record key to the keys of "json", "headers" and "content".
 	WithRecordKey bool
+	// AnyRecordKey does so also for "header", and a null or empty record key adds nothing.
+	AnyRecordKey bool
+	// JSONWithHeaders adds the values of KeyHeaders to the keys of "json".
+	JSONWithHeaders bool
 
 	// Version selects the extraction rules; set the ledger's version. Zero means the
 	// oldest version that has all of the chain's extractors. An extractor that is newer

@@ -11,7 +11,7 @@ const HeaderRecordKey = ":record-key"
 // fromRecordKey extracts record_key:{key}. Nothing is trimmed, because the key may be
 // binary: the integers 10 and 32 end in a line feed and a space.
 func fromRecordKey(m *Message, _ payload, _ *settings) (Found, Code, bool) {
-	key, code := m.recordKey(true)
+	key, code := m.recordKey()
 	if code != "" {
 		return Found{}, code, true
 	}
@@ -19,11 +19,19 @@ func fromRecordKey(m *Message, _ payload, _ *settings) (Found, Code, bool) {
 	return newFound(string(appendPart(append(stack[:0], RecordKey+":"...), key))), "", true
 }
 
-// recordKey returns nothing unless it is wanted.
-func (m *Message) recordKey(wanted bool) ([]byte, Code) {
-	if !wanted {
+// joinedRecordKey returns the record key if it is a part of the key, and otherwise nil.
+func (m *Message) joinedRecordKey(with *settings) ([]byte, Code) {
+	if !with.WithRecordKey && !with.AnyRecordKey {
 		return nil, ""
 	}
+	key, code := m.recordKey()
+	if with.AnyRecordKey && (code == RecordKeyMissing || code == RecordKeyEmpty) {
+		return nil, ""
+	}
+	return key, code
+}
+
+func (m *Message) recordKey() ([]byte, Code) {
 	switch key, ok := m.header(HeaderRecordKey); {
 	case !ok || key == nil:
 		return nil, RecordKeyMissing
@@ -39,7 +47,7 @@ func (m *Message) recordKey(wanted bool) ([]byte, Code) {
 // fromHeaders extracts headers:{value}/{value}… using KeyHeaders. The values may be
 // binary too.
 func fromHeaders(m *Message, _ payload, with *settings) (Found, Code, bool) {
-	row, code := m.recordKey(with.WithRecordKey)
+	row, code := m.joinedRecordKey(with)
 	if code != "" {
 		return Found{}, code, true
 	}
@@ -48,19 +56,45 @@ func fromHeaders(m *Message, _ payload, with *settings) (Found, Code, bool) {
 	if row != nil {
 		key = appendPart(append(key, ':'), row)
 	}
-	for _, name := range with.keyHeaders {
-		value, ok := m.header(name)
-		switch {
-		case !ok:
-			return Found{}, HeadersMissing, true
-		case len(value) > MaxExplicit:
-			return Found{}, HeadersTooLong, true
-		case len(trimBlanks(value)) == 0:
-			return Found{}, HeadersEmpty, true
+	for i := range with.keyHeaders {
+		value, code := m.keyHeader(with, i)
+		if code != "" {
+			return Found{}, code, true
 		}
 		key = appendPart(append(key, fieldSeparator(len(key)-len(Headers))), value)
 	}
 	return newFound(string(key)), "", true
+}
+
+// keyHeader returns the value of one of KeyHeaders.
+func (m *Message) keyHeader(with *settings, i int) ([]byte, Code) {
+	value, ok := m.header(with.keyHeaders[i])
+	switch {
+	case !ok:
+		return nil, HeadersMissing
+	case len(value) > MaxExplicit:
+		return nil, HeadersTooLong
+	case len(trimBlanks(value)) == 0:
+		return nil, HeadersEmpty
+	}
+	return value, ""
+}
+
+// explicitWithRecordKey returns the key of a dedup-key header under AnyRecordKey. It takes the scheme
+// of headers, because no other has room for a further field.
+func (m *Message) explicitWithRecordKey(full string, with *settings) (Found, Code) {
+	row, code := m.joinedRecordKey(with)
+	switch {
+	case code != "":
+		return Found{}, code
+	case row == nil:
+		return newFound(full), ""
+	}
+	key := append(appendPart([]byte(Headers+":"), row), '/')
+	if opaque, is := strings.CutPrefix(full, "hdr:"); is {
+		return newFound(string(key) + opaque), ""
+	}
+	return newFound(string(appendPart(key, full))), ""
 }
 
 func (s *settings) compileKeyHeaders() error {

@@ -42,6 +42,7 @@ var advices = []struct {
 	{codes(ledger.ReasonRepeated), Advice{"A resend of an earlier version", "It needs no decision."}},
 	{codes(`drift\..*`), Advice{"Same key or number, different content", "The flow's rule has decided it."}},
 	{codes(`scope\.malformed`), Advice{"The message names no valid tenant and flow", "Correct the producer's record key and resend them. If the topic has only one tenant and flow, name them in topics.scopes and redrive these."}},
+	{codes(`tenant\.missing`), Advice{"The message has no tenant where its topic's entry expects one", "Correct the producer and resend them, or correct tenant in topics.ids and redrive these."}},
 	{codes(`scope\.tenant_mismatch`), Advice{"The tenant is not the raw topic's", "Send the messages to their tenant's topic, then dismiss these."}},
 	{codes(`scope\.fed_by_api`), Advice{"The flow accepts only API registrations", "Set entry: both for the flow, then redrive these."}},
 	{codes(`flow\.unknown`), Advice{"No rule matches the flow", "Add a rule for the flow, then redrive these."}},

@@ -13,10 +13,10 @@ import (
 	"dedupledger/internal/core/acl"
 )
 
-// checkSource refuses a redrive that would harm the other consumers of a topic with a fixed
-// scope. meant says that the operator accepts that they get the record again.
+// checkSource refuses a redrive that would harm the other consumers of a topic whose records
+// do not name their scope. meant says that the operator accepts that they get the record again.
 func (s *Service) checkSource(ctx context.Context, topic string, meant bool) error {
-	if _, fixed := s.cfg.Router.FixedScope(topic); !fixed {
+	if s.cfg.Router.NamesScope(topic) {
 		return nil
 	}
 	switch compacted, err := s.compacted(ctx, topic); {

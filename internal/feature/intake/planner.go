@@ -51,6 +51,9 @@ func (p *Planner) Plan(ctx context.Context, rec *kgo.Record, origin string) (*Fi
 // dead letter.
 func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *File {
 	f := &File{in: rec, input: p.Input, origin: origin, route: route, scope: route.Scope, result: resultFlow}
+	if route.TenantFrom != "" { // its entry keys each record as a whole
+		return f
+	}
 	if !route.Fixed() {
 		var err error
 		if f.scope, err = topics.ParseScope(string(p.Input.Scope(rec))); err != nil {

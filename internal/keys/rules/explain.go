@@ -138,8 +138,14 @@ func (s *Set) ExplainOn(topic, scope, key string) ([]Explained, bool) {
 		texts = append(texts, entry.all()[applies:])
 	}
 	for i := range s.rules {
-		if r := &s.rules[i]; i == len(s.rules)-1 || r.match.match(scope) {
-			rules, texts = append(rules, r), append(texts, r.all()[applies:])
+		r := &s.rules[i]
+		isFormatsWindow := r.keyed && r.At == builtinPlace()
+		if f.Listed && isFormatsWindow {
+			continue
+		}
+		if i == len(s.rules)-1 || r.match.match(scope) {
+			rules = append(rules, r)
+			texts = append(texts, r.all()[applies:])
 		}
 	}
 	if at := slices.IndexFunc(rules, func(r *compiled) bool { return r.At == builtinPlace() }); f.ownKeys && at >= 0 {
@@ -159,12 +165,30 @@ func (s *Set) ExplainOn(topic, scope, key string) ([]Explained, bool) {
 			if forOtherKeys := r.keyed && key != "" && !s.selects(r, t.Name, key); forOtherKeys {
 				continue
 			}
-			if e.Choices = append(e.Choices, Choice{t.Text, &r.Rule}); !r.keyed || key != "" {
+			choice := f.choiceOf(t.Text, &r.Rule)
+			if r.keyed && key == "" && choice.Rule == f.entry { // it shows with the rule for all keys
+				continue
+			}
+			e.Choices = append(e.Choices, choice)
+			if !r.keyed || key != "" {
 				break
 			}
 		}
 	}
 	return explained, true
+}
+
+// choiceOf returns a rule's setting, or the member of the topic's entry that takes its place.
+func (f *Flow) choiceOf(t Text, r *Rule) Choice {
+	if f.entry == nil || !r.yieldsToEntry() {
+		return Choice{t, r}
+	}
+	for _, member := range f.entry.Texts() {
+		if member.Name == t.Name {
+			return Choice{member, f.entry}
+		}
+	}
+	return Choice{t, r}
 }
 
 // entryAsRule describes the entry of a listed topic as a rule, which precedes all others.
@@ -178,7 +202,7 @@ func (f *Flow) entryAsRule() *compiled {
 		Aliases:      list(nil),
 		JSONPointers: list(f.with.JSONPointers),
 		KeyHeaders:   list(f.with.KeyHeaders),
-		RecordKey:    Setting[bool]{false, true, at},
+		RecordKey:    Setting[bool]{f.with.AnyRecordKey, true, at},
 	}}}
 }
 

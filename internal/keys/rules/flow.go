@@ -27,6 +27,7 @@ type Flow struct {
 	Listed bool
 
 	set           *Set
+	entry         *Rule            // the window and window_clock of that entry; nil if it has neither
 	chain         msgkey.Chain     // of Extractors
 	aliases       []msgkey.Chain   // of one extractor each
 	formats, sbdh msgkey.Chain     // for the preset
@@ -125,6 +126,10 @@ func (f *Flow) decision(c chosen) Decision {
 		Classes:     s.rules[c.classes].DocumentClasses.Value,
 		LedgerScope: f.space,
 		WindowRule:  &s.rules[c.window].Rule,
+	}
+	if f.entry != nil && f.entry.Window.Set && d.WindowRule.yieldsToEntry() {
+		d.Window = f.entry.Window.Value
+		d.WindowRule = f.entry
 	}
 	if c.namespace != f.chosen.namespace {
 		d.LedgerScope = LedgerScope(f.scope, d.Namespace)

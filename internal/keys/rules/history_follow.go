@@ -48,11 +48,10 @@ func (s *Set) follow(today source, active KeyRules, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	inUse.ids = active.idTexts()
+	inUse.setEntries(active.idTexts(), setting.Place{Name: "the active rules"})
 	if err := inUse.ids.check(); err != nil {
 		return err
 	}
-	inUse.idsAt = setting.Place{Name: "the active rules"}
 	inUse.ignoresInvalid = !active.ObeysInvalid()
 	inUse.recentTypes.Store(new(active.RecentTypes(now)))
 

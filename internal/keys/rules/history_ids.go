@@ -29,8 +29,11 @@ func (t idTexts) items() (items []string) {
 	return items
 }
 
-// IDs returns the stored entries of topics.ids.
-func (m KeyRules) IDs() IDs { return m.idTexts().parsed() }
+// Entries returns the stored entries of topics.ids.
+func (m KeyRules) Entries() Entries { return m.idTexts().parsed() }
+
+// IDs returns their IDs.
+func (m KeyRules) IDs() IDs { return m.Entries().IDs() }
 
 func (m KeyRules) idTexts() idTexts {
 	texts := idTexts{}
@@ -44,7 +47,7 @@ func (m KeyRules) idTexts() idTexts {
 // check fails for an entry that only a newer release understands.
 func (t idTexts) check() error {
 	for topic, text := range t {
-		if _, err := ParseID(text); err != nil {
+		if _, err := ParseEntry(text); err != nil {
 			return fmt.Errorf("%s: %s: %q: %w", idsPath, topic, text, err)
 		}
 	}
@@ -67,6 +70,13 @@ func (t idTexts) with(topic, id string) idTexts {
 func (t idTexts) changed(o idTexts) []string {
 	all := union(slices.Collect(maps.Keys(t)), slices.Collect(maps.Keys(o)))
 	return slices.DeleteFunc(all, func(topic string) bool { return t[topic] == o[topic] })
+}
+
+// otherIDs is changed for the member id, because no other one makes keys within a scope.
+func (t idTexts) otherIDs(o idTexts) []string {
+	return slices.DeleteFunc(t.changed(o), func(topic string) bool {
+		return parseStored(t[topic]).ID.Equal(parseStored(o[topic]).ID)
+	})
 }
 
 func (m KeyRules) withoutIDs() KeyRules { return slices.DeleteFunc(slices.Clone(m), isIDs) }
@@ -97,11 +107,11 @@ func (m KeyRules) idDifferences(active KeyRules) (diffs []string) {
 	return diffs
 }
 
-// replacedIDs returns m for each topic whose entry next adds, changes or removes.
+// replacedIDs returns m for each topic whose ID next adds, changes or removes.
 func (m KeyRules) replacedIDs(next KeyRules) (all []Replaced) {
 	was := m.idTexts()
 	rest := m.withoutIDs()
-	for _, topic := range was.changed(next.idTexts()) {
+	for _, topic := range was.otherIDs(next.idTexts()) {
 		all = append(all, Replaced{Rules: rest, Scopes: []string{AllScopes}, Topic: topic, ID: was[topic]})
 	}
 	return all

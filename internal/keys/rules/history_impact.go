@@ -41,7 +41,12 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if was != nil && was.preset.Hub != s.preset.Hub && !flow.Listed {
 		return Found, "" // see keepHolding
 	}
-	if was != nil && was.ids.of(k.Topic) != s.ids.of(k.Topic) {
+	if was != nil && was.entryText(k.Topic) != s.entryText(k.Topic) {
+		before, _ := was.Entry(k.Topic)
+		after, _ := s.Entry(k.Topic)
+		if tenant := after.Tenant; before.Tenant != "" && before.Tenant != tenant || tenant != "" && after.FlowOf(k.Topic) != k.Flow {
+			return Lost, "the tenant or flow of " + k.Topic + " has changed"
+		}
 		return fateOfID(was, flow, k)
 	}
 	if was != nil && flow.ownKeys && retyped(was.typesIn(scope), s.typesIn(scope), k.Scheme) {
@@ -181,6 +186,8 @@ func changed(was, is msgkey.Options, scheme string) string {
 		{"xml_paths", scheme == msgkey.XML, slices.Equal(was.XMLPaths, is.XMLPaths)},
 		{"key_headers", scheme == msgkey.Headers, slices.Equal(was.KeyHeaders, is.KeyHeaders)},
 		{"with_record_key", slices.Contains(readersOf("with_record_key"), scheme), was.WithRecordKey == is.WithRecordKey},
+		{"record-key", true, was.AnyRecordKey == is.AnyRecordKey},
+		{"the headers", scheme == msgkey.JSON && (was.JSONWithHeaders || is.JSONWithHeaders), slices.Equal(was.KeyHeaders, is.KeyHeaders)},
 		{"invoice_date", invoice || scheme == msgkey.FatturaPA || scheme == msgkey.KSeF, was.InvoiceDate == is.InvoiceDate},
 		{"file_pattern", scheme == msgkey.SFTP, was.FilePattern == is.FilePattern},
 		{"oftp1", scheme == msgkey.OFTP2, was.OFTP1Dates == is.OFTP1Dates},

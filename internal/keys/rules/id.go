@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/topics"
 )
 
 // The places of an ID besides JSON pointers.
@@ -16,22 +17,26 @@ const (
 	IDHeader      = "header:" // followed by a name
 	IDCloudEvents = "cloudevents"
 	IDContent     = "content"
+	IDRecordKey   = string(topics.TenantRecordKey)
+	IDDebezium    = msgkey.Debezium
 )
 
 // IDForms lists them for help texts and errors.
-const IDForms = "dedup-key, a JSON pointer such as /id, header:NAME, cloudevents or content"
+const IDForms = "dedup-key, a JSON pointer such as /id, header:NAME, record-key, cloudevents, debezium or content"
 
-// ID is an entry of topics.ids: where the records of one topic have their ID.
+// ID says where the records of one topic have their ID.
 type ID struct {
-	Extractor   string
-	Fields      []string // JSON pointers or header names, which form the ID together
-	AfterHeader bool     // a dedup-key header takes precedence
+	Extractor     string
+	Fields        []string // JSON pointers or header names, which form the ID together
+	Headers       []string // further parts beside JSON pointers
+	WithRecordKey bool     // the record key is a further part, unless it is null or empty
+	AfterHeader   bool     // a dedup-key header takes precedence
 }
 
 // dedupKeyFirst is the start of "dedup-key or /id". A comma saves the quotes in a shell.
 var dedupKeyFirst = regexp.MustCompile(`(?i)^dedup-key(\s+or\s+|\s*,\s*)`)
 
-// ParseID reads an entry of topics.ids.
+// ParseID reads the member id of an entry.
 func ParseID(text string) (ID, error) {
 	text = strings.TrimSpace(text)
 	first := dedupKeyFirst.FindString(text)
@@ -42,27 +47,58 @@ func ParseID(text string) (ID, error) {
 			return ID{}, err
 		}
 	}
-	if id.AfterHeader && id.Extractor == msgkey.Header {
-		return ID{}, errors.New("dedup-key is named twice")
+	switch onlyRecordKey := id.Extractor == ""; {
+	case onlyRecordKey && first == "":
+		id = ID{Extractor: msgkey.RecordKey}
+	case onlyRecordKey && strings.Contains(first, ","):
+		id = ID{Extractor: msgkey.Header, WithRecordKey: true}
+	}
+
+	if err := id.check(); err != nil {
+		return ID{}, err
+	}
+	return id, nil
+}
+
+func (id ID) check() error {
+	switch {
+	case id.Extractor == "":
+		return errors.New("record-key cannot stand in for dedup-key; for both together write dedup-key,record-key")
+	case id.AfterHeader && id.Extractor == msgkey.Header:
+		return errors.New("dedup-key is named twice")
+	case id.AfterHeader && id.Extractor == msgkey.Debezium:
+		return errors.New("debezium must stand alone")
+	case id.WithRecordKey && (id.Extractor == msgkey.CE || id.Extractor == msgkey.Debezium):
+		return errors.New("record-key cannot join cloudevents or debezium; leave it out")
 	}
 
 	_, err := id.options(msgkey.CurrentVersion()).NewChain(id.Extractors()...)
 	if refused, ok := errors.AsType[*msgkey.OptionError](err); ok {
-		return ID{}, errors.New(refused.Why)
+		return errors.New(refused.Why)
 	}
-	return id, err
+	return err
 }
 
 // add reads one part of a list.
 func (id *ID) add(part string) error {
 	extractor, field, err := parseIDPart(part)
+	isRepeated := slices.Contains(id.Fields, field) || slices.Contains(id.Headers, field)
 	switch {
 	case err != nil:
 		return err
-	case slices.Contains(id.Fields, field):
+	case isRepeated, extractor == msgkey.RecordKey && id.WithRecordKey:
 		return fmt.Errorf("%.100s is named twice", part)
-	case id.Extractor != "" && (extractor != id.Extractor || field == ""):
-		return errors.New("only several pointers, or several headers, can form one ID, and only dedup-key can come before another place")
+	case extractor == msgkey.RecordKey:
+		id.WithRecordKey = true
+		return nil
+	case id.Extractor != "" && (field == "" || len(id.Fields) == 0):
+		return errors.New("only several pointers, headers and record-key can form one ID, and only dedup-key can come before another place")
+	case extractor == msgkey.Headers && id.Extractor == msgkey.JSON:
+		id.Headers = append(id.Headers, field)
+		return nil
+	case extractor == msgkey.JSON && id.Extractor == msgkey.Headers:
+		id.Headers = id.Fields
+		id.Fields = nil
 	}
 
 	id.Extractor = extractor
@@ -94,8 +130,10 @@ func parseIDPart(part string) (extractor, field string, err error) {
 		return msgkey.CE, "", nil
 	case word == IDContent:
 		return msgkey.Content, "", nil
-	case word == "record-key", word == msgkey.Debezium:
-		return "", "", errors.New("that needs a topic with a fixed scope, and a rule under flows")
+	case word == IDRecordKey:
+		return msgkey.RecordKey, "", nil
+	case word == IDDebezium:
+		return msgkey.Debezium, "", nil
 	}
 
 	if pointer, ok := PointerFor(part); ok {
@@ -129,8 +167,18 @@ func (id ID) String() string {
 		place = IDCloudEvents
 	case msgkey.Content:
 		place = IDContent
+	case msgkey.Debezium:
+		place = IDDebezium
+	case msgkey.RecordKey:
+		return IDRecordKey
 	}
 
+	for _, name := range id.Headers {
+		place += "," + IDHeader + name
+	}
+	if id.WithRecordKey {
+		place += "," + IDRecordKey
+	}
 	if id.AfterHeader {
 		return IDDedupKey + " or " + place
 	}
@@ -149,8 +197,11 @@ func (id ID) Extractors() []string {
 }
 
 func (id ID) options(v msgkey.Version) msgkey.Options {
+	o := msgkey.Options{Version: v, KeyHeaders: id.Fields, AnyRecordKey: id.WithRecordKey}
 	if id.Extractor == msgkey.JSON {
-		return msgkey.Options{Version: v, JSONPointers: id.Fields}
+		o.JSONPointers = id.Fields
+		o.KeyHeaders = id.Headers
+		o.JSONWithHeaders = len(id.Headers) > 0
 	}
-	return msgkey.Options{Version: v, KeyHeaders: id.Fields}
+	return o
 }

@@ -21,6 +21,10 @@ func TestSpellingsOfAnID(t *testing.T) {
 		"dedup-key,/id":               "dedup-key or /id",
 		"dedup-key OR content":        "dedup-key or content",
 		"CloudEvents":                 "cloudevents",
+		"record-key,header:a,/b,/c":   "/b,/c,header:a,record-key",
+		"record-key,dedup-key":        "dedup-key,record-key",
+		"dedup-key,/id,Record-Key":    "dedup-key or /id,record-key",
+		"record-key":                  "record-key",
 	} {
 		id, err := rules.ParseID(written)
 		require.NoError(t, err, written)
@@ -35,21 +39,23 @@ func TestSpellingsOfAnID(t *testing.T) {
 func TestMistakesInAnID(t *testing.T) {
 	t.Parallel()
 	for written, advice := range map[string]string{
-		"":                       "write dedup-key",
-		"$.order.id":             "/order/id",
-		"/":                      "content",
-		"header:":                "name the header",
-		"/a,":                    "write dedup-key",
-		"/a,/a":                  "twice",
-		"dedup-key or dedup-key": "twice",
-		"/a /b":                  "comma",
-		"/a or /b":               "only dedup-key",
-		"/a or dedup-key":        "only dedup-key",
-		"/a,dedup-key":           "only dedup-key",
-		"/a,header:b":            "only several pointers",
-		"content,content":        "only several pointers",
-		"record-key":             "fixed scope",
-		"/a~2":                   "~",
+		"":                        "write dedup-key",
+		"$.order.id":              "/order/id",
+		"/":                       "content",
+		"header:":                 "name the header",
+		"/a,":                     "write dedup-key",
+		"/a,/a":                   "twice",
+		"dedup-key or dedup-key":  "twice",
+		"/a /b":                   "comma",
+		"/a or /b":                "only dedup-key",
+		"/a or dedup-key":         "only dedup-key",
+		"/a,dedup-key":            "only dedup-key",
+		"content,header:b":        "only several pointers",
+		"content,content":         "only several pointers",
+		"record-key,record-key":   "twice",
+		"dedup-key or record-key": "dedup-key,record-key",
+		"cloudevents,record-key":  "leave it out",
+		"/a~2":                    "~",
 	} {
 		_, err := rules.ParseID(written)
 		require.ErrorContains(t, err, advice, written)
@@ -59,12 +65,12 @@ func TestMistakesInAnID(t *testing.T) {
 // listedSet returns a hub whose topic orders has an entry.
 func listedSet(t *testing.T, entry string, own ...rules.Rule) *rules.Set {
 	t.Helper()
-	id, err := rules.ParseID(entry)
+	e, err := rules.ParseEntry(entry)
 	require.NoError(t, err)
 	set, err := rules.Preset{Hub: true, Channels: []string{"as2"}, Splits: true}.New(own, true)
 	require.NoError(t, err)
 
-	return set.WithIDs(rules.IDs{"orders": id}, setting.Place{Name: "test"})
+	return set.WithEntries(rules.Entries{"orders": e}, setting.Place{Name: "test"})
 }
 
 func written[T any](value T) rules.Setting[T] { return rules.Setting[T]{Value: value, Set: true} }
@@ -83,6 +89,7 @@ func TestAnEntryChoosesTheKey(t *testing.T) {
 	t.Parallel()
 	const event = `{"specversion":"1.0","source":"s","id":"m-1","type":"t","no":7}`
 	both := map[string]string{"dedup-key": "k-1", "message-id": "h-1"}
+	keyed := map[string]string{"dedup-key": "k-1", ":record-key": "r/1"}
 
 	for _, c := range []struct {
 		entry, value string
@@ -100,6 +107,14 @@ func TestAnEntryChoosesTheKey(t *testing.T) {
 		{entry: "cloudevents", value: event, headers: map[string]string{"content-type": "application/cloudevents+json"}, key: "ce:s/m-1"},
 		{entry: "dedup-key or /id", value: event, headers: both, key: "hdr:k-1"},
 		{entry: "dedup-key or /id", value: event, key: "json:m-1"},
+		{entry: "/id,header:message-id", value: event, headers: both, key: "json:h-1/m-1"},
+		{entry: "/id,header:other", value: event, headers: both, code: "headers.missing"},
+		{entry: "/id,record-key", value: event, headers: keyed, key: "json:r%2F1/m-1"},
+		{entry: "/id,record-key", value: event, key: "json:m-1"},
+		{entry: "dedup-key,record-key", value: event, headers: keyed, key: "headers:r%2F1/k-1"},
+		{entry: "dedup-key,record-key", value: event, headers: both, key: "hdr:k-1"},
+		{entry: "/a/1/b,/c/d", value: `{"a":[0,{"b":1}],"c":{"x":{"d":3},"\u0064":2}}`, key: "json:1/2"},
+		{entry: "/c/d", value: `{"c":{"d":1,"d":2}}`, code: "json.duplicate_member"},
 	} {
 		keyed := keyOn(listedSet(t, c.entry), "orders", c.value, c.headers)
 		require.Equal(t, c.code, keyed.Code, c.entry)

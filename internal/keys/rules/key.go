@@ -31,9 +31,18 @@ func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
 // Key returns the record's key, ledger scope and settings. If extraction fails, it returns
 // a reason code and the settings of the rules without key. header looks up a header as in
 // msgkey.Message.
-func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) (keyed ledger.Keyed) {
+func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
+	m := borrow(value, header)
+	defer release(m)
+	return k.KeyMessage(s, m)
+}
+
+// KeyMessage is Key for a message after Reset, which it may point at a container's content.
+func (k Keyer) KeyMessage(s topics.Scope, m *msgkey.Message) (keyed ledger.Keyed) {
+	value := m.Value
+	header := m.Header
 	set := k.setAt(s, k.firstSeen)
-	read := reading{topic: k.topic}
+	read := reading{topic: k.topic, message: m}
 	keyed = set.keyRecord(&read, s, value, header)
 
 	if read.listed {
@@ -59,6 +68,12 @@ func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back i
 // messages keep their buffers between records.
 var messages = sync.Pool{New: func() any { return &msgkey.Message{} }}
 
+func borrow(value []byte, header split.Lookup) *msgkey.Message {
+	m := messages.Get().(*msgkey.Message)
+	m.Reset(value, header)
+	return m
+}
+
 func release(m *msgkey.Message) {
 	m.Reset(nil, nil) // the pool must not keep a payload alive
 	messages.Put(m)
@@ -71,7 +86,8 @@ func (s *Set) key(of topics.Scope, value []byte, header split.Lookup) ledger.Key
 
 // reading holds the options of one call of keyRecord, and what addOlder needs of that call.
 type reading struct {
-	topic   string // the raw topic, or ""
+	topic   string          // the raw topic, or ""
+	message *msgkey.Message // of the value and header, if the caller has one
 	noHash  bool
 	opensAs msgkey.Version // if not 0, packages are opened as by this later version
 
@@ -109,9 +125,12 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 		defer s.changedKeys.flows.Put(flow)
 	}
 
-	m := messages.Get().(*msgkey.Message)
-	defer release(m)
-	m.Reset(value, header)
+	m := read.message
+	read.message = nil // it serves one call
+	if m == nil {
+		m = borrow(value, header)
+		defer release(m)
+	}
 
 	var c content
 	found, code := flow.read(m, &c, read.opensAs)

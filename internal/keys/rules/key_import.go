@@ -39,7 +39,7 @@ func (f *Flow) Imported(full string) ledger.Key {
 // gets on a listed topic. It returns any other key as it is, and so it does if the ID has several parts.
 func (f *Flow) WithScheme(key string) string {
 	id, isBare := strings.CutPrefix(key, "hdr:")
-	hasOneField := len(f.with.JSONPointers)+len(f.with.KeyHeaders) == 1
+	hasOneField := len(f.with.JSONPointers)+len(f.with.KeyHeaders) == 1 && !f.with.AnyRecordKey
 
 	if isBare && f.Listed && hasOneField && len(f.Extractors) == 1 {
 		return f.Extractors[0] + ":" + id

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/ledger"
@@ -12,67 +13,117 @@ import (
 )
 
 // A listed topic has an entry in topics.ids. For its records, the entry replaces the extractors,
-// their options and the aliases of every flow. All other settings still come from the flow.
+// their options and the aliases of every flow, and no built-in window of a format applies. All
+// settings that the entry lacks still come from the flow.
 
-// IDs are the entries of topics.ids, by raw topic.
+// IDs are the members id of the entries of topics.ids, by raw topic.
 type IDs map[string]ID
 
-// idTexts are IDs as the ledger stores them. They are read-only.
+// idTexts are Entries as the ledger stores them. They are read-only.
 type idTexts map[string]string
 
-// of returns a topic's entry, or "". An entry also covers the names that topics.Succeeds accepts, so
-// that a mirror's dr.orders has the ID of orders. The longest name wins.
-func (t idTexts) of(topic string) string {
-	for more := len(t) > 0; more; _, topic, more = strings.Cut(topic, ".") {
-		if text, listed := t[topic]; listed {
+// parseStored reads a text that Entry.String has made or idTexts.check has passed, or "".
+func parseStored(text string) *Entry {
+	e, err := ParseEntry(text)
+	if err != nil {
+		return &Entry{}
+	}
+	return &e
+}
+
+func (t idTexts) parsed() Entries {
+	entries := Entries{}
+	for topic, text := range t {
+		entries[topic] = *parseStored(text)
+	}
+	return entries
+}
+
+// parsed is parseStored with a cache. The result is read-only.
+func (s *Set) parsed(text string) *Entry { return s.readers.entries.get([]byte(text), parseStored) }
+
+// entryText returns the entry that covers a topic, or "". An entry without a tenant also covers the
+// names that topics.Succeeds accepts, so that a mirror's dr.orders has the ID of orders. The longest
+// name wins. One with a tenant does not, because raw-ingest.orders is no mirror of orders.
+func (s *Set) entryText(topic string) string {
+	if text, listed := s.ids[topic]; listed || len(s.ids) == 0 {
+		return text
+	}
+	for more := true; more; {
+		_, topic, more = strings.Cut(topic, ".")
+		if text, listed := s.ids[topic]; listed && s.parsed(text).Tenant == "" {
 			return text
 		}
 	}
 	return ""
 }
 
-func (t idTexts) parsed() IDs {
-	ids := IDs{}
-	for topic, text := range t {
-		ids[topic], _ = ParseID(text) // see check
-	}
-	return ids
+// setEntries must be called before the set is shared.
+func (s *Set) setEntries(texts idTexts, at setting.Place) {
+	s.ids = texts
+	s.idsAt = at
+	s.routing = sync.OnceValue(func() *topics.Entries { return new(s.entries().Routing()) })
 }
 
-// WithIDs gives a set from New the entries of topics.ids, which are written at the given place.
-func (s *Set) WithIDs(ids IDs, at setting.Place) *Set {
+func (s *Set) entries() Entries {
+	entries := Entries{}
+	for topic, text := range s.ids {
+		entries[topic] = *s.parsed(text)
+	}
+	return entries
+}
+
+// WithEntries gives a set from New the entries of topics.ids, which are written at the given place.
+func (s *Set) WithEntries(entries Entries, at setting.Place) *Set {
 	texts := idTexts{}
-	for topic, id := range ids {
-		texts[topic] = id.String()
+	for topic, e := range entries {
+		texts[topic] = e.String()
 	}
 
 	for _, version := range s.versions {
-		version.ids = texts
-		version.idsAt = at
+		version.setEntries(texts, at)
 	}
 	return s
 }
 
-// IDs returns the entries in use.
-func (s *Set) IDs() IDs { return s.inUse().ids.parsed() }
+// Route returns a copy of a router that always has the entries in use. s comes from WithEntries.
+func (s *Set) Route(router *topics.Router) *topics.Router {
+	return router.Following(func() *topics.Entries { return s.inUse().routing() })
+}
+
+// Entries returns the entries in use.
+func (s *Set) Entries() Entries { return s.inUse().entries() }
+
+// Entry returns the entry in use that covers a topic.
+func (s *Set) Entry(topic string) (Entry, bool) {
+	s = s.inUse()
+	text := s.entryText(topic)
+	return *s.parsed(text), text != ""
+}
+
+// IDs returns the IDs of the entries in use.
+func (s *Set) IDs() IDs { return s.Entries().IDs() }
 
 // ListedTopics returns the topics of the entries, sorted.
 func (ids IDs) ListedTopics() []string { return slices.Sorted(maps.Keys(ids)) }
 
-// ID returns the entry in use that covers a topic.
+// ID returns the ID of the entry in use that covers a topic.
 func (s *Set) ID(topic string) (ID, bool) {
-	id, err := ParseID(s.inUse().ids.of(topic))
-	return id, err == nil
+	e, listed := s.Entry(topic)
+	return e.ID, listed
 }
 
 // ErrNotFiltered refuses a topic that a user has named, because a mistyped one would give other keys.
 var ErrNotFiltered = errors.New("names no topic that this hub filters")
 
 // TopicFor checks a topic that a user has named, which may be "". It returns the name for FlowOn and
-// OnTopic: none for a topic with a fixed scope, whose flow says where its ID is.
+// OnTopic: none for a topic whose fixed scope comes from no entry, because its flow says where its ID is.
 func (s *Set) TopicFor(router *topics.Router, topic string) (string, error) {
 	if topic == "" {
 		return "", nil
+	}
+	if e, _ := s.Entry(topic); e.Tenant != "" {
+		return topic, nil
 	}
 	if _, fixed := router.FixedScope(topic); fixed {
 		return "", nil
@@ -90,7 +141,7 @@ func (s *Set) FlowOn(topic, scope string) (*Flow, bool) {
 }
 
 func (s *Set) flowOn(topic string, scope []byte) (*Flow, bool) {
-	id := s.ids.of(topic)
+	id := s.entryText(topic)
 	if id == "" {
 		return s.flowOf(scope)
 	}
@@ -103,11 +154,26 @@ func (s *Set) flowOn(topic string, scope []byte) (*Flow, bool) {
 // resolveListed is resolve for a scope that a space and an entry follow.
 func (s *Set) resolveListed(scopeAndID string) *Flow {
 	scope, text, _ := strings.Cut(scopeAndID, " ")
-	id, err := ParseID(text)
-	if err != nil { // the scope has a space
+	e := s.parsed(text)
+	if e.ID.Extractor == "" { // the scope has a space
 		return nil
 	}
-	return s.resolveWith(scope, &id)
+	return s.resolveWith(scope, e)
+}
+
+// applyEntry completes the flow of a listed topic. clock is the rule that has decided window_clock.
+func (f *Flow) applyEntry(e *Entry, clock *Rule) {
+	f.Listed = true
+	f.Extractors = e.ID.Extractors()
+	f.Aliases = nil
+	f.with = e.ID.options(f.set.version)
+
+	if e.Window > 0 || e.WindowClock != "" {
+		f.entry = e.asRule(f.set.idsAt)
+	}
+	if e.WindowClock != "" && clock.yieldsToEntry() {
+		f.RecordClock = e.WindowClock == ClockRecord
+	}
 }
 
 // OnTopic returns a Keyer for the records of a raw topic, which may be "".
@@ -120,7 +186,13 @@ func (k Keyer) OnTopic(topic string) Keyer {
 func (k Keyer) ForTopic(topic string) topics.Keyer { return k.OnTopic(topic) }
 
 // Listed reports whether the topic of OnTopic has an entry.
-func (k Keyer) Listed() bool { return k.set.inUse().ids.of(k.topic) != "" }
+func (k Keyer) Listed() bool { return k.set.inUse().entryText(k.topic) != "" }
+
+// HasTenant reports whether that entry says where the tenant is.
+func (k Keyer) HasTenant() bool {
+	e, _ := k.set.Entry(k.topic)
+	return e.Tenant != ""
+}
 
 // flow returns the flow that the rules in use give a scope on the Keyer's topic.
 func (k Keyer) flow(s topics.Scope) (*Flow, bool) { return k.set.FlowOn(k.topic, s.String()) }

@@ -102,15 +102,14 @@ func (f *Flow) addContentAlias(keyed *ledger.Keyed, m *msgkey.Message) {
 		return
 	}
 	sum := keyed.CanonicalSHA256
-	if f.with.WithRecordKey {
-		var row []byte
-		if m.Header != nil {
-			row, _ = m.Header(msgkey.HeaderRecordKey, 0)
-		}
-		if len(row) == 0 {
-			return
-		}
+	var row []byte
+	if m.Header != nil && (f.with.WithRecordKey || f.with.AnyRecordKey) {
+		row, _ = m.Header(msgkey.HeaderRecordKey, 0)
+	}
+	if len(row) > 0 {
 		sum = sha256.Sum256(append(sum[:], row...))
+	} else if f.with.WithRecordKey {
+		return
 	}
 	alias := msgkey.Content + ":sha256:" + hex.EncodeToString(sum[:])
 	if alias != keyed.Key.Key && !slices.Contains(keyed.Aliases, alias) && len(keyed.Aliases) < ledger.MaxAliases {

@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/doctype"
+	"dedupledger/topics"
 )
 
 // maxRules bounds memory: each cached scope holds one bit per rule.
@@ -25,6 +26,7 @@ type Set struct {
 	ids         idTexts
 	idsAt       setting.Place
 	listedFlows cache[*Flow] // by scope and entry
+	routing     func() *topics.Entries
 
 	ignoresInvalid bool // set by Follow; see key_missing.go
 
@@ -65,6 +67,7 @@ type Set struct {
 type readers struct {
 	chains   cache[*chains]          // by extractors and their options
 	catalogs cache[*doctype.Catalog] // by key version and types
+	entries  cache[*Entry]           // by their text
 }
 
 // compiled is a pointer, so that replaced sets can share their rules.
@@ -226,6 +229,15 @@ func (s *Set) Windows() (shortest, longest Setting[time.Duration]) {
 			break // nothing gets past this rule
 		}
 	}
+
+	if own := s.shortestOfEntries(); own.Set && (!shortest.Set || own.Value < shortest.Value) {
+		shortest = own
+	}
+	for _, text := range s.ids {
+		if window := s.parsed(text).Window; window > longest.Value {
+			longest = Setting[time.Duration]{window, true, s.idsAt}
+		}
+	}
 	return shortest, longest
 }
 
@@ -247,8 +259,8 @@ func (s *Set) flowOf(scope []byte) (*Flow, bool) {
 // resolve reads all rules for a scope; nil means that it is unknown.
 func (s *Set) resolve(scope string) *Flow { return s.resolveWith(scope, nil) }
 
-// resolveWith is resolve for a topic whose entry is id, unless that is nil.
-func (s *Set) resolveWith(scope string, id *ID) *Flow {
+// resolveWith is resolve for a topic whose entry is listed, unless that is nil.
+func (s *Set) resolveWith(scope string, listed *Entry) *Flow {
 	s.keysIndexed.Do(s.indexKeys)
 
 	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), hashed: newBitset(len(s.rules)), chosen: noneChosen()}
@@ -257,6 +269,9 @@ func (s *Set) resolveWith(scope string, id *ID) *Flow {
 	for i := range s.rules {
 		r := &s.rules[i]
 		if i < len(s.rules)-1 && !r.match.match(scope) {
+			continue
+		}
+		if r.keyed && listed != nil && r.At == builtinPlace() { // the window of a format
 			continue
 		}
 		if r.keyed {
@@ -277,7 +292,7 @@ func (s *Set) resolveWith(scope string, id *ID) *Flow {
 		with.take(i, &r.Rule)
 		f.chosen.take(i, &r.Rule)
 	}
-	if !known {
+	if !known && (listed == nil || listed.Tenant == "") {
 		return nil
 	}
 	f.Extractors, f.Aliases = s.rules[chain].Extractors.Value, s.rules[aliases].Aliases.Value
@@ -285,11 +300,8 @@ func (s *Set) resolveWith(scope string, id *ID) *Flow {
 	windows.apply(f, s.rules)
 	f.with = with.of(s.rules)
 	f.with.Version = s.version
-	if id != nil {
-		f.Listed = true
-		f.Extractors = id.Extractors()
-		f.Aliases = nil
-		f.with = id.options(s.version)
+	if listed != nil {
+		f.applyEntry(listed, &s.rules[windows.clock].Rule)
 	}
 
 	settings := fmt.Appendf(nil, "%#v %q %q", f.with, f.Extractors, f.Aliases)

@@ -77,6 +77,21 @@ func (s *Set) ShortestOnLedgerClock() (shortest Setting[time.Duration]) {
 			break // nothing gets past this rule
 		}
 	}
+	if own := s.shortestOfEntries(); own.Set && (!shortest.Set || own.Value < shortest.Value) {
+		return own
+	}
+	return shortest
+}
+
+// shortestOfEntries leaves out the entries of topics.ids that also set the records' clock.
+func (s *Set) shortestOfEntries() (shortest Setting[time.Duration]) {
+	for _, text := range s.ids {
+		e := s.parsed(text)
+		isShorter := !shortest.Set || e.Window < shortest.Value
+		if e.Window > 0 && isShorter && e.WindowClock != ClockRecord {
+			shortest = Setting[time.Duration]{e.Window, true, s.idsAt}
+		}
+	}
 	return shortest
 }
 

@@ -26,7 +26,7 @@ func NewEvaluator(cfg *config.Config, set *rules.Set) (*processor.Evaluator, err
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, fmt.Errorf("compiling the topic settings: %w", err)
 	}
-	e := &processor.Evaluator{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}
+	e := &processor.Evaluator{Router: set.Route(router), Input: input, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}
 	if !cfg.SchemaRegistry.URL.Empty() {
 		e.Values = avroValues{avro.NewDecoder((*avro.Registry)(&cfg.SchemaRegistry)), set}
 	}

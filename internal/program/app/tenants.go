@@ -57,6 +57,11 @@ func hasTopic(c *config.Config, tenant string) bool {
 	if !allFixed || tenant == topics.DefaultTenant {
 		return true
 	}
+	for topic := range c.Topics.IDs {
+		if e, _ := c.Entry(topic); e.Tenant != topics.TenantNone {
+			return true
+		}
+	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(c.Topics.Scopes)), func(scope string) bool { return ledger.Tenant(scope) == tenant })
 }
 

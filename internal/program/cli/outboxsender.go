@@ -125,8 +125,7 @@ func (s *outboxSender) authorization(partner string) (http.Header, error) {
 func scopeRule(cfg *config.Config) (func(topic string) bool, error) {
 	router, err := cfg.Router()
 	return func(topic string) bool {
-		_, fixed := router.FixedScope(topic)
-		return router.IsRaw(topic) && !fixed && cfg.Topics.ScopeFrom[0] != topics.ScopeFromHeader
+		return router.IsRaw(topic) && router.NamesScope(topic) && cfg.Topics.ScopeFrom[0] != topics.ScopeFromHeader
 	}, err
 }
 

@@ -64,7 +64,8 @@ func (f *reviewFlags) query(c *cobra.Command) (url.Values, error) {
 // because a newer server may have codes that this program lacks.
 func checkReasonCode(c *cobra.Command, code string) error {
 	known := slices.Concat(topics.ValueCodes(), topics.SplitCodes(), []string{
-		"", topics.CodeScopeMalformed, topics.CodeTenantMismatch, topics.CodeFedByAPI, topics.CodeFlowUnknown, topics.CodeRecordTooLarge,
+		"", topics.CodeScopeMalformed, topics.CodeTenantMissing, topics.CodeTenantMismatch,
+		topics.CodeFedByAPI, topics.CodeFlowUnknown, topics.CodeRecordTooLarge,
 		topics.CodeOutputRejected, topics.CodeLedgerRejected, ledger.ReasonAlias, ledger.ReasonReverted, ledger.ReasonRejected, ledger.ReasonOtherDocument,
 		ledger.ReasonOtherSyntax, ledger.ReasonSameBody, ledger.ReasonEqualFile, ledger.ReasonLate, review.Changed,
 		topics.CodeFileTooLarge, topics.CodeFileUnreadable,

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/topics"
 )
 
@@ -24,11 +25,24 @@ func NewScopeReader(c *config.Config, router *topics.Router) ScopeReader {
 			return route.Scope.String()
 		}
 
-		scope, err := topics.ParseScope(string(input.Scope(rec)))
+		text := string(input.Scope(rec))
+		if !route.NamesScope() {
+			text = scopeOfTenant(route, rec)
+		}
+		scope, err := topics.ParseScope(text)
 		namesAnotherTenant := route.Tenant != "" && route.Tenant != scope.Tenant
 		if err != nil || namesAnotherTenant {
 			return ""
 		}
 		return scope.String()
 	}
+}
+
+// scopeOfTenant returns "" if the tenant is missing, or in an Avro value.
+func scopeOfTenant(route *topics.Route, rec *kgo.Record) string {
+	tenant, _ := route.TenantOf(rec, &msgkey.Message{Value: rec.Value})
+	if len(tenant) == 0 {
+		return ""
+	}
+	return topics.TenantName(tenant) + ":" + route.Flow
 }

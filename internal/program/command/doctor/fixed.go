@@ -70,7 +70,8 @@ func (p *checker) judgeChangelogs(set *rules.Set) (fs Findings) {
 	}
 	for _, topic := range slices.Sorted(maps.Keys(p.report.Settings)) {
 		if scope, fixed := p.router.FixedScope(topic); fixed {
-			flow, _ := set.Flow(scope.String())
+			listed, _ := set.TopicFor(p.router, topic) // it is filtered
+			flow, _ := set.FlowOn(listed, scope.String())
 			c := Changelog{Topic: topic, Settings: p.report.Settings[topic], Flow: flow}
 			fs = append(fs, c.Judge()...)
 		}

@@ -64,7 +64,7 @@ func MostlyInvalid(ctx context.Context, q Querier, router *topics.Router) (fs Fi
 // afterFix says what to do with a topic's dead letters.
 func afterFix(router *topics.Router, topic, code string) string {
 	redrive := "dedup redrive --reason-code " + code + " --reason ..."
-	if _, fixed := router.FixedScope(topic); fixed {
+	if !router.NamesScope(topic) {
 		return "Then have the producer send the records again, and dismiss the dead letters. " + redrive + " --write-to-source appends them to " +
 			topic + " instead, where its other consumers get them twice; it refuses a compacted topic."
 	}
@@ -99,6 +99,7 @@ func Fix(code string) string {
 	byCode := map[string]string{
 		topics.CodeScopeMalformed: "The records do not name tenant:flow. Correct their producer. Only if the record key means something else and all records are one tenant's, " +
 			"give the topic a fixed scope with dedup init TOPIC --scope TENANT:CHANNEL, topics.scopes or topics.scope_from: [topic]; dedup try TOPIC shows how.",
+		topics.CodeTenantMissing:  "The records have no tenant where their topic's entry in topics.ids expects one. Correct their producer, or tenant in that entry.",
 		topics.CodeTenantMismatch: "The records name another tenant than their topic. Correct the producer or topics.tenant_from_topic.",
 		topics.CodeFlowUnknown:    "No rule matches the records' scope. Add one under flows.",
 		ledger.CodeFedByAPI:       "The API feeds this flow. Use another flow, or set entry: both.",

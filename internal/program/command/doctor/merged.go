@@ -72,7 +72,11 @@ func (m *MergedTenants) atRisk(topic string) *fixedTopic {
 	if !fixed || !IsRawIngest(m.Config, topic) {
 		return nil
 	}
-	flow, known := m.Rules.Flow(scope.String())
+	if e, _ := m.Rules.Entry(topic); e.ID.WithRecordKey && e.Tenant != "" {
+		return nil
+	}
+	listed, _ := m.Rules.TopicFor(m.Router, topic) // it is filtered
+	flow, known := m.Rules.FlowOn(listed, scope.String())
 	if !known || flow.ReadsChanges() || slices.Contains(flow.Extractors, msgkey.RecordKey) || m.joinsRecordKey(scope) {
 		return nil
 	}

@@ -98,6 +98,22 @@ func chooseRaw(router *topics.Router, named string, existing []string) (string, 
 	}
 }
 
+// nameTenant is nameScope for a topic whose entry says where the tenant is.
+func (s *sender) nameTenant(scope topics.Scope) error {
+	r := s.route
+	switch name, inHeader := r.TenantFrom.Header(); {
+	case r.TenantFrom.InValue():
+		return badChoice("the records of %s have their tenant in %s, which this command cannot set; use a Kafka producer", r.Raw, r.TenantFrom)
+	case scope.Flow != r.Flow:
+		return badChoice("--scope: every record of %s has the flow %s", r.Raw, r.Flow)
+	case inHeader:
+		s.headers = append(slices.Clone(s.Headers), kgo.RecordHeader{Key: name, Value: []byte(scope.Tenant)})
+	default:
+		s.key = []byte(scope.Tenant)
+	}
+	return nil
+}
+
 // nameScope puts the scope where the filter reads it. It is never guessed, because a wrong one
 // would deliver the files to another tenant.
 func (s *sender) nameScope(scope topics.Scope) error {
@@ -111,6 +127,10 @@ func (s *sender) nameScope(scope topics.Scope) error {
 		return badChoice("name the files' tenant and flow, as in --scope acme:as2")
 	case r.Tenant != "" && r.Tenant != scope.Tenant:
 		return badChoice("--scope: %s belongs to the tenant %s", r.Raw, r.Tenant)
+	case !r.NamesScope():
+		if err := s.nameTenant(scope); err != nil {
+			return err
+		}
 	default:
 		if s.key = []byte(scope.String()); slices.Contains(s.Config.Topics.ScopeFrom, topics.ScopeFromHeader) {
 			s.headers = append(slices.Clone(s.Headers), kgo.RecordHeader{Key: s.input.Name(topics.HeaderScope), Value: s.key})

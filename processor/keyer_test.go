@@ -1,0 +1,13 @@
+package processor
+
+import (
+	"dedupledger/internal/core/msgkey"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+func (k headerKey) HasTenant() bool { return false }
+
+func (k headerKey) KeyMessage(s topics.Scope, m *msgkey.Message) ledger.Keyed {
+	return k.Key(s, m.Value, m.Header)
+}
