@@ -34,7 +34,6 @@ type arrival struct {
 	status      string // of those records, if it matters
 	held        string // the status of its one record in duplicates or dead-letter, if it matters
 	headers     []kgo.RecordHeader
-	age         time.Duration
 	unsplit     bool
 	action      string // a command that is then run on its record
 	outlived    bool   // the next file comes over a second later
@@ -47,13 +46,12 @@ func heldAsResend(value string) arrival  { return heldBack(value).heldAs("SEEN")
 func heldForReview(value string) arrival { return heldBack(value).heldAs("DRIFT") }
 func deadLettered(value string) arrival  { return heldBack(value).heldAs("INVALID") }
 
-func (a arrival) on(flow string) arrival         { a.flow = flow; return a }
-func (a arrival) as(status string) arrival       { a.status = status; return a }
-func (a arrival) heldAs(status string) arrival   { a.held = status; return a }
-func (a arrival) aged(age time.Duration) arrival { a.age = age; return a }
-func (a arrival) then(action string) arrival     { a.action = action; return a }
-func (a arrival) delivering(n int) arrival       { a.delivered = n; return a }
-func (a arrival) thenWait() arrival              { a.outlived = true; return a }
+func (a arrival) on(flow string) arrival       { a.flow = flow; return a }
+func (a arrival) as(status string) arrival     { a.status = status; return a }
+func (a arrival) heldAs(status string) arrival { a.held = status; return a }
+func (a arrival) then(action string) arrival   { a.action = action; return a }
+func (a arrival) delivering(n int) arrival     { a.delivered = n; return a }
+func (a arrival) thenWait() arrival            { a.outlived = true; return a }
 
 func (a arrival) with(name, value string) arrival {
 	a.headers = append(slices.Clone(a.headers), kgo.RecordHeader{Key: name, Value: []byte(value)})
@@ -179,10 +177,6 @@ func remediesOfBuiltInFormats(t *testing.T) []remedy {
 		says: "Set key rules for", before: `"T:sftp", invoice_date: none`, after: `"T:*", invoice_date: none`,
 		limit: []arrival{letThrough(ubl("A", december)), letThrough(ubl("A", december)).on("sftp")},
 		cured: []arrival{heldBack(ubl("A", december)), letThrough(ubl("B", december)), heldBack(ubl("B", december)).on("sftp")},
-	}, {
-		says: "the records' clock", before: `"T:*", window: 10m`, after: `"T:*", window: 10m, window_clock: record`,
-		limit: []arrival{key(letThrough("on"), "1").aged(time.Hour), key(heldBack("on"), "1")},
-		cured: []arrival{key(letThrough("on"), "2").aged(time.Hour), key(heldBack("on"), "2").aged(55 * time.Minute), key(letThrough("on"), "2")},
 	}}
 }
 
@@ -269,7 +263,7 @@ func (h remedyHub) receive(t *testing.T, tenant, title string, files []arrival) 
 		}
 		h.arrivals[name] = a
 		h.sendPlain(t, topic, &kgo.Record{
-			Key: []byte(tenant + ":" + a.flow), Value: []byte(a.value), Headers: a.with("arrival", name).headers, Timestamp: time.Now().Add(-a.age),
+			Key: []byte(tenant + ":" + a.flow), Value: []byte(a.value), Headers: a.with("arrival", name).headers,
 		})
 		switch {
 		case a.outlived:

@@ -52,20 +52,42 @@ func (b *bundle) verdictsByAddress(t *testing.T) (all []string) {
 	return all
 }
 
-func TestLagUnderTheLedgerClockIsReported(t *testing.T) {
+func TestABacklogUnderTheLedgerClockHoldsNoMessageUnseen(t *testing.T) {
 	t.Parallel()
-	b, since := newBundle(t, setup{Partitions: 1, Flows: ledgerClockRule}), time.Now().Add(-3*time.Hour)
-	b.copyIn(t, slices.Concat(b.hourlyReports(since, 0), b.hourlyReports(since, 1)), false)
-	require.Contains(t, b.try(t, nil, "doctor").stdout, "window_clock: record")
+	o := operate(t, newBundle(t, setup{Partitions: 1, Flows: ledgerClockRule, Unprepared: true}), true)
+	raw := o.raw[0]
+	since := time.Now().Add(-4 * time.Hour)
+	at := func(minutes time.Duration) *kgo.Record { return o.report(1, 0, since.Add(minutes*time.Minute)) }
+	o.sendPlain(t, raw, at(0), at(9), at(60), at(61), at(120))
+	o.f = o.start(t, 0, oneSession)
+	o.outputsOf(t, raw)
+
+	var verdicts []string
+	for _, out := range o.outputsOf(t, raw, at(125), at(180)) { // these meet the stored row and items
+		verdicts = append(verdicts, strings.TrimSpace(out.Verdict.String()+" "+out.Reason))
+	}
+	const late, repeated = "DRIFT drift.after_window", "DRIFT drift.repeated"
+	require.Equal(t, []string{"NEW", "SEEN", late, repeated, late, repeated, late}, verdicts)
+
+	for _, offset := range []string{"2", "4", "6"} {
+		o.resent(t, "release", raw+"/0/"+offset)
+	}
+	require.Len(t, o.committedIn(t, o.clean[0]), 4)
+	require.Regexp(t, `warn +growth .* a month`, o.try(t, nil, "doctor").stdout)
+	o.f.term(t)
+}
+
+func TestAResendThatWaitedPastItsWindowIsHeld(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:reports", window: 2s}`})
 	f := b.start(t, 0, oneSession)
-	b.awaitDrained(t)
-	b.requireClean(t, 20)
-	require.Contains(t, f.text(t), "window_clock: record")
-	f.awaitMetric(t, "dedup_window_exceeded_timestamp_seconds", nil, func(n float64) bool { return n > 0 })
-	require.Contains(t, fmt.Sprint(f.asked(t, "/v1/status")), "window_clock: record")
-	said := b.try(t, nil, "doctor").stdout
-	require.Contains(t, said, "duplicates of acme:reports")
-	require.Regexp(t, `warn +growth .* a month`, said)
+	written := time.Now()
+	require.Equal(t, "NEW", b.verdictsOfPlain(t, b.raw[0], b.report(1, 0, written)))
+
+	b.awaitSQL(t, `select bool_and(expires_at < now() - interval '1 second') from dedup_ledger`)
+	require.Equal(t, "SEEN", b.verdictsOfPlain(t, b.raw[0], b.report(1, 0, written.Add(time.Second))))
+	require.Equal(t, "NEW", b.verdictsOfPlain(t, b.raw[0], b.report(1, 0, time.Now())))
+	f.term(t)
 }
 
 // The lost rows were over before they were filtered, and their resends are on another partition.

@@ -33,9 +33,10 @@ func (v Verdict) String() string {
 const (
 	ReasonAlias         = "alias"                // SEEN through an alias, or DRIFT through one under hash: raw
 	ReasonNotComparable = "hash.not_comparable"  // DRIFT: the bytes differ and the copies were hashed in different modes, so only a review can tell whether that matters
-	ReasonReverted      = "drift.reverted"       // DRIFT: the document goes back to an earlier version, in a new envelope. It may equal the first copy
+	ReasonReverted      = "drift.reverted"       // DRIFT: the message goes back to an earlier version, in a new envelope or after a release. It may equal the first copy
 	ReasonRejected      = "drift.rejected"       // DRIFT: the consumer has rejected this version, which had needed a release, has a later one, or came before the rejection; or it has rejected all versions. It may equal the first copy. A rejected delivery's own review item has this code too
 	ReasonLate          = "drift.late"           // DRIFT: a declared change is over five minutes older than the last delivered version, which came on another partition
+	ReasonAfterWindow   = "drift.after_window"   // DRIFT: its timestamp is a whole window after the first copy's, so it may be a new message. It may equal the first copy, and needs a review whatever on_drift says
 	ReasonOtherDocument = "drift.other_document" // DRIFT: another document has reused a control number or transport ID. It needs a review whatever on_drift says
 	ReasonOtherSyntax   = "drift.other_syntax"   // DRIFT: a delivered invoice has come again over the same amount, as CII in place of UBL or the reverse
 	ReasonSameBody      = "drift.same_body"      // DRIFT: a payment without a number, a stock adjustment, a call-off, a batch of claims or an IDoc has come again in another envelope. It needs a review whatever on_drift says

@@ -41,7 +41,6 @@ type metrics struct {
 	lagCollector *lagCollector
 
 	invalidTopics *invalidTopics
-	windowLag     *windowLag
 }
 
 func newMetrics(p *Processor) *metrics {
@@ -74,7 +73,6 @@ func newMetrics(p *Processor) *metrics {
 	f.one(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "dedup_ledger_blocked_seconds", Help: "How long PostgreSQL has been unavailable to the filter; 0 when available.",
 	}, func() float64 { return p.Status().Retrying.Seconds() }))
-	m.windowLag = newWindowLag(f)
 	m.invalidTopics = f.one(newInvalidTopics(p.cfg.Fix)).(*invalidTopics)
 	if m.messages == nil {
 		m.messages = NewCounters(p.cfg.Registry, 0)

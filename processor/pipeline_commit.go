@@ -115,7 +115,6 @@ func (pl *pipeline) confirm(t *transaction) {
 	pl.classifier.batchCommitted(b)
 	pl.m.committed(pl.index, b, outs)
 	pl.noteInvalid(b)
-	pl.noteWindowLag(b)
 	pl.m.lagCollector.done(b)
 	pl.state.committed()
 	pl.log.Debug("batch committed", "records", len(b.items), "partitions", len(ends),

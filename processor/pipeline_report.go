@@ -82,22 +82,3 @@ func (pl *pipeline) noteInvalid(b *batch) {
 		}
 	}
 }
-
-func (pl *pipeline) noteWindowLag(b *batch) {
-	for _, run := range runs(b.items) {
-		for i := range run {
-			r := run[i].reg
-			if len(r.Keys) == 0 || r.RecordClock || r.RecordTime.Unix() <= 0 {
-				continue
-			}
-			if lag := b.clock.Postgres.Sub(r.RecordTime); lag > r.Keys[0].Window {
-				if topic := run[i].part.topic; pl.m.windowLag.note(topic, time.Now()) {
-					pl.log.Warn("records are filtered more than a window after their timestamp, so verdicts may differ from live ones: "+
-						"a new message can be SEEN and a resend NEW; set window_clock: record for the flow",
-						"topic", topic, "scope", r.TenantFlow, "window", r.Keys[0].Window.String(), "lag", lag.Round(time.Second).String())
-				}
-				break
-			}
-		}
-	}
-}

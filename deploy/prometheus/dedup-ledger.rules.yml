@@ -183,13 +183,6 @@ groups:
           summary: "No duplicates in 24 h, after more than 100 in the previous week"
           runbook: docs/operator/runbook.md#vanished
 
-      - alert: DedupLagExceedsWindow
-        expr: max(dedup_window_exceeded_timestamp_seconds) > 0 and time() - max(dedup_window_exceeded_timestamp_seconds) < 3600
-        labels: {severity: ticket}
-        annotations:
-          summary: "Records were filtered more than a window late, so verdicts may differ; set window_clock: record"
-          runbook: docs/operator/runbook.md#window-lag
-
       - alert: DedupHotTierDown
         expr: max(dedup_hot_circuit_open) == 1
         for: 10m

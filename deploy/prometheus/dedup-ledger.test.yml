@@ -498,21 +498,6 @@ tests:
               summary: "shop wrote dead letters"
               runbook: docs/operator/runbook.md#inbox
 
-  - name: a backlog exceeded a window
-    interval: 1m
-    input_series:
-      - {series: 'dedup_window_exceeded_timestamp_seconds', values: '0x9 600x90'}
-    alert_rule_test:
-      - {alertname: DedupLagExceedsWindow, eval_time: 5m, exp_alerts: []}
-      - alertname: DedupLagExceedsWindow
-        eval_time: 12m
-        exp_alerts:
-          - exp_labels: {severity: ticket}
-            exp_annotations:
-              summary: "Records were filtered more than a window late, so verdicts may differ; set window_clock: record"
-              runbook: docs/operator/runbook.md#window-lag
-      - {alertname: DedupLagExceedsWindow, eval_time: 75m, exp_alerts: []}
-
   - name: review queues beyond the limit of series
     interval: 1m
     input_series:

@@ -30,8 +30,16 @@ type scopedKey struct{ scope, key string }
 // outcome is a committed output.
 type outcome struct {
 	topics.Output
-	of    topics.RecordAddress
-	value string // of the raw record
+	of      topics.RecordAddress
+	value   string    // of the raw record
+	written time.Time // its timestamp
+}
+
+// isAfterWindow reports a DRIFT that was written a whole window after its first copy, whatever its payload.
+func (o *outcome) isAfterWindow(first *outcome) bool {
+	start, end := first.window()
+	hasReason := o.Reason == ledger.ReasonAfterWindow || o.Reason == ledger.ReasonRepeated
+	return hasReason && o.written.Sub(first.written) >= end.Sub(start)
 }
 
 // changesBack reports a DRIFT with the original's payload: under an alias, it follows another
@@ -95,7 +103,7 @@ func (b *books) take(r *kgo.Record) error {
 	if first := b.outs[o.Origin]; first != nil {
 		return fmt.Errorf("doubled: law 1: %s has the outputs %s and %s, in %s", o.Origin, first.Verdict, o.Verdict, r.Topic)
 	}
-	out := &outcome{Output: o, of: o.Origin, value: m.value}
+	out := &outcome{Output: o, of: o.Origin, value: m.value, written: r.Timestamp}
 	b.outs[o.Origin] = out
 	delete(b.open, o.Origin)
 	scope := ledger.UnreadableScope
@@ -200,7 +208,7 @@ func (b *books) repeats() (faults []error) {
 		i := slices.IndexFunc(accepted, func(c *outcome) bool { return c.FirstSeenAt.Equal(o.FirstSeenAt) })
 		if i < 0 {
 			faults = append(faults, fmt.Errorf("wrong: %s is %s of a row of %s, which is not in clean", at, o.Verdict, o.FirstSeenAt))
-		} else if (accepted[i].value == m.value) != (o.Verdict == ledger.Seen) && !o.changesBack(&m) {
+		} else if (accepted[i].value == m.value) != (o.Verdict == ledger.Seen) && !o.changesBack(&m) && !o.isAfterWindow(accepted[i]) {
 			faults = append(faults, fmt.Errorf("wrong: %s of %s is %s %s of %s", at, m.scope, o.Verdict, o.Reason, accepted[i].of))
 		}
 	}

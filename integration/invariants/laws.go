@@ -251,7 +251,7 @@ func observedRepeatOf(out *Output, s *Sent, accepted []*Output, o *Observation) 
 		if Header(first.Record, "dedup-first-seen-at") != seen {
 			continue
 		}
-		return repeatVerdict(out, s, bytes.Equal(o.Sent[first.Origin].Value, s.Value))
+		return repeatVerdict(out, s, o.Sent[first.Origin], bytes.Equal(o.Sent[first.Origin].Value, s.Value))
 	}
 	for p := range o.Gone {
 		if first := o.Sent[p]; first != nil && slices.Contains(first.keys(), s.keys()[0]) {
@@ -262,9 +262,11 @@ func observedRepeatOf(out *Output, s *Sent, accepted []*Output, o *Observation) 
 }
 
 // repeatVerdict checks the choice between SEEN and DRIFT. same says whether the copy equals its first.
-func repeatVerdict(out *Output, s *Sent, same bool) error {
+func repeatVerdict(out *Output, s, first *Sent, same bool) error {
 	status, reason := out.Status(), Header(out.Record, "dedup-reason")
+	afterWindow := s.Raw.Sub(first.Raw) >= s.Window()
 	switch {
+	case afterWindow && status == "DRIFT" && (reason == "drift.after_window" || reason == "drift.repeated"):
 	case same && s.Want.Unknown:
 		if status != "DRIFT" || reason != "drift.equal_file" {
 			return fmt.Errorf("status %s, reason %q, wanted drift.equal_file", status, reason)
@@ -309,7 +311,7 @@ func repeatOf(o *Observation, out *Output, s *Sent, byOrigin map[Place]*Output) 
 	case !slices.Contains(s.keys(), by) || !slices.Contains(first.keys(), by):
 		return fmt.Errorf("first %s has another scope or key than %s %s", at, by.scope, by.key)
 	default:
-		if err := repeatVerdict(out, s, bytes.Equal(first.content(), s.content())); err != nil {
+		if err := repeatVerdict(out, s, first, bytes.Equal(first.content(), s.content())); err != nil {
 			return err
 		}
 	}

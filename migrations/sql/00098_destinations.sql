@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: de58bab8f639f4c6
+-- functions: b22c28d48eb491b1
 
 -- plan: nothing
 create table dedup_destination (

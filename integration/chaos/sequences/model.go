@@ -118,6 +118,8 @@ type model struct {
 	clock   int
 	stopped int             // when the filter last stopped, and so saved its committed offsets
 	renewed map[message]int // when it was last reopened or erased
+
+	lastReleases map[message]lastRelease
 }
 
 func newModel() *model {
@@ -314,13 +316,16 @@ func (m *model) take(o *output) error {
 	if want := map[string]string{statusNew: clean, statusSeen: duplicates, statusDrift: duplicates, statusInvalid: deadLetter}[o.status]; o.role != want {
 		return violated("wrong topic", "%s is %s in %s", r, o.status, o.role)
 	}
+	if err := m.checkChangeBack(o); err != nil {
+		return err
+	}
 	entries, invalid := m.entriesFor(r)
 	if i := slices.IndexFunc(entries, func(e *entry) bool { return e.isNamedBy(o) }); i > 0 && o.status == statusNew {
 		entries[0], entries[i] = entries[i], entries[0] // it has taken an orphan's key of replaced rules
 	}
 	explained := invalid && o.status == statusInvalid || r.revision == tombstone && o.status == statusNew
 	explained = explained || m.heldByRelease(o, entries)
-	if explained || slices.ContainsFunc(entries, func(e *entry) bool { return e.take(o) }) {
+	if explained || slices.ContainsFunc(entries, func(e *entry) bool { return e.take(o) || m.takeChangeBack(e, o) }) {
 		if r.out != nil && r.out.status == statusNew && o.status != statusNew {
 			o.id = r.out.id // earlier duplicates name it
 		}

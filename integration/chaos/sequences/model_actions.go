@@ -88,6 +88,7 @@ func (m *model) delivery(r *record) *record { return m.deliveredSince(r, m.renew
 func (m *model) release(r *record, again, succeeded bool, sent []*output) error {
 	for i, o := range sent {
 		substitute := r.outGone && identical(o.of, r)
+		again := again || o.of.isReverted() && len(o.of.releases) == 0 // another version has replaced its payload
 		switch first := m.delivery(r); {
 		case o.of != r && !substitute || o.status != statusReleased || o.role != clean:
 			return violated("wrong release", "releasing %s sent %s as %s to %s", r, o.of, o.status, o.role)
@@ -99,6 +100,7 @@ func (m *model) release(r *record, again, succeeded bool, sent []*output) error 
 			return violated("wrong release", "%s was released with the dedup-id of an accepted record", r)
 		}
 		r.releases, r.delivered = append(r.releases, o), m.tick()
+		m.noteRelease(r)
 		m.counts["released"]++
 	}
 	if succeeded && len(sent) == 0 && (again || !m.released(r) && m.deliveredSince(r, 0) == nil) {
@@ -210,7 +212,7 @@ func (m *model) replay(topic string, succeeded bool, sent []*output) error {
 // review checks the open review items: one per dead letter, and one per held payload.
 func (m *model) review(listed []*record) error {
 	for i, r := range listed {
-		if j := slices.IndexFunc(listed[:i], func(x *record) bool { return x == r || identical(x, r) }); j >= 0 {
+		if j := slices.IndexFunc(listed[:i], func(x *record) bool { return x == r || identical(x, r) && !x.isReverted() && !r.isReverted() }); j >= 0 {
 			return violated("listed twice", "%s and %s are both open", listed[j], r)
 		}
 		if r.erased && !r.erasureUndone {

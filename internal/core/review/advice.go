@@ -34,6 +34,7 @@ var advices = []struct {
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "A mere resend closes by itself soon after an activation of the rules. If it stays, open it to compare the two copies. " + compareFirst}},
 	{codes(`hash\..*`), Advice{"Same key or number, different content", compareFirst}},
+	{codes(ledger.ReasonAfterWindow), Advice{"The same ID, a whole window later", "Release it if the sender uses its IDs again, as for an hourly status, and dismiss it if it is a resend."}},
 	{codes(ledger.ReasonLate), Advice{"Overtaken by a newer version", "The partner sent this change before the version that the receiver has now. Dismiss it if that version replaces or cancels it. A release makes it the last version."}},
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Ask the partner which version counts. Release it if a change or a cancellation was taken back, and dismiss it if it is a late resend."}},
 	{codes(ledger.ReasonRejected), Advice{"A version that the receiver has rejected", "Release it if the cause of the rejection is fixed. First check that the receiver has no later version, which it would replace."}},

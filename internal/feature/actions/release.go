@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -185,7 +186,7 @@ func covers(other *state.ResendStatus, r *state.Resend) bool {
 		return false
 	case r.EqualFile, r.Repeats != uuid.Nil, other.Repeats != uuid.Nil: // only the ledger can tell
 		return false
-	case r.Reverts && other.Key != r.Key: // another version has replaced that payload
+	case r.Reverts && (other.Key != r.Key || review.IsProducerID(r.Key)): // another version has replaced that payload
 		return false
 	case other.Original != "":
 		return other.Original == r.Original

@@ -45,7 +45,8 @@ func (s *summaries) change(ctx context.Context, x *client.ReviewItem) string {
 	case err != nil:
 		s.unread = fmt.Errorf("not every change could be read: %w", err)
 		return x.Summary
-	case x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonRejected, x.Reason == ledger.ReasonLate, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonOtherSyntax: // no comparison shows these
+	case x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonRejected, x.Reason == ledger.ReasonLate, x.Reason == ledger.ReasonAfterWindow,
+		x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonOtherSyntax: // no comparison shows these
 		return x.Summary + ". " + cmp.Or(d.Summary, strings.Join(d.Notes, " "))
 	case x.Reason == ledger.ReasonEqualFile:
 	case x.Reason != ledger.ReasonOtherDocument:

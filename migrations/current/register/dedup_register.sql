@@ -144,6 +144,9 @@ begin
 
     if cardinality(verdicts) > 0 and v_rekeyed is null then
         verdicts := dedup_on_drift(p_gate, p_lines, stored, verdicts, from_kafka or p_documents);
+        if from_kafka then
+            verdicts := dedup_after_window(at, p_lines, stored, verdicts);
+        end if;
     end if;
 
     if v_files and cardinality(verdicts) > 0 and v_rekeyed is null then

@@ -1,4 +1,4 @@
--- Does a delivered payload come back in a new envelope, after another version?
+-- Does a delivered payload come back after another version, and is not just a resend?
 --
 --     order 1 says 20 under the control number 7, then 10 under 8, then 20 under 9
 --     the third equals the first, but without it the consumer would keep 10
@@ -14,6 +14,10 @@ as $$
     select case
         when not p_gone.delivered or p_gone.wanted is not null then null
         when not p_verdict.fresh then null -- a redelivery keeps its verdict
+
+        -- A message with its producer's ID.
+        when public.dedup_may_undo_release(p_line, p_verdict) then public.dedup_reverts(
+            p_lines, p_verdict.line, p_line.key, p_verdict.row_first, p_line.key, p_pending.last_line)
 
         -- A message that is keyed by its envelope.
         when p_line.kind is null and p_facts.same_envelope then null

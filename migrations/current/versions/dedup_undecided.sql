@@ -28,7 +28,8 @@ begin
             when not p_reverts then false
             when not (v.hit in (table changed_before) or v.head in (table changed_in_chunk)) then false
             when dedup_is_file(p_lines[v.line].kind) then false -- it has no versions
-            -- A change back has a new envelope. So it matches by an alias, or has other bytes than the row.
+            when dedup_may_undo_release(p_lines[v.line], p_verdicts[v.ordinality]) then true
+            -- Any other change back has a new envelope. So it matches by an alias, or has other bytes than the row.
             when p_lines[v.line].kind is null then v.matched is not null
             else p_lines[v.line].payload <> coalesce(p_stored[v.hit].payload, p_lines[v.head].payload)
         end);

@@ -74,6 +74,8 @@ func describeRepeat(x *ledger.RecordEvent, original *arrival) (result, detail st
 		detail = "It repeats a version that the receiver has rejected."
 	case x.Reason == ledger.ReasonReverted:
 		detail = "It takes a change back, and returns to an earlier version."
+	case x.Reason == ledger.ReasonAfterWindow:
+		detail = "It was written a whole window after " + of + "."
 	case x.Reason == ledger.ReasonEqualFile:
 		detail = "The same content as " + of + ", in another transmission."
 	case x.Reason == ledger.ReasonSameBody:

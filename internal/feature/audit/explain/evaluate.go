@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -116,9 +117,9 @@ func (in *Inspector) flowsOn(topic string) Flows {
 func recordedDrift(x *ledger.RecordEvent, reg *ledger.Registration, row *ledger.Entry) string {
 	v, reason := ledger.Judge(reg, row)
 	switch {
-	case v == ledger.Seen && x.Matched == "" && reg.Document.Kind == "": // only a change back equals its row, and that needs a document's key
+	case v == ledger.Seen && x.Matched == "" && reg.Document.Kind == "" && !review.IsProducerID(x.Key): // it is in the same envelope
 		return ""
-	case x.Reason == ledger.ReasonRepeated, x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonOtherDocument,
+	case x.Reason == ledger.ReasonAfterWindow, x.Reason == ledger.ReasonRepeated, x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonOtherDocument,
 		x.Reason == ledger.ReasonOtherSyntax, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonEqualFile, x.Reason == ledger.ReasonLate,
 		x.Reason == ledger.ReasonCorrection && (docalias.IsOriginal(reg.Document.Kind) || reg.Document.Kind == docalias.Shipment),
 		x.Reason == ledger.ReasonDropped && reg.OnDrift == ledger.DriftDrop,

@@ -134,6 +134,7 @@ func (p *Report) Summary() string {
 			ledger.ReasonNotComparable: "This copy's " + contents + " differs. The rules have changed since, so its content could not be compared.",
 			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
 			ledger.ReasonLate:          "A newer version was passed on before this change.",
+			ledger.ReasonAfterWindow:   "This copy was written a whole window later, so it may be a new message.",
 			ledger.ReasonRepeated:      "This copy repeats an earlier one.",
 			ledger.ReasonSameBody:      "Only this copy's envelope or batch number differs.",
 		}[x.Reason], "This copy's "+contents+" differs.")

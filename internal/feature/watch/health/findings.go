@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -118,9 +117,6 @@ func (fs *findings) addMetrics(metrics prometheus.Gatherer) {
 			fs.add(warnIf(most < monthsDays), "Months", fmt.Sprintf("Ledger partitions cover the next %.0f days", most))
 		case name == "dedup_observe_rules" && most > 0:
 			fs.add(client.LevelWarn, "Observe mode", "Some flows forward their duplicates to clean")
-		case name == "dedup_window_exceeded_timestamp_seconds" && time.Since(time.Unix(int64(most), 0)) < 24*time.Hour:
-			fs.fix(client.LevelWarn, "Windows", "In the last day, records were filtered more than a window after their timestamp, so verdicts may differ from live ones",
-				"set window_clock: record for the flows that the log names")
 		case name == "dedup_split_lost_offsets_total" && most > 0:
 			fs.fix(client.LevelWarn, areaSplit, "Files were deleted from an intake topic before they were split", "ask their senders to resend; the log has the offsets")
 		case name == "dedup_foreign_offsets_total" && most > 0:

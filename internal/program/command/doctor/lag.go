@@ -146,8 +146,8 @@ func (b *Backlog) firstTimed(ctx context.Context, adm *kadm.Client, ps []Partiti
 	return waiting, nil
 }
 
-// JudgeBacklog compares lag with retention and with the shortest window.
-func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
+// JudgeBacklog compares lag with retention.
+func JudgeBacklog(all []Backlog) (fs Findings) {
 	for _, b := range all {
 		left := "retention unknown"
 		if b.Caveat != "" {
@@ -170,12 +170,9 @@ func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
 			left = "their age is unknown"
 		}
 		text := fmt.Sprintf("%s: %s behind in %s, %s; %s", b.Topic, counted(int(b.Records), "offset"), counted(b.Behind, "partition"), oldest, left)
-		switch {
-		case b.Retention > 0 && b.Oldest > b.Retention/2:
+		if b.Retention > 0 && b.Oldest > b.Retention/2 {
 			fs.add(Fail, areaLag, "raise retention.ms of the topic until the filter has caught up", "%s", text)
-		case shortest > 0 && b.Oldest > shortest/2:
-			fs.add(Warn, areaLag, useRecordClock, "%s. Older than half the shortest window (%s): verdicts may differ from live ones, so that a resend is NEW again or a new message SEEN", text, days(shortest))
-		default:
+		} else {
 			fs.add(OK, areaLag, "", "%s", text)
 		}
 	}

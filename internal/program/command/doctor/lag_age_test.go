@@ -38,7 +38,7 @@ func TestRecordsWithoutATimestampHaveNoAge(t *testing.T) {
 		require.NoError(t, cl.ProduceSync(t.Context(), &kgo.Record{Topic: "raw", Timestamp: sent}).FirstErr())
 		b := Backlog{Topic: "raw", Records: records, Behind: 1, Retention: 72 * time.Hour}
 		require.NoError(t, b.age(t.Context(), kadm.NewClient(cl), []Partition{{Topic: "raw", Stable: records}}))
-		return JudgeBacklog([]Backlog{b}, 0)[0]
+		return JudgeBacklog([]Backlog{b})[0]
 	}
 
 	alone := judge(time.UnixMilli(-1), 1)

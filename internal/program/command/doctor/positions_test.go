@@ -181,7 +181,7 @@ func TestJudgeBacklog(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	b := Backlog{Topic: "raw-ingest.as2", Retention: 3 * day}
-	judge := func() Findings { return JudgeBacklog([]Backlog{b}, 7*day) }
+	judge := func() Findings { return JudgeBacklog([]Backlog{b}) }
 	requireOne(t, judge(), "ok lag raw-ingest.as2: no lag; an outage of 3d loses nothing", "")
 	b.Records, b.Behind, b.Oldest = 5, 1, 2*time.Hour
 	requireOne(t, judge(), "ok lag raw-ingest.as2: 5 offsets behind in 1 partition, the oldest at most 2h old; retention 3d leaves 2d22h until unread records are deleted", "")
@@ -190,7 +190,6 @@ func TestJudgeBacklog(t *testing.T) {
 	require.Equal(t, "raise retention.ms of the topic until the filter has caught up", judge()[0].Repair)
 	b.Retention = 0
 	require.Equal(t, OK, judge()[0].Level)
-	require.Equal(t, Warn, JudgeBacklog([]Backlog{b}, 3*day)[0].Level)
 }
 
 func TestOnlyABrokenLogIsRepairedByDeletingItsTopic(t *testing.T) {

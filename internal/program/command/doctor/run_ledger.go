@@ -175,11 +175,7 @@ func (p *checker) checkPositions(ctx context.Context) {
 		return
 	}
 	p.nameOldestScopes(ctx, backlog, all.Partitions)
-	var shortest time.Duration
-	if set, err := p.Config.Rules(); err == nil {
-		shortest = set.ShortestOnLedgerClock().Value
-	}
-	p.add(JudgeBacklog(backlog, shortest))
+	p.add(JudgeBacklog(backlog))
 }
 
 func (p *checker) checkDrained(ctx context.Context) {

@@ -3,8 +3,6 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,18 +16,13 @@ const (
 	areaWindows = "windows"
 	areaGrowth  = "growth"
 
-	useRecordClock = "set window_clock: record for flows with short windows; see docs/engineer/how-long-keys-are-kept.md"
-
 	bytesPerRecord = 340 // a row or an event, with its indexes
 	notableGrowth  = 1e9 // bytes a month
 	notableDelay   = 6 * time.Hour
 )
 
-// Windows is what the ledger shows about lag and growth.
+// Windows is what the ledger shows about its growth.
 type Windows struct {
-	// Late counts recent duplicates that were filtered more than a window after their timestamp,
-	// in flows on the ledger's clock.
-	Late map[string]int
 	// Monthly is the growth in bytes, at the last week's rate, of the flows without purge_after.
 	Monthly float64
 	Short   []string // those of them with a window under a day
@@ -40,11 +33,6 @@ type Windows struct {
 }
 
 const (
-	lateSQL = `
-select split_part(scope, ':', 1) || ':' || flow, key, extract(epoch from seen_at - record_time)::float8
-from (select * from dedup_sighting where seen_at > now() - interval '1 day' order by seen_at desc limit 10000) s
-where status <> 'INVALID' and record_time > 'epoch' and record_time < seen_at - interval '1 second'`
-
 	// A ledger younger than a day counts as a day old, or a first backlog would look like a flood.
 	growthSQL = `
 select scope, sum(count)::float8 * 30 * 86400 / greatest(86400, extract(epoch from now() - min(min(hour)) over ()))::float8
@@ -59,23 +47,13 @@ select distinct p.group_name from dedup_filtered_positions() p left join dedup_c
 where coalesce(c.caught_up_at, (select min(hour) from dedup_hour), now()) < now() - make_interval(secs => $1) order by 1`
 )
 
-// AskWindows reads recent events and hourly counts.
+// AskWindows reads the hourly counts.
 func AskWindows(ctx context.Context, q Querier, set *rules.Set) (Windows, error) {
-	w := Windows{Late: map[string]int{}}
-	var account, key string
+	var w Windows
+	var account string
 	var number float64
-	rows, _ := q.Query(ctx, lateSQL) // ForEachRow returns the error
-	_, err := pgx.ForEachRow(rows, []any{&account, &key, &number}, func() error {
-		if flow, known := set.Flow(account); known && !flow.RecordClock && number > flow.Decide(key).Window.Seconds() {
-			w.Late[account]++
-		}
-		return nil
-	})
-	if err != nil {
-		return w, fmt.Errorf("reading recent duplicates: %w", err)
-	}
-	rows, _ = q.Query(ctx, growthSQL)
-	_, err = pgx.ForEachRow(rows, []any{&account, &number}, func() error {
+	rows, _ := q.Query(ctx, growthSQL) // ForEachRow returns the error
+	_, err := pgx.ForEachRow(rows, []any{&account, &number}, func() error {
 		flow, known := set.Flow(account)
 		if !known || flow.PurgeAfter == 0 {
 			w.Monthly += number * bytesPerRecord
@@ -98,12 +76,8 @@ func AskWindows(ctx context.Context, q Querier, set *rules.Set) (Windows, error)
 	return w, nil
 }
 
-// Judge warns of verdicts that lag may have changed, and of a ledger that only grows.
+// Judge warns of a ledger that only grows.
 func (w *Windows) Judge(archived bool) (fs Findings) {
-	if len(w.Late) > 0 {
-		fs.add(Warn, areaWindows, useRecordClock, "duplicates of %s were filtered more than a window after their timestamp: "+
-			"verdicts may differ from live ones, and some of them may be new messages", firstFew(slices.Sorted(maps.Keys(w.Late))))
-	}
 	if len(w.Waiting) > 0 {
 		fs.add(Warn, areaGrowth, "run each group's filter with purge_after set, clear its lag, or retire its topics with dedup topics retire",
 			"nothing new is purged: group %s has not been seen without lag for %s", firstFew(w.Waiting), days(notableDelay))
