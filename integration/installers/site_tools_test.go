@@ -93,6 +93,8 @@ func (s *site) local(t *testing.T, c container) (p rig.Program, args []string) {
 			value = write(t, regexp.MustCompile(`.*password_file:.*\n`).ReplaceAllString(c.config, ""))
 		case "DEDUP_HTTP_TOKENS_FILE":
 			value = checkout + "/deploy/compose/tokens.yaml"
+		case "DEDUP_HTTP_OPS_LISTEN":
+			value = freeAddress(t)
 		case "DEDUP_TOPICS_IDS":
 			value = strings.TrimPrefix(value, "${TOPIC_IDS:-}")
 		case "DEDUP_ARCHIVE_DIR":
