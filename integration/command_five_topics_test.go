@@ -24,7 +24,7 @@ func shopOnOwnPostgres(t *testing.T) (*shop, *devservices.Postgres) {
 	return shopOf(t, b, b.plainFlags(t)), pg
 }
 
-// The kinds of topics, by their names. The first three are listed.
+// The kinds of topics, by their names.
 const (
 	byDedupKey = "explicit"
 	byField    = "shop"
@@ -49,14 +49,14 @@ func (f *fedTopic) records(tenant, flow string, n int) []*kgo.Record {
 	var all []*kgo.Record
 	id := fmt.Sprint(f.kind, n) // the topics share their flows
 	for attempt := range 2 {
-		rec := &kgo.Record{Value: fmt.Appendf(nil, `{"sentAt":%d}`, attempt)}
+		rec := &kgo.Record{Value: fmt.Appendf(nil, `{"attempt":%d}`, attempt)}
 		switch f.kind {
 		case byDedupKey:
 			rec.Headers = []kgo.RecordHeader{{Key: "dedup-key", Value: []byte(id)}}
 		case byHeader:
 			rec.Headers = []kgo.RecordHeader{{Key: "message-id", Value: []byte(id)}}
 		default:
-			rec.Value = fmt.Appendf(nil, `{"messageId":%q,"sentAt":%d}`, id, attempt)
+			rec.Value = fmt.Appendf(nil, `{"messageId":%q,"attempt":%d}`, id, attempt)
 		}
 		all = append(all, rec)
 	}
@@ -151,6 +151,9 @@ func (h *growingHub) feed(t *testing.T, kind string) []string {
 		return []string{"init", f.raw}
 	}
 	id := map[string]string{byDedupKey: "dedup-key", byField: "/messageId", byHeader: "header:message-id", fixedScope: "/messageId"}
+	if kind == fixedScope { // its record keys change
+		return []string{"init", f.raw, "--id", id[kind], "--tenant", "none"}
+	}
 	return []string{"init", f.raw, "--id", id[kind]}
 }
 
@@ -172,7 +175,7 @@ func (h *growingHub) add(t *testing.T, kind string) {
 	t.Helper()
 	said := h.shell(t, 0, "dedup "+strings.Join(h.feed(t, kind), " "))
 	needsRestart := strings.Contains(said, "restart them")
-	require.Equal(t, kind == fixedScope || h.ofNames, needsRestart)
+	require.Equal(t, kind != fixedScope && h.ofNames, needsRestart)
 	if !needsRestart {
 		require.Empty(t, printedCommands(said))
 		return

@@ -5,6 +5,7 @@ package integration
 import (
 	"fmt"
 	"os"
+	"regexp"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -113,7 +114,7 @@ func existingTopic(term *terminal) {
 	t := term.t
 	term.run("createdb -U me dedup")
 	term.partitions = 1
-	for _, topic := range []string{"orders", "payments", "doors"} {
+	for _, topic := range []string{"orders", "orders-v2", "payments", "doors"} {
 		term.createTopic(t, topic, nil)
 	}
 	term.sendPlain(t, "orders", orderWithID(1), orderWithID(1), orderWithID(2), orderWithID(3), &kgo.Record{Value: []byte(`{"id":3,"n":2}`)}, orderWithID(4))
@@ -121,7 +122,7 @@ func existingTopic(term *terminal) {
 	read.AddOffset("orders", 0, 3, -1)
 	require.NoError(t, term.admin.CommitAllOffsets(t.Context(), "billing", read))
 
-	term.open("engineer/filter-an-existing-topic")
+	term.open("engineer/add-a-topic")
 	term.followAll("dedup try", "dedup init orders --id /id", "dedup run")
 	term.drained()
 	term.run("dedup topics move-group billing orders --dry-run")
@@ -130,13 +131,13 @@ func existingTopic(term *terminal) {
 	term.follow("dedup topics move-group billing", "2026-11-28", "2001-01-01")
 	term.run("dedup topics move-group billing orders --back")
 
-	term.run("dedup init payments --id /id && dedup init doors --id /door")
-	term.start("dedup run")
+	term.run("dedup init payments --id /id --tenant header:tenant-id && dedup init doors --id /door")
+	term.run("dedup init orders-v2 --id /id --into clean.orders && dedup config activate --dry-run")
 	opened := func(id int) *kgo.Record { return &kgo.Record{Value: fmt.Appendf(nil, `{"door":1,"event":%d}`, id)} }
 	term.sendPlain(t, "doors", opened(1), opened(2))
 	term.drained()
 	term.delivered("clean.doors", 1)
-	term.write("new.yaml", term.read("dedup.yaml"), "[/door]", "[/event]")
+	term.write("new.yaml", term.read("dedup.yaml"), "id: /door", "id: /event")
 	term.open("engineer/change-the-rules")
 	term.followAll("dedup try doors", "dedup config activate -c new.yaml --wrong-keys")
 	term.start("dedup run -c new.yaml")
@@ -155,8 +156,8 @@ func existingTopic(term *terminal) {
 
 	term.stop()
 	term.sendPlain(t, "orders", orderWithID(1))
-	term.write("dedup.yaml", term.read("dedup.yaml"), "orders: 'default:orders', ", "")
-	term.says("this configuration will not filter orders", "dedup config activate")
+	term.write("dedup.yaml", regexp.MustCompile(`    orders:\n(      .*\n)+`).ReplaceAllString(term.read("dedup.yaml"), ""))
+	term.says("this configuration will not filter orders", "dedup config activate --accept orders")
 	term.await("exit 0", "dedup doctor | grep 'orders is no longer filtered' ; echo exit $?")
 	term.run("kafka-consumer-groups.sh --bootstrap-server kafka:9092 --group dedup-ledger --topic orders --delete-offsets")
 	require.NotContains(t, term.run("dedup doctor"), "no longer filtered")

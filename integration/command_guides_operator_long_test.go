@@ -78,8 +78,7 @@ func addRawTopics(term *terminal) {
 	term.install()
 	term.says("intake.raw-ingest.spare", "dedup topics ensure raw-ingest.spare")
 
-	term.open("engineer/add-a-topic")
-	term.follow("dedup init")
+	term.run("dedup init raw-ingest.shop --id /messageId")
 	const produce = `echo '{"messageId":"m-1"}' | kcat -P -b localhost -t raw-ingest.shop -k acme:shop`
 	term.run(produce + " && " + produce)
 	term.drained()

@@ -178,9 +178,7 @@ func TestAFilteredTopicGetsAnID(t *testing.T) {
 	s.deleteTopic(t, s.topic)
 
 	s.use("shop")
-	before := s.configText(t)
-	require.Contains(t, s.shell(t, 2, printedCommands(said)[0]), "--id 'dedup-key or header:message-id'")
-	require.Equal(t, before, s.configText(t), "one record would be a dead letter")
+	require.Contains(t, s.shell(t, 0, "dedup try "+s.topic+" --id header:message-id"), "1 of the latest 3 records would be dead letters")
 
 	said = s.shell(t, 0, "dedup init "+s.topic+" --id 'dedup-key or header:message-id'")
 	require.NotContains(t, said, "is ready")
@@ -197,7 +195,7 @@ func TestAFilteredTopicGetsAnID(t *testing.T) {
 	s.useBacklog(t, "unnamed", nil, inField("acme:web", 1, 5), inField("acme:web", 2, 5), inField("acme:web", 1, 5))
 	s.startsNoUnnamed(t, filtered)
 	require.Contains(t, s.shell(t, 1, "dedup doctor"), "dedup init "+s.topic+" --id X")
-	require.Contains(t, s.shell(t, 2, "dedup init "+s.topic+" --id /messageid"), "none of the latest 3 records")
+	require.Contains(t, s.shell(t, 1, "dedup init "+s.topic+" --id /messageid"), "3 of 3 sampled records would be dead letters")
 	require.NotContains(t, s.configText(t), s.topic)
 	f.term(t)
 }

@@ -82,9 +82,9 @@ func (s *shop) windowOf(t *testing.T, flow, scheme string) int {
 		where flow = $1 and key like $2 || ':%'`, flow, scheme)
 }
 
-// retried is a record whose producer puts a new time into each attempt.
+// retried is a record whose producer counts its attempts.
 func retried(scope, field string, id, attempt int) *kgo.Record {
-	return &kgo.Record{Key: []byte(scope), Value: fmt.Appendf(nil, `{%q:"m-%d","sentAt":%d}`, field, id, attempt)}
+	return &kgo.Record{Key: []byte(scope), Value: fmt.Appendf(nil, `{%q:"m-%d","attempt":%d}`, field, id, attempt)}
 }
 
 func orderFile(scope, number, control string) *kgo.Record {
@@ -151,14 +151,14 @@ func (s *shop) activatesNoOtherEdit(t *testing.T) {
 	said := s.shell(t, 1, "dedup init "+s.topic+" --id /messageId")
 	require.Contains(t, said, "window 1s")
 	require.NotContains(t, said, "is ready")
-	require.Equal(t, []string{"dedup config activate -c dedup.yaml", "dedup init " + s.topic + " --id /messageId -c dedup.yaml"}, printedCommands(said))
+	require.Equal(t, []string{"dedup config activate -c dedup.yaml"}, printedCommands(said))
 	ensured := s.shell(t, 1, "dedup topics ensure")
 	require.False(t, s.exists(t, s.output))
 	require.Equal(t, before, ask[int](t, s.bundle, activations))
 
 	s.follow(t, ensured)
 	require.True(t, s.exists(t, s.output))
-	require.Contains(t, s.shell(t, 0, printedCommands(said)[1]), "is ready")
+	require.Contains(t, s.shell(t, 0, "dedup init "+s.topic+" --id /messageId"), "is ready")
 }
 
 //suite:full
@@ -176,8 +176,7 @@ func TestTheWindowOfAListedTopicNeverReachesDocuments(t *testing.T) {
 	edi := s.use("edi")
 	s.follow(t, s.shell(t, 0, "dedup init "+edi))
 	s.useBacklog(t, "web", map[string]*string{"retention.ms": new("-1")}, old, inHeader("acme:web", "message-id", 1, 5))
-	s.follow(t, s.shell(t, 1, "dedup init "+s.topic+" --id header:message-id"))
-	require.Contains(t, s.shell(t, 2, "dedup init "+s.use("empty")+" --id /messageId --window 2d"), "no record")
+	s.shell(t, 0, "dedup init "+s.topic+" --id header:message-id")
 	f.term(t)
 
 	f = s.start(t, 0)
@@ -256,7 +255,7 @@ func TestInitDoesNotOverruleALostActivation(t *testing.T) {
 	require.False(t, s.exists(t, s.output))
 }
 
-func TestInitWarnsOfAnEntitysID(t *testing.T) {
+func TestInitRefusesAnEntitysID(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.use("shop")
@@ -264,9 +263,13 @@ func TestInitWarnsOfAnEntitysID(t *testing.T) {
 		value := fmt.Appendf(nil, `{"parcel":"p-%d","step":%q}`, n/3, []string{"packed", "shipped", "delivered"}[n%3])
 		s.sendPlain(t, s.topic, &kgo.Record{Key: []byte("acme:parcels"), Value: value})
 	}
-	said := s.firstInit(t, "--id=/parcel", s.ownPattern())
-	require.Regexp(t, `warning: .*/step \(20\).*entity`, said)
-	require.NotRegexp(t, "is ready|on_drift: drop", said)
+	said := s.try(t, nil, slices.Concat([]string{"init", s.topic, "--id=/parcel", s.ownPattern()}, s.flags)...)
+	require.Equal(t, 1, said.code)
+	require.Regexp(t, `20 of 30 .*entity.*/step,/parcel`, said.stderr)
+	require.NoFileExists(t, s.config)
+
+	s.firstInit(t, "--id=/parcel", "--accept="+s.topic, s.ownPattern())
+	require.Contains(t, s.shell(t, 0, "dedup doctor"), "speak against")
 	require.Contains(t, s.shell(t, 0, "dedup init "+s.topic+" --id /parcel,/step"), "set the ID of "+s.topic)
 }
 

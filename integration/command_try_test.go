@@ -20,11 +20,11 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 )
 
-// recipe is a section of docs/engineer/filter-an-existing-topic.md.
+// recipe is a section of docs/engineer/add-a-topic.md.
 type recipe struct {
 	name, topic string
 	flags       []string // of dedup init
-	rule        string   // YAML that replaces the written rule, or ""
+	rule        string   // YAML of the flow's rule, or ""
 	records     []*kgo.Record
 	want        []string // verdict and destination of each record
 }
@@ -36,9 +36,10 @@ var (
 
 func readRecipes(t *testing.T) (recipes []*recipe) {
 	t.Helper()
-	page, err := os.ReadFile("../docs/engineer/filter-an-existing-topic.md")
+	page, err := os.ReadFile("../docs/engineer/add-a-topic.md")
 	require.NoError(t, err)
-	for _, section := range strings.Split(string(page), "\n### ")[1:] {
+	_, all, _ := strings.Cut(string(page), "\n## Recipes")
+	for _, section := range strings.Split(all, "\n### ")[1:] {
 		r := &recipe{}
 		for _, block := range recipeBlock.FindAllStringSubmatch(section, -1) {
 			switch text := block[2]; block[1] {
@@ -111,17 +112,20 @@ func runRecipes(t *testing.T, recipes []*recipe) {
 		if i := slices.Index(r.flags, "--schema-registry"); i >= 0 {
 			r.flags[i+1] = paymentRegistry(t)
 		}
+		if r.rule != "" {
+			text := b.configText(t)
+			if !strings.Contains(text, "flows:") {
+				text += "flows:\n"
+			}
+			rule := strings.Replace(r.rule, "default:"+r.name, "default:"+r.topic, 1)
+			text = strings.Replace(text, "flows:\n", "flows:\n"+rule, 1)
+			require.NoError(t, os.WriteFile(b.config, []byte(text), 0o600))
+		}
 		said := b.try(t, nil, slices.Concat([]string{"init", r.topic}, r.flags, flags)...)
 		require.Zero(t, said.code, said.stderr+said.stdout)
 		require.Contains(t, said.stderr, "oldest record of "+r.topic)
 		require.NotContains(t, said.stderr, "does not exist", "of an earlier recipe's topic")
 		flags = nil
-		if r.rule != "" {
-			written := regexp.MustCompile(`(?m)^  - \{match: .?default:` + r.topic + `.*\n`)
-			require.Regexp(t, written, b.configText(t))
-			text := written.ReplaceAllLiteralString(b.configText(t), strings.Replace(r.rule, "default:"+r.name, "default:"+r.topic, 1))
-			require.NoError(t, os.WriteFile(b.config, []byte(text), 0o600))
-		}
 	}
 	f := b.start(t, 0)
 	for _, r := range recipes {
@@ -180,7 +184,7 @@ func TestTryAndTheFilterAgreeForEachKindOfKey(t *testing.T) {
 			require.Positive(t, min(want["NEW"], want["SEEN"], want["INVALID"]))
 			require.Equal(t, key != "content", want["DRIFT"] > 0)
 
-			b.command(t, nil, slices.Concat([]string{"init", topic, "--id", key, b.ownPattern()}, flags)...)
+			b.command(t, nil, slices.Concat([]string{"init", topic, "--id", key, "--accept", topic, b.ownPattern()}, flags)...)
 			f := b.start(t, 0)
 			require.Equal(t, want, countStatuses(b.awaitPlainOutputs(t, topic, n)))
 			f.term(t)
@@ -225,20 +229,22 @@ func TestTryUsesTheConfiguredLoginAndScopes(t *testing.T) {
 }
 
 //suite:full
-func TestTryAndInitWarnOfAChangelogAndAWrongKey(t *testing.T) {
+func TestTryAndInitRefuseAChangelogAndAWrongKey(t *testing.T) {
 	t.Parallel()
 	b, flags := newPlainBundle(t)
 	topic := b.plainTopic(t, "customers", map[string]*string{"cleanup.policy": new("compact"), "retention.ms": new("-1")},
 		&kgo.Record{Key: []byte("1"), Value: []byte(`{"id":1,"event":"e7"}`)})
 	bare, kafka := b.withoutConfiguration(), "--kafka="+b.brokers[0]
-	require.Empty(t, bare.tryTopic(t, topic, kafka, "--id=/event").Warnings)
+	require.NotContains(t, bare.command(t, nil, "try", topic, kafka, "--id=/event"), "refused")
 	for _, key := range []string{"record-key", "/id", "content"} {
-		require.Contains(t, bare.try(t, nil, "try", topic, kafka, "--id="+key).stderr, "is compacted", key)
+		require.Contains(t, bare.command(t, nil, "try", topic, kafka, "--id="+key), "is compacted", key)
 	}
 	said := b.try(t, nil, slices.Concat([]string{"init", topic, "--id=/id", b.ownPattern()}, flags)...)
+	require.Equal(t, 1, said.code, said.stderr)
+	require.Contains(t, said.stderr, "repeats the record key")
+	said = b.try(t, nil, slices.Concat([]string{"init", topic, "--id=/event", b.ownPattern()}, flags)...)
 	require.Zero(t, said.code, said.stderr)
-	require.Regexp(t, `(?s)keeps every record for ever.*repeats the record key`, said.stderr)
-	require.NotContains(t, said.stdout, "ready")
+	require.Contains(t, said.stderr, "keeps every record for ever")
 
 	other := b.plainTopic(t, "orders", nil, plainOrders(20)...)
 	require.Contains(t, b.try(t, nil, "init", other).stderr, "give --id")
@@ -246,7 +252,7 @@ func TestTryAndInitWarnOfAChangelogAndAWrongKey(t *testing.T) {
 }
 
 //suite:full
-func TestInitAddsATopicBesideARunningHub(t *testing.T) {
+func TestInitAddsATopicWithoutItsHistory(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
 	b.restricted = "" // the new topic has no ACLs
@@ -254,6 +260,7 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 	f := b.start(t, 0)
 	b.produce(t, order("acme:edifact", "1", 5))
 	b.check(t)
+	f.term(t)
 	topic := b.plainTopic(t, "orders", nil, &kgo.Record{Value: []byte(`{"id":"history"}`)})
 
 	said := b.try(t, nil, "init", topic, "--id=/id")
@@ -261,8 +268,6 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 	require.NotContains(t, said.stderr+said.stdout, "dedup config activate")
 	require.Regexp(t, `(?s)once the group is empty.*--reset-offsets.*dedup run`, said.stderr)
 	written := b.configText(t)
-	require.Equal(t, 2, b.try(t, nil, "init", topic, "--id=content").code)
-	f.term(t)
 
 	// What the printed kafka-consumer-groups.sh does.
 	b.vacate(t)
@@ -283,6 +288,7 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 
 	omitted := topic + " is no longer filtered"
 	b.writeConfig(t, setup{})
+	b.command(t, nil, "config", "activate", "--accept", topic)
 	require.NotContains(t, b.try(t, nil, "doctor").stdout, omitted, "no record waits")
 	b.sendPlain(t, topic, &kgo.Record{Value: []byte(`{"id":2}`)})
 	require.Contains(t, b.try(t, nil, "doctor").stdout, omitted)

@@ -84,7 +84,7 @@ func TestATopicSaysWhereItsIDIs(t *testing.T) {
 
 	// An idle filter has not noticed the activation yet.
 	o.edit(t, ": /messageId\n", ": /at\n")
-	o.command(t, nil, "config", "activate")
+	o.command(t, nil, "config", "activate", "--accept", o.raw[onShop])
 	require.Contains(t, o.command(t, o.f.server(), "redrive", "--reason-code", "json.pointer_not_found", "--reason", "test"), "NEW")
 	o.f.term(t)
 }

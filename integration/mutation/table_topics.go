@@ -19,7 +19,7 @@ var topicsControls = []control{
 	{
 		name:    "adding a topic: its outputs come before its ID",
 		file:    "internal/program/command/setup/ensure.go",
-		changes: []change{{`if !plan.DryRun {`, `if false {`}},
+		changes: []change{{`lacking, plan.DryRun)`, `lacking, true)`}},
 		in:      integration, test: addedBeside, says: `Not equal`,
 	},
 	{

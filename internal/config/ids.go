@@ -223,7 +223,8 @@ func (c *Config) mirrorOf(topic string) (string, bool) {
 	parts := strings.SplitAfter(start, ".")
 	for i := range parts {
 		prefix := strings.Join(parts[:i+1], "")
-		takesAnyName := raw.MatchString(prefix + "x" + topic) // raw-ingest.orders is no mirror of orders
+		// raw-ingest.orders is no mirror of orders, also if topics.raw takes only some such names.
+		takesAnyName := raw.MatchString(prefix+"x"+topic) || strings.HasSuffix(prefix, "raw-ingest.")
 
 		if strings.HasSuffix(prefix, ".") && raw.MatchString(prefix+topic) && !takesAnyName {
 			return prefix + topic, true

@@ -156,7 +156,8 @@ func (r *run) activate(ctx context.Context, s step) error {
 			return err
 		}
 	}
-	said, err := r.mustSucceed(ctx, []string{"config", "activate"})
+	// The steps remove the entry of orders, and send corrections under it.
+	said, err := r.mustSucceed(ctx, []string{"config", "activate"}, "--accept="+r.kafka.names(orders)[0])
 	if err != nil {
 		return err
 	}

@@ -74,7 +74,7 @@ func (r *run) addTopics(s rig.Settings) {
 		s["topics.scopes"] = fmt.Sprintf("{%s: %q}", t.name, probeTenant+":"+changes)
 	}
 	if r.model.id != noEntry {
-		s["topics.ids"] = fmt.Sprintf("{%s: %q}", r.kafka.names(orders)[0], r.model.id)
+		s["topics.ids"] = fmt.Sprintf("{%s: {id: %q, window: 30d}}", r.kafka.names(orders)[0], r.model.id) // as init writes it
 	}
 }
 

@@ -116,7 +116,7 @@ func compare(p Pair) comparison {
 
 	for _, side := range []Values{first, second} {
 		for path := range side {
-			if _, done := c.changes[path]; !done && !isIgnored(path, p.Ignored) {
+			if _, done := c.changes[path]; !done && !IsIgnored(path, p.Ignored) {
 				c.changes[path] = changeOf(path, first[path], second[path])
 			}
 		}
@@ -135,8 +135,8 @@ func changeOf(path string, was, is []string) change {
 	}
 }
 
-// isIgnored reports whether one of the rule's paths leads to the field, or to a parent of it.
-func isIgnored(path string, ignored []string) bool {
+// IsIgnored reports whether one of the rule's paths leads to the field, or to a parent of it.
+func IsIgnored(path string, ignored []string) bool {
 	names := strings.Split(path, "/")
 	return slices.ContainsFunc(ignored, func(rule string) bool {
 		steps := strings.Split(rule, "/")

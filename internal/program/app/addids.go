@@ -12,9 +12,6 @@ import (
 // AddIDs activates the new entries of topics.ids, if the configuration only adds topics. The warning
 // says if the activation has no receipt.
 func AddIDs(ctx context.Context, cfg *config.Config, actor string) (done rollout.NewIDs, warning string, err error) {
-	if cfg.Postgres.URL.Empty() {
-		return done, "", errors.New("a new topic of topics.ids needs postgres.url, because its ID must be active before the filter starts on it")
-	}
 	log := slog.New(slog.DiscardHandler)
 	l, _, err := openAdmitted(ctx, cfg, "dedup config activate", reachesNothing, log)
 	if err != nil {

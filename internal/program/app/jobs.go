@@ -100,7 +100,8 @@ func (a *app) watcher() *rollout.Watcher {
 		},
 	}
 	if a.component == componentFilter {
-		w.Restore, w.Adder = a.journal.Restore, a.cold
+		w.Restore = a.journal.Restore
+		w.Adder = &guardedAdder{Activator: a.cold, cfg: a.Config, log: a.Log}
 	}
 	return w
 }

@@ -1,18 +1,25 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/config"
+	"dedupledger/internal/config/clients"
 	"dedupledger/internal/config/rollout"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/app"
+	"dedupledger/internal/program/command/setup"
 )
 
 func newConfigActivate(p *program) *cobra.Command {
 	o := rollout.ActivateOptions{Say: p.note}
+	var accept []string
 	c := &cobra.Command{
 		Use:   "activate",
 		Short: "activate this configuration's key rules [S]",
@@ -24,6 +31,10 @@ func newConfigActivate(p *program) *cobra.Command {
 			"with all their settings. The command says if a change needs a restart.\n\n" +
 			"It replaces all other flows and types that processes have run with. A restart with one of those files\n" +
 			"does not bring it back: to go back, activate it. A newly edited file still takes effect at a restart.\n\n" +
+			"It checks each new or changed entry of topics.ids against the topic's latest records, and refuses one\n" +
+			"that would lose or double messages. It also refuses to remove a filtered topic's entry, to change its\n" +
+			"tenant or flow, and to join or part clean topics. --dry-run then exits with 1 too; --accept overrules.\n" +
+			"Afterwards it creates the missing outputs of the listed topics that exist.\n\n" +
 			"The change is recorded in dedup_action, and repeating it has no effect. Rules for new topics or\n" +
 			"tenants need no activation: the first filter with the new configuration does it.\n\n" +
 			"A replaced content key holds back no record that its new key tells apart, so earlier resends can\n" +
@@ -57,6 +68,9 @@ func newConfigActivate(p *program) *cobra.Command {
 			if !o.DryRun && len(o.Config.Kafka.Brokers) > 0 {
 				unchecked = app.RepeatLostDecisions(c.Context(), o.Config, p.logger(o.Config))
 			}
+			if err := app.NewGuard(accept, p.note).Check(c.Context(), o.Config); err != nil {
+				return fmt.Errorf("nothing was activated: %w", err)
+			}
 			done, err := app.Activate(c.Context(), o)
 			if err != nil {
 				return err
@@ -65,12 +79,37 @@ func newConfigActivate(p *program) *cobra.Command {
 			if done.Activated {
 				defer p.warnUnprotected(app.ProtectDecisions(c.Context(), o.Config, p.logger(o.Config)))
 			}
-			return p.print(done, done.Print)
+			if err := p.print(done, done.Print); err != nil || o.DryRun {
+				return err
+			}
+			return p.startListed(c.Context(), o.Config)
 		},
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().StringArrayVar(&o.WrongKeys, "wrong-keys", nil, "declare the replaced keys of a topic, or of a tenant:flow `GLOB`, wrong, so that they hold back no distinct record; repeatable")
 	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: beyond 8 replaced sets of rules for the same match and key")
+	addAccept(c, &accept)
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
 	return c
+}
+
+// startListed creates the outputs that running filters wait for.
+func (p *program) startListed(ctx context.Context, cfg *config.Config) error {
+	if len(cfg.Topics.IDs) == 0 || len(cfg.Kafka.Brokers) == 0 {
+		return nil
+	}
+	admin, err := kadm.NewOptClient(append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
+	if err != nil {
+		return fmt.Errorf("creating the Kafka client: %w", err)
+	}
+	defer admin.Close()
+
+	report, err := setup.StartListed(ctx, admin, cfg)
+	for _, t := range report.Created {
+		p.progress("created topic %s (partitions %d, replicas %d)", t.Name, t.Partitions, t.Replication)
+	}
+	if err != nil {
+		return fmt.Errorf("the rules are active, but their topics may lack outputs; run `dedup topics ensure`: %w", err)
+	}
+	return nil
 }

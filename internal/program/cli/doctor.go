@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -58,7 +59,7 @@ func newDoctor(p *program) *cobra.Command {
 				return err
 			}
 			if found = append(unresolved, found...); !drained {
-				found = append(found, p.skippedRules()...)
+				found = slices.Concat(found, app.CheckIDs(c.Context(), cfg), p.skippedRules())
 			}
 			return p.printFindings(found, found.Print)
 		},

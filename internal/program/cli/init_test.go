@@ -14,7 +14,10 @@ func TestInitRefusesBadArguments(t *testing.T) {
 	for args, want := range map[string]string{
 		"--redis cache":                          "does not exist yet, so give --kafka, --postgres",
 		"orders --id id":                         "did you mean /id?",
-		"orders --id dedup-key,record-key":       "leave it out",
+		"orders --id cloudevents,record-key":     "leave it out",
+		"orders --into clean.a":                  "--into needs --id",
+		"orders --id /id --tenant shop":          "--tenant: say where",
+		"orders --id /id --flow a:b":             "--flow: write",
 		"--scope a:sftp":                         "--scope needs",
 		"raw-ingest.a --scope a":                 "not tenant:flow",
 		"--id /id":                               "--id needs a topic",

@@ -41,19 +41,23 @@ func TestTryTakesScopesFromRecordsOnlyOnARawIngestTopic(t *testing.T) {
 		scopes    string
 		delivered int
 	}{
-		"raw-ingest.b --id /messageId":                    {apart, 2},
-		"raw-ingest.b --id header:message-id":             {apart, 2},
-		"raw-ingest.b --id cloudevents":                   {apart, 2},
-		"raw-ingest.b --id content":                       {apart, 2},
-		"raw-ingest.b --id record-key":                    {together, 2},
-		"raw-ingest.b --id debezium":                      {together, 0},
-		"raw-ingest.b --id /messageId --scope-from topic": {together, 1},
-		"raw-ingest.b":                                    {apart, 0},
-		"raw-ingest.mixed --id /messageId":                {apart, 2},
-		"raw-ingest.plain --id /messageId":                {together, 1},
-		"raw-ingest.empty --id /messageId":                {apart, 0},
-		"orders --id /messageId":                          {together, 1},
-		"orders --id /messageId --scope-from key":         {apart, 2},
+		"raw-ingest.b --id /messageId":                     {apart, 2},
+		"raw-ingest.b --id header:message-id":              {apart, 2},
+		"raw-ingest.b --id cloudevents":                    {apart, 2},
+		"raw-ingest.b --id content":                        {apart, 2},
+		"raw-ingest.b --id record-key":                     {together, 2},
+		"raw-ingest.b --id debezium":                       {together, 0},
+		"raw-ingest.b --id /messageId --scope-from topic":  {together, 1},
+		"raw-ingest.b":                                     {apart, 0},
+		"raw-ingest.mixed --id /messageId":                 {apart, 2},
+		"raw-ingest.plain --id /messageId":                 {together, 2},
+		"raw-ingest.empty --id /messageId":                 {apart, 0},
+		"orders --id /messageId":                           {together, 2},
+		"orders --id /messageId --tenant none":             {together, 1},
+		"orders --id /messageId --tenant record-key":       {apart, 2},
+		"orders --id /messageId --tenant header:ce_source": {apart, 1},
+		"orders --tenant record-key":                       {apart, 0},
+		"orders --id /messageId --scope-from key":          {apart, 2},
 	} {
 		o := call{}.run(t, strings.Fields("try -o json --kafka "+cluster.ListenAddrs()[0]+" "+args)...)
 		require.Equal(t, exitDone, o.code, o.stderr)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/program/app"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/topics"
 )
@@ -32,7 +33,7 @@ func newTopics(p *program) *cobra.Command {
 
 func newTopicsEnsure(p *program) *cobra.Command {
 	var dryRun bool
-	var scopes []string
+	var scopes, accept []string
 	c := &cobra.Command{
 		Use:   "ensure [RAW...]",
 		Short: "create missing topics and check the settings of existing ones",
@@ -42,6 +43,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			"A running filter starts a topic once its outputs exist. So the command first activates a new entry of\n" +
 			"topics.ids, for which it needs postgres.url. If the configuration differs from the active rules in\n" +
 			"anything else, it leaves that topic out, prints the commands that must follow, and exits with 1.\n" +
+			"It checks the topic's latest records as `dedup config activate` does.\n" +
 			"It starts no topic that may lack its entry unless you name it: one whose records have an ID that no\n" +
 			"rule reads, or any without an entry if other topics have one.",
 		Example: "  dedup topics ensure raw-ingest.as2 --dry-run -c /etc/dedup.yaml",
@@ -65,7 +67,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			}
 			plan := cfg.TopicPlan(router, args)
 			plan.Scopes, plan.DryRun = of, dryRun
-			ensure := setup.Ensure{Config: cfg, File: p.file(), AddIDs: p.addIDs, ReadLatest: readLatest, Progress: p.progress, Note: p.note}
+			ensure := setup.Ensure{Config: cfg, File: p.file(), AddIDs: p.addIDs, Guard: app.NewGuard(accept, p.note), Progress: p.progress, Note: p.note}
 			report, err := ensure.Run(c.Context(), kadm.NewClient(client), plan)
 			if err != nil && len(report.Created) == 0 {
 				return err
@@ -76,6 +78,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().StringSliceVar(&scopes, "scope", nil, "also create the topics of this `TENANT:FLOW` if topics.duplicates or topics.dead_letter\nis a template; TENANT is enough if neither uses {flow}")
+	addAccept(c, &accept)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be created, create nothing")
 	return c
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -33,7 +32,8 @@ type tryCommand struct {
 	lenient        bool
 
 	cfg      *config.Config
-	asLoaded config.Config // before setup.ForTry has changed cfg
+	asLoaded *config.Config // before setup.ForTry
+	flags    setup.Wanted
 }
 
 // tryGC keeps the process below 512 MB resident when it holds try.MaxKeys.
@@ -51,8 +51,8 @@ func newTry(p *program) *cobra.Command {
 			"With a topic, it reads the committed records up to its present end, and counts the verdicts of a filter\n" +
 			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --id it\n" +
 			"uses the configured or built-in rules, and lists the fields and headers that look like IDs. It\n" +
-			"prints the `dedup init` for one of them only if the records or an unmistakable name decide. On a\n" +
-			"raw-ingest topic the record key names tenant:flow, also with --id; --scope-from chooses otherwise.\n\n" +
+			"prints the `dedup init` for one of them only if the records or an unmistakable name decide, and if\n" +
+			"init would accept it. With --id and init's other flags, it says whether init would.\n\n" +
 			fmt.Sprintf("After %d keys, or on Ctrl-C, it reports what it has read and exits with 1.", try.MaxKeys),
 		Example: "  dedup try ./inbox\n" +
 			"  dedup try ./orders.jsonl --id /id -o csv\n" +
@@ -107,36 +107,36 @@ func (t *tryCommand) hasKafka() bool {
 }
 
 // configure validates the arguments before Kafka is contacted.
-func (t *tryCommand) configure(topic string) (rule setup.Rule, since time.Time, err error) {
-	rule, err = t.rule()
+func (t *tryCommand) configure(topic string) (since time.Time, err error) {
+	t.flags, err = t.wanted()
 	if err = errors.Join(setup.CheckTopic(topic), err); err != nil {
-		return rule, since, err
+		return since, err
 	}
 	if err := parseGiven(givenFlag{"since", t.since, func(text string) (err error) { since, err = parseTimeOrAge(text, time.Now()); return err }}); err != nil {
-		return rule, since, err
+		return since, err
 	}
 	switch {
 	case t.output == outputCSV:
-		return rule, since, errors.New("--output csv is for files: write table or json")
+		return since, errors.New("--output csv is for files: write table or json")
 	case t.limit < 0:
-		return rule, since, fmt.Errorf("--limit %d: write a number of records", t.limit)
-	case t.against != "" && (len(t.keys) > 0 || t.window != "" || t.scopeFrom != ""):
-		return rule, since, errors.New("--against compares the rules of two files: omit --id, --window and --scope-from")
+		return since, fmt.Errorf("--limit %d: write a number of records", t.limit)
+	case t.against != "" && (len(t.keys) > 0 || t.tenant+t.flow+t.window+t.into+t.scopeFrom != ""):
+		return since, errors.New("--against compares the rules of two files: omit --id and the other flags of an entry")
 	}
 	if err := t.loadWithFlags("kafka.brokers"); err != nil {
-		return rule, since, err
+		return since, err
 	}
 	if set, err := t.cfg.Rules(); err == nil {
 		for _, w := range set.Unreachable() {
 			t.note("warning: %s", w.Error())
 		}
 	}
-	return rule, since, nil
+	return since, nil
 }
 
 // prepare chooses the topic's scopes, for which it may read the latest records.
 func (t *tryCommand) prepare(c *cobra.Command, topic string) (*try.Options, error) {
-	rule, since, err := t.configure(topic)
+	since, err := t.configure(topic)
 	if err != nil {
 		return nil, usage(c, err)
 	}
@@ -144,23 +144,20 @@ func (t *tryCommand) prepare(c *cobra.Command, topic string) (*try.Options, erro
 	if err != nil {
 		return nil, usage(c, err)
 	}
-	inRecords, err := setup.ScopesInRecords(c.Context(), t.cfg, topic, rule.Key, t.scopeFrom, t.file() != "")
-	if err != nil {
+
+	t.asLoaded = t.cfg
+	t.cfg, err = setup.ForTry(c.Context(), t.asLoaded, topic, t.flags)
+	if errors.As(err, new(setup.RefusalError)) {
+		return nil, usage(c, err)
+	} else if err != nil {
 		return nil, err
 	}
-
-	t.asLoaded = *t.cfg
-	t.asLoaded.Flows = slices.Clone(t.cfg.Flows)
-	if err := setup.ForTry(t.cfg, topic, rule, inRecords); err != nil {
-		return nil, usage(c, err)
-	}
-	o, err := tryOptions(t.cfg, topic)
+	o, err := app.TryOptions(t.cfg, topic)
 	if err != nil {
 		return nil, usage(c, err)
 	}
 	o.Since, o.Limit, o.Suggest = since, t.limit, len(t.keys) == 0
 	o.Against = against
-	o.ID = strings.Join(t.keys, ",")
 	return o, nil
 }
 
@@ -198,14 +195,10 @@ func (t *tryCommand) otherRules(topic string) (*try.Rules, error) {
 	if cfg.SchemaRegistry.URL.Empty() {
 		cfg.SchemaRegistry = t.cfg.SchemaRegistry
 	}
-	inRecords, err := setup.ScopesInRecords(context.Background(), cfg, topic, setup.Key{}, "", true)
-	if err != nil {
+	if cfg, err = setup.ForTry(context.Background(), cfg, topic, setup.Wanted{}); err != nil {
 		return nil, err
 	}
-	if err := setup.ForTry(cfg, topic, setup.Rule{}, inRecords); err != nil {
-		return nil, err
-	}
-	o, err := tryOptions(cfg, topic)
+	o, err := app.TryOptions(cfg, topic)
 	if err != nil {
 		return nil, err
 	}
@@ -226,8 +219,12 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 	if report.ByEnvelope && t.file() == "" && len(t.keys) == 0 {
 		t.progress("using the built-in rules, which know an EDI document only by its envelope; for a hub's keys, give its --config or --set preset=hub")
 	}
-	report.Warnings = append(report.Warnings, changelogWarnings(ctx, t.cfg, o, report)...)
-	t.advise(report)
+	report.Scopes = setup.DescribeScopes(t.cfg, report.Topic)
+	if err == nil && t.against == "" {
+		if err := t.advise(ctx, report); err != nil {
+			return err
+		}
+	}
 	if err := t.print(report, report.Print); err != nil {
 		return err
 	}
@@ -243,76 +240,10 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 // explainUnknown names the likelier cause first.
 func (t *tryCommand) explainUnknown(e *records.UnknownTopicError) error {
 	create := "dedup init " + e.Topic
-	if !doctor.IsRawIngest(&t.asLoaded, e.Topic) {
-		create += " --id KEY"
+	if !doctor.IsRawIngest(t.asLoaded, e.Topic) {
+		create += " --id PLACE"
 	} else if t.file() != "" {
 		create += " --only -c " + setup.ShellWord(t.file())
 	}
 	return fmt.Errorf("topic %q does not exist: check its spelling, or create it with `%s`. If it does exist, ACLs hide it; grant: %s", e.Topic, create, e.Grant)
-}
-
-// firstInit says how to filter by a key, if no configuration was given.
-func (t *tryCommand) firstInit(topic, key string) string {
-	if t.skipsLocalFile() {
-		return fmt.Sprintf("For the commands that add this ID to ./%s, run:\n  dedup try %s -c %[1]s", localFile, topic)
-	}
-	words := []string{"dedup init", topic, "--id", setup.ShellWord(key)}
-	if t.scopeFrom != "" {
-		words = append(words, "--scope-from", t.scopeFrom)
-	}
-	if t.kafka != "" {
-		words = append(words, "--kafka", setup.ShellWord(t.kafka))
-	}
-	var lacking []string
-	if t.cfg.Postgres.URL.Empty() {
-		lacking = append(lacking, "your database's URL")
-		words = append(words, "--postgres postgres://me@localhost/dedup")
-	}
-	if t.registry != "" || len(t.assignments) > 0 { // not repeated, because they can hold passwords
-		lacking = append(lacking, "your other flags")
-	}
-	with := ""
-	if len(lacking) > 0 {
-		with = " with " + strings.Join(lacking, " and ")
-	}
-	return fmt.Sprintf("To filter by %s, run this%s:\n  %s", key, with, strings.Join(words, " "))
-}
-
-// advise says whose keys were compared, and how to filter by an ID that the rules do not read.
-func (t *tryCommand) advise(r *try.Report) {
-	r.Scopes = setup.DescribeScopes(t.cfg, r.Topic)
-	switch {
-	case r.UnreadID == "" || !r.Complete:
-		return
-	case t.file() == "":
-		r.NextSteps = t.firstInit(r.Topic, r.UnreadID)
-		return
-	case t.scopeFrom != "":
-		return
-	}
-	r.Warnings = append(r.Warnings, setup.UnreadIDWarning(r.Topic, r.UnreadID))
-	r.NextSteps = fmt.Sprintf("To filter by %s, run:\n  dedup init %s --id %s -c %s", r.UnreadID, r.Topic, setup.ShellWord(r.UnreadID), setup.ShellWord(t.file()))
-}
-
-// changelogWarnings reads the topic's settings only if compaction would matter, because that
-// needs a further ACL.
-func changelogWarnings(ctx context.Context, cfg *config.Config, o *try.Options, r *try.Report) (warnings []string) {
-	router, err1 := cfg.Router()
-	set, err2 := cfg.Rules()
-	if errors.Join(err1, err2, ctx.Err()) != nil {
-		return nil
-	}
-	scope, fixed := router.FixedScope(o.Topic)
-	c := doctor.Changelog{Topic: o.Topic, Settings: map[string]string{"cleanup.policy": "compact"}, Sampled: true, RepeatsRecordKey: r.RepeatsRecordKey}
-	if c.Flow, _ = set.Flow(scope.String()); !fixed || len(c.Judge()) == 0 {
-		return nil
-	}
-	var err error
-	if c.Settings, err = o.Settings(ctx); err != nil {
-		return []string{fmt.Sprintf("could not check whether %s is compacted, where this key can lose updates: %s", o.Topic, err)}
-	}
-	for _, f := range c.Judge() {
-		warnings = append(warnings, f.Text+"; "+f.Repair)
-	}
-	return warnings
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -93,7 +94,7 @@ func TestThePrintedRuleLeavesOnlyTheRealChanges(t *testing.T) {
 
 			before := under("")
 			require.Equal(t, try.Verdicts{New: 10, Drift: 10}, before.Verdicts)
-			advice := strings.Join(before.Warnings, "\n")
+			advice := strings.Join(before.Findings, "\n")
 			require.Contains(t, advice, "2 of the 10")
 
 			after := under(regexp.MustCompile(`\{match.*\}`).FindString(advice) + ", ")
@@ -119,8 +120,56 @@ func TestTryPrintsACommandOnlyIfTheSampleDecides(t *testing.T) {
 			require.Contains(t, r.NextSteps, want)
 			require.Equal(t, want == "", r.NextSteps == "")
 		}
-		require.Contains(t, tried(t, "--kafka", broker, "--id", "/delivery_id").Warnings[0], "against")
 	}
+}
+
+func TestTryPrintsOnlyCommandsThatPass(t *testing.T) {
+	t.Parallel()
+	withHeader := func(name, value, text string) *kgo.Record {
+		return &kgo.Record{Value: []byte(text), Headers: []kgo.RecordHeader{{Key: name, Value: []byte(value)}}}
+	}
+	for want, record := range map[string]func(event, attempt int) *kgo.Record{
+		"--id /id,header:kind": func(e, _ int) *kgo.Record {
+			return withHeader("kind", []string{"a/made", "a/paid"}[e%2], fmt.Sprintf(`{"id":%d}`, e/2))
+		},
+		"--id /id --tenant header:tenant-id": func(e, _ int) *kgo.Record {
+			return withHeader("tenant-id", []string{"acme", "birch"}[e%2], fmt.Sprintf(`{"id":%d}`, e/2))
+		},
+		"--id content": func(e, a int) *kgo.Record {
+			return withHeader("hop-id", fmt.Sprint(a), fmt.Sprintf(`{"at":"2026-01-05T09:%02d:00Z"}`, e))
+		},
+		"--id /source,/id": func(e, _ int) *kgo.Record {
+			return &kgo.Record{Value: fmt.Appendf(nil, `{"specversion":"1.0","source":"/a","id":"%d"}`, e)}
+		},
+		"--id /eventId --tenant none": func(e, a int) *kgo.Record {
+			return &kgo.Record{Key: []byte(uuid.NewSHA1(uuid.Nil, fmt.Append(nil, a)).String()), Value: fmt.Appendf(nil, `{"eventId":%d}`, e)}
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			var records []*kgo.Record
+			for attempt := range 25 {
+				records = append(records, record(attempt-attempt/5, attempt))
+			}
+			kafka := []string{"--kafka", brokerWith(t, records)}
+			require.Contains(t, tried(t, kafka...).NextSteps, triedTopic+" "+want+" --kafka")
+
+			r := tried(t, append(kafka, strings.Fields(want)...)...)
+			require.Nil(t, r.Check.Refusal)
+			require.EqualValues(t, 21, r.Verdicts.New)
+			require.NotNil(t, tried(t, append(kafka, "--id", "/mistyped")...).Check.Refusal)
+		})
+	}
+}
+
+func TestTryFindsATenantInTheRecordKey(t *testing.T) {
+	t.Parallel()
+	var records []*kgo.Record
+	for n := range 20 {
+		records = append(records, &kgo.Record{Key: []byte([]string{"acme", "birch"}[n%2]), Value: fmt.Appendf(nil, `{"eventId":%d,"total":%d}`, n/2, n)})
+	}
+	o := call{}.run(t, "try", triedTopic, "--kafka", brokerWith(t, records))
+	require.Regexp(t, `(?s)--tenant record-key.*dedup init \S+ --id /eventId `, o.stdout)
 }
 
 func TestTryPrintsNoPlaceholderForAConfiguredDatabase(t *testing.T) {

@@ -67,7 +67,7 @@ func (p *program) listFiles(c *cobra.Command, names []string, order files.Order,
 }
 
 func (t *tryCommand) runFiles(c *cobra.Command, names []string) error {
-	if err := refuseFlags(c, "is for a topic; files are judged as if they all arrived now", "kafka", "schema-registry", "since", "limit", "against", "window", "scope-from"); err != nil {
+	if err := refuseFlags(c, "is for a topic; files are judged as if they all arrived now", append(entryFlags(), "kafka", "schema-registry", "since", "limit", "against")...); err != nil {
 		return usage(c, err)
 	}
 	o, err := t.configureFiles()
@@ -103,11 +103,11 @@ func (t *tryCommand) runFiles(c *cobra.Command, names []string) error {
 
 // configureFiles takes the rules from --id, from a named configuration, or else from `dedup init`.
 func (t *tryCommand) configureFiles() (*try.FileOptions, error) {
-	rule, err := t.rule()
+	wanted, err := t.wanted()
 	if err != nil {
 		return nil, err
 	}
-	if needsRecord(rule.Key.Extractor) {
+	if needsRecord(wanted.ID) {
 		return nil, errors.New("--id: a file has no record key or headers; write a JSON pointer such as /id, or content")
 	}
 	scope := topics.TopicScope(setup.FilesTopic)
@@ -129,14 +129,14 @@ func (t *tryCommand) configureFiles() (*try.FileOptions, error) {
 	} else if len(t.keys) == 0 && t.scope == "" {
 		t.progress("using the rules of the flow %s; name another with --scope", scope)
 	}
-	if err := setup.ForFiles(t.cfg, scope, rule, t.lenient); err != nil {
+	if err := setup.ForFiles(t.cfg, scope, setup.Rule{ID: wanted.ID}, t.lenient); err != nil {
 		return nil, err
 	}
 	return trialOfFiles(t.cfg, scope, entry, splits)
 }
 
-func needsRecord(extractor string) bool {
-	return extractor == msgkey.RecordKey || extractor == msgkey.Headers || extractor == msgkey.Header
+func needsRecord(id rules.ID) bool {
+	return id.Extractor == msgkey.RecordKey || id.Extractor == msgkey.Headers || id.Extractor == msgkey.Header || len(id.Headers) > 0
 }
 
 // takeTopic returns the entry of --topic in topics.ids, or "". If the topic has a fixed scope, it sets scope.
@@ -154,7 +154,7 @@ func (t *tryCommand) takeTopic(scope *topics.Scope) (string, error) {
 		return "", errors.New("the topic says where the ID is: omit --id")
 	case !router.IsRaw(t.topic):
 		return "", fmt.Errorf("%.100q is not filtered under this configuration; check its spelling and --config", t.topic)
-	case listed && needsRecord(id.Extractor):
+	case listed && needsRecord(id):
 		return "", fmt.Errorf("%s has its ID in %s, and a file has no record key or headers; try the topic itself", t.topic, id)
 	case listed:
 		return id.String(), nil

@@ -4,20 +4,15 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/base/setting"
-	"dedupledger/internal/config"
-	"dedupledger/internal/config/clients"
-	"dedupledger/internal/keys/rules"
-	"dedupledger/internal/program/app"
 	"dedupledger/internal/program/command/setup"
-	"dedupledger/internal/program/command/try"
+	"dedupledger/topics"
 )
 
 // topicFlags are the flags that `dedup try` and `dedup init` share.
 type topicFlags struct {
 	kafka, registry, window string
+	tenant, flow, into      string
 	scopeFrom               string
 	keys, assignments       []string // keys has the values of --id
 }
@@ -25,10 +20,14 @@ type topicFlags struct {
 func (f *topicFlags) add(c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringVar(&f.kafka, "kafka", "", "`BROKERS` as host[:port],...; SSL:// or SASL_SSL:// turns TLS on")
-	flags.StringArrayVar(&f.keys, "id", nil, "where a record has its ID: `PLACE` is dedup-key, JSON pointers such as /id or /shop,/order/no, header:NAME, "+
-		"cloudevents, content, debezium or record-key; record-key can join others, as in record-key,/state")
-	flags.StringVar(&f.scopeFrom, "scope-from", "", "`SOURCE` of a record's scope: key if each record key is tenant:flow, or topic to compare all records with each other (default: key on a raw-ingest topic, otherwise topic)")
-	flags.StringVar(&f.window, "window", "", "`DURATION` for which a key suppresses resends (default 30d)")
+	flags.StringArrayVar(&f.keys, "id", nil, "where a record has its ID: `PLACE` is dedup-key, a JSON pointer such as /id, header:NAME, record-key, "+
+		"cloudevents, debezium or content; join pointers, headers and record-key with commas")
+	flags.StringVar(&f.tenant, "tenant", "", "where a record has its tenant: `PLACE` is "+topics.TenantForms+
+		" (default: tenant:flow in the record key of a raw-ingest topic; otherwise none, with record-key added to the ID)")
+	flags.StringVar(&f.flow, "flow", "", "`NAME` of the flow, unless the records name theirs (default: the topic's name)")
+	flags.StringVar(&f.window, "window", "", "`DURATION` for which an ID holds back resends (default 30d)")
+	flags.StringVar(&f.into, "into", "", "the clean `TOPIC`; if another listed topic writes to it, its tenant and flow are the defaults")
+	flags.StringVar(&f.scopeFrom, "scope-from", "", "`SOURCE` key says that each record key is tenant:flow; topic means --tenant none")
 	flags.StringVar(&f.registry, "schema-registry", "", "`URL` of the Schema Registry, for Avro values")
 	flags.StringArrayVar(&f.assignments, "set", nil, "any other setting as `KEY=VALUE`, such as kafka.tls.ca_file=ca.crt; repeatable")
 }
@@ -46,21 +45,29 @@ func (f *topicFlags) settings(environment setup.Settings) (setup.Settings, error
 		givenFlag{"schema-registry", f.registry, s.SchemaRegistry})
 }
 
-// rule returns --id and --window as a rule without Match.
-func (f *topicFlags) rule() (r setup.Rule, err error) {
+// wanted returns the members of the entry that the flags give.
+func (f *topicFlags) wanted() (w setup.Wanted, err error) {
 	if len(f.keys) > 0 {
-		if r.Key, err = setup.ParseKey(f.keys); err != nil {
-			return r, err
+		w.ID, err = setup.ParseID(f.keys)
+		if err != nil {
+			return w, err
 		}
 	}
-	if err := setup.CheckScopeFrom(f.scopeFrom, r.Key); err != nil {
-		return r, err
+	member := func(flag, name, text string) givenFlag {
+		return givenFlag{flag, text, func(text string) error { return w.Set(name, text) }}
 	}
-	err = parseGiven(givenFlag{"window", f.window, func(text string) (err error) {
-		r.Window, err = setting.DurationWithin(text, rules.MinWindow, rules.MaxWindow)
-		return err
-	}})
-	return r, err
+	err = parseGiven(
+		member("tenant", "tenant", f.tenant), member("flow", "flow", f.flow), member("window", "window", f.window), member("into", "clean", f.into),
+		givenFlag{"scope-from", f.scopeFrom, w.SetScopeFrom})
+	return w, err
+}
+
+// entryFlags are those that describe a topic's entry, besides --id.
+func entryFlags() []string { return []string{"tenant", "flow", "window", "into", "scope-from"} }
+
+// addAccept adds the flag that overrules a setup.Guard.
+func addAccept(c *cobra.Command, into *[]string) {
+	c.Flags().StringArrayVar(into, "accept", nil, "go on although the check of this `TOPIC` refuses its entry; repeatable")
 }
 
 // givenFlag is a flag that is parsed unless it is empty.
@@ -79,26 +86,4 @@ func parseGiven(flags ...givenFlag) error {
 		}
 	}
 	return nil
-}
-
-// tryOptions reads a topic with the filter's code under a configuration.
-func tryOptions(cfg *config.Config, topic string) (*try.Options, error) {
-	set, err := cfg.Rules()
-	if err != nil {
-		return nil, err
-	}
-	e, err := app.NewEvaluator(cfg, set)
-	if err != nil {
-		return nil, err
-	}
-	router, err := cfg.Router()
-	if err != nil {
-		return nil, err
-	}
-	_, fixed := router.FixedScope(topic)
-	return &try.Options{
-		ScopesInRecords: !fixed,
-		Topic:           topic, Who: clients.Principal(cfg.Kafka), Client: append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-try")),
-		Rules: try.Rules{NewDecoder: func() try.Decoder { return e.Topic(topic) }, Decide: e.Decide}, Flows: set,
-	}, nil
 }

@@ -18,8 +18,6 @@ type Changelog struct {
 	Topic    string
 	Settings map[string]string // of the topic
 	Flow     *rules.Flow
-	// Sampled says that records were read, and RepeatsRecordKey that their keys were in their record keys.
-	Sampled, RepeatsRecordKey bool
 }
 
 // Judge warns if the flow can lose a change of an entity. on_drift: pass is no remedy,
@@ -35,7 +33,7 @@ func (c *Changelog) Judge() (fs Findings) {
 	all := slices.Concat(c.Flow.Extractors, c.Flow.Aliases)
 	switch {
 	case c.followsOldRecipe():
-		fs.add(Warn, areaRules, "set extractors: [debezium], remove on_drift and hash_ignore, and run dedup config activate (docs/engineer/filter-an-existing-topic.md#debezium)",
+		fs.add(Warn, areaRules, "set extractors: [debezium], remove on_drift and hash_ignore, and run dedup config activate (docs/engineer/add-a-topic.md#debezium)",
 			"%s looks like a Debezium topic keyed by its rows: after a connector's restart, repeated tombstones can delete live rows", c.Topic)
 	case !strings.Contains(c.Settings["cleanup.policy"], "compact"):
 	case slices.Contains(all, msgkey.RecordKey):
@@ -48,10 +46,8 @@ func (c *Changelog) Judge() (fs Findings) {
 				"%s is compacted within a day: if that removes a delete event before the filter reads it, its tombstone cannot be told from a repeated one", c.Topic)
 		}
 	case slices.Equal(c.Flow.Extractors, []string{msgkey.CE}):
-	case c.RepeatsRecordKey:
-		fs.add(Warn, areaRules, eventID, "%s is compacted and its key repeats the record key"+held, c.Topic)
-	case !c.Sampled:
-		fs.add(Warn, areaRules, "check it with dedup try "+c.Topic, "%s is compacted: if its key names an entity, not an event, updates are held", c.Topic)
+	default:
+		fs.add(Warn, areaRules, "check it with dedup try "+c.Topic+" --id ID", "%s is compacted: if its key names an entity, not an event, updates are held", c.Topic)
 	}
 	return fs
 }
@@ -72,6 +68,9 @@ func (p *checker) judgeChangelogs(set *rules.Set) (fs Findings) {
 		if scope, fixed := p.router.FixedScope(topic); fixed {
 			listed, _ := set.TopicFor(p.router, topic) // it is filtered
 			flow, _ := set.FlowOn(listed, scope.String())
+			if flow != nil && flow.Listed && !flow.ReadsChanges() { // the check of its entry reads its records
+				continue
+			}
 			c := Changelog{Topic: topic, Settings: p.report.Settings[topic], Flow: flow}
 			fs = append(fs, c.Judge()...)
 		}

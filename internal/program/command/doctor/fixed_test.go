@@ -28,20 +28,16 @@ func TestChangelogs(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		extractor, onDrift string
-		sampled, repeats   bool
 		want               string
 	}{
-		{"record_key", "review", true, true, "keyed by the record key"},
-		{"record_key", "pass", true, true, "keyed by the record key"},
-		{"header", "pass", true, true, "repeats the record key"},
-		{"debezium", "review", true, false, "removes a delete event"},
-		{"content", "pass", true, false, "keyed by content"},
-		{"header", "review", true, true, "repeats the record key"},
-		{"header", "review", true, false, ""},
-		{"header", "drop", false, false, "if its key names an entity"},
-		{"ce", "review", false, false, ""},
+		{"record_key", "review", "keyed by the record key"},
+		{"record_key", "pass", "keyed by the record key"},
+		{"debezium", "review", "removes a delete event"},
+		{"content", "pass", "keyed by content"},
+		{"header", "drop", "if its key names an entity"},
+		{"ce", "review", ""},
 	} {
-		log := Changelog{Topic: "t", Settings: map[string]string{"cleanup.policy": "compact,delete"}, Flow: flowWith(t, c.extractor, c.onDrift), Sampled: c.sampled, RepeatsRecordKey: c.repeats}
+		log := Changelog{Topic: "t", Settings: map[string]string{"cleanup.policy": "compact,delete"}, Flow: flowWith(t, c.extractor, c.onDrift)}
 		if c.want == "" {
 			require.Empty(t, log.Judge(), c)
 		} else {

@@ -20,11 +20,19 @@ import (
 // starts on the backlog.
 type AddIDs func(context.Context, *config.Config) (rollout.NewIDs, error)
 
-// before does nothing unless one of the topics that are about to be set up is listed.
-func (add AddIDs) before(ctx context.Context, c *config.Config, wanted []string) (rollout.NewIDs, error) {
+// before does nothing unless one of the topics that are about to be set up is listed. A dry run only checks.
+func (add AddIDs) before(ctx context.Context, c *config.Config, g *Guard, wanted []string, dryRun bool) (rollout.NewIDs, error) {
 	if !slices.ContainsFunc(wanted, func(topic string) bool { return c.Topics.IDs[topic] != "" }) {
 		return rollout.NewIDs{}, nil
 	}
+	used, err := g.ReadInUse(ctx, c)
+	if err != nil {
+		return rollout.NewIDs{}, fmt.Errorf("activating topics.ids: %w", err)
+	}
+	if err := g.checkAdded(ctx, c, &used, wanted); err != nil || dryRun {
+		return rollout.NewIDs{}, err
+	}
+
 	done, err := add(ctx, c)
 	if err != nil {
 		return done, fmt.Errorf("activating topics.ids: %w", err)
@@ -64,7 +72,7 @@ type Ensure struct {
 	Config         *config.Config
 	File           string // "" if the configuration has none
 	AddIDs         AddIDs
-	ReadLatest     ReadLatest
+	Guard          *Guard
 	Note, Progress func(format string, args ...any)
 }
 
@@ -74,14 +82,12 @@ func (e *Ensure) Run(ctx context.Context, admin *kadm.Client, plan topics.Plan) 
 	if err != nil {
 		return topics.Report{}, err
 	}
-	others := e.ReadLatest.withoutID(ctx, e.Config, &plan, existing)
+	others := e.Guard.ReadLatest.withoutID(ctx, e.Config, &plan, existing)
 	lacking := unstarted(plan.Router, existing, plan.Raw)
 
-	var ids rollout.NewIDs
-	if !plan.DryRun {
-		if ids, err = e.AddIDs.before(ctx, e.Config, lacking); err != nil {
-			return topics.Report{}, err
-		}
+	ids, err := e.AddIDs.before(ctx, e.Config, e.Guard, lacking, plan.DryRun)
+	if err != nil {
+		return topics.Report{}, err
 	}
 	if len(ids.Activated) > 0 {
 		e.Progress("activated the ID of %s; no other key changes", strings.Join(ids.Activated, ", "))
@@ -104,6 +110,27 @@ func (e *Ensure) Run(ctx context.Context, admin *kadm.Client, plan topics.Plan) 
 	return report, nil
 }
 
+// StartListed creates the missing outputs of the listed topics that exist. Their entries must be active.
+func StartListed(ctx context.Context, admin *kadm.Client, c *config.Config) (topics.Report, error) {
+	router, err := c.Router()
+	if err != nil {
+		return topics.Report{}, err
+	}
+	existing, err := listTopics(ctx, admin, c)
+	if err != nil {
+		return topics.Report{}, err
+	}
+
+	plan := c.TopicPlan(router, nil)
+	lacking := slices.DeleteFunc(unstarted(router, existing, nil), func(topic string) bool { return plan.HasID == nil || !plan.HasID(topic) })
+	if len(lacking) == 0 {
+		return topics.Report{}, nil
+	}
+	plan.Skip = func(topic string) bool { return !slices.Contains(lacking, topic) }
+	report, err := topics.Ensure(ctx, admin, plan)
+	return report, clients.ExplainKafka(c.Kafka, err)
+}
+
 // errNotAll ends a command that names no topic, and so was asked for all.
 var errNotAll = errors.New("some topics were left without outputs; see the warning above")
 
@@ -115,7 +142,8 @@ func (e *Ensure) option() string {
 }
 
 func (e *Ensure) commandsFor(waiting []string) []string {
-	return []string{"dedup config activate" + e.option(), "dedup topics ensure " + strings.Join(waiting, " ") + e.option()}
+	activation := strings.Join(append([]string{"dedup config activate"}, e.Guard.acceptFlags()...), " ")
+	return []string{activation + e.option(), "dedup topics ensure " + strings.Join(waiting, " ") + e.option()}
 }
 
 // previewFirst warns against an outdated file, whose activation would undo a later one.

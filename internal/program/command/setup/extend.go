@@ -16,6 +16,7 @@ import (
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/base/setting/yamlfile"
 	"dedupledger/internal/config"
+	"dedupledger/internal/keys/rules"
 )
 
 // Extend writes the addition into a valid configuration file, and returns the name of a copy of
@@ -88,7 +89,7 @@ func (a *Addition) apply(text []byte) ([]byte, error) {
 		*descend(root, "topics", "scopes", topic) = *scalar(a.Scopes[topic])
 	}
 	for _, topic := range slices.Sorted(maps.Keys(a.IDs)) {
-		*descend(root, "topics", "ids", topic) = *scalar(a.IDs[topic])
+		*descend(root, "topics", "ids", topic) = *entryNode(a.IDs[topic])
 	}
 	for _, path := range a.Removed {
 		section, name, _ := strings.Cut(path, ".")
@@ -99,6 +100,21 @@ func (a *Addition) apply(text []byte) ([]byte, error) {
 	}
 	addRules(root, a.Rules, a.last)
 	return encode(&document)
+}
+
+// entryNode writes an entry that has only its ID on one line.
+func entryNode(text string) *yaml.Node {
+	e, _ := rules.ParseEntry(text) // it is an entry's own spelling
+	members := e.Members()
+	if len(members) == 1 {
+		return scalar(text)
+	}
+
+	n := &yaml.Node{Kind: yaml.MappingNode}
+	for _, m := range members {
+		n.Content = append(n.Content, scalar(m.Name), scalar(m.Value))
+	}
+	return n
 }
 
 // ruleEdit changes the rule at an index of the file's flows.

@@ -20,7 +20,7 @@ func ForFiles(c *config.Config, scope topics.Scope, r Rule, lenient bool) error 
 		all := rules.Setting[string]{Value: "*:*", Set: true}
 		c.Flows = slices.Insert(c.Flows, 0, rules.Rule{Match: all, Lenient: rules.Setting[bool]{Value: true, Set: true}})
 	}
-	if r.Key.Extractor == "" {
+	if r.ID.Extractor == "" {
 		return nil
 	}
 	r.Match, r.Aliases = "*:*", []string{}

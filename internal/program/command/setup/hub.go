@@ -29,9 +29,10 @@ func (a *Addition) keepAliases(c *config.Config, stored rules.KeyRules) error {
 
 // keepIDs repeats in a new file the ledger's entries of topics.ids, which an activation would otherwise remove.
 func (a *Addition) keepIDs(c *config.Config, stored rules.KeyRules) {
-	for topic, id := range stored.IDs() {
-		if _, given := c.Topics.IDs[topic]; !given && c.CheckID(topic) == nil {
-			a.list(c, topic, id)
+	for topic, e := range stored.Entries() {
+		_, given := c.Topics.IDs[topic]
+		if _, err := c.WithEntry(topic, e); !given && err == nil {
+			a.list(c, topic, e)
 		}
 	}
 }

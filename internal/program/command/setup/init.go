@@ -26,7 +26,6 @@ type Init struct {
 	Environ        []string
 	Keyed          []string // the topics of --id
 	Scope          string   // --scope
-	ScopeFrom      string   // --scope-from
 	Only           bool     // --only
 	Split, NoSplit bool     // --split, and --split=false
 
@@ -35,8 +34,7 @@ type Init struct {
 	Logger         func(*config.Config) *slog.Logger // nil without --verbose
 
 	// These need the program's wiring.
-	CheckID         func(ctx context.Context, cfg *config.Config, topic string) (warnings []string, err error)
-	ReadLatest      ReadLatest
+	Guard           *Guard
 	ActiveRules     func(context.Context, *config.Config) (ledger.Rules, error)
 	AddIDs          AddIDs
 	CheckNewHub     func(context.Context, *config.Config, ledger.Rules) error
@@ -61,12 +59,12 @@ type Init struct {
 	chosePreset bool
 	firstFiles  bool     // the first topic for files joins those with IDs
 	keepsWindow bool     // init has chosen the retention of clean
-	keyInDoubt  bool     // the records of a topic do not fit its key
+	keyInDoubt  bool     // the records of a topic have an ID that no rule reads
 	backlogged  []string // the topics whose history the filter will read
 }
 
 // Configure works out the configuration, and contacts no service.
-func (i *Init) Configure(names []string, rule Rule, flags, environment Settings) (err error) {
+func (i *Init) Configure(names []string, wanted Wanted, flags, environment Settings) (err error) {
 	i.overridden = maps.Clone(environment)
 	maps.Copy(i.overridden, flags)
 	for _, k := range config.Keys() {
@@ -96,7 +94,7 @@ func (i *Init) Configure(names []string, rule Rule, flags, environment Settings)
 		i.added = names
 		i.addHubTopics()
 	}
-	i.keying.rule = rule
+	i.keying.wanted = wanted
 	return errors.Join(i.fixScope(names), i.saveInput(), i.addIntake())
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/records"
@@ -52,8 +53,8 @@ func (i *Init) describeStart(ctx context.Context, admin *kadm.Client, topic stri
 
 // describeSkip belongs right before the start, because Kafka moves only the offsets of an empty group.
 func (i *Init) describeSkip() {
-	if len(i.backlogged) > 0 && len(i.starts.ids.Activated) == 0 { // or running filters have started already
-		i.Progress("to skip the existing records, end every `dedup run` of this group, and once the group is empty run:\n"+
+	if len(i.backlogged) > 0 {
+		i.Progress("to skip the existing records, unless a filter has started on them, run this once the group is empty:\n"+
 			"  kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s --reset-offsets --to-latest --execute",
 			strings.Join(i.cfg.Kafka.Brokers, ","), i.cfg.Kafka.Group, strings.Join(i.backlogged, " --topic "))
 	}
@@ -65,10 +66,14 @@ func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, router *t
 		i.describeUse(router, topic)
 		i.describeWindow(topic)
 	}
-	i.describeRules()
+	for _, r := range i.addition.Rules {
+		if r.PurgeAfter > 0 {
+			i.Progress("keys are deleted a day after their window (purge_after: 1d); running filters purge only after a restart")
+		}
+	}
 	for _, topic := range i.Keyed {
 		if slices.ContainsFunc(report.Created, func(t topics.NewTopic) bool { return t.Name == topic }) {
-			if _, fixed := router.FixedScope(topic); fixed { // it is meant to exist
+			if e, _ := i.cfg.Entry(topic); e.Tenant != "" { // it is meant to exist
 				i.Note("warning: %s did not exist and was created; check its spelling", topic)
 			}
 			continue
@@ -78,37 +83,25 @@ func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, router *t
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-		unread := i.describeStart(ctx, admin, topic)
-		warnings, err := i.CheckID(ctx, i.cfg, topic)
-		for _, w := range warnings {
-			i.Note("warning: %s\n  %s", w, i.howToCorrect(topic))
-			i.keyInDoubt = true
-		}
-		if err := errors.Join(unread, err); err != nil {
+		if err := i.describeStart(ctx, admin, topic); err != nil {
 			i.Note("warning: could not examine the records of %s: %s", topic, err)
 		}
 		cancel()
 	}
 }
 
-// howToCorrect says what to do about a topic whose records speak against its ID.
-func (i *Init) howToCorrect(topic string) string {
-	check := "`dedup try " + topic + i.option + "` shows the verdicts."
-	switch {
-	case i.cfg.Topics.IDs[topic] == "":
-		return "Edit " + i.Path + "; " + check
-	case i.active.Empty || slices.Contains(i.starts.ids.Pending, topic):
-		return "If the ID is wrong, repeat this command with another --id; " + check
-	}
-	return fmt.Sprintf("Running filters use this ID already. If it is wrong, repeat this command with another --id, "+
-		"run `dedup config activate --wrong-keys %s%s`, and release the held copies that `dedup review` lists.", topic, i.option)
-}
-
 // describeUse says what a topic's producers and consumers must do.
 func (i *Init) describeUse(router *topics.Router, topic string) {
 	var needs []string
-	if _, fixed := router.FixedScope(topic); !fixed {
+	route, err := router.Route(topic)
+	if err != nil { // the plan has reported it
+		return
+	}
+	switch {
+	case route.NamesScope():
 		needs = append(needs, "tenant:flow in the "+scopeField(i.cfg))
+	case !route.Fixed():
+		needs = append(needs, "the tenant in "+string(route.TenantFrom))
 	}
 	if place := i.placeOfID(topic); place != "" {
 		needs = append(needs, "the message ID in "+place)
@@ -118,35 +111,66 @@ func (i *Init) describeUse(router *topics.Router, topic string) {
 		producers += ", with " + strings.Join(needs, " and ")
 	}
 	i.Progress("%s", producers)
-	if clean, err := router.Clean(topic); err == nil {
-		i.Progress("consumers read %s, with isolation.level=read_committed", clean)
-	}
+	i.Progress("consumers read %s, with isolation.level=read_committed", route.Clean)
 	i.Progress("%s", DescribeScopes(i.cfg, topic))
 }
 
 // placeOfID returns "" if producers need not write an ID, or if its place is not known.
 func (i *Init) placeOfID(topic string) string {
 	explicit := "the header " + cmp.Or(i.cfg.Topics.HeaderNames[topics.HeaderKey], topics.HeaderKey)
-	key := i.keying.rule.Key
-	if text, listed := i.cfg.Topics.IDs[topic]; listed {
-		key, _ = ParseKey([]string{text}) // the configuration is valid
+	id := i.keying.wanted.ID
+	if e, listed := i.cfg.Entry(topic); listed {
+		id = e.ID
 	}
 
-	var place string
+	var places []string
 	switch {
-	case key.Extractor == msgkey.Header, key.Extractor == "" && !i.hasOwnKeys():
-		return explicit
-	case key.Extractor == msgkey.Headers:
-		place = "the header " + strings.Join(key.Fields, ", ")
-	case key.Extractor == msgkey.JSON:
-		place = "the field " + strings.Join(key.Fields, ", ")
+	case id.Extractor == msgkey.Header, id.Extractor == "" && !i.hasOwnKeys():
+		places = []string{explicit}
+	case id.Extractor == msgkey.Headers:
+		places = []string{"the header " + strings.Join(id.Fields, ", ")}
+	case id.Extractor == msgkey.JSON:
+		places = []string{"the field " + strings.Join(id.Fields, ", ")}
 	default:
 		return ""
 	}
-	if key.AfterHeader {
-		return explicit + " or else " + place
+	if len(id.Headers) > 0 {
+		places = append(places, "the header "+strings.Join(id.Headers, ", "))
 	}
-	return place
+	if id.AfterHeader {
+		return explicit + " or else " + strings.Join(places, " and ")
+	}
+	return strings.Join(places, " and ")
+}
+
+// DescribeScopes says whose keys are compared with whose.
+func DescribeScopes(c *config.Config, topic string) string {
+	router, err := c.Router()
+	if err != nil {
+		return ""
+	}
+	route, err := router.Route(topic)
+	e, _ := c.Entry(topic)
+	switch {
+	case err != nil:
+		return ""
+	case route.Fixed() && e.ID.WithRecordKey:
+		return fmt.Sprintf("each record of %s is compared only with those of its own record key, in the one scope %s", topic, route.Scope)
+	case route.Fixed():
+		return fmt.Sprintf("all records of %s are compared with each other, whoever sent them, in the one scope %s", topic, route.Scope)
+	case route.NamesScope():
+		return fmt.Sprintf("each record of %s is compared only with those of its own tenant, by the scope tenant:flow in its %s", topic, scopeField(c))
+	default:
+		return fmt.Sprintf("each record of %s is compared only with those of its own tenant, which is in %s, in the flow %s", topic, route.TenantFrom, route.Flow)
+	}
+}
+
+// scopeField names the part of a record that has its scope.
+func scopeField(c *config.Config) string {
+	if slices.Equal(c.Topics.ScopeFrom, []string{topics.ScopeFromHeader}) {
+		return "scope header"
+	}
+	return "record key"
 }
 
 // hasOwnKeys reports whether a rule of the file reads IDs elsewhere than in dedup-key.
@@ -156,31 +180,17 @@ func (i *Init) hasOwnKeys() bool {
 	})
 }
 
-// describeRules says what the added rules do besides finding the ID.
-func (i *Init) describeRules() {
-	for n := range i.addition.Rules {
-		switch r := &i.addition.Rules[n]; {
-		case r.Key.Extractor == "" && (r.RecordClock || r.Window > 0):
-			i.Progress("windows belong to flows, so flows now has the rule %s", r.text())
-		case r.RecordClock && n == len(i.addition.Rules)-1: // all topics get the same
-			i.Progress("%s", r.Describe())
-		}
-	}
-}
-
-// describeWindow names the window of a listed topic, which it may have from another topic's rule.
+// describeWindow names the window of a listed topic.
 func (i *Init) describeWindow(topic string) {
-	set, err := i.cfg.Rules()
-	if _, listed := i.cfg.Topics.IDs[topic]; err != nil || !listed {
+	e, _ := i.cfg.Entry(topic)
+	if e.Window == 0 {
 		return
 	}
-	var windows []string
-	for _, w := range i.keying.windowsOf(set, topic) {
-		windows = append(windows, setting.FormatDuration(w.length))
+	text := "an ID is remembered for " + setting.FormatDuration(e.Window)
+	if e.WindowClock == rules.ClockRecord {
+		text += ", by the records' timestamps"
 	}
-	if windows = slices.Compact(slices.Sorted(slices.Values(windows))); len(windows) > 0 {
-		i.Progress("an ID is remembered for %s", strings.Join(windows, " or "))
-	}
+	i.Progress("%s, unless a rule for its flow says otherwise", text)
 }
 
 // describeOthers names the topics that a filter will try to read although nobody has set them up.
@@ -225,7 +235,7 @@ func (i *Init) describeRaw(ctx context.Context, named []string, router *topics.R
 func (i *Init) suggestKey(ctx context.Context, topic string) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	found, err := i.ReadLatest(ctx, i.cfg, topic)
+	found, err := i.Guard.ReadLatest(ctx, i.cfg, topic)
 	if err != nil || found.UnreadID+found.Undecided == "" {
 		return err
 	}

@@ -63,7 +63,7 @@ func (i *Init) makeRoomForFiles(ctx context.Context, named []string) error {
 	if i.unsaved != nil || len(i.Keyed) > 0 || !movesID && len(c.Topics.IDs)+len(c.Topics.Scopes) == 0 {
 		return nil
 	}
-	s, err := openSampler(ctx, c, Key{})
+	s, err := openSampler(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (i *Init) moveID(all *rules.Rule) error {
 			return refuse("the rule for %q would give the new topic its ID too, and the rules do not show which ID %s has. "+
 				"Name that first, and then repeat this command:\n  dedup init %[2]s --id ID%s", everyScope, topic, i.option)
 		default:
-			i.addition.list(c, topic, id)
+			i.addition.list(c, topic, rules.Entry{ID: id})
 			i.Progress("the ID of %s moves from the rule for %q to topics.ids; its keys stay the same", topic, everyScope)
 		}
 	}

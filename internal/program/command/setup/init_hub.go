@@ -89,6 +89,9 @@ func (i *Init) chooseRules(ctx context.Context) error {
 	switch {
 	case asked == rules.PresetAuto:
 		c.FollowLedger(active)
+	case isNewFile && len(i.Keyed) > 0 && !c.IsSet("preset"):
+		i.write("preset", rules.PresetAuto) // so that a later topic of EDI files gets the preset
+		c.FollowLedger(active)
 	case isNew && (asked == rules.PresetHub || !c.IsSet("preset")):
 		c.FollowLedger(active)
 		if c.Preset == rules.PresetHub || asked == rules.PresetHub {
@@ -160,7 +163,7 @@ func (i *Init) describeHub(router *topics.Router, report *topics.Report) {
 	if len(intakes) > 0 {
 		i.Progress("EDI files go to %s, where they are split into single documents", strings.Join(intakes, ", "))
 	}
-	if i.chosePreset && len(i.Keyed) == 0 {
+	if (i.chosePreset || i.firstFiles && i.cfg.Preset == rules.PresetHub) && len(i.Keyed) == 0 {
 		i.Progress("a tenant's EDI document passes once, on whichever of the flows %s it comes (channels)", strings.Join(i.cfg.Channels, ", "))
 	}
 }

@@ -7,56 +7,41 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
-
-	"dedupledger/internal/keys/rules"
-	"dedupledger/ledger"
-	"dedupledger/topics"
 )
 
-// addKeyed gives the topics of --id their scopes and IDs.
+// addKeyed gives the topics of --id their entries, and checks those.
 func (i *Init) addKeyed(ctx context.Context) error {
 	if len(i.Keyed) == 0 {
 		return nil
 	}
-	active := sync.OnceValue(func() ledger.Rules {
-		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-		defer cancel()
-		active, _ := i.ActiveRules(ctx, i.cfg) // a new database has none, and Run reports other errors
-		return active
-	})
-	today := *i.cfg
-	today.Flows = slices.Clone(today.Flows)
-	if today.Preset == rules.PresetAuto {
-		today.FollowLedger(active())
-	}
-
+	used := i.readInUse(ctx)
 	k := &i.keying
 	k.c = i.cfg
-	k.today = &today
 	k.a = &i.addition
-	k.topics = i.Keyed
-	k.from = i.ScopeFrom
 	k.isNew = i.unsaved != nil
-	k.readLatest = i.ReadLatest
-	k.fixedInLedger = func(topic string) bool { return fixesScope(active(), topic) }
-	if err := k.run(ctx); err != nil {
+	if err := k.run(ctx, i.Keyed, used.Rules); err != nil {
 		return fmt.Errorf("%s: %w", i.Path, err)
 	}
 	if err := i.saveInput(); err != nil {
 		return RefusalError(err.Error())
 	}
-	return nil
+
+	i.newInput = slices.DeleteFunc(i.newInput, func(topic string) bool {
+		e, _ := i.cfg.Entry(topic)
+		return e.Tenant != "" // running filters follow such an entry
+	})
+	return i.Guard.checkAdded(ctx, underLedger(i.cfg, used.Rules), &used, i.Keyed)
 }
 
-// fixesScope reports whether a ledger's rules give a topic that it has filtered a fixed scope.
-func fixesScope(active ledger.Rules, topic string) bool {
-	stored, _ := rules.ParseKeyRules(active.Text) // doctor reports rules that cannot be read
-	isListed := slices.ContainsFunc(stored.Outside(rules.Scopes), func(pair string) bool { return strings.HasPrefix(pair, topic+"=") })
-	return isListed || slices.Contains(stored.Outside(rules.ScopeFrom), topics.ScopeFromTopic)
+// readInUse returns nothing for a database that is not migrated yet. Run reports other errors.
+func (i *Init) readInUse(ctx context.Context) InUse {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	used, _ := i.Guard.ReadInUse(ctx, i.cfg)
+	return used
 }
 
-// saveInput copies the addition's topics, scopes and IDs into a new file's settings.
+// saveInput copies the addition's topics and scopes into a new file's settings.
 func (i *Init) saveInput() error {
 	if i.unsaved != nil {
 		maps.Copy(i.unsaved, i.addition.Settings)
@@ -64,26 +49,21 @@ func (i *Init) saveInput() error {
 			delete(i.unsaved, path)
 		}
 	}
+	if i.unsaved != nil && len(i.addition.Scopes) > 0 {
+		var pairs []string
+		for _, topic := range slices.Sorted(maps.Keys(i.addition.Scopes)) {
+			pairs = append(pairs, topic+"="+i.addition.Scopes[topic])
+		}
+		i.unsaved["topics.scopes"] = strings.Join(pairs, ",")
+	}
 	return errors.Join(
-		i.saveEntries("topics.scopes", "DEDUP_TOPICS_SCOPES", i.addition.Scopes),
-		i.saveEntries("topics.ids", "DEDUP_TOPICS_IDS", i.addition.IDs))
+		i.refuseOverridden("topics.scopes", "DEDUP_TOPICS_SCOPES", i.addition.Scopes),
+		i.refuseOverridden("topics.ids", "DEDUP_TOPICS_IDS", i.addition.IDs))
 }
 
-func (i *Init) saveEntries(path, variable string, entries map[string]string) error {
-	if len(entries) == 0 {
-		return nil
-	}
-	if _, is := i.overridden[path]; is {
+func (i *Init) refuseOverridden(path, variable string, added map[string]string) error {
+	if _, is := i.overridden[path]; is && len(added) > 0 {
 		return fmt.Errorf("%s is set by a variable or flag, which would override the file: add the topic to %s or the flag too", path, variable)
 	}
-	if i.unsaved == nil {
-		return nil
-	}
-
-	var pairs []string
-	for _, topic := range slices.Sorted(maps.Keys(entries)) {
-		pairs = append(pairs, topic+"="+entries[topic])
-	}
-	i.unsaved[path] = strings.Join(pairs, ",")
 	return nil
 }

@@ -41,7 +41,7 @@ func (i *Init) chooseStarts(ctx context.Context, admin *kadm.Client, plan *topic
 	s.named = named
 	var withoutID []string
 	if !i.setsUpOnlyNamed() && (!i.active.Empty || plan.HasID != nil) { // a first setup only warns
-		withoutID = i.ReadLatest.withoutID(ctx, i.cfg, plan, s.existing)
+		withoutID = i.Guard.ReadLatest.withoutID(ctx, i.cfg, plan, s.existing)
 	}
 	isUnwanted := func(topic string) bool {
 		return i.setsUpOnlyNamed() && !slices.Contains(named, topic) || slices.Contains(withoutID, topic)
@@ -76,7 +76,7 @@ func (i *Init) chooseStarts(ctx context.Context, admin *kadm.Client, plan *topic
 
 // activateIDs does nothing unless one of the topics is listed.
 func (i *Init) activateIDs(ctx context.Context, wanted []string) (err error) {
-	i.starts.ids, err = i.AddIDs.before(ctx, i.cfg, wanted)
+	i.starts.ids, err = i.AddIDs.before(ctx, i.cfg, i.Guard, wanted, false)
 	if done := i.starts.ids.Activated; len(done) > 0 {
 		i.Progress("activated the ID of %s; no other key changes", strings.Join(done, ", "))
 	}
@@ -157,10 +157,11 @@ func matches(pattern, topic string) bool {
 func (i *Init) startCommands() (lines []string) {
 	var others []string
 	for _, topic := range i.starts.waiting {
-		if id, listed := i.cfg.Topics.IDs[topic]; listed {
-			lines = append(lines, "dedup init "+topic+" --id "+ShellWord(id)+i.option)
-		} else {
+		switch _, listed := i.cfg.Topics.IDs[topic]; {
+		case !listed:
 			others = append(others, topic)
+		case !slices.Contains(i.starts.existing, topic): // otherwise the activation creates them
+			lines = append(lines, "dedup topics ensure "+topic+i.option)
 		}
 	}
 	if len(others) > 0 {
@@ -176,10 +177,11 @@ func (i *Init) activationSteps(refused bool) string {
 	for _, topic := range i.keying.wrongKeys {
 		words = append(words, "--wrong-keys", topic)
 	}
+	words = append(words, i.Guard.acceptFlags()...)
 	activation := strings.Join(words, " ") + i.option
 
 	s := &i.starts
-	changesWindows := !i.active.Empty && (i.keying.addsWindow || len(i.addition.edits) > 0)
+	changesWindows := !i.active.Empty && len(i.addition.edits) > 0
 	switch {
 	case len(s.waiting) > 0:
 		return withheld(s.waiting, s.ids, append([]string{activation}, i.startCommands()...)) + i.wrongKeysNote()

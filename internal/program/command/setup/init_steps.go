@@ -178,7 +178,7 @@ func (i *Init) planTopics(ctx context.Context, kafka *kgo.Client, raw []string) 
 	for _, name := range raw {
 		if !router.IsRaw(name) && CheckTopic(name) == nil {
 			return topics.Plan{}, fmt.Errorf("%q is not a raw topic: it does not match topics.raw, %s. "+
-				"To filter it as it is, give --id; `dedup try %[1]s` suggests one. If its record keys are tenant:flow, see docs/engineer/add-a-topic.md#scopes", name, router.Pattern())
+				"To filter it as it is, give --id; `dedup try %[1]s` suggests one", name, router.Pattern())
 		}
 	}
 	plan := i.cfg.TopicPlan(router, raw)
@@ -256,7 +256,7 @@ func (i *Init) checkGrants(ctx context.Context) error {
 func (i *Init) save() error {
 	switch {
 	case i.unsaved != nil:
-		if err := i.unsaved.Write(i.Path, i.addition.Rules...); err != nil {
+		if err := i.unsaved.Write(i.Path, i.addition.IDs, i.addition.Rules...); err != nil {
 			return fmt.Errorf("writing the configuration: %w", err)
 		}
 		i.Progress("wrote %s, readable only by you", i.Path)
@@ -306,7 +306,7 @@ func (i *Init) finish(ctx context.Context) error {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"
 	}
 	for n := range found {
-		if f := &found[n]; f.Repair == doctor.SeparateTenants && i.ScopeFrom == "" {
+		if f := &found[n]; f.Repair == doctor.SeparateTenants && i.keying.wanted.Tenant != topics.TenantNone {
 			i.Note("warning: %s\n  repair: %s", f.Text, f.Repair)
 			i.keyInDoubt = true
 		}

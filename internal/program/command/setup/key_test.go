@@ -9,24 +9,22 @@ import (
 
 func TestKeyForms(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]Key{
-		"/id":                       {"json", []string{"/id"}, false, false},
-		" /shop , /order/no\r\n":    {"json", []string{"/shop", "/order/no"}, false, false},
-		"/shop /no|/Order Line/a~1": {"json", []string{"/shop", "/no", "/Order Line/a~1"}, false, false},
-		"Record-Key":                {"record_key", nil, false, false},
-		"Header: X-Id,header:shop":  {"headers", []string{"x-id", "shop"}, false, false},
-		"record-key,/state":         {"json", []string{"/state"}, true, false},
-		"content|record-key":        {"content", nil, true, false},
-		"dedup-key":                 {"header", nil, false, false},
-		"dedup-key or /id":          {"json", []string{"/id"}, false, true},
-		"dedup-key,header:id":       {"headers", []string{"id"}, false, true},
-		"debezium":                  {"debezium", nil, false, false},
-		"cloudevents":               {"ce", nil, false, false},
-		"content":                   {"content", nil, false, false},
+	for text, want := range map[string]string{
+		"/id":                       "/id",
+		" /shop , /order/no\r\n":    "/shop,/order/no",
+		"/shop /no|/Order Line/a~1": "/shop,/no,/Order Line/a~1",
+		"Record_Key":                "record-key",
+		"record-key,/state":         "/state,record-key",
+		"content|record-key":        "content,record-key",
+		"header:kind|/id":           "/id,header:kind",
+		"dedup-key or /id":          "dedup-key or /id",
+		"dedup-key,header:id":       "dedup-key or header:id",
+		"Debezium":                  "debezium",
+		"ce":                        "cloudevents",
 	} {
-		got, err := ParseKey(strings.Split(text, "|"))
+		got, err := ParseID(strings.Split(text, "|"))
 		require.NoError(t, err, text)
-		require.Equal(t, want, got, text)
+		require.Equal(t, want, got.String(), text)
 	}
 }
 
@@ -43,12 +41,12 @@ func TestKeyMistakesGetAdvice(t *testing.T) {
 		"/":               "content",
 		"/a~b":            "~0",
 		"/id,/id":         "twice",
-		"/id,content":     "only several pointers",
+		"/id,content":     "can form one ID",
 		"ce,record-key":   "leave it out",
-		"content,content": "only several pointers",
+		"content,content": "can form one ID",
 		"\x1b[2J":         `"\x1b[2J"`,
 	} {
-		_, err := ParseKey([]string{text})
+		_, err := ParseID([]string{text})
 		require.ErrorContains(t, err, want, text)
 	}
 }

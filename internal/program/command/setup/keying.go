@@ -4,152 +4,209 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
+	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/doctor"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// RefusalError means that --id does not fit the configuration or the topic's records.
+// RefusalError means that the flags do not fit the configuration.
 type RefusalError string
 
 func (e RefusalError) Error() string { return string(e) }
 
 func refuse(format string, args ...any) error { return RefusalError(fmt.Sprintf(format, args...)) }
 
-// keying gives the topics of --id their scopes and IDs, in c and in a. A topic with a fixed scope gets a
-// rule. keying_ids.go has the entries of the topics whose records name their scopes.
+// keying gives the topics of --id their entries, in c and in a.
 type keying struct {
 	c      *config.Config
-	today  *config.Config // c before the change, with preset: auto resolved
 	a      *Addition
-	topics []string
-	rule   Rule
-	from   string // --scope-from
+	wanted Wanted
+	isNew  bool           // the file does not exist yet
+	stored rules.KeyRules // the ledger's
 
-	isNew bool // the file does not exist yet
-	// fixedInLedger reports whether the active rules give a topic a fixed scope. Only a new file needs it.
-	fixedInLedger func(topic string) bool
-	readLatest    ReadLatest
+	sampler *sampler
 
-	sampler   *sampler
-	samples   map[string]*sample
-	inRecords []string // the topics whose records name their scopes
-
-	wrongKeys  []string // the topics whose present keys hold equal payloads with different IDs
-	changesID  bool     // of a topic that had one, or has been filtered
-	addsWindow bool     // a rule for the window or the clock of flows
+	wrongKeys []string // the topics whose present keys hold equal payloads with different IDs
+	changesID bool     // of a topic that had one, or has been filtered
 }
 
-func (k *keying) run(ctx context.Context) (err error) {
-	k.sampler, err = openSampler(ctx, k.today, k.rule.Key)
+func (k *keying) run(ctx context.Context, names []string, active ledger.Rules) (err error) {
+	k.stored, _ = rules.ParseKeyRules(active.Text) // doctor reports rules that cannot be read
+	k.sampler, err = openSampler(ctx, underLedger(k.c, active))
 	if err != nil {
 		return err
 	}
 	defer k.sampler.client.Close()
-	if err := k.readSamples(ctx); err != nil {
-		return err
-	}
+	k.sampler.id = k.wanted.ID
+	k.sampler.readOffsets(ctx)
 
-	before, err := k.c.Router()
-	if err != nil {
-		return err
-	}
-	for _, topic := range k.topics {
-		if err := k.chooseScope(before, topic); err != nil {
+	for _, topic := range names {
+		if err := k.add(ctx, topic); err != nil {
 			return err
 		}
 	}
-	if err := k.extendPattern(before); err != nil {
+	return nil
+}
+
+// underLedger returns a copy of c in which preset: auto is resolved.
+func underLedger(c *config.Config, active ledger.Rules) *config.Config {
+	resolved := *c
+	resolved.Flows = slices.Clone(c.Flows)
+	if resolved.Preset == rules.PresetAuto {
+		resolved.FollowLedger(active)
+	}
+	return &resolved
+}
+
+// add writes a topic's entry, unless the file has it.
+func (k *keying) add(ctx context.Context, topic string) error {
+	found, err := k.sampler.read(ctx, topic)
+	if err != nil {
+		return fmt.Errorf("reading the latest records of %s: %w", topic, err)
+	}
+	if hasRule, err := k.hasFixedScope(topic, found); hasRule || err != nil {
 		return err
 	}
-	if err := k.addFixed(before); err != nil {
+
+	entry := k.wanted.entryFor(k.c, topic, k.former(topic), found)
+	written, isListed := k.c.Entry(topic)
+	if isListed && written.Equal(entry) {
+		return nil
+	}
+	if _, isStored := k.stored.Entries()[topic]; !isListed && !isStored {
+		if err := k.spellOut(ctx, topic, &entry, found); err != nil {
+			return err
+		}
+	}
+	if err := k.extendPattern(topic, entry); err != nil {
 		return err
 	}
-	return k.addIDs(ctx)
-}
+	if _, err := k.c.WithEntry(topic, entry); err != nil {
+		return refuse("%s: %s", topic, err)
+	}
 
-// addFixed gives each topic with a fixed scope its rule.
-func (k *keying) addFixed(before *topics.Router) error {
-	r := k.rule
-	if k.isNew {
-		r.Aliases = []string{} // or the preset, which the file gets later, would read the records as documents
+	k.changesID = k.changesID || isListed || found.filtered
+	if found.heldApart {
+		k.wrongKeys = append(k.wrongKeys, topic)
 	}
-	for _, topic := range k.topics {
-		if slices.Contains(k.inRecords, topic) {
-			continue
-		}
-		if _, listed := k.c.Topics.IDs[topic]; listed {
-			return refuse("%s has an entry in topics.ids, so its records name their scopes, and this ID needs one scope for all of them", topic)
-		}
-		if err := k.a.Add(k.c, topic, r, k.keepsScope(before, topic)); err != nil {
-			return RefusalError(err.Error())
-		}
-	}
+	k.a.list(k.c, topic, entry)
 	return nil
 }
 
-// readSamples leaves out the topics whose scope does not depend on their records.
-func (k *keying) readSamples(ctx context.Context) (err error) {
-	k.samples = map[string]*sample{}
-	for _, topic := range k.topics {
-		if k.from != topics.ScopeFromKey && !doctor.IsRawIngest(k.c, topic) {
-			continue
-		}
-		if len(k.samples) == 0 {
-			k.sampler.readOffsets(ctx)
-		}
-		if k.samples[topic], err = k.sampler.read(ctx, topic); err != nil {
-			return fmt.Errorf("checking whether the record keys of %s are scopes: %w", topic, err)
-		}
+// former also asks the ledger, because its keys stay if the file is new or has lost the entry.
+func (k *keying) former(topic string) *rules.Entry {
+	if _, listed := k.c.Entry(topic); listed {
+		return k.wanted.formerEntry(k.c, topic)
 	}
-	return nil
+	if e, stored := k.stored.Entries()[topic]; stored {
+		return &e
+	}
+	if scope, fixed := storedScope(k.stored, topic); fixed && scope.Tenant == topics.DefaultTenant && len(k.sampler.offsets[topic]) > 0 {
+		return &rules.Entry{Tenant: topics.TenantNone, Flow: scope.Flow}
+	}
+	return k.wanted.formerEntry(k.c, topic)
 }
 
-// chooseScope adds a topic to inRecords if its records name their scopes. A fixed scope that the
-// file or the ledger already has stays, because the ledger's keys are in it.
-func (k *keying) chooseScope(before *topics.Router, topic string) error {
-	if !mayNameScopes(k.c, topic, k.rule.Key, k.from) {
-		return nil
+// storedScope returns the scope that topics.scopes or topics.scope_from gives a topic in stored rules.
+func storedScope(stored rules.KeyRules, topic string) (scope topics.Scope, fixed bool) {
+	for _, pair := range stored.Outside(rules.Scopes) {
+		if text, is := strings.CutPrefix(pair, topic+"="); is {
+			scope, _ = topics.ParseScope(text) // it was validated
+			return scope, true
+		}
 	}
-	found := k.samples[topic]
-	_, fixed := before.FixedScope(topic)
-	isSettled := fixed || k.isNew && found.filtered && k.fixedInLedger(topic)
-
-	switch isAsked := k.from != ""; {
-	case isSettled && isAsked:
-		return refuse("--scope-from key: %s already has one fixed scope; %s", topic, doctor.SeparateTenants)
-	case isAsked, k.c.Topics.IDs[topic] != "", !isSettled && !found.namesNoScope():
-		k.inRecords = append(k.inRecords, topic)
-	}
-	return nil
+	byName := slices.Contains(stored.Outside(rules.ScopeFrom), topics.ScopeFromTopic) && stored.Outside(rules.TenantFromTopic) == nil
+	return topics.TopicScope(topic), byName
 }
 
-// keepsScope reports whether a fixed scope or another key could let a resend of an earlier record pass.
-func (k *keying) keepsScope(before *topics.Router, topic string) bool {
-	_, fixed := before.FixedScope(topic)
-	found := k.samples[topic]
-	if k.isNew || fixed || found == nil {
-		return !k.isNew
+// hasFixedScope reports whether a topic has a fixed scope with a rule for this ID, as earlier releases
+// wrote it. It fails if the rule has another ID.
+func (k *keying) hasFixedScope(topic string, found *sample) (bool, error) {
+	router, err := k.c.Router()
+	if err != nil {
+		return false, err
 	}
-	isAsked := k.from == topics.ScopeFromTopic
-	return !found.namesNoScope() && (!isAsked || found.filtered && len(found.scopes) > 0)
+	scope, fixed := router.FixedScope(topic)
+	_, listed := k.c.Entry(topic)
+	isUnused := k.c.Topics.Scopes[topic] == "" && !found.filtered && ruleWithKey(k.c, scope.String()) == nil
+	if !fixed || listed || isUnused || k.isNew && k.c.Topics.Scopes[topic] == "" {
+		return false, nil
+	}
+
+	w := &k.wanted
+	rule := Rule{Match: scope.String(), ID: w.ID, Window: w.Window}
+	switch {
+	case w.ScopeInRecords, w.Tenant != "" && w.Tenant != topics.TenantNone:
+		return false, refuse("%s already has one fixed scope; %s", topic, doctor.SeparateTenants)
+	case !rule.in(k.c), w.Flow != "", w.Clean != "":
+		return false, refuse("%s has the fixed scope %s, so its ID is in a rule; edit flows, and preview the change with `dedup try %[1]s --against FILE`", topic, scope)
+	}
+	return true, nil
 }
 
-// extendPattern makes topics.raw match the topics whose records name their scopes. That is
-// possible only in a pattern that lists names, because its group also names the clean topics.
-func (k *keying) extendPattern(before *topics.Router) error {
-	isMissing := func(topic string) bool { return !before.IsRaw(topic) }
-	missing := slices.IndexFunc(k.inRecords, isMissing)
-	if missing < 0 {
+// spellOut writes the defaults into a new entry, so that no later rule or mirror changes them. A backlog
+// gets the verdicts that it would get live only if the window runs on the records' timestamps.
+func (k *keying) spellOut(ctx context.Context, topic string, e *rules.Entry, found *sample) error {
+	e.Flow = e.FlowOf(topic)
+	if found.filtered {
 		return nil
 	}
-	if k.isNew && !k.c.IsSet(rawPattern) { // the default cannot take another name
-		k.c.Topics.Names.Raw = patternOf(k.inRecords)
+	if e.Window == 0 {
+		e.Window = k.windowForAll(e.ID)
 	}
-	if k.a.addToPattern(k.c, k.inRecords, k.isNew) {
+
+	if e.Tenant != "" {
+		e.WindowClock = rules.ClockRecord
+		return k.addPurge(e)
+	}
+	kept, err := k.sampler.retention(ctx, topic)
+	if kept > e.Window {
+		e.WindowClock = rules.ClockRecord
+	}
+	return err
+}
+
+// windowForAll returns the window that the user's rules for all flows give an ID, or the default.
+func (k *keying) windowForAll(id rules.ID) time.Duration {
+	for n := range k.c.Flows {
+		r := &k.c.Flows[n]
+		isForID := !r.Key.Set || r.Key.Value == keyGlob(id)
+		if r.Match.Value == everyScope && r.Window.Set && isForID {
+			return r.Window.Value
+		}
+	}
+	return rules.DefaultWindow
+}
+
+// addPurge deletes the rows of a short window, which are of no use for long.
+func (k *keying) addPurge(e *rules.Entry) error {
+	r := Rule{Match: globOf([]string{e.Flow}), PurgeAfter: setting.Day}
+	hasRule := slices.ContainsFunc(k.c.Flows, func(f rules.Rule) bool { return f.Match.Value == r.Match && f.PurgeAfter.Set })
+	if e.Window >= setting.Day || hasRule {
 		return nil
 	}
-	return refuse("to take scopes from the records of %s, topics.raw (%s) must match it, and topics.scope_from must not be [topic]; "+
-		"edit them, or give --scope-from topic to compare all its records with each other", k.inRecords[missing], k.c.Topics.Names.Raw)
+	k.a.Rules = slices.Insert(k.a.Rules, 0, r)
+	return r.AddTo(k.c)
+}
+
+// extendPattern makes topics.raw match a topic whose records name their scopes. That is possible
+// only in a pattern that lists names, because its group also names the clean topics.
+func (k *keying) extendPattern(topic string, e rules.Entry) error {
+	if e.Tenant != "" || matches(k.c.Topics.Names.Raw, topic) && !scopesFromNames(k.c) {
+		return nil
+	}
+	if k.isNew && !k.c.IsSet(rawPattern) && k.a.Settings[rawPattern] == "" { // the default cannot take another name
+		k.c.Topics.Names.Raw = patternOf([]string{topic})
+	}
+	if k.a.addToPattern(k.c, []string{topic}, k.isNew) {
+		return nil
+	}
+	return refuse("to take tenant:flow from the records of %s, topics.raw (%s) must match it, and topics.scope_from must not be [topic]; "+
+		"edit them, or say with --tenant where the records have their tenant", topic, k.c.Topics.Names.Raw)
 }

@@ -1,9 +1,7 @@
 package setup
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"dedupledger/internal/base/setting"
@@ -17,7 +15,7 @@ const everyScope = "*:*"
 // Rule is an entry of flows that a command writes. Only Match is required.
 type Rule struct {
 	Match  string
-	Key    Key
+	ID     rules.ID
 	Window time.Duration
 	// KeyGlob is written as key unless it is empty.
 	KeyGlob string
@@ -30,8 +28,6 @@ type Rule struct {
 	Aliases []string
 	// InvoiceDate is written unless it is empty.
 	InvoiceDate string
-
-	neverPurge bool // overrides a later rule, unless PurgeAfter is set
 }
 
 func (r *Rule) entries() []setting.Entry {
@@ -47,16 +43,16 @@ func (r *Rule) entries() []setting.Entry {
 	if r.KeyGlob != "" {
 		scalar("key", r.KeyGlob)
 	}
-	if r.Key.Extractor != "" {
-		list("extractors", r.Key.id().Extractors()...)
+	if r.ID.Extractor != "" {
+		list("extractors", r.ID.Extractors()...)
 	}
-	switch r.Key.Extractor {
+	switch r.ID.Extractor {
 	case msgkey.JSON:
-		list("json_pointers", r.Key.Fields...)
+		list("json_pointers", r.ID.Fields...)
 	case msgkey.Headers:
-		list("key_headers", r.Key.Fields...)
+		list("key_headers", r.ID.Fields...)
 	}
-	if r.Key.WithRecordKey {
+	if r.ID.WithRecordKey {
 		scalar("with_record_key", "true")
 	}
 	if r.Aliases != nil {
@@ -76,8 +72,6 @@ func (r *Rule) entries() []setting.Entry {
 	}
 	if r.PurgeAfter > 0 {
 		scalar("purge_after", setting.FormatDuration(r.PurgeAfter))
-	} else if r.neverPurge {
-		scalar("purge_after", rules.PurgeNever)
 	}
 	return all
 }
@@ -94,44 +88,6 @@ func (r *Rule) AddTo(c *config.Config) error {
 	return err
 }
 
-// forNewTopic adds what suits a topic that c does not filter yet. The filter starts with its
-// backlog, in which only the records' timestamps give the same verdicts as live. The rows of a
-// short window are of no use for long. A hub's aliases for all flows are not this topic's key.
-func (r *Rule) forNewTopic(c *config.Config, scope string) {
-	r.RecordClock = true
-	if all := ruleWithKey(c, everyScope); all != nil && all.WindowClock.Set { // init wrote it, with the --window of another topic
-		if all.Window.Set {
-			r.Window = cmp.Or(r.Window, rules.DefaultWindow)
-		}
-		r.neverPurge = all.PurgeAfter.Set
-	}
-	if slices.ContainsFunc(c.Flows, isWindowOfFirstTopic) {
-		r.Window = cmp.Or(r.Window, rules.DefaultWindow)
-	}
-	if r.Window > 0 && r.Window < setting.Day {
-		r.PurgeAfter = setting.Day
-	}
-	if set, err := c.Rules(); err == nil {
-		if flow, known := set.Flow(scope); known && len(flow.Aliases) > 0 {
-			r.Aliases = []string{}
-		}
-	}
-}
-
-// isWindowOfFirstTopic reports whether a rule is what --window writes for the topics of a new file.
-func isWindowOfFirstTopic(r rules.Rule) bool {
-	return r.Match.Value == everyScope && r.Window.Set && keyGlobs.MatchString(r.Key.Value)
-}
-
-// Describe says in one line how the windows of a new topic's rule work.
-func (r *Rule) Describe() string {
-	text := "windows run on the records' timestamps (window_clock: record)"
-	if r.PurgeAfter > 0 {
-		text += ", and keys are deleted a day after their window (purge_after: 1d)"
-	}
-	return text
-}
-
 // in reports whether a configuration has the rule, perhaps with further settings.
 func (r *Rule) in(c *config.Config) bool {
 	for i := range c.Flows {
@@ -146,10 +102,10 @@ func (r *Rule) in(c *config.Config) bool {
 // is reports whether f has the key and window of r.
 func (r *Rule) is(f *rules.Rule) bool {
 	extractors := f.Extractors.Value
-	sameExtractor := slices.Equal(extractors, []string{r.Key.Extractor}) || slices.Equal(extractors, []string{msgkey.Header, r.Key.Extractor})
-	sameFields := slices.Equal(slices.Concat(f.JSONPointers.Value, f.KeyHeaders.Value), r.Key.Fields)
+	sameExtractor := slices.Equal(extractors, []string{r.ID.Extractor}) || slices.Equal(extractors, []string{msgkey.Header, r.ID.Extractor})
+	sameFields := slices.Equal(slices.Concat(f.JSONPointers.Value, f.KeyHeaders.Value), r.ID.Fields)
 	sameWindow := r.Window == 0 || r.Window == f.Window.Value
-	return sameExtractor && sameFields && sameWindow && f.RecordKey.Value == r.Key.WithRecordKey
+	return sameExtractor && sameFields && sameWindow && f.RecordKey.Value == r.ID.WithRecordKey
 }
 
 // ruleWithKey returns the user's rule that chooses a scope's extractors, or nil.
@@ -161,10 +117,4 @@ func ruleWithKey(c *config.Config, scope string) *rules.Rule {
 		}
 	}
 	return nil
-}
-
-// text returns the rule as one line of YAML.
-func (r *Rule) text() string {
-	line, _ := encode(r.node()) // it has only strings
-	return strings.TrimSpace(string(line))
 }

@@ -18,7 +18,6 @@ import (
 	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange"
-	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
@@ -37,8 +36,8 @@ type sample struct {
 	records  int
 	scopes   map[topics.Scope]bool // that the records name
 	filtered bool                  // the filter's group has an offset in the topic
-	explicit bool                  // a record has a dedup-key header
 
+	next      *rules.Keyer          // under --id, if the topic is filtered
 	idOfFile  map[ledger.Key]string // of the filtered records that are known by their content
 	heldApart bool                  // such a key joins two IDs
 }
@@ -50,6 +49,10 @@ func (s *sample) flows() (names []string) {
 	}
 	return names
 }
+
+// namesNoScope is false if even one record names a scope. A record without one then becomes a dead
+// letter, which people see, while a fixed scope would hold a tenant's messages in silence.
+func (s *sample) namesNoScope() bool { return s.records > 0 && len(s.scopes) == 0 }
 
 // Latest narrows the ranges of a topic's partitions to a sample at their ends.
 func Latest(ranges []kafkarange.Range) {
@@ -66,11 +69,11 @@ type sampler struct {
 	admin   *kadm.Client
 	input   topics.Input
 	keyer   rules.Keyer
-	id      *msgkey.Chain        // of --id; nil without one
+	id      rules.ID             // of --id
 	offsets kadm.OffsetResponses // of the filter's group
 }
 
-func openSampler(ctx context.Context, c *config.Config, key Key) (s *sampler, err error) {
+func openSampler(ctx context.Context, c *config.Config) (s *sampler, err error) {
 	s = &sampler{c: c}
 	set, err := c.Rules()
 	if err != nil {
@@ -79,13 +82,6 @@ func openSampler(ctx context.Context, c *config.Config, key Key) (s *sampler, er
 	s.keyer = rules.NewKeyer(set)
 	if s.input, err = topics.NewInput(scopeSources(c), c.Topics.HeaderNames); err != nil {
 		return nil, err
-	}
-	if key.Extractor != "" {
-		chain, err := key.chain()
-		if err != nil {
-			return nil, err
-		}
-		s.id = &chain
 	}
 
 	if s.client, err = kgo.NewClient(s.options()...); err != nil {
@@ -132,6 +128,10 @@ func (s *sampler) read(ctx context.Context, topic string) (*sample, error) {
 		return nil, err
 	}
 
+	if found.filtered {
+		found.next = s.keyerUnderID(topic)
+	}
+
 	Latest(ranges)
 	reader, err := kafkarange.Open(ranges, kafkarange.Options{
 		Client: slices.Concat(fetchbudget.New(0).Options(), s.options(), []kgo.Opt{
@@ -156,6 +156,19 @@ func (s *sampler) read(ctx context.Context, topic string) (*sample, error) {
 	return found, nil
 }
 
+// keyerUnderID returns nil unless the topic can have --id beside the scopes in its records.
+func (s *sampler) keyerUnderID(topic string) *rules.Keyer {
+	c, err := s.c.WithEntry(topic, rules.Entry{ID: s.id})
+	if err != nil {
+		return nil
+	}
+	set, err := c.Rules()
+	if err != nil {
+		return nil
+	}
+	return new(rules.NewKeyer(set).OnTopic(topic))
+}
+
 func (s *sampler) add(to *sample, rec *kgo.Record) {
 	to.records++
 	scope, err := topics.ParseScope(string(s.input.Scope(rec)))
@@ -163,10 +176,7 @@ func (s *sampler) add(to *sample, rec *kgo.Record) {
 		return
 	}
 	to.scopes[scope] = true
-	if _, has := s.input.Lookup(rec, topics.HeaderKey, 0); has {
-		to.explicit = true
-	}
-	if s.id != nil && to.filtered {
+	if to.next != nil {
 		s.compare(to, scope, rec)
 	}
 }
@@ -175,8 +185,8 @@ func (s *sampler) add(to *sample, rec *kgo.Record) {
 func (s *sampler) compare(in *sample, scope topics.Scope, rec *kgo.Record) {
 	header := func(name string, back int) ([]byte, bool) { return s.input.Lookup(rec, name, back) }
 	today := s.keyer.OnTopic(rec.Topic).Key(scope, rec.Value, header)
-	id, code := s.id.Extract(&msgkey.Message{Value: rec.Value, Header: header})
-	if code != "" || !docalias.IsFile(today.Key.Key) {
+	id := in.next.Key(scope, rec.Value, header)
+	if id.Code != "" || !docalias.IsFile(today.Key.Key) {
 		return
 	}
 
@@ -184,9 +194,9 @@ func (s *sampler) compare(in *sample, scope topics.Scope, rec *kgo.Record) {
 	committed, _ := s.offsets.Lookup(rec.Topic, rec.Partition)
 	switch {
 	case known:
-		in.heldApart = in.heldApart || first != id.Key
+		in.heldApart = in.heldApart || first != id.Key.Key
 	case rec.Offset < committed.At:
-		in.idOfFile[today.Key] = id.Key
+		in.idOfFile[today.Key] = id.Key.Key
 	}
 }
 

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"dedupledger/internal/config"
 )
 
@@ -68,18 +66,14 @@ func (s Settings) Environ() []string {
 	return environ
 }
 
-// Write creates a file with the settings and rules. Only its owner can read it. It never
-// replaces a file.
-func (s Settings) Write(path string, flows ...Rule) error {
+// Write creates a file with the settings, entries of topics.ids and rules. Only its owner can read it.
+// It never replaces a file.
+func (s Settings) Write(path string, entries map[string]string, flows ...Rule) (err error) {
 	text := []byte(config.Minimal(s.Environ()))
-	if len(flows) > 0 {
-		root := &yaml.Node{Kind: yaml.MappingNode}
-		addRules(root, flows, 0)
-		section, err := encode(root)
-		if err != nil {
+	if a := (Addition{IDs: entries, Rules: flows}); !a.Empty() {
+		if text, err = a.apply(text); err != nil {
 			return err
 		}
-		text = append(text, section...)
 	}
 	return create(path, text)
 }

@@ -65,8 +65,8 @@ func TestTheFileIsPrivateAndKeepsEveryValue(t *testing.T) {
 	s := Settings{"kafka.brokers": "[::1]:1,b:2", "redis.password": password}
 	require.NoError(t, s.Set("postgres.password_file=pg"))
 	file := filepath.Join(t.TempDir(), "dedup.yaml")
-	require.NoError(t, s.Write(file))
-	require.ErrorIs(t, Settings{}.Write(file), fs.ErrExist)
+	require.NoError(t, s.Write(file, nil))
+	require.ErrorIs(t, Settings{}.Write(file, nil), fs.ErrExist)
 
 	info, err := os.Stat(file)
 	require.NoError(t, err)

@@ -12,11 +12,9 @@ import (
 	"dedupledger/topics"
 )
 
-var topicName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
-
 // CheckTopic refuses what Kafka would not take as a topic's name.
 func CheckTopic(name string) error {
-	if !topicName.MatchString(name) || name == "." || name == ".." {
+	if !rules.IsTopicName(name) {
 		return fmt.Errorf("%.300q is not a topic name: write 1 to 249 letters, digits, dots, underscores and hyphens", name)
 	}
 	return nil
@@ -156,9 +154,9 @@ func (a *Addition) changesRules() bool {
 }
 
 // list gives a topic its entry of topics.ids, in c and in a.
-func (a *Addition) list(c *config.Config, topic string, id rules.ID) {
-	a.IDs = with(a.IDs, topic, id.String())
-	c.Topics.IDs = with(c.Topics.IDs, topic, id.String())
+func (a *Addition) list(c *config.Config, topic string, e rules.Entry) {
+	a.IDs = with(a.IDs, topic, e.String())
+	c.Topics.IDs = with(c.Topics.IDs, topic, e.String())
 }
 
 // addLast puts a rule behind all others, in c and in a.
@@ -172,40 +170,8 @@ func (a *Addition) addLast(c *config.Config, r Rule) error {
 	return nil
 }
 
-// Add gives a topic a fixed scope and the key and window of r, in c and in a. If c is in use,
-// it refuses to change how a topic is already filtered.
-func (a *Addition) Add(c *config.Config, topic string, r Rule, inUse bool) error {
-	router, err := c.Router()
-	if err != nil {
-		return err
-	}
-	scope, fixed := router.FixedScope(topic)
-	if !fixed {
-		scope = topics.TopicScope(topic)
-	}
-	r.Match = scope.String()
-	switch {
-	case fixed && r.in(c):
-		return nil
-	case inUse && router.IsRaw(topic):
-		return otherRules(topic)
-	case !fixed:
-		a.Scopes, c.Topics.Scopes = with(a.Scopes, topic, r.Match), with(c.Topics.Scopes, topic, r.Match)
-		if _, err := c.Router(); err != nil {
-			return err
-		}
-	}
-	r.forNewTopic(c, r.Match)
-	a.Rules = append(a.Rules, r)
-	return r.AddTo(c)
-}
-
-func otherRules(topic string) error {
-	return fmt.Errorf("it already filters %s with other rules; edit its flows, and preview the change with `dedup try %[1]s --against FILE`", topic)
-}
-
-func with(m map[string]string, key, value string) map[string]string {
-	changed := map[string]string{}
+func with[V any](m map[string]V, key string, value V) map[string]V {
+	changed := map[string]V{}
 	maps.Copy(changed, m)
 	changed[key] = value
 	return changed

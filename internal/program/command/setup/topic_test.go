@@ -7,12 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/config"
-	"dedupledger/ledger"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 
@@ -44,26 +43,10 @@ func onlyTopics(names ...string) Settings {
 	return Settings{rawPattern: patternOf(names), scopeSource: topics.ScopeFromTopic}
 }
 
-func TestANewTopicRunsOnTheRecordsClock(t *testing.T) {
-	t.Parallel()
-	for window, purge := range map[time.Duration]time.Duration{0: 0, 24 * time.Hour: 0, 10 * time.Minute: 24 * time.Hour} {
-		cfg := load(t, "")
-		var a Addition
-		cfg.FollowLedger(ledger.Rules{Empty: true})
-		require.NoError(t, a.Add(cfg, "orders", Rule{Key: Key{Extractor: "content"}, Window: window}, true))
-		set, err := cfg.Rules()
-		require.NoError(t, err)
-		flow, _ := set.Flow("default:orders")
-		require.Equal(t, []any{true, purge, 0}, []any{flow.RecordClock, flow.PurgeAfter, len(flow.Aliases)})
-		require.Equal(t, purge > 0, strings.Contains(a.Rules[0].Describe(), "purge_after: 1d"))
-		peppol, _ := set.Flow("acme:peppol")
-		require.Equal(t, []string{"sbdh", "document"}, peppol.Aliases)
-	}
-}
-
 func TestATopicIsAddedToAnyFile(t *testing.T) {
 	t.Parallel()
-	rule := Rule{Key: Key{"headers", []string{"null"}, false, false}}
+	entry, err := rules.ParseEntry(`{id: "/a: b,/{c},header:null", tenant: "header:true", flow: "007", window: 36h}`)
+	require.NoError(t, err)
 	for _, old := range []string{
 		"",
 		"topics:\nflows:\n",
@@ -79,16 +62,17 @@ func TestATopicIsAddedToAnyFile(t *testing.T) {
 		require.NoError(t, os.WriteFile(file+".new", []byte("of an interrupted run"), 0o600))
 		before := load(t, link)
 		a := Addition{Settings: Settings{"schema_registry.url": "http://a:1"}}
-		require.NoError(t, a.Add(load(t, link), "007", rule, true))
+		a.list(load(t, link), "007", entry)
 		backup, err := a.Extend(link, services())
 		require.NoError(t, err, old)
 
 		after := load(t, file)
-		requireFiltered(t, after, "007", rule)
+		written, _ := after.Entry("007")
+		require.Equal(t, entry, written)
 		require.Equal(t, "http://a:1", after.SchemaRegistry.URL.Reveal())
 		require.Equal(t, before.Topics.Names, after.Topics.Names)
-		require.Len(t, after.Flows, len(before.Flows)+1)
-		require.Len(t, after.Topics.Scopes, len(before.Topics.Scopes)+1)
+		require.Len(t, after.Flows, len(before.Flows))
+		require.Len(t, after.Topics.Scopes, len(before.Topics.Scopes))
 		saved, err := os.ReadFile(backup)
 		require.NoError(t, err)
 		require.Equal(t, old, string(saved))
@@ -98,29 +82,22 @@ func TestATopicIsAddedToAnyFile(t *testing.T) {
 		info, err := os.Stat(file)
 		require.NoError(t, err)
 		require.Equal(t, fs.FileMode(0o640), info.Mode())
-
-		var again Addition
-		require.NoError(t, again.Add(after, "007", rule, true))
-		require.True(t, again.Empty())
-		require.ErrorContains(t, again.Add(after, "007", Rule{Key: Key{Extractor: "content"}}, true), "--against")
-		require.ErrorContains(t, again.Add(after, "raw-ingest.as2", rule, true), "--against")
-		require.ErrorContains(t, again.Add(after, "duplicates", rule, true), "own output")
 	}
 }
 
 func TestAHubTopicIsAddedToTheFileOfKeyedTopics(t *testing.T) {
 	t.Parallel()
-	rule := Rule{Key: Key{"json", []string{"/id"}, false, false}}
+	rule := Rule{ID: rules.ID{Extractor: "json", Fields: []string{"/id"}}}
 	names := []string{"shop.orders", "a-b_c"}
 	s := onlyTopics(names...)
-	var first Addition
 	cfg, _, err := config.Load("", append(services(), s.Environ()...))
 	require.NoError(t, err)
+	var flows []Rule
 	for _, name := range names {
-		require.NoError(t, first.Add(cfg, name, rule, false))
+		flows = append(flows, Rule{Match: topics.TopicScope(name).String(), ID: rule.ID})
 	}
 	file := filepath.Join(t.TempDir(), "dedup.yaml")
-	require.NoError(t, s.Write(file, first.Rules...))
+	require.NoError(t, s.Write(file, nil, flows...))
 
 	var a Addition
 	a.AddHubTopics(cfg, []string{"raw-ingest.edi"})
@@ -145,10 +122,10 @@ func TestAHubTopicIsAddedToTheFileOfKeyedTopics(t *testing.T) {
 
 func TestATopicWithScopesInItsRecordsJoinsAPatternOfNames(t *testing.T) {
 	t.Parallel()
-	rule := Rule{Key: Key{"json", []string{"/id"}, false, false}, Match: "default:orders"}
+	rule := Rule{ID: rules.ID{Extractor: "json", Fields: []string{"/id"}}, Match: "default:orders"}
 	s := onlyTopics("orders")
 	file := filepath.Join(t.TempDir(), "dedup.yaml")
-	require.NoError(t, s.Write(file, rule))
+	require.NoError(t, s.Write(file, nil, rule))
 
 	for _, topic := range []string{"raw-ingest.a", "raw-ingest.b"} {
 		var a Addition
@@ -172,7 +149,7 @@ func TestTheRuleForAllFlowsLosesOnlyWhatInitWrote(t *testing.T) {
 	t.Parallel()
 	const fixed = "  - {match: 'default:pay', extractors: [content]}\n"
 	const all = "  - {match: '*:*', extractors: [header, json], json_pointers: [/a, /b], aliases: [], window: 2d%s}\n"
-	for more, rules := range map[string]int{"": 1, ", on_drift: drop": 2} {
+	for more, left := range map[string]int{"": 1, ", on_drift: drop": 2} {
 		file := filepath.Join(t.TempDir(), "dedup.yaml")
 		require.NoError(t, os.WriteFile(file, []byte("flows:\n"+fixed+fmt.Sprintf(all, more)), 0o600))
 		cfg := load(t, file)
@@ -181,13 +158,13 @@ func TestTheRuleForAllFlowsLosesOnlyWhatInitWrote(t *testing.T) {
 		require.Equal(t, "dedup-key or /a,/b", id.String())
 
 		var a Addition
-		a.list(cfg, "raw-ingest.shop", id)
+		a.list(cfg, "raw-ingest.shop", rules.Entry{ID: id})
 		a.emptyRule(cfg, 1)
 		_, err := a.Extend(file, services())
 		require.NoError(t, err)
 
 		written := load(t, file)
-		require.Len(t, written.Flows, rules)
+		require.Len(t, written.Flows, left)
 		require.True(t, written.Flows[0].Aliases.Set, "or the preset would apply to the fixed scope")
 		require.Equal(t, cfg.Topics.IDs, written.Topics.IDs)
 		inMemory, err := cfg.Rules()

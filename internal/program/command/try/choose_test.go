@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/keys/idcheck"
 )
 
 // placed is a field or header of a record, written as for --id, with its value.
@@ -51,9 +53,14 @@ func suggested(t *testing.T, records []*kgo.Record) *Report {
 	return judged(t, &Options{Rules: rulesOf(t, ""), Suggest: true}, records...)
 }
 
-func warningsOf(t *testing.T, id string, records []*kgo.Record) string {
+// refusalOf returns "" if the check accepts the ID.
+func refusalOf(t *testing.T, id string, records []*kgo.Record) string {
 	t.Helper()
-	return strings.Join(judged(t, &Options{Rules: rulesOf(t, id), ID: id}, records...).Warnings, "\n")
+	refusal := judged(t, &Options{Rules: rulesOf(t, id), Entry: &idcheck.Topic{ID: id}}, records...).Check.Refusal
+	if refusal == nil {
+		return ""
+	}
+	return refusal.String()
 }
 
 func TestAnEntitysIDIsNotAdvised(t *testing.T) {
@@ -64,11 +71,9 @@ func TestAnEntitysIDIsNotAdvised(t *testing.T) {
 	r := suggested(t, records)
 	require.Equal(t, "header:x-hook-delivery", r.UnreadID)
 	require.Regexp(t, `/parcel/id, 24 changed .* /step \(24\).*entity`, text(t, r))
-	require.Empty(t, warningsOf(t, r.UnreadID, records))
+	require.Empty(t, refusalOf(t, r.UnreadID, records))
 
-	warnings := warningsOf(t, "/parcel/id", records)
-	require.Regexp(t, `(?s)not ignore /step.*against the ID /parcel/id.* 10 of 36 .*x-hook-delivery would deliver 30`, warnings)
-	require.NotRegexp(t, "hash_ignore|on_drift", warnings)
+	require.Regexp(t, `^20 of 36 .*entity.*/step`, refusalOf(t, "/parcel/id", records))
 
 	for _, rec := range records {
 		rec.Headers = nil
@@ -93,7 +98,7 @@ func TestTracingHeadersAreNeverIDs(t *testing.T) {
 		r := suggested(t, records)
 		require.Equal(t, "/bookingId", r.UnreadID, name)
 		require.Len(t, r.Suggestions, 1, name)
-		require.Contains(t, warningsOf(t, "header:"+name, records), "trace", name)
+		require.Contains(t, refusalOf(t, "header:"+name, records), "trace", name)
 	}
 }
 
@@ -115,7 +120,6 @@ func TestOnlyANameDecidesBetweenARetryAndAnEqualEvent(t *testing.T) {
 		require.Contains(t, said, ids[0]+" would deliver 30", ids)
 		require.Contains(t, said, ids[1]+" would deliver 36", ids)
 		require.Contains(t, said, "orders/0/0 and orders/0/1", ids)
-		require.Equal(t, want != ids[1], strings.Contains(warningsOf(t, ids[1], records), "against"), ids)
 	}
 }
 

@@ -13,44 +13,20 @@ import (
 	"dedupledger/internal/program/command/setup"
 )
 
-func TestCopiesUnderOtherRecordKeysAreReported(t *testing.T) {
-	t.Parallel()
-	var records []*kgo.Record
-	for n := range 40 {
-		records = append(records, record(0, fmt.Sprint("door-", n%20), `{"state":"open"}`))
-	}
-	for _, key := range []string{"content", "/state"} {
-		r := judged(t, &Options{Rules: rulesOf(t, key)}, records...)
-		require.Regexp(t, "^38 of 39 .*record-key", r.Warnings[0])
-		r = judged(t, &Options{Rules: rulesOf(t, "record-key,"+key)}, records...)
-		require.Equal(t, Verdicts{New: 20, Seen: 20}, r.Verdicts)
-		require.Empty(t, r.Warnings)
-	}
-}
-
 func TestRepeatsWithTheirOwnTimestampAreReported(t *testing.T) {
 	t.Parallel()
-	warnings := func(format string, settings ...string) string {
+	findings := func(format string, settings ...string) string {
 		var records []*kgo.Record
 		for n := range 20 {
 			records = append(records, record(0, fmt.Sprint(n/2), fmt.Sprintf(format, 10+n)))
 		}
-		return strings.Join(judged(t, &Options{Rules: rulesOf(t, "record-key", settings...)}, records...).Warnings, "\n")
+		return strings.Join(judged(t, &Options{Rules: rulesOf(t, "record-key", settings...)}, records...).Findings, "\n")
 	}
-	require.Contains(t, warnings(`{"a":[1],"head":{"sent":"2026-01-05T09:%d:00Z"}}`), "hash_ignore: [/head/sent]")
-	require.Contains(t, warnings(`{"t":17000000000%d}`), "hash_ignore: [/t]")
-	require.Contains(t, warnings(`sent at %d`), "10 changed copies")
-	require.NotRegexp(t, "hash_ignore|on_drift", warnings(`sent at %d`)+warnings(`{"ts":17000000000%d,"total":%[1]d}`))
-	require.Empty(t, warnings(`{"ts":%d}`, "on_drift=drop"))
-}
-
-func TestAHeldChangeBackIsReported(t *testing.T) {
-	t.Parallel()
-	door := func(state string) *kgo.Record { return record(0, "door 1", `{"state":"`+state+`"}`) }
-	for _, key := range []string{"record-key,content", "record-key,/state"} {
-		r := judged(t, &Options{Rules: rulesOf(t, key)}, door("open"), door("open"), door("shut"), door("open"))
-		require.Regexp(t, "^1 of 2 .*changes back", r.Warnings[0])
-	}
+	require.Contains(t, findings(`{"a":[1],"head":{"sent":"2026-01-05T09:%d:00Z"}}`), "hash_ignore: [/head/sent]")
+	require.Contains(t, findings(`{"t":17000000000%d}`), "hash_ignore: [/t]")
+	require.Contains(t, findings(`sent at %d`), "10 changed copies")
+	require.NotRegexp(t, "hash_ignore|on_drift", findings(`sent at %d`)+findings(`{"ts":17000000000%d,"total":%[1]d}`))
+	require.Empty(t, findings(`{"ts":%d}`, "on_drift=drop"))
 }
 
 // hubOptions read the topic as a hub with the preset does.
@@ -58,7 +34,8 @@ func hubOptions(t *testing.T) *Options {
 	t.Helper()
 	cfg := config.Default()
 	cfg.Preset = rules.PresetHub
-	require.NoError(t, setup.ForTry(cfg, topic, setup.Rule{}, true))
+	cfg, err := setup.ForTry(t.Context(), cfg, topic, setup.Wanted{ScopeInRecords: true})
+	require.NoError(t, err)
 	return &Options{Rules: compiled(t, cfg), ScopesInRecords: true, Suggest: true}
 }
 
@@ -74,7 +51,7 @@ func TestEqualFilesAreNotCalledChanged(t *testing.T) {
 		r := judged(t, hubOptions(t), records...)
 		require.EqualValues(t, 12-payloads, r.Verdicts.Drift)
 		require.Equal(t, "header:message-id", r.UnreadID)
-		require.Empty(t, r.Warnings)
+		require.NotContains(t, strings.Join(r.Findings, "\n"), "changed cop")
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/msgkey"
-	"dedupledger/internal/program/command/setup"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 )
 
@@ -28,11 +28,16 @@ func (j *judge) completeKey(ctx context.Context, i int, rec *kgo.Record) (err er
 }
 
 // changeStream counts the sampled records that come from Debezium.
-type changeStream struct{ envelopes, keyless, flattened int }
+type changeStream struct {
+	envelopes, flattened int
+	keyless              int // whose table has no primary key
+	unplaced             int // whose source names no position
+	byBinlog             int // envelopes that only a file of one MySQL server places
+}
 
 // add examines a parsed value. Debezium names the schema of a row TOPIC.Value, and the
 // transformation that flattens its events can add fields such as __op.
-func (c *changeStream) add(root any, isChange bool) {
+func (c *changeStream) add(root any, asChange msgkey.Code) {
 	row, _ := root.(map[string]any)
 	schema, _ := row["schema"].(map[string]any)
 	if payload, wrapped := row["payload"].(map[string]any); wrapped && schema != nil {
@@ -42,10 +47,15 @@ func (c *changeStream) add(root any, isChange bool) {
 	op, _ := row["op"].(string)
 	source, _ := row["source"].(map[string]any)
 	switch {
-	case isChange:
+	case asChange == "":
 		c.envelopes++
-	case len(op) == 1 && len(source) > 0:
+		if source["file"] != nil && source["gtid"] == nil {
+			c.byBinlog++
+		}
+	case asChange == msgkey.DebeziumNoRecordKey:
 		c.keyless++
+	case len(op) == 1 && len(source) > 0:
+		c.unplaced++
 	case strings.HasSuffix(name, ".Value"), row["__op"] != nil, row["__deleted"] != nil, row["__source_ts_ms"] != nil:
 		c.flattened++
 	}
@@ -57,22 +67,30 @@ func (r *Report) adviseOnChanges(s *sample, keyedByChange bool) (isChangeStream 
 	switch {
 	case 2*s.changes.envelopes > len(s.records):
 		r.Suggestions = nil
-		if f := s.fields[setup.KeyDebezium]; f != nil && r.Sampled > 0 {
+		if f := s.fields[rules.IDDebezium]; f != nil && r.Sampled > 0 {
 			r.Suggestions = []Suggestion{f.suggestion()}
 		}
-		if !keyedByChange {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s holds Debezium's change events, and any other key can hold back real changes; "+
+		if s.changes.byBinlog > 0 {
+			r.Findings = append(r.Findings, "These changes have no GTID, so nothing identifies one that another MySQL server repeats after a failover; set gtid_mode=ON.")
+		}
+		if !keyedByChange && r.Suggestions == nil {
+			r.Findings = append(r.Findings, fmt.Sprintf("%s holds Debezium's change events, and any other key can hold back real changes; "+
 				"use --id debezium, which is extractors: [debezium] in a file", r.Topic))
 		}
 	case 2*s.changes.keyless > len(s.records):
 		r.Sampled, r.Suggestions = 0, nil
 		if !slices.ContainsFunc(r.Reasons, func(why Reason) bool { return why.Code == string(msgkey.DebeziumNoRecordKey) }) {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s holds Debezium's change events of a table without a primary key, so equal rows cannot be told "+
+			r.Findings = append(r.Findings, fmt.Sprintf("%s holds Debezium's change events of a table without a primary key, so equal rows cannot be told "+
 				"from copies; set message.key.columns in the connector to a unique column, and use --id debezium", r.Topic))
 		}
+	case 2*s.changes.unplaced > len(s.records):
+		r.Sampled = 0
+		r.Suggestions = nil
+		r.Findings = append(r.Findings, fmt.Sprintf("%s holds changes whose source names no position in a log, so a row that changes back "+
+			"looks like a copy, and no ID is safe; have the connector write the position", r.Topic))
 	case 2*s.changes.flattened > len(s.records):
 		r.Sampled, r.Suggestions = 0, nil
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s seems to hold flattened Debezium records, which have no identity: a row that changes back "+
+		r.Findings = append(r.Findings, fmt.Sprintf("%s seems to hold flattened Debezium records, which have no identity: a row that changes back "+
 			"looks like a copy; filter the envelopes with --id debezium, and flatten them afterwards", r.Topic))
 	default:
 		return false

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/keys/idcheck"
 )
 
 func nullValue(key string, headers ...string) *kgo.Record {
@@ -28,11 +30,11 @@ func TestAChangeStreamIsRecognised(t *testing.T) {
 	}
 	r := judged(t, &Options{Rules: rulesOf(t, ""), Suggest: true}, records...)
 	require.Equal(t, []Suggestion{{Key: "debezium", Present: 8, Distinct: 4, Changed: 4}}, r.Suggestions)
-	require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "/source/lsn")}, records...).Warnings[0], "--id debezium")
+	require.Contains(t, text(t, judged(t, &Options{Rules: rulesOf(t, "/source/lsn")}, records...)), "--id debezium")
 
 	r = judged(t, &Options{Rules: rulesOf(t, "debezium")}, records...)
 	require.Equal(t, Verdicts{New: 5, Seen: 5}, r.Verdicts)
-	require.Empty(t, r.Warnings)
+	require.Empty(t, r.Findings)
 }
 
 // A field such as the log position would hold back the rows of a COPY.
@@ -45,12 +47,12 @@ func TestChangesWithoutARecordKeyGetNoOtherKey(t *testing.T) {
 	for _, o := range []*Options{{Rules: rulesOf(t, ""), Suggest: true}, {Rules: rulesOf(t, "/source/lsn")}} {
 		r := judged(t, o, records...)
 		require.Empty(t, r.Suggestions)
-		require.Len(t, r.Warnings, 1)
-		require.Contains(t, r.Warnings[0], "message.key.columns")
+		require.Len(t, r.Findings, 1)
+		require.Contains(t, r.Findings[0], "message.key.columns")
 	}
 	r := judged(t, &Options{Rules: rulesOf(t, "debezium")}, records...)
 	require.Contains(t, r.Reasons[0].Advice, "message.key.columns")
-	require.Empty(t, r.Warnings)
+	require.Empty(t, r.Findings)
 	require.Zero(t, r.Sampled, "the report would advise --id content")
 }
 
@@ -60,7 +62,7 @@ func TestFlattenedChangesHaveNoIdentity(t *testing.T) {
 		records := []*kgo.Record{record(0, "1", fmt.Sprintf(format, 1)), record(0, "2", fmt.Sprintf(format, 2))}
 		r := judged(t, &Options{Rules: rulesOf(t, ""), Suggest: true}, records...)
 		require.Empty(t, r.Suggestions)
-		require.Contains(t, r.Warnings[0], "no identity")
+		require.Contains(t, r.Findings[0], "no identity")
 		require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "debezium")}, records...).Reasons[0].Advice, "no identity")
 	}
 }
@@ -86,6 +88,8 @@ func TestRecordsWithoutTheIDAreCounted(t *testing.T) {
 	r := judged(t, &Options{Rules: rulesOf(t, "/id", "on_missing_key=pass")}, records()...)
 	require.Equal(t, Verdicts{New: 3, Seen: 1}, r.Verdicts)
 	require.Equal(t, []any{"unkeyed", int64(2)}, []any{r.Reasons[0].Code, r.Reasons[0].Records})
-	require.Empty(t, r.Warnings)
-	require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "/Id", "on_missing_key=pass")}, records()...).Warnings[0], "4 of 4")
+	for id, refused := range map[string]bool{"/id": false, "/Id": true} {
+		o := &Options{Rules: rulesOf(t, id, "on_missing_key=pass"), Entry: &idcheck.Topic{ID: id}}
+		require.Equal(t, refused, judged(t, o, records()...).Check.Refusal != nil, id)
+	}
 }

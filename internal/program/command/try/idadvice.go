@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/keys/changed"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/ledger"
 )
@@ -13,6 +14,13 @@ import (
 // adviseOnID lists the fields that look like IDs, and says which of them the sample supports.
 func (t *trial) adviseOnID(r *Report) {
 	s := t.sample
+	if t.o.Suggest && s.keyIsScope && !s.namesScopes && len(rivalsAmong(s.candidates())) > 0 {
+		t.unread = s // no rule has read these records, and init would give them a tenant
+	}
+	allUnread := len(t.unread.records) == len(s.records) && !s.namesScopes
+	if allUnread && t.byKey.hasFewScopes() && !t.unread.decides() && t.byKey.decides() { // init adds the record key to the ID
+		t.unread = t.byKey
+	}
 	if len(t.unread.records) > 0 && slices.ContainsFunc(t.unread.candidates(), t.unread.isWorthListing) {
 		s = t.unread
 	}
@@ -24,14 +32,18 @@ func (t *trial) adviseOnID(r *Report) {
 
 	if r.adviseOnChanges(t.sample, t.keyedByChange) {
 		if s == t.unread && len(r.Suggestions) > 0 {
-			r.UnreadID = setup.KeyDebezium
+			r.UnreadID = rules.IDDebezium
 		}
 		return
 	}
 	if suggests {
 		t.suggest(r, s)
 	}
-	t.sample.warnOfGiven(r, t.o.ID)
+}
+
+func (s *sample) decides() bool {
+	_, decided := s.choose(rivalsAmong(s.candidates()))
+	return decided
 }
 
 func (t *trial) suggest(r *Report, s *sample) {
@@ -78,7 +90,7 @@ func (t *trial) changesUnder(listed []candidate, decided bool) (findings []strin
 		var pairs []changed.Pair
 		t.unread.eachRepeat(c.field, func(first, repeat *sampled) {
 			if first.document != nil && repeat.document != nil {
-				pairs = append(pairs, pairOf(t.o.Flows, repeat.scope, first.document, repeat.document))
+				pairs = append(pairs, changed.Pair{Scope: repeat.tenantFlow, Ignored: t.o.ignored(repeat.tenantFlow), First: first.document, Copy: repeat.document})
 			}
 		})
 		advice := changed.Advise(pairs)
@@ -136,34 +148,4 @@ func (s *sample) contrast(a, b *field) []string {
 		content = "otherwise the same content"
 	}
 	return []string{delivered, fmt.Sprintf("%s and %s have the same %s, but another %s and %s.", d.example[0].address, d.example[1].address, a.id, b.id, content)}
-}
-
-// warnOfGiven warns if the sample speaks against the ID that the user has given.
-func (s *sample) warnOfGiven(r *Report, id string) {
-	if strings.HasPrefix(strings.ToLower(id), setup.KeyHeader) {
-		id = strings.ToLower(id)
-	}
-	f := s.fields[id]
-	if f == nil {
-		return
-	}
-	if tracingName.MatchString(id) {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s belongs to a trace, so it is no ID: a retry can have a new one, and several messages can share one", id))
-		return
-	}
-
-	given := candidate{f, f.rank()}
-	for _, rival := range rivalsAmong(s.candidates()) {
-		if s.speaksFor(rival, given) {
-			contrast := strings.Join(s.contrast(f, rival.field), " ")
-			r.Warnings = append(r.Warnings, fmt.Sprintf("the sample of %s speaks against the ID %s: %s %s", r.Topic, id, contrast, askProducer))
-			return
-		}
-	}
-}
-
-// speaksFor reports whether a sound rival would deliver other records than the given ID, which
-// does not beat it.
-func (s *sample) speaksFor(rival, given candidate) bool {
-	return len(rival.firsts) != len(given.firsts) && s.isSound(rival) && !s.beats(given, rival)
 }

@@ -144,11 +144,25 @@ func (r *Report) printSuggestions(t table.Table) {
 	for _, s := range r.Suggestions {
 		t.Row("  --id "+setup.ShellWord(s.Key), s.Present, s.Distinct, s.Changed)
 	}
-	for _, text := range slices.Concat(r.Findings, []string{r.Undecided, r.NextSteps}) {
+	for _, text := range slices.Concat(r.Findings, r.checkLines(), []string{r.Undecided, r.NextSteps}) {
 		if text != "" {
 			line(t, "\n%s", text)
 		}
 	}
+}
+
+// checkLines says what `dedup init` and an activation would say of the ID.
+func (r *Report) checkLines() (lines []string) {
+	switch {
+	case r.Check == nil:
+		return nil
+	case r.Check.Refusal != nil:
+		return []string{"This ID would be refused: " + r.Check.Refusal.String()}
+	}
+	for _, note := range r.Check.Notes() {
+		lines = append(lines, strings.ToUpper(note[:1])+note[1:])
+	}
+	return lines
 }
 
 func (r *Report) printComparison(t table.Table) {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dedupledger/client"
+	"dedupledger/internal/keys/idcheck"
 )
 
 // Report is the result of Run, and the JSON of `dedup try`.
@@ -29,6 +30,8 @@ type Report struct {
 	// Undecided says in a few lines why none of the Suggestions is the UnreadID.
 	Undecided string   `json:"undecided,omitempty"`
 	Warnings  []string `json:"warnings"`
+	// Check says whether `dedup init` and an activation would accept the ID.
+	Check *idcheck.Result `json:"check,omitempty"`
 
 	// The caller sets these: whose keys are compared with whose, and how to filter by UnreadID.
 	Scopes    string `json:"scopes"`
@@ -38,9 +41,6 @@ type Report struct {
 
 	// ByEnvelope says that a sampled EDI document got the key of its envelope, and not of its number.
 	ByEnvelope bool `json:"-"`
-
-	// RepeatsRecordKey says that nearly all sampled keys were part of their record key.
-	RepeatsRecordKey bool `json:"-"`
 }
 
 // Partition says that the offsets [From, To) were judged, of the range [From, End).

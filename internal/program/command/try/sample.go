@@ -6,15 +6,14 @@ import (
 	"hash/maphash"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/changed"
-	"dedupledger/internal/program/command/setup"
+	"dedupledger/internal/keys/idcheck"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 
@@ -25,7 +24,6 @@ const (
 	maxDocument   = 1 << 20
 	maxFields     = 256
 	maxDepth      = 6
-	maxName       = 100
 )
 
 // sample collects the values of everything that could be an ID.
@@ -36,6 +34,7 @@ type sample struct {
 	payloads    map[uint64]bool // each with its scope
 	scopes      map[string]bool
 	keyIsScope  bool              // so the record key is no ID
+	keyIsTenant bool              // each record key is a scope of its own
 	namesScopes bool              // a record has a valid one, which record-key would replace by a fixed one
 	fields      map[string]*field // by the argument of --id
 	changes     changeStream
@@ -44,10 +43,11 @@ type sample struct {
 
 // sampled is one record.
 type sampled struct {
-	address  topics.RecordAddress
-	scope    string
-	document []byte // nil if it is large
-	payload  uint64
+	address    topics.RecordAddress
+	tenantFlow string
+	scope      string // within which an ID is unique
+	document   []byte // nil if it is large
+	payload    uint64
 
 	// The sums of the hashes of its fields, by changed.Kind. A value without fields is all content.
 	sums [changed.AttemptID + 1]uint64
@@ -84,49 +84,71 @@ func newSample(o *Options) *sample {
 	}
 }
 
+// hasFewScopes reports whether several scopes have a few records each.
+func (s *sample) hasFewScopes() bool { return len(s.scopes) > 1 && 4*len(s.scopes) <= len(s.records) }
+
 func (s *sample) full() bool { return len(s.records) >= sampleRecords || s.bytes >= sampleBytes }
 
 // add examines a record. document is its value, with Avro converted to JSON.
 func (s *sample) add(rec *kgo.Record, scope string, document []byte) {
-	this := sampled{address: address(rec), scope: scope, payload: maphash.Bytes(s.seed, document)}
+	this := sampled{address: address(rec), tenantFlow: scope, scope: scope, payload: maphash.Bytes(s.seed, document)}
 	if len(document) <= maxDocument {
 		this.document = bytes.Clone(document)
 	}
-	s.records = append(s.records, this)
-	s.bytes += len(this.document)
-	s.payloads[this.payload+maphash.String(s.seed, scope)] = true
-	s.scopes[scope] = true
+	if s.keyIsTenant {
+		this.scope += " " + string(rec.Key)
+	}
 	if _, err := topics.ParseScope(scope); err == nil && s.keyIsScope {
 		s.namesScopes = true
 	}
 
-	if _, err := topics.ParseScope(string(rec.Key)); err != nil || !s.keyIsScope {
-		s.note(setup.KeyRecord, string(rec.Key))
+	// Two tenants can use one ID, and try then proposes --tenant.
+	var candidates [][2]string
+	s.eachField(rec, document, func(id, value string) {
+		if idcheck.NamesTenant(id) {
+			this.scope += " " + value
+		} else {
+			candidates = append(candidates, [2]string{id, value})
+		}
+	})
+
+	s.records = append(s.records, this)
+	s.bytes += len(this.document)
+	s.payloads[this.payload+maphash.String(s.seed, this.scope)] = true
+	s.scopes[this.scope] = true
+	for _, c := range candidates {
+		s.note(c[0], c[1])
+	}
+}
+
+// eachField visits the places of a record that --id can name.
+func (s *sample) eachField(rec *kgo.Record, document []byte, note func(id, value string)) {
+	if _, err := topics.ParseScope(string(rec.Key)); !s.keyIsTenant && (err != nil || !s.keyIsScope) {
+		note(rules.IDRecordKey, string(rec.Key))
 	}
 	header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(rec, name, back) }
-	extract := func(id, extractor string) bool {
+	extract := func(id, extractor string) msgkey.Code {
 		chain, _ := msgkey.Options{Version: msgkey.CurrentVersion()}.NewChain(extractor) // it needs no options
 		found, code := chain.Extract(&msgkey.Message{Value: document, Header: header})
-		s.note(id, found.Key)
-		return code == ""
+		note(id, found.Key)
+		return code
 	}
-	isChange := extract(setup.KeyDebezium, msgkey.Debezium)
-	extract(setup.KeyCloudEvents, msgkey.CE)
+	asChange := extract(rules.IDDebezium, msgkey.Debezium)
+	extract(rules.IDCloudEvents, msgkey.CE)
 	extract(topics.HeaderKey, msgkey.Header)
 	for _, h := range slices.Backward(rec.Headers) { // the filter reads the last of a name
-		if name := strings.ToLower(h.Key); typable(name) && !addedByUs(name) {
-			s.note(setup.KeyHeader+name, string(h.Value))
+		if name := strings.ToLower(h.Key); idcheck.Typable(name) && !idcheck.AddedByUs(name) {
+			note(rules.IDHeader+name, string(h.Value))
 		}
 	}
 
-	root := changed.ParseJSON(this.document)
-	s.changes.add(root, isChange)
-	walk("", root, 0, s.note)
+	var root any
+	if len(document) <= maxDocument {
+		root = changed.ParseJSON(document)
+	}
+	s.changes.add(root, asChange)
+	walk("", root, 0, note)
 }
-
-// addedByUs reports whether the filter or the split stage writes a header. The split stage's
-// addresses differ in every copy.
-func addedByUs(header string) bool { return topics.Ours(header) || strings.HasPrefix(header, "split-") }
 
 // walk visits the strings and numbers in nested objects. Array items rarely identify a message.
 func walk(pointer string, value any, depth int, note func(key, value string)) {
@@ -136,7 +158,7 @@ func walk(pointer string, value any, depth int, note func(key, value string)) {
 			return
 		}
 		for _, name := range slices.Sorted(maps.Keys(v)) {
-			if typable(name) {
+			if idcheck.Typable(name) {
 				walk(changed.Child(pointer, name), v[name], depth+1, note)
 			}
 		}
@@ -145,12 +167,6 @@ func walk(pointer string, value any, depth int, note func(key, value string)) {
 	case json.Number:
 		note(pointer, v.String())
 	}
-}
-
-// typable reports whether a name can be shown in a terminal and given to --id.
-func typable(name string) bool {
-	return name != "" && len(name) <= maxName && utf8.ValidString(name) && name == strings.TrimSpace(name) &&
-		!strings.ContainsFunc(name, func(r rune) bool { return r == ',' || !strconv.IsPrint(r) })
 }
 
 // note adds a value of the last record.
@@ -170,7 +186,7 @@ func (s *sample) note(id, value string) {
 	f.values = append(f.values, sum)
 	f.present++
 	f.varies = f.varies || sum != f.first
-	if id != setup.KeyRecord && unlikeID(value) {
+	if id != rules.IDRecordKey && unlikeID(value) {
 		f.unlike++
 	}
 	if isUUID(value) {
@@ -187,7 +203,7 @@ func (s *sample) note(id, value string) {
 
 // hasRoomFor keeps some for the IDs that follow many other fields.
 func (s *sample) hasRoomFor(id string) bool {
-	return len(s.fields) < maxFields || len(s.fields) < 2*maxFields && idName.MatchString(id)
+	return len(s.fields) < maxFields || len(s.fields) < 2*maxFields && idcheck.IsNamedLikeID(id)
 }
 
 // digest fills in the sums of the records, which only a choice between IDs needs.

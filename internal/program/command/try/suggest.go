@@ -9,7 +9,8 @@ import (
 	"github.com/google/uuid"
 
 	"dedupledger/internal/keys/changed"
-	"dedupledger/internal/program/command/setup"
+	"dedupledger/internal/keys/idcheck"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
 )
 
@@ -40,18 +41,10 @@ const (
 )
 
 var (
-	idName = regexp.MustCompile(`(^|[^A-Za-z])(?i:id|key|no|nr|ref|lsn|seq)$|[a-z0-9](Id|ID|Key|No|Nr|Ref)$|(?i:uuid|guid|number|reference|identifier|sequence)$`)
-	// messageIDName matches the names that leave no doubt. Deeper in a value, they often name another message.
-	messageIDName = regexp.MustCompile(`(?i)^(/((meta|metadata|headers?|envelope)/)?|header:(x-(\w+-)?)?)((message|msg|event)[-_]?id|idempotency[-_]?key)$`)
-	// otherMessageName matches the IDs that lead to another message.
-	otherMessageName = regexp.MustCompile(`(?i)correlation|causation|conversation|parent|original|reply|last`)
-	attemptName      = regexp.MustCompile(`(?i)(delivery|attempt|request|transmission)$`)
+	attemptName = regexp.MustCompile(`(?i)(delivery|attempt|request|transmission)$`)
 
 	// otherName matches times, amounts and signatures. They often differ in every record.
 	otherName = regexp.MustCompile(`(^|[^A-Za-z])(?i:ts|at|ms|us|ns)$|[a-z0-9](At|Ts|Ms)$|(?i:time|timestamp|date|amount|price|total)$|(?i:signature|hmac)`)
-	// tracingName matches those of W3C, B3, Datadog, Jaeger, X-Ray and Sentry, also where a value holds them.
-	tracingName = regexp.MustCompile(`(?i)(traceparent|tracestate|trace.?id|span.?id)$` +
-		`|[:/](baggage|b3|x-b3-.*|x-datadog-.*|uberctx-.*|jaeger-.*|awstraceheader|sentry-trace)$`)
 	// otherValue matches times, fractions and sentences.
 	otherValue = regexp.MustCompile(`^\d{4}-\d\d-\d\d([T ]\d\d:\d\d[\d:.+Z-]*)?$|^-?\d+\.\d+$| .* .* `)
 )
@@ -64,25 +57,17 @@ func isUUID(value string) bool {
 	return len(value) == len(uuid.UUID{})*2+4 && uuid.Validate(value) == nil
 }
 
-// isStandard reports whether a specification makes a place the ID of an event.
-func isStandard(id string) bool {
-	const debeziumOutbox, standardWebhooks, mongoChangeStream = "header:id", "header:webhook-id", "/_id/_data"
-	return slices.Contains([]string{topics.HeaderKey, debeziumOutbox, standardWebhooks, mongoChangeStream}, id)
-}
-
 func (f *field) rank() rank {
 	switch id := f.id; {
-	case id == setup.KeyCloudEvents:
+	case id == rules.IDCloudEvents:
 		return cloudEvent
-	case isStandard(id):
-		return unmistakable
-	case messageIDName.MatchString(id) && !otherMessageName.MatchString(id):
+	case id == topics.HeaderKey, idcheck.IsMessageID(id):
 		return unmistakable
 	case id == "/id":
 		return own
-	case changed.KindOf(id) == changed.AttemptID, attemptName.MatchString(id), otherMessageName.MatchString(id) && idName.MatchString(id):
+	case changed.KindOf(id) == changed.AttemptID, attemptName.MatchString(id), idcheck.NamesOtherMessage(id) && idcheck.IsNamedLikeID(id):
 		return doubtful
-	case id != setup.KeyRecord && idName.MatchString(id):
+	case idcheck.IsNamedLikeID(id):
 		return named
 	case f.uuids == f.present:
 		return doubtful
@@ -115,11 +100,11 @@ func (s *sample) candidates() []candidate {
 
 func (s *sample) mayBeID(c candidate) bool {
 	switch {
-	case 2*c.unlike >= c.present, otherName.MatchString(c.id), tracingName.MatchString(c.id), s.kinds[c.id] == changed.Counter:
+	case 2*c.unlike >= c.present, otherName.MatchString(c.id), idcheck.IsTracing(c.id), s.kinds[c.id] == changed.Counter:
 		return false
 	case c.id == topics.HeaderKey: // the rules read it already
 		return false
-	case c.id == setup.KeyRecord && s.namesScopes:
+	case c.id == rules.IDRecordKey && s.namesScopes:
 		return false
 	case c.rank >= unmistakable: // even if only one of the topic's producers sets it
 		return true

@@ -12,6 +12,7 @@ import (
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/idcheck"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 )
@@ -22,6 +23,8 @@ type trial struct {
 	judges  []*judge // for Rules, then for Against
 	sample  *sample
 	unread  *sample // of the records in which the rules find no ID
+	byKey   *sample // sample, with each record key as a tenant
+	checked idcheck.Sample
 	copies  copies
 	changes changes
 	unsplit unsplit
@@ -29,7 +32,6 @@ type trial struct {
 	records        int64
 	oldest, newest time.Time
 	partitions     []Partition
-	likeness       likeness
 	schemaKeys     schemaKeys
 	keyedByChange  bool // a key came from the extractor debezium
 	byEnvelope     bool
@@ -37,7 +39,9 @@ type trial struct {
 
 func newTrial(o *Options) *trial {
 	t := &trial{o: o, judges: []*judge{newJudge(o.Rules)}, sample: newSample(o), unread: newSample(o)}
-	t.copies = copies{flows: o.Flows, originals: map[[2]string]original{}, latest: map[[32]byte]int{}}
+	t.byKey = newSample(o)
+	t.byKey.keyIsTenant = true
+	t.copies = copies{originals: map[[2]string]original{}}
 	if o.Against != nil {
 		t.judges = append(t.judges, newJudge(*o.Against))
 	}
@@ -60,18 +64,18 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		if err := t.room(i); err != nil {
 			return err
 		}
+		isSampled := !t.sample.full() && rec.Value != nil
 		document, err := t.examine(ctx, rec, t.judges[0].batch[i].TenantFlow)
 		if err != nil {
 			return err
 		}
 		current := t.judges[0].judge(i, rec)
-		if document != nil {
-			t.copies.add(rec, document, &t.judges[0].batch[i], &current)
+		if isSampled {
+			t.noteVerdict(rec, document, &t.judges[0].batch[i], &current)
 		}
 		if err := t.examineUnread(ctx, rec, &t.judges[0].batch[i]); err != nil {
 			return err
 		}
-		t.likeness.add(current.key, rec.Key)
 		t.schemaKeys.add(current.key, rec.Key)
 		t.keyedByChange = t.keyedByChange || strings.HasPrefix(current.key, msgkey.Debezium+":")
 		if t.o.Against != nil {
@@ -103,10 +107,22 @@ func (t *trial) examine(ctx context.Context, rec *kgo.Record, scope string) ([]b
 	document, err := t.judges[0].decoders[0].Value(ctx, rec)
 	if err == nil {
 		t.sample.add(rec, scope, document)
+		if t.o.Suggest && !t.sample.namesScopes {
+			t.byKey.add(rec, scope, document)
+		}
 		t.unsplit.add(t.o.Flows.Reader(scope), document)
 		t.byEnvelope = t.byEnvelope || t.o.Flows != nil && rules.NewKeyer(t.o.Flows).ByEnvelopeAlone(scope, document)
 	}
 	return document, err
+}
+
+// noteVerdict keeps what has become of a sampled record.
+func (t *trial) noteVerdict(rec *kgo.Record, document []byte, r *ledger.Registration, v *verdict) {
+	ignored := t.o.ignored(r.TenantFlow)
+	t.copies.add(document, ignored, r, v)
+	if t.o.Entry != nil {
+		t.checked.Add(&idcheck.Record{Record: rec, Document: document, Scope: r.TenantFlow, MessageKey: v.key, Verdict: v.Verdict, Reason: v.reason, Ignored: ignored})
+	}
 }
 
 // examineUnread samples a record of no known format, which is a dead letter or, under the preset,
@@ -140,12 +156,11 @@ func (t *trial) count(rec *kgo.Record) {
 func (t *trial) report(stopped error) *Report {
 	r := &Report{
 		Topic: t.o.Topic, Records: t.records, Oldest: t.oldest.UTC(), Newest: t.newest.UTC(), Complete: stopped == nil,
-		Outcome: t.judges[0].tally.report(), Warnings: []string{}, Partitions: t.partitions, RepeatsRecordKey: t.likeness.nearlyAll(),
+		Outcome: t.judges[0].tally.report(), Warnings: []string{}, Partitions: t.partitions,
 		ByEnvelope: t.byEnvelope,
 	}
-	t.copies.warn(r)
-	t.schemaKeys.warn(r)
-	r.warnOfUnkeyed()
+	t.copies.describe(r)
+	t.schemaKeys.describe(r)
 	r.warnOfBacklog(t.judges[0].tally.heldLate)
 	if !t.o.Suggest {
 		r.adviseOnChosenKey()
@@ -160,5 +175,8 @@ func (t *trial) report(stopped error) *Report {
 		r.Warnings = append(r.Warnings, t.changes.transition.warnings()...)
 	}
 	t.adviseOnID(r)
+	if t.o.Entry != nil {
+		r.Check = new(t.checked.Check(*t.o.Entry))
+	}
 	return r
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/acl"
+	"dedupledger/internal/keys/idcheck"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/setup"
 )
@@ -46,8 +47,8 @@ type Options struct {
 	ScopesInRecords bool
 	// Suggest asks for fields that look like IDs even if most records have a key.
 	Suggest bool
-	// ID is the argument of --id, if Rules come from one. The report warns if the sample speaks against it.
-	ID string
+	// Entry, if set, is checked against the sample. Rules must come from it.
+	Entry *idcheck.Topic
 	// Progress is called after each batch, and may be nil.
 	Progress func(done, total int64)
 }

@@ -41,13 +41,13 @@ func rulesOf(t testing.TB, key string, more ...string) Rules {
 	}
 	flow, problems := rules.Read("flows[0]", setting.Place{}, entries)
 	require.Empty(t, problems)
-	var rule setup.Rule
-	var err error
+	cfg.Topics.Scopes = map[string]string{topic: "default:" + topic}
 	if key != "" {
-		rule.Key, err = setup.ParseKey([]string{key})
+		id, err := setup.ParseID([]string{key})
 		require.NoError(t, err)
+		rule := setup.Rule{Match: "*:*", ID: id, RecordClock: true}
+		require.NoError(t, rule.AddTo(cfg))
 	}
-	require.NoError(t, setup.ForTry(cfg, topic, rule, false))
 	cfg.Flows = append([]rules.Rule{flow}, cfg.Flows...)
 	return compiled(t, cfg)
 }

@@ -12,7 +12,6 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/feature/avro"
 	"dedupledger/internal/keys/rules"
-	"dedupledger/internal/program/command/setup"
 	"dedupledger/ledger"
 	"dedupledger/processor"
 	"dedupledger/topics"
@@ -41,34 +40,13 @@ func TestTheLimitIsSpreadOverThePartitions(t *testing.T) {
 	}
 }
 
-func TestAKeyThatRepeatsTheRecordKey(t *testing.T) {
-	t.Parallel()
-	for recordKey, want := range map[string]bool{"17": true, "cust-17": true, `{"id":17}`: true, "\x00\x00\x00\x11": true, "cust-4": false, "": false} {
-		require.Equal(t, want, judged(t, &Options{Rules: rulesOf(t, "/id")}, record(0, recordKey, `{"id":17}`)).RepeatsRecordKey, recordKey)
-	}
-	o, rec := &Options{Rules: rulesOf(t, "/id,/version")}, record(0, "a b/c", `{"id":"a b/c","version":7}`)
-	require.False(t, judged(t, o, rec).RepeatsRecordKey)
-	require.True(t, judged(t, &Options{Rules: rulesOf(t, "/id")}, rec).RepeatsRecordKey)
-}
-
-func TestACoarseKeyIsWarnedOf(t *testing.T) {
-	t.Parallel()
-	var records []*kgo.Record
-	for i := range 20 {
-		records = append(records, record(0, "", fmt.Sprintf(`{"shop":%d,"id":%d}`, i%2, i)))
-	}
-	require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "/shop")}, records...).Warnings[0], "18 of 20")
-	require.Empty(t, judged(t, &Options{Rules: rulesOf(t, "/id")}, records...).Warnings)
-	require.Empty(t, judged(t, &Options{Rules: rulesOf(t, "/shop", "on_drift=pass")}, records...).Warnings)
-}
-
-func TestASchemaIDInTheRecordKeyIsWarnedOf(t *testing.T) {
+func TestASchemaIDInTheRecordKeyIsNamed(t *testing.T) {
 	t.Parallel()
 	const avroKey = "\x00\x00\x00\x00\x08\x08c-17"
-	for recordKey, warnings := range map[string]int{avroKey: 1, "c-17": 0, "\x00\x00\x00\x11": 0, "\x00\x00\x01\x90\x00\x00\x00\x11": 0} {
-		require.Len(t, judged(t, &Options{Rules: rulesOf(t, "record-key")}, record(0, recordKey, `{"id":1}`)).Warnings, warnings, "%q", recordKey)
+	for recordKey, findings := range map[string]int{avroKey: 1, "c-17": 0, "\x00\x00\x00\x11": 0, "\x00\x00\x01\x90\x00\x00\x00\x11": 0} {
+		require.Len(t, judged(t, &Options{Rules: rulesOf(t, "record-key")}, record(0, recordKey, `{"id":1}`)).Findings, findings, "%q", recordKey)
 	}
-	require.Empty(t, judged(t, &Options{Rules: rulesOf(t, "/id")}, record(0, avroKey, `{"id":1}`)).Warnings)
+	require.Empty(t, judged(t, &Options{Rules: rulesOf(t, "/id")}, record(0, avroKey, `{"id":1}`)).Findings)
 }
 
 func TestAGivenKeyIsNotAskedFor(t *testing.T) {
@@ -107,7 +85,7 @@ func (decodesAll) Decodes(topics.Scope) bool { return true }
 func TestATruncatedAvroHeader(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default()
-	require.NoError(t, setup.ForTry(cfg, topic, setup.Rule{Key: setup.Key{Extractor: "json", Fields: []string{"/id"}}}, false))
+	cfg.Topics.IDs = map[string]string{topic: "{id: /id, tenant: none}"}
 	set, err1 := cfg.Rules()
 	router, err2 := cfg.Router()
 	require.NoError(t, errors.Join(err1, err2))

@@ -1,0 +1,111 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// payments returns four events of each of two tenants, who number them alike. Each names its tenant in
+// the record key or in a header.
+func payments(inKey bool) (records []*kgo.Record) {
+	for n := range 8 {
+		tenant := []byte([]string{"acme", "birch"}[n%2])
+		rec := &kgo.Record{Value: fmt.Appendf(nil, `{"eventId":%d,"order":%d}`, n/2, n/4)}
+		if inKey {
+			rec.Key = tenant
+		} else {
+			rec.Headers = []kgo.RecordHeader{{Key: "tenant-id", Value: tenant}}
+		}
+		records = append(records, rec)
+	}
+	return records
+}
+
+// awaitCounts waits until clean has n records, and duplicates has held.
+func (s *shop) awaitCounts(t *testing.T, clean string, n, held int) {
+	t.Helper()
+	until(t, "the outputs in "+clean, func(context.Context) (bool, error) {
+		return len(s.committedIn(t, clean, s.duplicates)) >= n+held, nil
+	})
+	require.Len(t, s.committedIn(t, clean), n)
+}
+
+// runningShop has a filter with one listed topic.
+func runningShop(t *testing.T) (*shop, *filter) {
+	t.Helper()
+	s := newShop(t)
+	s.use("shop")
+	s.firstInit(t, "--id=dedup-key", s.ownPattern())
+	return s, s.start(t, 0)
+}
+
+//suite:full
+func TestInitAddsAndRenamesExistingTopicsBesideARunningFilter(t *testing.T) {
+	t.Parallel()
+	s, f := runningShop(t)
+
+	t.Log("the record key is the tenant, and nobody says so")
+	keyed := s.plainTopic(t, "keyed", nil, payments(true)...)
+	require.NotContains(t, s.shell(t, 0, "dedup init "+keyed+" --id /eventId"), "restart")
+	s.awaitCounts(t, "clean."+keyed, 8, 0)
+
+	t.Log("the tenant is in a header")
+	first := s.plainTopic(t, "pay", nil, payments(false)...)
+	before := s.configText(t)
+	require.Contains(t, s.shell(t, 1, "dedup init "+first+" --id /eventId"), "tenant header:tenant-id")
+	require.Equal(t, before, s.configText(t))
+	require.False(t, s.exists(t, "clean."+first))
+	s.follow(t, s.shell(t, 0, "dedup try "+first))
+	s.awaitCounts(t, "clean."+first, 8, 0)
+	require.Equal(t, 4, ask[int](t, s.bundle, `select count(*) from dedup_ledger where scope like 'birch:%'`))
+	before = s.configText(t)
+	s.shell(t, 0, "dedup init "+first+" --id /eventId")
+	require.Equal(t, before, s.configText(t))
+
+	t.Log("that topic is renamed, and its producers send everything again")
+	renamed := s.plainTopic(t, "pay-v2", nil, payments(false)...)
+	s.shell(t, 0, "dedup init "+renamed+" --id /eventId --into clean."+first)
+	s.awaitCounts(t, "clean."+first, 8, 8)
+	f.term(t)
+}
+
+//suite:full
+func TestAFileFromGitIsCheckedBeforeItIsActive(t *testing.T) {
+	t.Parallel()
+	s, f := runningShop(t)
+	topic := s.plainTopic(t, "pay", nil, payments(true)...)
+	without := s.configText(t)
+	deploy := func(entry string) {
+		require.NoError(t, os.WriteFile(s.config, []byte(without), 0o600))
+		if entry != "" {
+			s.rewrite(t, "  ids:\n", "  ids:\n    "+topic+": "+entry+"\n")
+		}
+	}
+
+	deploy("{id: /eventID, tenant: record-key}")
+	for _, line := range []string{"dedup config activate --dry-run", "dedup config activate", "dedup topics ensure"} {
+		require.Regexp(t, "dead letters.*/eventId", s.shell(t, 1, line))
+	}
+	require.Contains(t, s.shell(t, 1, "dedup doctor"), "speak against")
+	waiting := s.launch(t, 1)
+	waiting.awaitLog(t, "--accept "+topic)
+	waiting.term(t)
+	require.False(t, s.exists(t, "clean."+topic))
+
+	deploy("{id: /eventId, tenant: record-key}")
+	s.shell(t, 0, "dedup config activate")
+	s.awaitCounts(t, "clean."+topic, 8, 0)
+
+	for entry, says := range map[string]string{"": "lacks its entry", "{id: /eventId, tenant: record-key, flow: other}": "flow other"} {
+		deploy(entry)
+		require.Contains(t, s.shell(t, 1, "dedup config activate"), says)
+	}
+	deploy("")
+	s.shell(t, 0, "dedup config activate --accept "+topic)
+	f.term(t)
+}

@@ -1,0 +1,137 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/config/clients"
+	"dedupledger/internal/config/rollout"
+	"dedupledger/internal/keys/idcheck"
+	"dedupledger/internal/program/command/doctor"
+	"dedupledger/internal/program/command/setup"
+	"dedupledger/internal/program/command/try"
+	"dedupledger/ledger"
+)
+
+// TryOptions reads a topic with the filter's code under a configuration.
+func TryOptions(cfg *config.Config, topic string) (*try.Options, error) {
+	set, err := cfg.Rules()
+	if err != nil {
+		return nil, err
+	}
+	e, err := NewEvaluator(cfg, set)
+	if err != nil {
+		return nil, err
+	}
+	route, err := e.Router.Route(topic)
+	if err != nil {
+		return nil, err
+	}
+	return &try.Options{
+		ScopesInRecords: route.NamesScope(),
+		Topic:           topic, Who: clients.Principal(cfg.Kafka), Client: append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-try")),
+		Rules: try.Rules{NewDecoder: func() try.Decoder { return e.Topic(topic) }, Decide: e.Decide}, Flows: set,
+	}, nil
+}
+
+// ReadLatest judges the latest records of a topic as the filter would, and checks its entry.
+func ReadLatest(ctx context.Context, cfg *config.Config, topic string) (setup.Trial, error) {
+	if len(cfg.Kafka.Brokers) == 0 {
+		return setup.Trial{}, errors.New("kafka.brokers is not set")
+	}
+	e, listed := cfg.Entry(topic)
+	if router, err := cfg.Router(); err == nil && listed && !router.IsRaw(topic) {
+		return setup.Trial{}, nil // the entry is for its mirror, which gets the same records
+	}
+
+	o, err := TryOptions(cfg, topic)
+	if err != nil {
+		return setup.Trial{}, err
+	}
+	if listed {
+		o.Entry = &idcheck.Topic{ID: e.ID.String(), Tenant: string(e.Tenant)}
+	}
+	trial, err := try.Latest(ctx, o)
+	return trial, clients.ExplainKafka(cfg.Kafka, err)
+}
+
+// NewGuard returns the check of a command. accept has the topics of --accept.
+func NewGuard(accept []string, note func(string, ...any)) *setup.Guard {
+	return &setup.Guard{ReadLatest: ReadLatest, ReadInUse: readInUse, Accept: accept, Note: note}
+}
+
+func readInUse(ctx context.Context, cfg *config.Config) (setup.InUse, error) {
+	if cfg.Postgres.URL.Empty() {
+		return setup.InUse{}, errors.New("a new topic of topics.ids needs postgres.url, because its ID must be active before the filter starts on it")
+	}
+	l, _, err := openAdmitted(ctx, cfg, "dedup config activate", reachesNothing, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return setup.InUse{}, err
+	}
+	defer l.Close()
+	used, err := inUseOf(ctx, l)
+	return used, ExplainPostgres(cfg.Postgres, err)
+}
+
+func inUseOf(ctx context.Context, l rollout.Activator) (used setup.InUse, err error) {
+	used.Rules, err = l.ActiveRules(ctx)
+	if err != nil {
+		return used, err
+	}
+	used.Positions, err = l.PartitionStates(ctx)
+	return used, err
+}
+
+// recheckInterval is how long a filter believes a refusal. Its watcher asks every few seconds.
+const recheckInterval = time.Minute
+
+// guardedAdder lets a filter activate its own file only if `dedup config activate` would.
+type guardedAdder struct {
+	rollout.Activator
+	cfg *config.Config
+	log *slog.Logger
+
+	refusal error
+	until   time.Time
+}
+
+func (a *guardedAdder) ChangeRules(ctx context.Context, was ledger.Rules, build func(*ledger.Usage) (ledger.Action, ledger.Rules, error)) error {
+	if time.Now().Before(a.until) {
+		return a.refusal
+	}
+
+	guard := NewGuard(nil, func(format string, args ...any) { a.log.Info(fmt.Sprintf(format, args...)) })
+	guard.ReadInUse = func(ctx context.Context, _ *config.Config) (setup.InUse, error) { return inUseOf(ctx, a.Activator) }
+	switch err := guard.Check(ctx, a.cfg); {
+	case errors.Is(err, setup.ErrRefused):
+		a.refusal = fmt.Errorf("%w to dedup config activate", err)
+		a.until = time.Now().Add(recheckInterval)
+		return a.refusal
+	case err != nil:
+		return err
+	}
+	return a.Activator.ChangeRules(ctx, was, build)
+}
+
+// CheckIDs repeats the check of each entry for `dedup doctor`. It only warns, because the operator may
+// have accepted a refusal. Other checks report the topics that it cannot read.
+func CheckIDs(ctx context.Context, cfg *config.Config) (found doctor.Findings) {
+	names := slices.Sorted(maps.Keys(cfg.Topics.IDs))
+	for n, trial := range setup.ReadLatest(ReadLatest).ReadAll(ctx, cfg, names) {
+		if refusal := trial.Check.Refusal; refusal != nil {
+			found = append(found, doctor.Finding{
+				Level: doctor.Warn, Area: "ids", Text: fmt.Sprintf("%s: its latest records speak against its ID: %s", names[n], refusal),
+				Repair: "if the ID is wrong, change it and run dedup config activate --wrong-keys " + names[n],
+			})
+		}
+	}
+	return found
+}

@@ -1,0 +1,170 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/keys/idcheck"
+	"dedupledger/internal/keys/rules"
+	"dedupledger/ledger"
+)
+
+// ReadLatest is `dedup try` on the latest records of a topic. It takes a missing topic for an empty one.
+type ReadLatest func(ctx context.Context, c *config.Config, topic string) (Trial, error)
+
+// Trial is what the other commands need of that command's report.
+type Trial struct {
+	Check     idcheck.Result // of the topic's entry, if it has one
+	Findings  []string       // the fields in which copies differ
+	UnreadID  string         // the --id for records in which the rules find no ID
+	Undecided string         // describes the candidates, if the records do not decide between them
+	Unread    error          // why ReadAll has no result
+}
+
+// ReadAll reads several topics at a time, because a file can add hundreds.
+func (read ReadLatest) ReadAll(ctx context.Context, c *config.Config, names []string) []Trial {
+	const atOnce = 4
+	trials := make([]Trial, len(names))
+	var g errgroup.Group
+	g.SetLimit(atOnce)
+	for n, topic := range names {
+		g.Go(func() error {
+			ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+			defer cancel()
+			trial, err := read(ctx, c, topic)
+			trial.Unread = err
+			trials[n] = trial
+			return nil
+		})
+	}
+	_ = g.Wait() // each trial has its own error
+	return trials
+}
+
+// InUse is what a ledger says about its topics.
+type InUse struct {
+	Rules     ledger.Rules
+	Positions []ledger.PartitionState
+}
+
+// filtered returns the raw topics that a filter has started, and that nobody has retired.
+func (u *InUse) filtered() (names []string) {
+	for n := range u.Positions {
+		if p := &u.Positions[n]; !p.Retired && !p.Intake {
+			names = append(names, p.Topic)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+// Guard keeps an entry of topics.ids from becoming active if it would lose or double messages.
+type Guard struct {
+	ReadLatest ReadLatest
+	ReadInUse  func(context.Context, *config.Config) (InUse, error)
+	Accept     []string // the topics of --accept
+	Note       func(format string, args ...any)
+
+	passed    map[string]bool
+	overruled []string // the topics that only --accept has let pass
+}
+
+// ErrRefused is the cause of each error that --accept overrules.
+var ErrRefused = errors.New("this configuration could lose or double messages")
+
+// refusal is what speaks against one topic.
+type refusal struct{ topic, why string }
+
+// Check fails if c must not be activated.
+func (g *Guard) Check(ctx context.Context, c *config.Config) error {
+	used, err := g.ReadInUse(ctx, c)
+	if err != nil {
+		return err
+	}
+	moves, err := movesOf(c, &used)
+	if err != nil {
+		return err
+	}
+	return g.decide(slices.Concat(moves, g.sample(ctx, c, changedEntries(c, used.Rules))))
+}
+
+// checkAdded is Check for a command that activates only added topics. Without active rules nothing
+// tells which entries are new, so it takes those of the named topics.
+func (g *Guard) checkAdded(ctx context.Context, c *config.Config, used *InUse, named []string) error {
+	moves, err := movesOf(c, used)
+	if err != nil {
+		return err
+	}
+	moves = slices.DeleteFunc(moves, func(r refusal) bool { return !slices.Contains(named, r.topic) || g.passed[r.topic] })
+
+	changed := changedEntries(c, used.Rules)
+	if used.Rules.Text == nil {
+		changed = slices.DeleteFunc(changed, func(topic string) bool { return !slices.Contains(named, topic) })
+	}
+	return g.decide(slices.Concat(moves, g.sample(ctx, c, changed)))
+}
+
+// changedEntries returns the topics whose entries the active rules lack, or have with other members.
+func changedEntries(c *config.Config, active ledger.Rules) []string {
+	stored, _ := rules.ParseKeyRules(active.Text) // the activation reports rules that cannot be read
+	entries := stored.Entries()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Topics.IDs)), func(topic string) bool {
+		ours, _ := c.Entry(topic)
+		return ours.Equal(entries[topic])
+	})
+}
+
+// sample reads each topic only once in a command.
+func (g *Guard) sample(ctx context.Context, c *config.Config, names []string) (refusals []refusal) {
+	names = slices.DeleteFunc(names, func(topic string) bool { return g.passed[topic] })
+	for n, trial := range g.ReadLatest.ReadAll(ctx, c, names) {
+		topic := names[n]
+		g.passed = with(g.passed, topic, true)
+		entry, _ := c.Entry(topic)
+
+		switch {
+		case trial.Unread != nil:
+			refusals = append(refusals, refusal{topic, fmt.Sprintf("its records cannot be read, so its ID was not checked: %s.", trial.Unread)})
+		case trial.Check.Refusal != nil:
+			why := fmt.Sprintf("under the ID %s, %s `dedup try %s` compares the candidates.", entry.ID, trial.Check.Refusal, topic)
+			refusals = append(refusals, refusal{topic, why})
+		default:
+			for _, finding := range slices.Concat(trial.Check.Notes(), trial.Findings) {
+				g.Note("%s: %s", topic, finding)
+			}
+		}
+	}
+	return refusals
+}
+
+// acceptFlags returns what a later activation needs to pass too.
+func (g *Guard) acceptFlags() (flags []string) {
+	for _, topic := range slices.Compact(slices.Sorted(slices.Values(g.overruled))) {
+		flags = append(flags, "--accept", topic)
+	}
+	return flags
+}
+
+func (g *Guard) decide(refusals []refusal) error {
+	var lines, flags []string
+	for _, r := range refusals {
+		if slices.Contains(g.Accept, r.topic) {
+			g.Note("accepted for %s: %s", r.topic, r.why)
+			g.overruled = append(g.overruled, r.topic)
+			continue
+		}
+		lines = append(lines, r.topic+": "+r.why)
+		flags = append(flags, "--accept "+r.topic)
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	flags = slices.Compact(slices.Sorted(slices.Values(flags)))
+	return fmt.Errorf("%w:\n%s\nTo go on anyway, add %s", ErrRefused, strings.Join(lines, "\n"), strings.Join(flags, " "))
+}
