@@ -188,7 +188,7 @@ func TestEachRemedyHasATest(t *testing.T) {
 	}
 	// These need an older release, or processes or servers that can be killed.
 	for _, other := range []struct{ says, file, test string }{
-		{"[Import it]", "consumer/lives_packages_tools_test.go", "TestEachAttachmentArrivesOnceWhileAHubMovesFromKeyVersion7"},
+		{"[Import it]", "consumer/lives_packages_releases_test.go", "TestEachAttachmentArrivesOnceWhileAHubMovesFromKeyVersion7"},
 		{"[idempotency key]", "ends/kill_test.go", "TestKillsLeaveOneEffectPerIntention"},
 		{"A synchronous standby", "restore_failover_tools_test.go", "TestASynchronousStandbyKeepsTheAPIsDocuments"},
 		{"the default `durability`", "restore_failover_tools_test.go", "TestASynchronousStandbyKeepsTheAPIsDocuments"},
