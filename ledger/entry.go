@@ -80,6 +80,7 @@ type Registration struct {
 	CanonicalSHA256 [32]byte // of HashMode; unset where HashMode is HashRaw
 	HashMode        string   // HashRaw, or the mode of CanonicalSHA256
 	InsertedRow     uint64   // see msgkey.Message.InsertedRow; it is not stored
+	LogPosition     uint64   // see msgkey.Message.LogPosition; nor is this
 	HashRevised     bool     // release 0.3.0 may have hashed it otherwise, so it never corrects a row of that time
 
 	// The settings of its flow.

@@ -237,6 +237,7 @@ func isTombstone(keyed *ledger.Keyed) bool {
 func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input, rec *kgo.Record) {
 	r.HashMode, r.CanonicalSHA256, r.HashRevised, r.OnDrift = keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised, keyed.OnDrift
 	r.RecordClock, r.AnyPayload, r.InsertedRow = keyed.RecordClock, keyed.AnyPayload, keyed.InsertedRow
+	r.LogPosition = keyed.LogPosition
 	name := withAttachments(keyed.Document.Name, r.Document.Name)
 	r.AnyIssuer, r.OtherMode, r.Document = keyed.AnyIssuer, keyed.OtherMode, keyed.Document
 	r.Document.File, r.Document.Name = fileOf(rec), name

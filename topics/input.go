@@ -123,8 +123,15 @@ func (in Input) Nth(headers []kgo.RecordHeader, name string, back int) (value []
 }
 
 // Lookup answers msgkey.Message.Header for a record: like [Input.Nth], except that
-// msgkey.HeaderRecordKey is always the record key and never a header of that name.
+// msgkey.HeaderRecordKey is always the record key and never a header of that name, and that it
+// understands msgkey.HeaderExact.
 func (in Input) Lookup(rec *kgo.Record, name string, back int) (value []byte, ok bool) {
+	if exact, is := strings.CutPrefix(name, msgkey.HeaderExact); is {
+		if _, renamed := in.names[strings.ToLower(exact)]; renamed { // the key rules store such names without case
+			return nil, false
+		}
+		return LastExact(rec.Headers, exact)
+	}
 	if !strings.EqualFold(name, msgkey.HeaderRecordKey) {
 		return in.Nth(rec.Headers, name, back)
 	}

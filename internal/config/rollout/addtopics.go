@@ -68,7 +68,7 @@ func (m *KeyRules) addIDs(ctx context.Context, l Activator, c *config.Config, ac
 
 // inactiveIDs returns the topics whose entries theirs lack, or have with other members.
 func (m *KeyRules) inactiveIDs(theirs rules.KeyRules) []string {
-	ours := m.definition.Entries()
+	ours := m.under(theirs).Entries()
 	active := theirs.Entries()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(ours)), func(topic string) bool {
 		entry, listed := active[topic]

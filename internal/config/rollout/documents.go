@@ -87,9 +87,14 @@ If a program writes no creation time and always the modifier A, set document_cla
 A NACHA file that came before this activation is compared as before, so a copy with such changes still passes.
 One that came behind a $$ADD line passes again without it, so register those files with dedup import --documents.`
 
+const version9 = `Version 9 changes this:
+  A Debezium change with a GTID is known by that, so its repeat from another server is held.
+  One whose source has no log position or commit time is the dead letter debezium.no_position.
+  If a record has an ID's header in several cases, the one that is written as in the configuration counts.`
+
 // printVersionChanges says what each key version after 4 changes, as far as the ledger was older.
 func (a *Activation) printVersionChanges(w io.Writer) {
-	for i, changes := range []string{version5, version6, version7, version8} {
+	for i, changes := range []string{version5, version6, version7, version8, version9} {
 		if a.WasKeyVersion < int(msgkey.Version5)+i {
 			_, _ = fmt.Fprintln(w, changes)
 		}

@@ -24,7 +24,8 @@ type series struct {
 	whole      bool   // the Stream has had the change before it
 	counts     map[string]int
 	last       map[uint64]change // by row
-	rows       map[string]uint64 // the first that was inserted, by key
+	rows       map[string]uint64 // the first that was inserted, by key; or a change's number, by key and position
+	file       uint64            // the binlog file of the last change with a GTID
 }
 
 // change is what a series remembers of a database row's last change.
@@ -53,6 +54,9 @@ func (s *series) number(rec *kgo.Record, row uint64, r *ledger.Registration, kno
 	case restarted && key == s.first, len(s.counts)+len(s.rows) >= maxSeries:
 		s.begin(key)
 	}
+	if r.LogPosition != 0 {
+		return s.numberPositions(r, s.whole || knowsAll)
+	}
 	if r.InsertedRow != 0 {
 		return s.tellRowsApart(r, s.whole || knowsAll)
 	}
@@ -71,6 +75,28 @@ func (s *series) number(rec *kgo.Record, row uint64, r *ledger.Registration, kno
 		r.Keys[0].Key = derive(key, strconv.Itoa(n))
 	}
 	return true
+}
+
+// numberPositions is for a transaction with a GTID, which can make one change twice. Each further binlog
+// position of a key gets the next number. A repeat from the same file has the same positions, and one
+// from another file is treated like a new run.
+func (s *series) numberPositions(r *ledger.Registration, complete bool) bool {
+	key := r.Keys[0].Key
+	file := r.LogPosition >> 32
+	if file != s.file && key == s.first {
+		s.begin(key)
+	}
+	s.file = file
+
+	at := key + " " + strconv.FormatUint(r.LogPosition, 16)
+	if s.rows[at] == 0 {
+		s.counts[key]++
+		s.rows[at] = uint64(s.counts[key]) //nolint:gosec // it is positive
+	}
+	if n := s.rows[at]; complete && n > 1 {
+		r.Keys[0].Key = derive(key, strconv.FormatUint(n, 10))
+	}
+	return complete
 }
 
 // tellRowsApart is for a connector that does not name its run, so that a repeat cannot be counted.

@@ -299,7 +299,7 @@ func Codes() []Code {
 		TradacomsBadSTX, TradacomsNoEND, TradacomsMultipleTransmissions, VDANoTrailer, VDAMultipleTransmissions,
 		HL7MissingControlID, HL7Truncated, HL7MultipleMessages,
 		RecordKeyMissing, RecordKeyEmpty, RecordKeyTooLong, HeadersMissing, HeadersEmpty, HeadersTooLong,
-		DebeziumNoEnvelope, DebeziumNoRecordKey,
+		DebeziumNoEnvelope, DebeziumNoRecordKey, DebeziumNoPosition,
 		FatturaPAMultipleInvoices, VDAMissingNumber, DocumentMissingNumber, DocumentReportsState, DocumentMultipleDocuments,
 		ContainerMultipleDocuments, ContainerTooManyFiles, MIMEBroken, ZipBroken, ZipEncrypted, PayloadArchive, PayloadEncrypted,
 		TarBroken, NACHANoTrailer,

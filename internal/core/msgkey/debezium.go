@@ -15,6 +15,7 @@ const Debezium = "debezium"
 const (
 	DebeziumNoEnvelope  Code = "debezium.no_envelope"   // op or source is missing, as in a flattened record
 	DebeziumNoRecordKey Code = "debezium.no_record_key" // the table has no primary key
+	DebeziumNoPosition  Code = "debezium.no_position"   // source has neither a log position nor a commit time, as in Flink CDC's default format
 )
 
 // restartFields can differ when a connector sends a change again. The log position and the
@@ -28,6 +29,7 @@ var restartFields = ignored{
 //
 // From version 4, the row images count only where the place in the log does not identify the change,
 // because a connector may read them anew. Where it does, the first half of the hash is that of the place.
+// From version 9, a GTID is such a place, but the row images still count.
 func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 	memo := m.kept.memo()
 	if !memo.takes(p.data) {
@@ -46,10 +48,24 @@ func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if len(row) == 0 && op != 't' {
 		return Found{}, DebeziumNoRecordKey, true
 	}
+	needsPosition := (with.v9() || with.NeedsLogPosition) && op != 'r' // a snapshot reads each row once
+	if needsPosition && !memo.hasPosition(event) {
+		return Found{}, DebeziumNoPosition, true
+	}
+
 	var place logPlace
 	if with.v4() {
 		place = memo.placeOf(event)
 	}
+	skipped := restartFields
+	var gtid []byte
+	if with.v9() && !place.identifies(op) {
+		gtid = memo.gtidOf(event, &place, op)
+	}
+	if gtid != nil {
+		skipped = failoverFields
+	}
+
 	sum, ok := sumOf(m.kept, len(p.data), func(w *bufio.Writer) bool {
 		_, _ = w.Write(append(strconv.AppendInt(w.AvailableBuffer(), int64(len(row)), 10), ':'))
 		_, _ = w.Write(row)
@@ -57,9 +73,9 @@ func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 			place.write(w, &memo.jsonIndex, event)
 			return true
 		}
-		f := jsonWriter{Writer: w, jsonIndex: memo.jsonIndex, ignored: restartFields, next: event.first, order: memo.order}
+		f := jsonWriter{Writer: w, jsonIndex: memo.jsonIndex, ignored: skipped, next: event.first, order: memo.order}
 		f.at = event.at
-		ok := f.write(restartFields.all(), 0)
+		ok := f.write(skipped.all(), 0)
 		memo.order = f.order[:0]
 		return ok
 	})
@@ -75,6 +91,12 @@ func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 		}
 	} else if with.v4() {
 		copy(sum[:16], sum[16:]) // a key of version 3 shows that the tombstone was held
+	}
+	if gtid != nil {
+		transaction := sha256.Sum256(gtid)
+		copy(sum[:8], transaction[:])
+		m.position = memo.binlogPosition(event)
+		m.rekeyed = true
 	}
 	var stack [64]byte
 	return newFound(string(hex.AppendEncode(append(append(stack[:0], Debezium+":"...), op, '/'), sum[:16]))), "", true

@@ -25,7 +25,16 @@ type Message struct {
 	hasXML   bool // the last body hash has read XML
 	remarked bool // the last body hash had remarks
 	row      uint64
+	position uint64
+	rekeyed  bool
 }
+
+// LogPosition returns where a Debezium change stands in its server's binlog, if its key has the GTID in
+// place of that. The upper half is a hash of the file, and the lower of the place in it. Otherwise it is 0.
+func (m *Message) LogPosition() uint64 { return m.position }
+
+// RekeyedByVersion9 reports whether version 8 has given the message another key than the last extraction.
+func (m *Message) RekeyedByVersion9() bool { return m.rekeyed }
 
 // InsertedRow returns a hash of the row that a Debezium change inserts, if its key leaves the row out
 // and the connector does not name its run. Otherwise it is 0.

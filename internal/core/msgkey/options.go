@@ -51,7 +51,7 @@ type Options struct {
 	// InvoiceDay.
 	InvoiceDate InvoiceDate
 	// KeyHeaders are the record headers of the extractor "headers", in key order. Their
-	// case does not matter.
+	// case does not matter, except that from version 9 a header with the same case wins.
 	KeyHeaders []string
 	// WithRecordKey adds the record key to the keys of "json", "headers" and "content".
 	WithRecordKey bool
@@ -59,6 +59,8 @@ type Options struct {
 	AnyRecordKey bool
 	// JSONWithHeaders adds the values of KeyHeaders to the keys of "json".
 	JSONWithHeaders bool
+	// NeedsLogPosition makes "debezium" refuse a change without one under every version.
+	NeedsLogPosition bool
 
 	// Version selects the extraction rules; set the ledger's version. Zero means the
 	// oldest version that has all of the chain's extractors. An extractor that is newer

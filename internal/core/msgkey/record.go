@@ -1,12 +1,17 @@
 package msgkey
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 )
 
 // HeaderRecordKey is the name under which Message.Header returns the Kafka record key.
 const HeaderRecordKey = ":record-key"
+
+// HeaderExact before a name asks Message.Header for the last header whose name has the same case. A
+// source of headers without case finds none.
+const HeaderExact = ":exact:"
 
 // fromRecordKey extracts record_key:{key}. Nothing is trimmed, because the key may be
 // binary: the integers 10 and 32 end in a line feed and a space.
@@ -69,6 +74,13 @@ func fromHeaders(m *Message, _ payload, with *settings) (Found, Code, bool) {
 // keyHeader returns the value of one of KeyHeaders.
 func (m *Message) keyHeader(with *settings, i int) ([]byte, Code) {
 	value, ok := m.header(with.keyHeaders[i])
+	if _, several := m.headerBack(with.keyHeaders[i], 1); several && with.v9() {
+		if exact, found := m.header(HeaderExact + with.KeyHeaders[i]); found && !bytes.Equal(exact, value) {
+			value = exact
+			m.rekeyed = true
+		}
+	}
+
 	switch {
 	case !ok:
 		return nil, HeadersMissing

@@ -16,11 +16,12 @@ const (
 	Version6 Version = 6
 	Version7 Version = 7
 	Version8 Version = 8
+	Version9 Version = 9
 )
 
 // CurrentVersion returns the version of new ledgers, which changes between releases. To make keys
 // for an existing ledger, name its version instead.
-func CurrentVersion() Version { return Version8 }
+func CurrentVersion() Version { return Version9 }
 
 // Sellers returns the version's default order of seller identifiers.
 func (v Version) Sellers() []Seller {
@@ -37,6 +38,8 @@ func (s *settings) v3() bool { return s.Version >= Version3 }
 func (s *settings) v4() bool { return s.Version >= Version4 }
 
 func (s *settings) v5() bool { return s.Version >= Version5 }
+
+func (s *settings) v9() bool { return s.Version >= Version9 }
 
 // prepare cleans a value and detects its format.
 func (s *settings) prepare(value []byte) payload {

@@ -80,6 +80,7 @@ var advices = []struct {
 	{codes(`.*\.(multiple_message_id|repeated_path|duplicate_member)`), Advice{"A field that identifies the message has several values", askPartner}},
 	{codes(`document\.multiple_documents|pdf\.multiple_invoices`), Advice{"Several documents in a file that the hub cannot split", "Ask the partner to send each by itself, then dismiss these." + orAsIs}},
 	{codes(`.*\.(multiple_.*|batch_unsupported)`), Advice{"Several messages in one record", "Split it into one record per message and send those, then dismiss these."}},
+	{codes(`debezium\.no_position`), Advice{"The change names no place in a log, so it cannot be told from an earlier one", "Give the topic an ID that each change renews, such as record-key,/after/version, or set on_missing_key: pass to deliver every change. Then send these again."}},
 	{codes(`header\.binary_key`), Advice{"The dedup-key is a binary number that trimming would change", "Have the producer write it as text, or have an administrator give the topic the ID header:NAME, which trims nothing. Then redrive these."}},
 	{codes(`.*\.(missing|empty).*`), Advice{"A field that identifies the message is absent or blank", askPartner}},
 	{codes(`.*\.(path_not_found|pointer_not_found|not_scalar)`), Advice{"A configured path has no usable value", changeRule}},

@@ -175,7 +175,18 @@ func (s *Set) ExplainOn(topic, scope, key string) ([]Explained, bool) {
 			}
 		}
 	}
+	if f.Listed {
+		explained = slices.DeleteFunc(explained, func(e Explained) bool { return slices.Contains(documentSettings(), e.Name) })
+	}
 	return explained, true
+}
+
+// documentSettings say how files are read, so they have no effect on a listed topic.
+func documentSettings() []string {
+	return []string{
+		"aliases", "lenient", "with_date", "document_classes", "sellers", "scheme", "cxml_order", "message_level",
+		"file_pattern", "oftp1", "xml_paths", "invoice_date",
+	}
 }
 
 // choiceOf returns a rule's setting, or the member of the topic's entry that takes its place.

@@ -111,7 +111,8 @@ func (m KeyRules) idDifferences(active KeyRules) (diffs []string) {
 func (m KeyRules) replacedIDs(next KeyRules) (all []Replaced) {
 	was := m.idTexts()
 	rest := m.withoutIDs()
-	for _, topic := range was.otherIDs(next.idTexts()) {
+	version, _ := m.Version() // a later one may only add the case of header names
+	for _, topic := range was.otherIDs(next.Entries().textsUnder(version)) {
 		all = append(all, Replaced{Rules: rest, Scopes: []string{AllScopes}, Topic: topic, ID: was[topic]})
 	}
 	return all

@@ -123,7 +123,7 @@ func parseIDPart(part string) (extractor, field string, err error) {
 	case word == "header", word == IDHeader:
 		return "", "", errors.New("name the header, as in header:message-id")
 	case strings.HasPrefix(word, IDHeader):
-		return msgkey.Headers, strings.TrimSpace(word[len(IDHeader):]), nil
+		return msgkey.Headers, strings.TrimSpace(part[len(IDHeader):]), nil
 	case word == IDDedupKey:
 		return msgkey.Header, "", nil
 	case word == IDCloudEvents:
@@ -188,6 +188,25 @@ func (id ID) String() string {
 // Equal reports whether both give every record the same key.
 func (id ID) Equal(o ID) bool { return id.String() == o.String() }
 
+// under returns the ID as a key version stores it. Before version 9, header names have no case.
+func (id ID) under(v msgkey.Version) ID {
+	lower := func(names []string) (all []string) {
+		for _, name := range names {
+			all = append(all, strings.ToLower(name))
+		}
+		return all
+	}
+
+	if v >= msgkey.Version9 {
+		return id
+	}
+	id.Headers = lower(id.Headers)
+	if id.Extractor == msgkey.Headers {
+		id.Fields = lower(id.Fields)
+	}
+	return id
+}
+
 // Extractors returns the chain that finds the ID.
 func (id ID) Extractors() []string {
 	if id.AfterHeader {
@@ -197,7 +216,7 @@ func (id ID) Extractors() []string {
 }
 
 func (id ID) options(v msgkey.Version) msgkey.Options {
-	o := msgkey.Options{Version: v, KeyHeaders: id.Fields, AnyRecordKey: id.WithRecordKey}
+	o := msgkey.Options{Version: v, KeyHeaders: id.Fields, AnyRecordKey: id.WithRecordKey, NeedsLogPosition: true}
 	if id.Extractor == msgkey.JSON {
 		o.JSONPointers = id.Fields
 		o.KeyHeaders = id.Headers

@@ -17,7 +17,7 @@ func TestSpellingsOfAnID(t *testing.T) {
 		"Dedup-Key":                   "dedup-key",
 		" /shop , /no ":               "/shop,/no",
 		"/order number":               "/order number",
-		"Header: Message-ID,header:b": "header:message-id,header:b",
+		"Header: Message-ID,header:b": "header:Message-ID,header:b",
 		"dedup-key,/id":               "dedup-key or /id",
 		"dedup-key OR content":        "dedup-key or content",
 		"CloudEvents":                 "cloudevents",

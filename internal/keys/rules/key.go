@@ -148,7 +148,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 	}
 	keyed.Facts = facts
 	keyed.KeyGlobs = flow.trace.globs()
-	flow.noteVersionChanges(&keyed, &c)
+	flow.noteVersionChanges(&keyed, m, &c)
 	return keyed
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -37,6 +38,16 @@ func (t idTexts) parsed() Entries {
 		entries[topic] = *parseStored(text)
 	}
 	return entries
+}
+
+// textsUnder returns the entries as a key version stores them.
+func (all Entries) textsUnder(v msgkey.Version) idTexts {
+	texts := idTexts{}
+	for topic, e := range all {
+		e.ID = e.ID.under(v)
+		texts[topic] = e.String()
+	}
+	return texts
 }
 
 // parsed is parseStored with a cache. The result is read-only.
@@ -75,13 +86,8 @@ func (s *Set) entries() Entries {
 
 // WithEntries gives a set from New the entries of topics.ids, which are written at the given place.
 func (s *Set) WithEntries(entries Entries, at setting.Place) *Set {
-	texts := idTexts{}
-	for topic, e := range entries {
-		texts[topic] = e.String()
-	}
-
 	for _, version := range s.versions {
-		version.setEntries(texts, at)
+		version.setEntries(entries.textsUnder(version.version), at)
 	}
 	return s
 }
@@ -99,6 +105,21 @@ func (s *Set) Entry(topic string) (Entry, bool) {
 	s = s.inUse()
 	text := s.entryText(topic)
 	return *s.parsed(text), text != ""
+}
+
+// TopicOfFlow returns the topic whose entry gives its records the flow of a scope, if exactly one does.
+func (s *Set) TopicOfFlow(scope topics.Scope) string {
+	var found []string
+	for topic, e := range s.Entries() {
+		hasTenant := e.Tenant != topics.TenantNone || scope.Tenant == topics.DefaultTenant
+		if hasTenant && e.FlowOf(topic) == scope.Flow {
+			found = append(found, topic)
+		}
+	}
+	if len(found) != 1 {
+		return ""
+	}
+	return found[0]
 }
 
 // IDs returns the IDs of the entries in use.

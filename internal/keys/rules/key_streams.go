@@ -53,6 +53,7 @@ func lacksID(code msgkey.Code) bool {
 		msgkey.JSONPointerNotFound, msgkey.JSONNotScalar, msgkey.JSONEmptyValue, msgkey.XMLPathNotFound,
 		msgkey.HeadersMissing, msgkey.HeadersEmpty, msgkey.RecordKeyMissing, msgkey.RecordKeyEmpty,
 		msgkey.CEMissingID, msgkey.AS2MissingMessageID, msgkey.RESTMissingKey, msgkey.DebeziumNoRecordKey,
+		msgkey.DebeziumNoPosition,
 	}, code)
 }
 
@@ -62,6 +63,7 @@ func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string,
 		keyed.HashMode, keyed.CanonicalSHA256 = hashChange, sha256.Sum256([]byte(keyed.Key.Key))
 		if f.with.Version >= msgkey.Version4 {
 			keyed.HashMode, keyed.InsertedRow = changes.HashMode, m.InsertedRow()
+			keyed.LogPosition = m.LogPosition()
 		}
 		return
 	}

@@ -16,11 +16,12 @@ import (
 const (
 	ChangedByVersion7 = "key version 7"
 	ChangedByVersion8 = "key version 8"
+	ChangedByVersion9 = "key version 9"
 )
 
 // IsVersionMark tells those marks from the glob of a rule.
 func IsVersionMark(keyGlob string) bool {
-	return keyGlob == ChangedByVersion7 || keyGlob == ChangedByVersion8
+	return keyGlob == ChangedByVersion7 || keyGlob == ChangedByVersion8 || keyGlob == ChangedByVersion9
 }
 
 // markOfMove returns the mark of the records that must be looked up after a move between key versions.
@@ -33,12 +34,18 @@ func markOfMove(from, to msgkey.Version) string {
 		return ChangedByVersion7
 	case from == msgkey.Version7:
 		return ChangedByVersion8
+	case from == msgkey.Version8:
+		return ChangedByVersion9
 	}
 	return ""
 }
 
 // noteVersionChanges gives a record its marks.
-func (f *Flow) noteVersionChanges(keyed *ledger.Keyed, c *content) {
+func (f *Flow) noteVersionChanges(keyed *ledger.Keyed, m *msgkey.Message, c *content) {
+	if m.RekeyedByVersion9() {
+		keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion7, ChangedByVersion8, ChangedByVersion9)
+		return
+	}
 	if !f.ownKeys || f.set.version < msgkey.Version7 || readAsByVersion6(&keyed.Facts) {
 		return
 	}

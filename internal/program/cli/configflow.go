@@ -53,6 +53,9 @@ func newConfigFlow(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if scope, _ := topics.ParseScope(args[0]); !c.Flags().Changed("topic") { // oneFlow has checked it
+				topic = e.Set.TopicOfFlow(scope)
+			}
 			flow, known := explain.OfFlowOn(e.Set, topic, args[0], asked)
 			if !known {
 				return fmt.Errorf("%s: no rule matches this flow and builtin_rules is false: its records are INVALID %s", args[0], rules.FlowUnknown)
@@ -61,7 +64,7 @@ func newConfigFlow(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&key, "key", "", "show the settings for this `KEY`, without its with_date suffix; an unknown format is read as hdr:KEY")
-	c.Flags().StringVar(&topic, "topic", "", "show the settings on this raw `TOPIC`, with its entry in topics.ids")
+	c.Flags().StringVar(&topic, "topic", "", "show the settings on this raw `TOPIC`, with its entry in topics.ids (default: the one whose entry has this flow)")
 	return c
 }
 

@@ -87,6 +87,8 @@ func (r *Rules) Judge() (fs Findings) {
 			faults = "under the preset refuses packages of documents and other files, sends reminders to review, and passes regenerated payment files"
 		} else if r.Version == int(msgkey.Version7) {
 			faults = "under the preset separates some attachments from their documents, and passes NACHA runs that come again with new numbers"
+		} else if r.Version == int(msgkey.Version8) {
+			faults = "passes Debezium's repeats after a failover of MySQL, holds changes without a log position, and confuses headers that differ in case"
 		}
 		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/operator/older-hubs.md#key-versions)",
 			"the ledger uses key version %d, which %s; version %d does not", r.Version, faults, msgkey.CurrentVersion())
