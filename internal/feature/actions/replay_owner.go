@@ -28,18 +28,18 @@ func (j *judge) isOtherOwner(topic, delivered, today string) bool {
 // scopeToday returns the scope that today's rules take from a record in clean, or else the delivered one.
 func (c *cleanSource) scopeToday(rec *kgo.Record, out *topics.Output) string {
 	delivered := out.Scope.String()
-	named, err := topics.ParseScope(string(rec.Key))
-	if err != nil || named == out.Scope {
-		return delivered
-	}
 	route, err := c.cfg.Router.Route(out.Origin.Topic)
 	if err != nil || route.Fixed() {
 		return delivered
 	}
+	named, err := topics.ParseScope(string(rec.Key))
+	if route.NamesScope() && (err != nil || named == out.Scope) {
+		return delivered
+	}
 
-	// Only the rules know whether the record key counts, or a header before it.
+	// Only the rules know whether the record key counts, or a header before it, or the topic's entry.
 	today := c.cfg.Decoder(route.Raw)(c.asRaw(rec), ledger.Origin{Ingress: ledger.IngressKafka}).TenantFlow
-	if today != named.String() {
+	if today == ledger.UnreadableScope || route.NamesScope() && today != named.String() {
 		return delivered
 	}
 	return today

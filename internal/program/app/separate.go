@@ -7,10 +7,12 @@ import (
 	"log/slog"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/base/pgtimeout"
 	"dedupledger/internal/program/command/importer"
 	"dedupledger/internal/program/command/separate"
+	"dedupledger/ledger"
 )
 
 const keysOfScopeSQL = `
@@ -20,6 +22,20 @@ where scope = $1 and closed_at is null and expires_at > now()`
 
 // Separate runs `dedup topics separate`. order has what the import needs besides its file.
 func Separate(ctx context.Context, o *separate.Options, order *importer.Order, log *slog.Logger) (*separate.Report, error) {
+	set, err := o.Config.Rules()
+	if err != nil {
+		return nil, err
+	}
+	evaluator, err := NewEvaluator(o.Config, set)
+	if err != nil {
+		return nil, err
+	}
+
+	topic := evaluator.Topic(o.Topic)
+	o.ScopeOf = func(ctx context.Context, rec *kgo.Record) (string, error) {
+		r, err := topic.Registration(ctx, rec, ledger.Origin{})
+		return r.TenantFlow, err
+	}
 	o.Import = func(ctx context.Context, keys io.Reader) (*importer.Report, error) {
 		order.In = keys
 		return Import(ctx, o.Config, order, log)

@@ -34,8 +34,9 @@ func newTopicsSeparate(p *program) *cobra.Command {
 		Use:   "separate TOPIC --reason WHY",
 		Short: "give the tenants of a topic, or its clean topic, their own keys",
 		Long: "Run it after you have stopped the filters and activated a configuration that takes the topic's scopes\n" +
-			"from its record keys, and before you start them again (docs/operator/separate-tenants.md).\n\n" +
-			"It imports the key of each record in clean into the scope of its record key, so that earlier resends\n" +
+			"from its record keys, or gives its entry another tenant or flow, and before you start them again\n" +
+			"(docs/operator/separate-tenants.md).\n\n" +
+			"It imports the key of each record in clean into the scope that the record has now, so that earlier resends\n" +
 			"stay held. It then appends to the raw topic each record that another scope's message has held back.\n" +
 			"If clean has lost a key's record, every scope gets that key, and its next copy goes to review.\n\n" +
 			"With --own-ids it instead parts the topic's clean topic from others with which it shares a flow's IDs,\n" +

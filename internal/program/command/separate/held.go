@@ -59,7 +59,7 @@ func newHeldCopies() heldCopies {
 }
 
 func (s *separation) noteHeld(o *output) error {
-	if o.Scope == s.OldScope {
+	if s.isFormer(o.Scope) {
 		s.held.add(o)
 	} else {
 		s.held.heldAgain[message{o.owner, o.Key, o.PayloadSHA256}] = true

@@ -21,8 +21,8 @@ import (
 // keyDigest stands for a key, because clean can have tens of millions.
 type keyDigest [16]byte
 
-func digestOf(key string) keyDigest {
-	sum := sha256.Sum256([]byte(key))
+func digestOf(scope topics.Scope, key string) keyDigest {
+	sum := sha256.Sum256([]byte(scope.String() + " " + key))
 	return keyDigest(sum[:])
 }
 
@@ -74,8 +74,10 @@ func (s *separation) writeKeys(ctx context.Context, w io.Writer) error {
 	if err := s.eachOutput(ctx, s.route.Clean, func(o *output) error { return s.addDelivery(f, o) }); err != nil {
 		return err
 	}
-	if err := s.LiveKeys(ctx, s.OldScope.String(), func(k Key) error { return s.addOwnerless(f, k) }); err != nil {
-		return err
+	for _, former := range s.former.sorted() {
+		if err := s.LiveKeys(ctx, former.String(), func(k Key) error { return s.addOwnerless(f, former, k) }); err != nil {
+			return err
+		}
 	}
 	if len(f.owned) == 0 && s.report.Ownerless == 0 {
 		return fmt.Errorf("neither %s nor the ledger has a message of the scope %s; name the topic's former scope with --old-scope", s.route.Clean, s.OldScope)
@@ -86,12 +88,12 @@ func (s *separation) writeKeys(ctx context.Context, w io.Writer) error {
 
 func (s *separation) addDelivery(f *keyFile, o *output) error {
 	s.held.noteDelivery(o)
-	if o.Scope != s.OldScope {
+	if !s.isFormer(o.Scope) {
 		return nil
 	}
 	for _, key := range append([]string{o.Key}, o.Aliases...) {
 		if o.Verdict == ledger.New && !o.Released {
-			f.owned[digestOf(key)] = struct{}{}
+			f.owned[digestOf(o.Scope, key)] = struct{}{}
 		}
 		if err := f.add(o.owner, Key{key, o.FirstSeenAt, o.ExpiresAt}, o.PayloadSHA256); err != nil {
 			return err
@@ -103,8 +105,8 @@ func (s *separation) addDelivery(f *keyFile, o *output) error {
 // addOwnerless handles a key whose delivery has left clean, which by default keeps 7 of a window's
 // 30 days. Every scope gets it, with a hash that no payload has. A record with that key then goes
 // to review, because it may be the owner's resend or another tenant's first message.
-func (s *separation) addOwnerless(f *keyFile, k Key) error {
-	if _, owned := f.owned[digestOf(k.Key)]; owned || !isKey(k.Key) {
+func (s *separation) addOwnerless(f *keyFile, former topics.Scope, k Key) error {
+	if _, owned := f.owned[digestOf(former, k.Key)]; owned || !isKey(k.Key) {
 		return nil
 	}
 	if len(s.scopes) == 0 {
@@ -116,7 +118,7 @@ func (s *separation) addOwnerless(f *keyFile, k Key) error {
 	}
 
 	noPayload := [sha256.Size]byte{1}
-	for scope := range s.scopes {
+	for scope := range s.heirsOf(former) {
 		if flow, known := s.rules.FlowOn(s.Topic, scope.String()); known && flow.Decide(k.Key).OnDrift != ledger.DriftReview {
 			return fmt.Errorf("%s no longer shows whose some keys are, so their next copies need a review; "+
 				"give %s on_drift: review for one window, and repeat this command", s.route.Clean, scope)

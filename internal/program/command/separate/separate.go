@@ -1,5 +1,5 @@
 // Package separate implements `dedup topics separate`, for a raw topic whose tenants have shared
-// one fixed scope and now get the scopes of their record keys.
+// one fixed scope, or whose entry has got another tenant or flow.
 //
 // The filter never looks for a key in another tenant's scope, and the ledger stores no record key.
 // So the outputs tell whose each message was: keys.go imports the delivered keys into their own
@@ -8,7 +8,6 @@ package separate
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -40,6 +39,8 @@ type Options struct {
 	Progress func(step string, done, total int64)
 	// Import is `dedup import` of a CSV file.
 	Import func(context.Context, io.Reader) (*importer.Report, error)
+	// ScopeOf returns the tenant:flow that the configuration gives a raw record.
+	ScopeOf func(context.Context, *kgo.Record) (string, error)
 	// LiveKeys visits the keys of a ledger scope whose windows have not ended.
 	LiveKeys func(ctx context.Context, scope string, visit func(Key) error) error
 }
@@ -81,6 +82,7 @@ type separation struct {
 	report Report
 
 	scopes map[topics.Scope]bool // that the records name
+	former formerScopes
 	held   heldCopies
 }
 
@@ -95,14 +97,14 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 		return nil, err
 	}
 	defer s.kafka.Close()
-	if s.route.Fixed() || !slices.Contains(o.Config.Topics.ScopeFrom, topics.ScopeFromKey) {
-		return nil, fmt.Errorf("this configuration does not take the scopes of %s from its record keys; edit it first (docs/operator/separate-tenants.md)", s.Topic)
+	if err := s.findFormerScopes(ctx); err != nil {
+		return nil, err
 	}
 
 	if err := s.noteAppended(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.eachOutput(ctx, s.route.Duplicates(o.OldScope), s.noteHeld); err != nil {
+	if err := s.noteAllHeld(ctx); err != nil {
 		return nil, err
 	}
 	if err := s.importKeys(ctx); err != nil {
@@ -139,7 +141,7 @@ func (s *separation) clientOptions() []kgo.Opt {
 	return append(clients.KafkaOptions(s.Config.Kafka), kgo.ClientID("dedup-ledger-topics"))
 }
 
-// output is an output of the raw topic, with the scope that its record key names.
+// output is an output of the raw topic, with the scope that its record has today.
 type output struct {
 	topics.Output
 	record *kgo.Record
@@ -168,7 +170,7 @@ func (s *separation) eachRecord(ctx context.Context, ranges []kafkarange.Range, 
 }
 
 // eachOutput reads an output topic to its present end. It skips the outputs of other raw topics,
-// and those without a key or without a scope in their record key.
+// and those without a key or without an owner.
 func (s *separation) eachOutput(ctx context.Context, topic string, visit func(*output) error) error {
 	ranges, err := s.rangesOf(ctx, topic)
 	if err != nil {
@@ -176,10 +178,13 @@ func (s *separation) eachOutput(ctx context.Context, topic string, visit func(*o
 	}
 	return s.eachRecord(ctx, ranges, func(rec *kgo.Record) error {
 		parsed, notOurs := topics.ReadOutput(rec)
-		owner, noScope := topics.ParseScope(string(rec.Key))
-		isOfTopic := errors.Join(notOurs, noScope) == nil && parsed.Origin.Topic == s.Topic
-		if !isOfTopic || !isKey(parsed.Key) {
-			return nil
+		if notOurs != nil || parsed.Origin.Topic != s.Topic || !isKey(parsed.Key) {
+			return nil //nolint:nilerr // another writer's record
+		}
+		owner, err := s.ownerOf(ctx, rec)
+		if err != nil || owner == (topics.Scope{}) {
+			s.noteOwnerless(&parsed)
+			return err
 		}
 		s.scopes[owner] = true
 		return visit(&output{Output: parsed, record: rec, owner: owner})
