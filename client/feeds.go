@@ -82,6 +82,8 @@ type AnswerRequest struct {
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 
 	ThisContent bool `json:"thisContent,omitempty" nullable:"true" doc:"cover only copies of this file. repeats then holds a copy that comes within six hours of the one before. place may also be a copy that an answer has delivered"`
+
+	ExpectAnswer string `json:"expectAnswer,omitempty" nullable:"true" enum:"counts,repeats,none" doc:"the answer that the caller saw, from before of a dry run. If the opposite of answer was given since, the result is action.stale"`
 }
 
 // ForgetRequest is the body of POST /v1/feeds/forget.

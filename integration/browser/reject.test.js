@@ -77,7 +77,6 @@ test("a clerk rejects a file, and sends all again but the rejected release", asy
 
   await page.goto("/review?reason=drift.rejected");
   await page.getByRole("combobox", { name: "Tenant" }).selectOption("acme");
-  await button("Filter").click();
   await page.waitForURL(/tenant=acme/);
   await text("rejections");
   await button("Send all again…").click();

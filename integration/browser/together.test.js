@@ -61,7 +61,7 @@ test("a dead letter names its sender", async () => {
   assert.deepEqual(await photograph(maria, "item-dead-letter"), []);
 });
 
-test("an item that one has dismissed as forged cannot be released by the other", async () => {
+test("an item that one has dismissed as forged is not released by the other's open dialog", async () => {
   await maria.getByRole("link", { name: /^Review \d/ }).click();
   for (const page of [maria, jonas]) {
     await page.getByRole("link", { name: "RE-2026-0042" }).click();
@@ -77,7 +77,7 @@ test("an item that one has dismissed as forged cannot be released by the other",
   await photograph(jonas, "refused");
   await jonas.keyboard.press("Enter");
   await jonas.getByText(/Dismissed by maria.*forged/).waitFor();
-  assert.equal(await jonas.getByRole("button", { name: "Release" }).count(), 0);
+  assert.equal(await jonas.locator(".actionbar .primary").count(), 0);
 });
 
 test("an open item shows another's decision by itself", async () => {

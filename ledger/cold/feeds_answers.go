@@ -3,6 +3,9 @@ package cold
 import (
 	"context"
 	"encoding/json"
+	"errors"
+
+	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
@@ -35,12 +38,19 @@ func (s FeedStore) Held(ctx context.Context, q *review.HeldQuery) (*ledger.Recor
 	return s.Ledger.search.HeldFiles(ctx, q)
 }
 
-// The trigger dedup_decided makes the audit event a decision, which verdicts read. The scope lock waits for
-// a chunk that has read no answer, so the items that it opens are there to be dismissed.
+// The scope lock waits for a chunk that has read no answer, so the items that it opens are there to be
+// dismissed. It also waits for another clerk's answer, which the next statement then sees.
+const lockAnswersSQL = `select from dedup_scope s where s.scope = $1 for no key update`
+
+// The trigger dedup_decided makes the audit event a decision, which verdicts read.
 const answerSQL = `
 insert into dedup_action (actor, kind, scope, key, place, reason, detail)
-select $1, '` + state.KindAnswer + `', $2, $3, $4, $5, jsonb_build_object('outcome', 'done', 'feed', $6::text::jsonb)
-from (select count(*) from (select from dedup_scope s where s.scope = $7 for no key update) s) locked
+select $1, '` + state.KindAnswer + `', $2::text, $3::text, $4::text, $5, jsonb_build_object('outcome', 'done', 'feed', $6::text::jsonb)
+where $7::text = '' or not exists (
+    select from (select a.place, a.at from dedup_action a
+                 where a.scope = $2::text and a.key = $3::text and a.kind = '` + state.KindAnswer + `'
+                 order by a.id + 0 desc limit 1) latest
+    where latest.place not in ($4::text, $7::text, '` + review.NoAnswer + `') and latest.at > now() - interval '1 minute')
 returning at`
 
 // Answer stores an answer, or forgets one, and sets its time. ledgerScope is that of the feed's items, if it is known.
@@ -50,8 +60,21 @@ func (s FeedStore) Answer(ctx context.Context, a *review.Answer, ledgerScope str
 		return err
 	}
 
-	ctx = context.WithoutCancel(ctx) // the outcome of a cancelled commit is unknown
-	return s.Ledger.ask(ctx, "storing an answer", &a.At, answerSQL, a.Actor, a.Scope, a.Key(), a.Answer, a.Reason, string(feed), ledgerScope)
+	// The outcome of a cancelled commit is unknown.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Ledger.config.StatementTimeout)
+	defer cancel()
+	var batch pgx.Batch // one transaction and one round trip
+	batch.Queue(lockAnswersSQL, ledgerScope)
+	batch.Queue(answerSQL, a.Actor, a.Scope, a.Key(), a.Answer, a.Reason, string(feed), a.Replaces).QueryRow(func(row pgx.Row) error {
+		return row.Scan(&a.At)
+	})
+	switch err := s.Ledger.pool.SendBatch(ctx, &batch).Close(); {
+	case errors.Is(err, pgx.ErrNoRows):
+		return review.ErrAnswered
+	case err != nil:
+		return s.Ledger.failed(ctx, "storing an answer", err)
+	}
+	return nil
 }
 
 // A feed's waiting contents, and whether the first copy of each is another sender's or differs.

@@ -1,4 +1,5 @@
 -- +goose Up
+-- functions: 84bc35de8a4a5448
 
 -- The secret that a server without a tokens file asks of its callers. It also encrypts sessions.
 -- plan: nothing

@@ -2,6 +2,7 @@ package review
 
 import (
 	"encoding/hex"
+	"errors"
 	"slices"
 	"time"
 
@@ -11,6 +12,9 @@ import (
 
 // NoAnswer takes the place of an answer that was forgotten.
 const NoAnswer = "none"
+
+// ErrAnswered means that the opposite answer was stored a moment ago.
+var ErrAnswered = errors.New("another answer was given meanwhile")
 
 // LoopPause is the longest pause between two copies of a loop, like dedup_loop_pause.
 const LoopPause = 6 * time.Hour
@@ -28,6 +32,9 @@ type Answer struct {
 	Forgotten    bool       // then Answer is what it was, and Actor, Reason and At say who forgot it
 	Decided      int64      // files
 	LastDecided  *time.Time // nil without any
+
+	// Replaces, if set when the answer is stored, is the one that its author has read, or NoAnswer.
+	Replaces string `db:"-"`
 }
 
 // Key returns the key of the answer's audit events and receipts.

@@ -26,6 +26,12 @@ func IsChangedPaymentFile(x *ledger.RecordEvent) bool {
 	return isPaymentFile(x) && sendsAnotherVersion(cmp.Or(x.Reason, Changed))
 }
 
+// ResendsPayments reports whether the release of a DRIFT sends a known payment run once more. That
+// includes a resend of the changed file, which has no item of its own.
+func ResendsPayments(x *ledger.RecordEvent) bool {
+	return IsChangedPaymentFile(x) || isPaymentFile(x) && x.Reason == ledger.ReasonRepeated
+}
+
 func isPaymentFile(x *ledger.RecordEvent) bool {
 	document, _ := docalias.Parse(DocumentKey(x))
 	return slices.Contains(paymentTypes, document.Type)

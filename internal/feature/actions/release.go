@@ -103,6 +103,7 @@ var cautions = map[string]string{
 	"released": "it was released, or had needed a release, before it was rejected",
 	"replaced": "the receiver has a later version",
 
+	client.CautionPayment:   "it is a changed payment file, and a release sends all its payments again",
 	client.CautionFollowed:  "its feed has delivered a later file",
 	client.CautionEqualCopy: "a later, equal copy stands for it",
 }

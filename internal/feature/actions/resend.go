@@ -29,6 +29,7 @@ type Request struct {
 	SHA256  string        // the payload hash that each record must have, if set
 	Again   bool          // release a payload that has gone to clean
 	AsIs    bool          // release dead letters
+	Bulk    bool          // the caller has asked for several records at once
 	Wait    time.Duration // for the commits
 
 	ExpectState   string // of each record's review item, if set
@@ -217,6 +218,9 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item, erased state.
 	}
 	if err == nil && it.Repeats == uuid.Nil { // the ledger compares a rejected delivery with no other
 		it.DeliveredAt, _, err = s.checkPart(ctx, rec, it.Resend)
+	}
+	if err == nil && it.Repeats == uuid.Nil {
+		err = checkPayments(q, h, &it.Resend)
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -62,25 +63,33 @@ func (o *object) feed(required bool) string {
 
 func (s *server) answerFeed(ctx context.Context, in *actionBody) (*output[client.AnswerResponse], error) {
 	o := readObject(in.RawBody, "body")
-	who := o.operator(clientOf(ctx), "place", "answer", "thisContent")
+	who := o.operator(clientOf(ctx), "place", "answer", "thisContent", "expectAnswer")
 	place := o.optional("place", 300)
 	thisContent := o.boolean("thisContent")
 	answer, _ := o.text("answer")
 	if answer != client.AnswerCounts && answer != client.AnswerRepeats {
 		o.addError(client.CodeQueryMalformed, "answer", "must be counts or repeats", excerpt(answer))
 	}
+	expected := o.expectAnswer()
 	if problem := o.problem(); problem != nil {
 		return nil, problem
 	}
 
-	file, problem := s.answerable(ctx, place, thisContent)
+	file, item, problem := s.answerable(ctx, place, thisContent)
 	if problem != nil {
 		return nil, problem
 	}
 
 	a := file.Question(thisContent)
 	a.Answer = answer
-	done, err := s.storeAnswer(context.WithoutCancel(ctx), file, &a, who)
+	a.Replaces = expected
+	done, err := s.storeAnswer(context.WithoutCancel(ctx), file, item, &a, who)
+	if errors.Is(err, review.ErrAnswered) { // the second try reads that answer, and names it
+		done, err = s.storeAnswer(context.WithoutCancel(ctx), file, item, &a, who)
+	}
+	if problem, is := errors.AsType[*Problem](err); is {
+		return nil, problem
+	}
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
@@ -95,32 +104,32 @@ func (s *server) answerFeed(ctx context.Context, in *actionBody) (*output[client
 	return &output[client.AnswerResponse]{*done}, nil
 }
 
-// answerable returns the file at a place, if it can get an answer.
-func (s *server) answerable(ctx context.Context, place string, thisContent bool) (*review.Subject, *Problem) {
+// answerable returns the file at a place, and its event if it has one, if it can get an answer.
+func (s *server) answerable(ctx context.Context, place string, thisContent bool) (*review.Subject, *ledger.RecordEvent, *Problem) {
 	at, problem := parsePlace(place, "body.place")
 	if problem != nil {
-		return nil, problem
+		return nil, nil, problem
 	}
 
 	defer records.EndTurn(ctx)
 	report, err := s.inspector.Inspect(ctx, clientOf(ctx), at, ledger.Span{})
 	switch {
 	case err != nil:
-		return nil, s.inspectProblem(ctx, err)
+		return nil, nil, s.inspectProblem(ctx, err)
 	case report.Sighting == nil && report.Row == nil:
-		return nil, s.queryProblem(ctx, ledger.ErrNotFound)
+		return nil, nil, s.queryProblem(ctx, ledger.ErrNotFound)
 	case report.Sighting == nil && (!thisContent || !report.Row.ByAnswer):
-		return nil, newProblem(client.CodeActionConflict, "This record was delivered. Answer about a held copy, or forget the feed's answer.")
+		return nil, nil, newProblem(client.CodeActionConflict, "This record was delivered. Answer about a held copy, or forget the feed's answer.")
 	case report.Today != nil && report.Today.Registration.Document.State:
-		return nil, newProblem(client.CodeActionConflict, "This file has a declared type by now, which outranks an answer.")
+		return nil, nil, newProblem(client.CodeActionConflict, "This file has a declared type by now, which outranks an answer.")
 	case report.Sighting == nil:
-		return subjectOf(report), nil
+		return subjectOf(report), report.Sighting, nil
 	}
 
 	if why := review.WhyNoAnswer(report.Sighting); why != "" {
-		return nil, newProblem(client.CodeActionConflict, why)
+		return nil, nil, newProblem(client.CodeActionConflict, why)
 	}
-	return subjectOf(report), nil
+	return subjectOf(report), report.Sighting, nil
 }
 
 // subjectOf describes a record that has an event or a row.
@@ -137,12 +146,16 @@ func subjectOf(report *explain.Report) *review.Subject {
 }
 
 // storeAnswer stores an answer unless it is in force already, and deals with the files that wait.
-func (s *server) storeAnswer(ctx context.Context, file *review.Subject, a *review.Answer, who actions.Operator) (*client.AnswerResponse, error) {
+func (s *server) storeAnswer(ctx context.Context, file *review.Subject, item *ledger.RecordEvent, a *review.Answer, who actions.Operator) (*client.AnswerResponse, error) {
 	before, err := s.answerTo(ctx, a)
 	if err != nil {
 		return nil, err
 	}
+	if err := s.refuseSecondAnswer(ctx, file, item, a, &before); err != nil {
+		return nil, err
+	}
 
+	a.Replaces = cmp.Or(before.Answer, review.NoAnswer)
 	a.Actor = who.Actor
 	a.Reason = who.Reason
 	a.At = time.Now()

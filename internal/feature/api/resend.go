@@ -83,6 +83,7 @@ func (s *server) release(ctx context.Context, in *actionBody) (*resendOutput, er
 	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256", "again", "asIs", "expectState"), Places: o.places()}
 	q.Again, q.ExpectState = o.boolean("again"), o.expectState()
 	q.AsIs = o.boolean("asIs")
+	q.Bulk = len(q.Places) > 1
 	hash, given := o.text("expectSha256")
 	if p := o.problem(); p != nil {
 		return nil, p
@@ -178,6 +179,10 @@ func (s *server) resend(ctx context.Context, q *actions.Request, cursor string) 
 		} else {
 			r.Problem, r.DeliveredAt = s.actionProblem(ctx, it.Err), optional(it.DeliveredAt)
 		}
+		if it.Kind == state.KindRelease && (it.Err == nil || it.Caution == client.CautionPayment) {
+			r.Caution = actions.Caution(it.Caution)
+			r.CautionCode = it.Caution
+		}
 		r.Place = placeText(q.Places[i])
 		switch {
 		case q.DryRun:
@@ -207,8 +212,6 @@ func resendResult(it *actions.Item) client.ResendResult {
 	r := client.ResendResult{State: client.StateRedriven, Action: idText(it.Action), Scope: it.Scope, Key: it.Key, To: it.To.Topic, Verdict: it.Verdict, Repeated: it.Repeated}
 	if it.Kind == state.KindRelease {
 		r.State, r.DedupID = client.StateReleased, it.ID.String()
-		r.Caution = actions.Caution(it.Caution)
-		r.CautionCode = it.Caution
 	}
 	if it.State == state.Sent {
 		r.To = topics.RecordAddress(it.To).String()

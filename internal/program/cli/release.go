@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 )
 
@@ -24,6 +25,7 @@ type releaseCommand struct {
 	again, confirmed bool
 	others           string
 	asIs             bool
+	bulk             bool // a filter, or several places
 	answerFlags
 }
 
@@ -38,6 +40,7 @@ func newRelease(p *program) *cobra.Command {
 			"A payload that has gone to clean, such as that of a SEEN record, needs --again. It first warns of a\n" +
 			"changed bank account or payee, and asks on a terminal. Without one, --reason-code leaves such a copy\n" +
 			"open, while a PLACE is sent. The key's window is unchanged.\n" +
+			"A changed payment file is sent only if it is the one PLACE, because all its payments go out again.\n" +
 			"A rejected delivery is sent again from clean. --reason-code drift.rejected sends them all, oldest first,\n" +
 			"but leaves rejected releases open.\n" +
 			"Of a feed's equal files, --reason-code sends only the last, and none that a later delivery has followed.\n" +
@@ -94,6 +97,7 @@ func (r *releaseCommand) run(c *cobra.Command, places []string) error {
 		}
 		r.expect, r.none = client.StateOpen, "no open drift matches; dedup review --by reason lists the codes"
 	}
+	r.bulk = r.filter.code != "" || len(places) > 1
 	for some := range slices.Chunk(places, placesPerRequest) {
 		if done := len(r.all.Items); done > 0 {
 			r.p.progress("%d of %d records", done, len(places))
@@ -214,6 +218,9 @@ func (r *releaseCommand) checked(c *cobra.Command, places []string) resendCall {
 
 // clear warns of a record's bank account, and reports whether to request its release.
 func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
+	if x.CautionCode == client.CautionPayment && !r.clearPayments(c, x) {
+		return false
+	}
 	if x.Problem != nil {
 		// A refusal is requested all the same, for the audit log. After an outage the record would pass unchecked.
 		return x.Problem.Status < http.StatusInternalServerError || x.Problem.Code == client.CodeActionUnavailable
@@ -240,6 +247,19 @@ func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
 		return true
 	}
 	leaveOpen(x, "The bank account is not confirmed", "not sent because of its bank account; once that is confirmed, release it with --account-confirmed")
+	return false
+}
+
+// clearPayments lets a changed payment file go only alone. The server refuses it among others too,
+// but a request may be left with this one record.
+func (r *releaseCommand) clearPayments(c *cobra.Command, x *client.ResendResult) bool {
+	if !r.bulk {
+		c.PrintErrf("warning: %s: %s\n", x.Place, review.ChangedPayments)
+		if !r.mayAsk() || agrees(c, "Send all its payments again?") {
+			return true
+		}
+	}
+	leaveOpen(x, "The item needs a decision of its own", "left open, because "+x.Caution+"; to send it, release it alone by its address")
 	return false
 }
 

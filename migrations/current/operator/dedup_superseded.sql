@@ -26,8 +26,12 @@ declare
         select k.key from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n)
         where case when v_own_key then k.n = 1 else k.n > 1 and not dedup_envelope(k.key) end);
     -- Under replaced key rules the document has another alias, and an XML invoice needs none.
-    v_names     constant text[] := v_documents || array(
+    v_numbers   constant text[] := v_documents || array(
         select k from unnest(array[p_doc->>'matched', p_doc->>'key']) k where dedup_numbered(k));
+    -- A message without a document has versions under its ID, unless that names a transmission or a file.
+    v_names     constant text[] := case
+        when cardinality(v_numbers) > 0 or dedup_envelope(p_doc->>'key') or p_doc->>'key' like 'file:%' then v_numbers
+        else array[p_doc->>'key'] end;
 
     v_offset    constant bigint := p_doc#>>'{raw,offset}';
     v_version   constant bytea := decode(coalesce(p_doc#>>'{document,canonical}', p_doc->>'sha256'), 'hex');

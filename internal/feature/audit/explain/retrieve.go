@@ -120,13 +120,15 @@ func identical(a *Arrival, events []ledger.Event) (copies []records.Arrival) {
 	return copies
 }
 
-// Predecessor returns the version that a copy is compared with: the last one before it that was delivered
-// on its merits or released, and that the receiver has not rejected. If it has rejected them all, that
-// is a later release, or else the first version. It is nil without the copy's row.
+// Predecessor returns the version that a copy is compared with: the one that it would replace at the
+// receiver, or has replaced. That is the last one that was delivered on its merits or released, and that
+// the receiver has not rejected. If it has rejected them all, that is a later release, or else the first
+// version. It is nil without the copy's row.
 func Predecessor(a *Arrival, events []ledger.Event) *ledger.Event {
 	var first, before, after *ledger.Event
 	var beforeAt time.Time
 	passed := false // the copy's own event
+	isLater := laterThan(a, events)
 	for i := range events {
 		e := &events[i]
 		switch x := e.Record; {
@@ -136,7 +138,7 @@ func Predecessor(a *Arrival, events []ledger.Event) *ledger.Event {
 		case x.Origin == a.Origin:
 			passed = true
 		case !isAcceptedVersion(x) || x.PayloadSHA256 == a.SHA256:
-		case passed || x.DeliveredAt().After(a.DecidedAt):
+		case isLater(x, passed):
 			if !x.ReleasedAt.IsZero() {
 				after = e
 			}
@@ -149,6 +151,23 @@ func Predecessor(a *Arrival, events []ledger.Event) *ledger.Event {
 		return cmp.Or(before, after, first)
 	}
 	return cmp.Or(before, first)
+}
+
+// laterThan returns the test for versions that the receiver got after a copy. passed says that the
+// version arrived after it. A held copy takes its place among them only by its release.
+func laterThan(a *Arrival, events []ledger.Event) func(x *ledger.RecordEvent, passed bool) bool {
+	for _, e := range events {
+		switch own := e.Record; {
+		case own == nil || own.Origin != a.Origin:
+		case own.State == ledger.ActOpen || own.State == ledger.ActDismissed:
+			return func(*ledger.RecordEvent, bool) bool { return false }
+		case !own.ReleasedAt.IsZero():
+			return func(x *ledger.RecordEvent, passed bool) bool {
+				return x.DeliveredAt().After(own.ReleasedAt) || passed && x.DeliveredAt().Equal(own.ReleasedAt)
+			}
+		}
+	}
+	return func(x *ledger.RecordEvent, passed bool) bool { return passed || x.DeliveredAt().After(a.DecidedAt) }
 }
 
 // isAcceptedVersion leaves out what only observe mode has let through, because nobody has checked its account.

@@ -53,12 +53,16 @@ func Standing(events []ledger.Event) (words string, about *ledger.Event) {
 	}
 
 	var waiting, rejected *ledger.Event
+	overtaken := false // a copy that arrived after the waiting one was delivered
 	for i := range events {
 		e := &events[i]
 		if r := RejectionOf(e); r != nil && r.Item == ledger.ActOpen {
 			return AfterRejection(r), e
 		} else if !stands(r) {
 			rejected = e
+		}
+		if waiting != nil && e.Record != nil && isAcceptedVersion(e.Record) {
+			overtaken = true
 		}
 		if waiting == nil && e.Record != nil && e.Record.State == ledger.ActOpen {
 			waiting = e
@@ -71,6 +75,9 @@ func Standing(events []ledger.Event) (words string, about *ledger.Event) {
 	}
 	if row.ClosedBy == "reopened" {
 		words += " It was reopened, so its next copy passes unchecked."
+	}
+	if overtaken {
+		return words + " An older copy still waits for your decision.", waiting
 	}
 	if waiting != nil {
 		return words + " A later copy waits for your decision.", waiting

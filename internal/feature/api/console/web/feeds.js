@@ -28,6 +28,7 @@ export function askAboutFeed(item) {
   const empty = item.status === "INVALID";
   const [seen, questions] = [h("div", "seen"), h("div", "questions")];
   let until = "";
+  let answersSeen = { wide: "none", content: "none" };
 
   async function check() {
     const [feed, counts, outdated, wide, own] = await Promise.all([
@@ -39,6 +40,7 @@ export function askAboutFeed(item) {
     ]);
     const preview = empty ? "The file is empty." : await readPreview(item.place);
     until = counts.until;
+    answersSeen = { wide: wide.before || "none", content: own.before || "none" };
 
     const sending = h("fieldset", "choices sending");
     const waiting = { all: wide.waiting, copies: empty ? wide.waiting : (own.waitingCopies ?? 0) };
@@ -65,7 +67,7 @@ export function askAboutFeed(item) {
     fields: questions,
     check,
     async send(attempt) {
-      const done = await saveAnswer(item.place, attempt);
+      const done = await saveAnswer(item.place, attempt, answerOf(attempt.values.answer).thisContent ? answersSeen.content : answersSeen.wide);
       return [saved(done), done.answer === "counts" ? await sendWaiting(item, done, until, attempt) : dismissed(done)];
     },
   });
@@ -115,8 +117,8 @@ function sendingFields(covered, copies, outdated) {
   ];
 }
 
-/** @param {string | undefined} place @param {Attempt} attempt */
-const saveAnswer = (place, { values, common }) => post("/v1/feeds/answer", { place, ...answerOf(values.answer), ...common });
+/** @param {string | undefined} place @param {Attempt} attempt @param {string} [expectAnswer] */
+const saveAnswer = (place, { values, common }, expectAnswer) => post("/v1/feeds/answer", { place, expectAnswer, ...answerOf(values.answer), ...common });
 
 /** @param {Api["AnswerResponse"]} done */
 const saved = (done) => [notice("ok", `Saved: ${answerName(done)}.`), done.warning && notice("warn", done.warning)];

@@ -33,9 +33,9 @@ const delivered = (item) => item.state === "released" || item.outcome === "relea
 
 /**
  * Acts on items that are all in one state. The server refuses an item that has left it since the page was drawn.
- * @param {Operation} name @param {Item[]} chosen @param {() => unknown} [then]
+ * @param {Operation} name @param {Item[]} chosen @param {() => unknown} [then] @param {Child} [selection] says how they were chosen
  */
-export function operate(name, chosen, then) {
+export function operate(name, chosen, then, selection) {
   const items = oldestFirst(chosen);
   const words = name === "release" && items.every((item) => item.rejection) ? sendAgain : operations[name];
   const [first] = items;
@@ -51,7 +51,12 @@ export function operate(name, chosen, then) {
     then,
     title: words === sendAgain ? `Send ${counted(items.length, "item")} again` : `${words.verb} ${counted(items.length, "item")}`,
     irreversible: name === "release",
-    subject: [items.length === 1 && first.partner && h("strong", "about", messageName(first)), guard.warning],
+    subject: [
+      selection,
+      items.length === 1 && first.partner && h("strong", "about", messageName(first)),
+      name === "release" && first.state === "dismissed" && notice("warn", "This copy was dismissed. Release it only if that was a mistake."),
+      guard.warning,
+    ],
     fields: [guard.box, name === "release" && again],
     check: guard.check,
     async send({ common, ...rest }) {
@@ -86,6 +91,12 @@ function releaseAsIs(item, then) {
   });
 }
 
+/** Says what a bulk action selects. @param {{tenant?: string, flow?: string, partner?: string, reason?: string, feed?: string}} filter */
+export function selectionOf({ tenant, flow, partner, reason, feed }) {
+  const parts = [tenant ? `Tenant ${tenant}` : "All tenants", flow && `flow ${flow}`, partner && `partner ${partnerName(partner)}`, reason && `reason ${reason}`, feed && "one feed"];
+  return h("strong", "selection", parts.filter(Boolean).join(", "));
+}
+
 /**
  * Dismisses what matches a filter. Items that arrive after the preview stay open.
  * @param {{status: string, tenant?: string, flow?: string, partner?: string, reason?: string, feed?: string}} filter
@@ -97,6 +108,7 @@ export function dismissMatching(filter) {
     title: "Dismiss all that match",
     verb: "Dismiss all",
     effect: "Closes the review of these items, with an audit event for each. Nothing is sent. Items that arrive from now on stay open.",
+    subject: selectionOf(filter),
     fields: h("div", "preview", later(counting.then((counts) => preview(counts, reasonCode)), "Counting…")),
     noDryRun: true,
     async send({ common: { reason }, report }) {
@@ -136,6 +148,7 @@ export function redriveAll(reasonCode, tenant) {
   confirm({
     ...operations.redrive,
     title: `Redrive all open dead letters with ${reasonCode}`,
+    subject: selectionOf({ tenant }),
     async send(attempt) {
       /** @type {Outcome[]} */
       const all = [];
@@ -173,9 +186,10 @@ export function reopen(scope, key) {
  * @param {Api["Identity"]} me @param {Item} item @param {boolean} small for a table row, without keys @param {() => unknown} [then]
  */
 export function operationButtons(me, item, small, then) {
-  if (!me.roles.includes("operate") || ["correction", "lost", "queued", "observed", "dismissed", "redriven"].includes(item.outcome ?? "")) return null;
+  if (!me.roles.includes("operate") || ["correction", "lost", "queued", "observed", "redriven"].includes(item.outcome ?? "")) return null;
   const name = item.status === "INVALID" && !item.rejection ? "redrive" : "release";
-  if (name === "redrive" && delivered(item)) return null;
+  const dismissed = item.outcome === "dismissed";
+  if (name === "redrive" && (delivered(item) || dismissed)) return null;
   /** @param {string} text @param {Operation} operation @param {boolean} main */
   function make(text, operation, main) {
     const onclick = () => operate(operation, [item], then);
@@ -187,6 +201,6 @@ export function operationButtons(me, item, small, then) {
     item.state === "open" && !small && isFeedItem(item) && button("Answer once…", () => askAboutFeed(item)),
     item.state === "open" && make("Dismiss", "dismiss", !sendingHelps),
     item.asIs && button("Release as-is", () => releaseAsIs(item, then)),
-    item.origin?.gate === "kafka" && !isUnsent(item) && make(verb, name, sendingHelps && !item.asIs && !delivered(item)),
+    item.origin?.gate === "kafka" && !isUnsent(item) && make(verb, name, sendingHelps && !item.asIs && !delivered(item) && !dismissed),
   ];
 }

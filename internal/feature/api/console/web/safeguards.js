@@ -18,6 +18,8 @@ import { field, loading, notice } from "./ui.js";
  */
 
 const CHECKED_AT_ONCE = 25;
+const NEVER_IN_BULK = ["equal_copy", "followed", "payment"];
+const PAYMENTS = "A release sends all its payments again, also the unchanged ones. If the bank has executed the earlier file, they are paid twice.";
 
 /** The server compares the accounts, so that it does not matter what the page has loaded or the reviewer may read. @param {Item[]} items @returns {Safeguard} */
 export function changedAccounts(items) {
@@ -40,16 +42,27 @@ export function changedAccounts(items) {
     const named = all.map((r, i) => ({ ...r, name: items[i].partner ? messageName(items[i]) : r.place }));
     const doubtful = named.filter((r) => r.caution);
     for (const r of items.length > 1 ? doubtful : []) {
-      if (r.cautionCode === "equal_copy" || r.cautionCode === "followed") excluded.add(r.place);
+      if (NEVER_IN_BULK.includes(r.cautionCode ?? "")) excluded.add(r.place);
       else risky.add(r.place);
     }
     if (doubtful.length > 0) guard.why = "because each needs a decision of its own";
     const staying = doubtful.filter((r) => excluded.has(r.place));
-    const toCheck = doubtful.filter((r) => !excluded.has(r.place));
-    fill(warning, bankWarning(named), cautionWarning(`${counted(staying.length, "item")} will stay open.`, staying), cautionWarning(`Check ${counted(toCheck.length, "item")} first.`, toCheck));
+    const payments = items.length === 1 && all[0]?.cautionCode === "payment";
+    const toCheck = doubtful.filter((r) => !excluded.has(r.place) && !payments);
+    fill(
+      warning,
+      payments && notice("warn", h("strong", {}, "This is a changed payment file. "), PAYMENTS),
+      bankWarning(named),
+      cautionWarning(`${counted(staying.length, "item")} will stay open.`, staying),
+      cautionWarning(`Check ${counted(toCheck.length, "item")} first.`, toCheck),
+    );
     const verified = toCheck.length > 0 ? "each of them, and its account" : "their accounts";
     const label = items.length === 1 ? "The partner has confirmed the new account" : `Release those too: I have verified ${verified}`;
-    fill(box, risky.size > 0 && field(label, { type: "checkbox", name: "confirmed", required: risky.size === items.length }));
+    fill(
+      box,
+      payments && field("The bank or receiver has not executed the earlier file, and will not", { type: "checkbox", name: "unpaid", required: true }),
+      risky.size > 0 && field(label, { type: "checkbox", name: "confirmed", required: risky.size === items.length }),
+    );
     return warning.hasChildNodes();
   }
 

@@ -173,6 +173,7 @@ export const choice = (name, value, ...label) => h("label", "choice", h("input",
 export function filters({ me, query }, labels, action = "Filter") {
   const names = Object.keys(labels).filter((name) => name !== "tenant" || !me.tenant);
   const inputs = names.map((name) => input({ name, value: query[name] ?? "", placeholder: labels[name], ariaLabel: labels[name] }));
+  for (const picker of inputs.filter((i) => i instanceof HTMLSelectElement)) picker.onchange = () => picker.form?.requestSubmit();
   const blank = Object.fromEntries([...names, "at", "row"].map((name) => [name, ""]));
   const clear = names.some((name) => query[name]) && link(here(blank), "Clear", "button quiet");
   return names.length > 0 && form("filters", (values) => go(here({ ...blank, ...values })), inputs, h("button", "button", action), clear);

@@ -6,7 +6,7 @@ import { atLeast, counted, decoded, isOtherDocument, number, partnerName, scopeN
 import { hub, hubLearned, itemsName } from "../hub.js";
 import { live } from "../live.js";
 import { currentQuery, go, here, url } from "../navigation.js";
-import { dismissMatching, operate, redriveAll } from "../operations.js";
+import { dismissMatching, operate, redriveAll, selectionOf } from "../operations.js";
 import { filterOf, itemUrl, loadAll, loadQueue, rowCount, rowsOf } from "../queue.js";
 import { listing } from "../table.js";
 import { button, card, code, copyLink, empty, failure, fileName, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time, timeLeft } from "../ui.js";
@@ -126,7 +126,7 @@ async function releaseMatching(query, status) {
   try {
     const { items: all, next } = await loadAll(query);
     fill(status, next && notice("info", `These are the oldest ${number(all.length)}. Repeat it for the others.`));
-    if (all.length > 0 && status.isConnected) operate("release", all);
+    if (all.length > 0 && status.isConnected) operate("release", all, undefined, selectionOf(filterOf(query)));
   } catch (error) {
     fill(status, failure(error));
   }
