@@ -56,6 +56,8 @@ type RecordExplanation struct {
 	Copy         *OutputRecord `json:"copy,omitempty" doc:"the output record, if the request named one"`
 	Registration *Registration `json:"registration,omitempty" doc:"the row this record registered"`
 	Sighting     *Sighting     `json:"sighting,omitempty" doc:"the duplicate or invalid event stored for this record"`
+
+	RedrivenAs string `json:"redrivenAs,omitempty" doc:"of a redriven dead letter: topic/partition/offset of the raw record as which it was checked again"`
 }
 
 // Evaluation is the result of applying the current rules to a record.

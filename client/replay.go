@@ -64,6 +64,9 @@ type Replay struct {
 	Counts    ReplayCounts `json:"counts"`
 	Notes     []string     `json:"notes,omitempty" nullable:"false" doc:"what retention has deleted, and the first unjudged, outdated and rejected records"`
 	Error     string       `json:"error,omitempty" doc:"why it failed"`
+
+	Shortfall string `json:"shortfall,omitempty" doc:"why a finished replay or dry run has sent less than it was asked for"`
+	Repeated  bool   `json:"repeated,omitempty" doc:"in the answer to a start: this replay was done before, so nothing is sent"`
 }
 
 // ReplayList is the response of GET /v1/replays.

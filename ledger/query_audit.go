@@ -112,6 +112,7 @@ type RecordEvents struct {
 type LoopsQuery struct {
 	Tenants       Tenants
 	Scope         string
+	Flow          string // the flow on which the duplicates arrived
 	MinDuplicates int64
 	Span
 	Page

@@ -298,7 +298,7 @@ test("a long list loads more rows, and its CSV has all of them", async () => {
   const all = [...Array(300).keys()];
   const { length } = keys(await text());
   assert.deepEqual(keys(await click("Load more")), all.slice(0, 2 * length));
-  assert.deepEqual(keys(String(await download("CSV"))), all);
+  assert.deepEqual(keys(String(await download("CSV"))), all.flatMap((n) => [n, n]), "in the key and the ID");
 });
 
 test("the flows page shows windows and lag", async () => {

@@ -16,7 +16,7 @@ test("a day of orders and their changes shows no duplicate", async (t) => {
     return page.locator("main").innerText();
   }
   await page.goto("/");
-  assert.match(await text("overview"), /63 new versions.*No new retry loops/s);
+  assert.match(await text("overview"), /63 new versions.*No retry loops/s);
   assert.deepEqual(await page.locator(".tile > strong").allInnerTexts(), ["83", "83", "0", "0", "0"]);
   await page.goto("/partners");
   assert.match(await text("partners"), /NORDWIND:14\s+acme\s+0\s+0\s+0\s+0\s+63/);

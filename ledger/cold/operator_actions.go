@@ -89,7 +89,7 @@ with r as (
     where r.id = x.id and r.state = 'running' returning r.doc, x.*)
 insert into dedup_action (actor, kind, place, reason, detail)
 select actor, 'replay', doc#>>'{selection,topic}', reason,
-       jsonb_strip_nulls(jsonb_build_object('outcome', state, 'id', id, 'error', nullif(error, ''))) from r`
+       jsonb_strip_nulls(jsonb_build_object('outcome', state, 'id', id, 'selection', doc->'selection', 'error', nullif(error, ''))) from r`
 
 // StopReplay marks a running replay as cancelled or failed, and audits that.
 func (s ActionStore) StopReplay(ctx context.Context, id, outcome, why, actor, reason string) error {

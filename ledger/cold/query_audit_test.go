@@ -285,6 +285,20 @@ func TestLoops(t *testing.T) {
 	require.Empty(t, ask(ledger.LoopsQuery{Tenants: tenants{"t1"}, MinDuplicates: math.MaxInt64}))
 	_, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{"t1"}})
 	require.ErrorIs(t, err, ledger.ErrQuery)
+	require.Empty(t, ask(ledger.LoopsQuery{Tenants: tenants{"*"}, Flow: "other", MinDuplicates: 20}))
+
+	t.Log("a loop whose stored duplicates are all older than the range")
+	before, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{"t2"}, MinDuplicates: 20})
+	require.NoError(t, err)
+	repeat("t1:as2", "often", 1)
+	b.exec(`update dedup_watch set seen = jsonb_build_object('watched', (
+		select jsonb_agg(jsonb_build_object('scope', scope, 'key', key, 'flow', flow, 'first', first_seen_at)) from dedup_ledger))`)
+	since := ledger.Span{Since: before.Items[0].LastSeenAt.Add(time.Microsecond)}
+	for tenant, want := range map[string]int{"t1": 1, "t2": 0} {
+		running, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{tenant}, Flow: "as2", Span: since, MinDuplicates: 20})
+		require.NoError(t, err)
+		require.Len(t, running.Items, want, tenant)
+	}
 }
 
 // The accounts close, by hour, day and month, also beyond 32 bits.

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: b22c28d48eb491b1
+-- functions: 7ffda3b1750eaeeb
 
 -- plan: nothing
 create table dedup_destination (

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
 	"dedupledger/internal/core/review"
+	"dedupledger/internal/core/state"
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -127,6 +129,7 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*output[cl
 	if x := report.Sighting; x != nil && x.Action != 0 {
 		if a, err := ask.Action(ctx, clientOf(ctx), x.Action); err == nil {
 			out.Body.Place.Decision = explain.Decision(a)
+			out.Body.Place.RedrivenAs = redrivenAs(a)
 		} else if !errors.Is(err, ledger.ErrNotFound) {
 			return nil, s.queryProblem(ctx, err)
 		}
@@ -147,6 +150,15 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*output[cl
 	return out, nil
 }
 
+// redrivenAs returns the address of the record that a redrive has written, or "" for another action.
+func redrivenAs(a *ledger.AuditEvent) string {
+	var detail struct{ To string }
+	if a.Kind != state.KindRedrive || json.Unmarshal(a.Detail, &detail) != nil {
+		return ""
+	}
+	return detail.To
+}
+
 func (s *server) describeRecord(place string, q *explain.Report) *client.RecordExplanation {
 	verdict, reason := q.Verdict()
 	out := &client.RecordExplanation{Place: place, Copy: q.Copy, Reason: reason, Words: q.Words(time.Now(), explain.WindowsOf(s.cfg.Flows.Set))}
@@ -163,6 +175,9 @@ func (s *server) describeRecord(place string, q *explain.Report) *client.RecordE
 	if q.Sighting != nil {
 		x := sightingOf(q.Sighting)
 		out.Sighting, out.Partner, out.Document = &x, review.PartnerOf(q.Sighting), review.DocumentOf(q.Sighting)
+		if missing := s.missingIDs(*q.Sighting)[0]; missing != "" {
+			out.Summary = missing + "."
+		}
 	}
 	if t := q.Today; t != nil {
 		out.Today = &client.Evaluation{

@@ -20,6 +20,10 @@ func (noHistory) History(context.Context, *ledger.HistoryQuery) (*ledger.History
 	return &ledger.History{}, nil
 }
 
+func (noHistory) Registrations(context.Context, *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
+	return &ledger.Registrations{}, nil
+}
+
 // TestExplain checks that the history is queried by ledger scope and canonical key.
 func TestExplain(t *testing.T) {
 	t.Parallel()

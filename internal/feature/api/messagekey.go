@@ -3,10 +3,13 @@ package api
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/client"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 )
@@ -54,7 +57,35 @@ func (s *server) keyOfID(ctx context.Context, ask ledger.Querier, scope, text st
 			return key, nil
 		}
 	}
-	return explicit, nil
+	return s.keyOfEvent(ctx, ask, ledger.Key{Scope: s.ledgerScope(parsed, eventPrefix+"source/id"), Key: text}, explicit)
+}
+
+const eventPrefix = msgkey.CE + ":"
+
+// keyOfEvent looks for the CloudEvent that has a bare ID, because its key starts with its source.
+func (s *server) keyOfEvent(ctx context.Context, ask ledger.Querier, id, otherwise ledger.Key) (ledger.Key, *Problem) {
+	idKeys := review.IDKeys(id.Key)
+	_, field, _ := strings.Cut(idKeys[0], ":")
+	pattern := &ledger.KeyPattern{Keys: idKeys[:1], Prefixes: []string{eventPrefix}, Regexp: regexp.MustCompile("^" + eventPrefix + "[^/]*/" + regexp.QuoteMeta(field) + "$")}
+	q := &ledger.RegistrationsQuery{Tenants: clientOf(ctx), Scope: id.Scope, Pattern: pattern}
+	release, err := s.admitScan(ctx, q)
+	if err != nil {
+		return otherwise, s.asProblem(ctx, err)
+	}
+	defer release()
+	rows, err := ask.Registrations(ctx, q)
+	if err != nil {
+		return otherwise, s.queryProblem(ctx, err)
+	}
+
+	events := slices.DeleteFunc(slices.Clone(rows.Items), func(r ledger.Found) bool { return !review.HasID(r.Key, idKeys) })
+	switch {
+	case len(events) == 0:
+		return otherwise, nil
+	case slices.ContainsFunc(events, func(r ledger.Found) bool { return r.Key != events[0].Key }):
+		return otherwise, invalidField(client.CodeQueryMalformed, "query.key", "events of several sources have this ID; search for it to see their keys")
+	}
+	return ledger.Key{Scope: events[0].Scope, Key: events[0].Key}, nil
 }
 
 // messagesOf returns the messages of which a copy had the key or envelope.

@@ -63,6 +63,9 @@ func (s *server) replays(ctx context.Context, _ *struct{}) (out *output[client.R
 	if out.Body.Items, err = s.cfg.Actions.Replays(ctx); err != nil {
 		return nil, s.actionProblem(ctx, err)
 	}
+	for i := range out.Body.Items {
+		out.Body.Items[i].Shortfall = actions.Shortfall(&out.Body.Items[i])
+	}
 	return out, nil
 }
 
@@ -77,6 +80,9 @@ func (s *server) withReplay(ctx context.Context, do func() (*client.Replay, erro
 	r, err := do()
 	if err != nil {
 		return nil, s.actionProblem(ctx, err)
+	}
+	if r != nil {
+		r.Shortfall = actions.Shortfall(r)
 	}
 	return &output[*client.Replay]{r}, nil
 }
@@ -134,7 +140,9 @@ func (s *server) runReplay(ctx context.Context, q *actions.ReplayRequest) (*outp
 		case q.DryRun:
 			return s.cfg.Actions.CountReplay(ctx, r, func(*client.Replay) {})
 		}
-		return actions.View(r), nil
+		view := actions.View(r)
+		view.Repeated = r.Finished
+		return view, nil
 	})
 	if p, _ := errors.AsType[*Problem](err); !q.DryRun {
 		s.countAction(state.KindReplay, p)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strings"
@@ -114,9 +115,10 @@ func (s *server) itemsPage(ctx context.Context, a *ledger.RecordEvents) (*output
 		return nil, s.queryProblem(ctx, err)
 	}
 	page := client.ReviewPage{Items: make([]client.ReviewItem, len(a.Items)), Next: next(a.Next)}
+	missing := s.missingIDs(a.Items...)
 	for i := range a.Items {
 		x := &a.Items[i]
-		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: s.summaryOf(x), Deadline: deadlines[i]}
+		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: cmp.Or(missing[i], s.summaryOf(x)), Deadline: deadlines[i]}
 	}
 	return &output[client.ReviewPage]{page}, nil
 }

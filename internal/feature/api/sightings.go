@@ -22,6 +22,7 @@ type sightingsInput struct {
 	Reason     string `query:"reason" maxLength:"64" doc:"reason code"`
 	GroupBy    string `query:"groupBy" enum:"key" doc:"key: list keys with at least minRepeats duplicates. Cannot be combined with status, state or reason"`
 	MinRepeats int64  `query:"minRepeats" minimum:"1" doc:"requires groupBy; default 20"`
+	Flow       string `query:"flow" maxLength:"40" doc:"requires groupBy: only loops on this flow"`
 	MessageInput
 	SpanInput
 	PageInput
@@ -74,10 +75,13 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*output[cli
 		q, notCovered = copiesQuery(search, in.Scope, found), searched(found.Searched, found.NotCovered).NotCovered
 	}
 	if in.GroupBy != "" {
-		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Span: span, Page: in.page(), MinDuplicates: in.MinRepeats})
+		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Flow: in.Flow, Span: span, Page: in.page(), MinDuplicates: in.MinRepeats})
 	}
 	if in.MinRepeats != 0 {
 		return nil, invalidField(client.CodeQueryMalformed, "query.minRepeats", "requires groupBy=key")
+	}
+	if in.Flow != "" {
+		return nil, invalidField(client.CodeQueryMalformed, "query.flow", "requires groupBy=key")
 	}
 	if in.State == ledger.ActOpen && in.Since == "" { // match the alert, which counts open items of any age
 		span.Since = time.Unix(0, 0)

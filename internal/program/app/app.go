@@ -51,6 +51,8 @@ type Options struct {
 	Leaving <-chan struct{}
 	// NoAPI makes Run serve only health and metrics on http.listen.
 	NoAPI bool
+	// Reread, if set, loads the configuration as it is now, for the console's checks.
+	Reread func() (*config.Config, error)
 	// Terminal, if set, gets a link that signs in to the console.
 	Terminal io.Writer
 	// ClientOptions are added to every Kafka client; for tests.

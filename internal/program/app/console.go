@@ -37,10 +37,21 @@ func (a *app) consoleSources() api.Console {
 	if err := a.connectStatus(in); err != nil {
 		a.Log.Warn("the status cannot include Kafka", "error", err)
 	}
-	c.Doctor = doctor.Shared(func(ctx context.Context) (doctor.Findings, error) {
-		return runDoctor(ctx, doctor.Options{Config: a.Config, Say: func(string, ...any) {}}, a.cold.Servers())
-	})
+	c.Doctor = doctor.Shared(a.checkInstallation)
 	return a.withDeadlines(c, in)
+}
+
+// checkInstallation reads the configuration again, as dedup doctor does. This process may have
+// followed an activation of it since it started.
+func (a *app) checkInstallation(ctx context.Context) (doctor.Findings, error) {
+	cfg := a.Config
+	if a.Reread != nil {
+		var err error
+		if cfg, err = a.Reread(); err != nil {
+			return doctor.Findings{{Level: doctor.Fail, Area: "config", Text: err.Error(), Repair: "correct the configuration before the next restart"}}, nil //nolint:nilerr // a finding
+		}
+	}
+	return runDoctor(ctx, doctor.Options{Config: cfg, Say: func(string, ...any) {}}, a.cold.Servers())
 }
 
 // connectStatus gives the status its own clients, which connect on first use.

@@ -138,25 +138,11 @@ func (r *replayCommand) run(c *cobra.Command) error {
 	if err := p.print(v, func(w io.Writer) error { return printReplay(w, v, r.repeated) }); err != nil || r.cancel {
 		return err
 	}
-	switch {
-	case v.State != client.ReplayDone && v.State != client.ReplayDryRun:
+	if v.State != client.ReplayDone && v.State != client.ReplayDryRun {
 		return fmt.Errorf("replay %s is incomplete; the same command resumes it, as does --id with --reason", v.ID)
-	case v.Counts.Unjudged > 0:
-		return fmt.Errorf("%d records could not be judged and were not sent", v.Counts.Unjudged)
-	case v.Counts.Outdated > 0:
-		return fmt.Errorf("%d records were not sent, because each would undo a later version: replay that version or a range with both, or add --again", v.Counts.Outdated)
-	case v.Counts.Rejected > 0:
-		return fmt.Errorf("%d rejected records were not sent; dedup review --reason-code drift.rejected lists those that still wait", v.Counts.Rejected)
-	case actions.PartlyExpired(v):
-		return errors.New("retention has deleted part of the range, so those records were not sent")
-	case v.Counts == client.ReplayCounts{} && v.Partner+v.Type != "":
-		return errors.New("no record in the range matches the selection; spell --partner and --type as dedup topics tail prints them")
-	case v.Counts == client.ReplayCounts{} && v.Tenant+v.Flow+v.Key == "":
-		return errors.New("the range has only the copies of earlier replays, or the records of erased tenants")
-	case v.Counts == client.ReplayCounts{} && v.Key == "":
-		return errors.New("no record in the range matches --tenant and --flow")
-	case v.Counts == client.ReplayCounts{}:
-		return errors.New("no record in the range matches --tenant, --flow and --key; spell a key as dedup search prints it")
+	}
+	if why := actions.Shortfall(v); why != "" {
+		return errors.New(why)
 	}
 	return nil
 }

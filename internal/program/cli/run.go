@@ -54,7 +54,9 @@ func newRun(p *program) *cobra.Command {
 			ctx, stop := context.WithCancel(c.Context())
 			defer stop()
 			go paceCollector(ctx, filterGC(cfg.Topics.Intake != "" || cfg.Preset == rules.PresetAuto))
-			return app.Run(ctx, app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg), Terminal: p.terminal(), NoAPI: noAPI, Leaving: leaving.Done()})
+			return app.Run(ctx, app.Options{
+				Config: cfg, Version: p.version, Log: p.logger(cfg), Terminal: p.terminal(), Reread: p.reread, NoAPI: noAPI, Leaving: leaving.Done(),
+			})
 		},
 	}
 	c.Flags().BoolVar(&noAPI, "no-api", false, "serve only /healthz, /readyz and /metrics, not the API")

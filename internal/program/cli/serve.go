@@ -40,5 +40,14 @@ func (p *program) serve(ctx context.Context, cfg *config.Config) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go paceCollector(ctx, serveGC())
-	return app.Serve(ctx, app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg), Terminal: p.terminal()})
+	return app.Serve(ctx, app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg), Terminal: p.terminal(), Reread: p.reread})
+}
+
+// reread loads the configuration of a running server again.
+func (p *program) reread() (*config.Config, error) {
+	cfg, _, err := config.Load(p.file(), p.environ, config.RequiredByAPI()...)
+	if err != nil {
+		return nil, err
+	}
+	return cfg, app.ResolvePreset(context.Background(), cfg)
 }

@@ -98,7 +98,8 @@ func TestSaysWhatIsUnknownOrMissing(t *testing.T) {
 			h.row.RetryCount = 500
 			h.row.DriftCount = 1
 		}, true},
-		"Not known: the sender":      {func(*history, *ledger.RecordEvent) {}, true},
+		"<dt>Flow</dt>":              {func(_ *history, x *ledger.RecordEvent) { x.Flow = "shop" }, true},
+		"Not known: the sender":      {func(h *history, _ *ledger.RecordEvent) { h.Key = "file:1" }, true},
 		"copy 1 is missing: expired": {func(h *history, _ *ledger.RecordEvent) { delete(h.payloads, h.row.PayloadSHA256) }, false},
 		"The copy is binary":         {func(h *history, x *ledger.RecordEvent) { x.PayloadSHA256 = h.keep("\x00") }, false},
 		"at least 2 times":           {func(h *history, _ *ledger.RecordEvent) { h.Truncated = true }, false},

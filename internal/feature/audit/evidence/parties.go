@@ -87,7 +87,7 @@ func keyFacts(key string) (facts []fact) {
 // describe names the document and its parties, as its first accepted copy does.
 func (p *page) describe(s *Source) {
 	facts, whyUnknown := p.collectFacts(s)
-	if unknown := facts.unknown(); len(unknown) > 0 {
+	if unknown := facts.unknown(); len(unknown) > 0 && !facts.isPlain(s.Key) {
 		p.Unknown = append(p.Unknown, "Not known: "+strings.Join(unknown, ", ")+". Reason: "+whyUnknown+".")
 	}
 
@@ -123,7 +123,11 @@ func (p *page) collectFacts(s *Source) (facts factList, whyUnknown string) {
 
 	tenant := strings.Trim(ledger.Tenant(s.Scope), "?")
 	channels := slices.Compact(slices.Sorted(slices.Values(p.flows)))
-	facts = append(facts, fact{"Tenant", tenant}, fact{"Channel", strings.Join(channels, ", ")})
+	way := "Channel"
+	if facts.isPlain(s.Key) {
+		way = "Flow"
+	}
+	facts = append(facts, fact{"Tenant", tenant}, fact{way, strings.Join(channels, ", ")})
 	return facts, cmp.Or(whyNoContent, notNamed)
 }
 
@@ -150,6 +154,11 @@ func (l factList) withNew(facts ...fact) factList {
 		}
 	}
 	return l
+}
+
+// isPlain reports whether a message has only its producer's ID, and so no parties or number to miss.
+func (l factList) isPlain(key string) bool {
+	return review.IsProducerID(key) && !l.hasAny(documentNumber, documentType, transmission)
 }
 
 // unknown lists what an auditor would miss.

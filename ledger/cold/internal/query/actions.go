@@ -22,9 +22,12 @@ func readAuditEvent(r pgx.CollectableRow) (a ledger.AuditEvent, err error) {
 	return a, nil
 }
 
-// Events without a scope may concern several tenants, so they match only if $1 is null.
+// A replay has no scope, but its selection may name one tenant.
+const auditedTenant = `coalesce(split_part(d.scope, ':', 1), case when d.kind = 'replay' then d.detail#>>'{selection,tenant}' end)`
+
+// Events without a tenant may concern several, so they match only if $1 is null.
 const auditEventsSQL = auditColumns + `
-where ($1::text[] is null or split_part(d.scope, ':', 1) = any($1)) and d.at >= $2 and d.at < $3
+where ($1::text[] is null or ` + auditedTenant + ` = any($1)) and d.at >= $2 and d.at < $3
   and ($4::text is null or d.actor = $4) and ($5::text is null or d.kind = $5) and ($6::bigint = 0 or d.id < $6)
   and d.kind <> all(string_to_array($8::text, ','))
 order by d.id desc limit $7`
@@ -55,7 +58,7 @@ func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 	return answer, nil
 }
 
-const auditEventSQL = auditColumns + `where d.id = $1 and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2))`
+const auditEventSQL = auditColumns + `where d.id = $1 and ($2::text[] is null or ` + auditedTenant + ` = any($2))`
 
 // Action returns one audit event.
 func (r *Reader) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.AuditEvent, error) {

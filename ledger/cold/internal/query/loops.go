@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -40,7 +41,8 @@ where d.h = $1 and d.scope = $2 and d.key = $3 and d.first_seen_at = $4 and d.la
 // looping is a key whose events suggest a retry loop.
 type looping struct {
 	ledger.Loop
-	row bool // confirmed by the ledger row
+	row   bool  // confirmed by the ledger row
+	least int64 // duplicates that the row must have, if more than the query asks for
 }
 
 func readLooping(r pgx.CollectableRow) (l looping, err error) {
@@ -53,13 +55,13 @@ func readLooping(r pgx.CollectableRow) (l looping, err error) {
 
 // Loops lists keys with many duplicates, and contents that a wide answer has delivered as often.
 func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops, error) {
-	if err := Authorize(q.Tenants, q.Scope); err != nil {
+	if err := Authorize(q.Tenants, q.Scope, q.Flow); err != nil {
 		return nil, err
 	}
 	if q.MinDuplicates < 1 {
 		return nil, fmt.Errorf("%w: the minimum number of duplicates must be at least 1", ledger.ErrQuery)
 	}
-	g, err := newPager(q.Page, 2, "loops", q.Scope, q.MinDuplicates)
+	g, err := newPager(q.Page, 2, "loops"+q.Flow, q.Scope, q.MinDuplicates)
 	if err != nil {
 		return nil, err
 	}
@@ -68,6 +70,9 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 		g.span(q.Span, s.now, ledger.DefaultSince)
 		all, err := r.loopRows(ctx, s, q, g)
 		if err != nil {
+			return err
+		}
+		if all, err = r.withOlderLoops(ctx, s, q, g, all); err != nil {
 			return err
 		}
 		delivered, err := deliveredLoops(ctx, s, q, g)
@@ -93,7 +98,7 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
 	span := ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}
 	least := min(q.MinDuplicates, int64(r.KeepPerKey))
-	args, err := filterArgs(ctx, s, &review.Filter{Tenants: q.Tenants}, span.Since, span.Until)
+	args, err := filterArgs(ctx, s, &review.Filter{Tenants: q.Tenants, Flow: q.Flow}, span.Since, span.Until)
 	if err != nil {
 		return nil, err
 	}
@@ -108,6 +113,32 @@ func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery,
 	return collect(ctx, s, readLooping, loopsSQL, slices.Concat(args, frequent, []any{OrNull(q.Scope), least, at, g.key(0), g.key(1), g.limit + 1, r.KeepPerKey})...)
 }
 
+// withOlderLoops adds the keys that the monitor watches. A key stores only its first duplicates, so
+// a loop that has run for long has no event in the range.
+func (r *Reader) withOlderLoops(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, all []looping) ([]looping, error) {
+	watched, err := watchedKeys(ctx, s)
+	for _, w := range watched {
+		listed := slices.ContainsFunc(all, func(l looping) bool { return l.Scope == w.Scope && l.Key == w.Key && l.FirstSeenAt.Equal(w.First) })
+		selected := Authorize(q.Tenants, w.Scope) == nil && cmp.Or(q.Scope, w.Scope) == w.Scope && cmp.Or(q.Flow, w.Flow) == w.Flow
+		afterCursor := !g.begun || cmp.Or(micro(g.At).Compare(w.First), cmp.Compare(w.Scope, g.key(0)), cmp.Compare(w.Key, g.key(1))) > 0
+		if !listed && selected && afterCursor && w.First.Before(micro(g.Till)) {
+			loop := ledger.Loop{Scope: w.Scope, Key: w.Key, Sender: w.Sender, FirstSeenAt: w.First.UTC()}
+			all = append(all, looping{Loop: loop, least: int64(r.KeepPerKey) + 1})
+		}
+	}
+	return all, err
+}
+
+func watchedKeys(ctx context.Context, s snapshot) ([]ledger.Watched, error) {
+	var text []byte
+	if err := s.tx.QueryRow(ctx, `select seen from dedup_watch`).Scan(&text); err != nil {
+		return nil, err
+	}
+	var state ledger.LoopMonitorState
+	_ = json.Unmarshal(text, &state) // the monitor replaces a state that it cannot read
+	return state.Watched, nil
+}
+
 // loopsOf confirms candidates against their rows, which count every duplicate.
 func loopsOf(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, all []looping) ([]ledger.Loop, error) {
 	batch := &pgx.Batch{}
@@ -117,7 +148,7 @@ func loopsOf(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, al
 			continue
 		}
 		h := ledger.Key{Scope: c.Scope, Key: c.Key}.Digest()
-		batch.Queue(loopRowSQL, h, c.Scope, c.Key, c.FirstSeenAt, micro(g.Since), q.MinDuplicates).Query(func(rows pgx.Rows) error {
+		batch.Queue(loopRowSQL, h, c.Scope, c.Key, c.FirstSeenAt, micro(g.Since), max(q.MinDuplicates, c.least)).Query(func(rows pgx.Rows) error {
 			for rows.Next() {
 				c.row = true
 				if err := rows.Scan(&c.Flow, &c.Duplicates, &c.Drifts, &c.LastSeenAt, &c.Open); err != nil {

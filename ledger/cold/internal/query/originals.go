@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -18,7 +19,11 @@ func originalArgs(result *ledger.Registrations) []any {
 	scopes, keys, times, listed := []string{}, []string{}, []time.Time{}, map[original]bool{}
 	for i := 0; result != nil && i < len(result.Items); i++ {
 		r := &result.Items[i]
-		if o := (original{r.Scope, r.AliasOf, r.FirstSeenAt.UnixMicro()}); o.key != "" && !listed[o] {
+		key := r.AliasOf
+		if key == "" && strings.HasPrefix(r.Key, "ce:") { // its bare ID is only a part of its key
+			key = r.Key
+		}
+		if o := (original{r.Scope, key, r.FirstSeenAt.UnixMicro()}); o.key != "" && !listed[o] {
 			scopes, keys, times, listed[o] = append(scopes, o.scope), append(keys, o.key), append(times, r.FirstSeenAt), true
 		}
 	}

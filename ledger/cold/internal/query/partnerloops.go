@@ -2,7 +2,6 @@ package query
 
 import (
 	"context"
-	"encoding/json"
 	"math"
 	"slices"
 	"time"
@@ -111,17 +110,15 @@ func (p *partnerSums) candidates(ctx context.Context, s snapshot, args []any, le
 
 // withWatched adds the retry-loop monitor's keys, whose events may all precede the range.
 func (p *partnerSums) withWatched(ctx context.Context, s snapshot, all []candidate) ([]candidate, error) {
-	var text []byte
-	if err := s.tx.QueryRow(ctx, `select seen from dedup_watch`).Scan(&text); err != nil {
+	watched, err := watchedKeys(ctx, s)
+	if err != nil {
 		return nil, err
 	}
-	var state ledger.LoopMonitorState
-	_ = json.Unmarshal(text, &state) // the monitor replaces a state that it cannot read
 	known := map[ledger.Key]bool{}
 	for i := range all {
 		known[ledger.Key{Scope: all[i].scope, Key: all[i].key}] = true
 	}
-	for _, w := range state.Watched {
+	for _, w := range watched {
 		if known[ledger.Key{Scope: w.Scope, Key: w.Key}] {
 			continue
 		}

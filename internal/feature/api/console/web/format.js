@@ -19,6 +19,12 @@ export function decoded(field = "") {
   }
 }
 
+/** The ID in a key that holds nothing else, as its producer wrote it. @param {string} [key] */
+export function idOf(key = "") {
+  const field = /^(?:hdr|headers|json|xml|record_key):(.+)$/.exec(key)?.[1];
+  return field && decoded(field);
+}
+
 /** The key schemes whose first, or second, field is the sender. A test in internal/core/review compares them with the server's. */
 const senderFields = ["as2 as4 ce document edifact hl7 idoc oftp2 rest sbdh sftp tradacoms x12", "cii cxml fatturapa inv ksef ubl vda"];
 

@@ -34,7 +34,7 @@ export function table(columns, rows) {
 /** @template Row @param {Column<Row>} column @param {Row} row */
 function cell(column, row) {
   const td = h("td", column.kind ?? "", column.cell ? column.cell(row) : column.value?.(row)?.toLocaleString("en"));
-  td.dataset.label = column.name; // shown on narrow screens
+  td.dataset.label = typeof column.head === "string" ? column.head : column.name; // shown on narrow screens
   return td;
 }
 

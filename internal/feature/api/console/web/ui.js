@@ -1,5 +1,5 @@
 import { fill, formValues, h, icon } from "./dom.js";
-import { counted, decoded, HOUR, senderOf, timestamp } from "./format.js";
+import { counted, decoded, HOUR, idOf, senderOf, timestamp } from "./format.js";
 import { go, here, openFile, url } from "./navigation.js";
 import { tenantPicker } from "./suggest.js";
 
@@ -107,6 +107,9 @@ export const partyColumns = (of) => [
   { name: "Partner", kind: "csv", value: (row) => decoded(senderOf(of(row).key)) || of(row).sender },
 ];
 
+/** The CSV column with a producer's own ID. @template Row @param {(row: Row) => string | undefined} keyOf @returns {Column<Row>} */
+export const idColumn = (keyOf) => ({ name: "Message ID", kind: "csv", value: (row) => idOf(keyOf(row)) });
+
 /** @type {Record<string, string>} */
 const outcomes = {
   duplicate: "Held as a duplicate",
@@ -135,7 +138,7 @@ export function outcome({ outcome: name = "", rejected, afterRejection, rejectio
 export const keyText = (key) => h("code", {}, key.split(/(?<=\/)/).map((part) => [part, h("wbr")]));
 
 /** @param {{scope?: string, key?: string}} message @param {string} [archive] */
-export const messageLink = ({ scope, key }, archive) => key && link(url("/m", { scope, key, archive }), keyText(key));
+export const messageLink = ({ scope, key }, archive) => key && link(url("/m", { scope, key, archive }), fileName(idOf(key)) || keyText(key));
 
 /** @param {string | undefined} place */
 export const recordLink = (place) => place && link(url("/review", { place }), code(place));

@@ -7,7 +7,7 @@ import { listing } from "../table.js";
 import { badge, button, card, code, empty, filters, heading, messageLink, partyColumns, tabs, time } from "../ui.js";
 import { replays, startReplay } from "./replays.js";
 
-/** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string, id?: string}} */
+/** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string, id?: string, selection?: {tenant?: string}}} */
 const detail = (action) => Object(action.detail);
 
 /** @type {Column<Api["ActItem"]>[]} */
@@ -18,11 +18,12 @@ const columns = [
   { name: "Action", value: (a) => a.kind, cell: (a) => [h("strong", {}, a.kind), a.kind === "replay" && h("small", {}, code(detail(a).id))] },
   { name: "Scope", kind: "csv", value: (a) => a.scope },
   { name: "Key", kind: "csv", value: (a) => a.key },
-  { name: "Subject", kind: "wide", cell: (a) => [messageLink(a), h("small", {}, scopeName(a.scope), a.scope && a.place && " · ", code(a.place))] },
-  ...partyColumns((/** @type {Api["ActItem"]} */ a) => a),
+  { name: "Subject", kind: "wide", cell: (a) => [messageLink(a), h("small", {}, [scopeName(a.scope) || detail(a).selection?.tenant, code(a.place)].filter(Boolean).map((part, i) => [i > 0 && " · ", part]))] },
+  ...partyColumns((/** @type {Api["ActItem"]} */ a) => ({ key: a.key, scope: a.scope || detail(a).selection?.tenant })),
   { name: "Record", kind: "csv", value: (a) => a.place },
   { name: "Reason", kind: "wide", value: (a) => a.reason, cell: (a) => [a.reason, h("small", {}, detail(a).error)] },
   { name: "Outcome", value: (a) => detail(a).outcome ?? "done", cell: (a) => badge(detail(a).outcome ?? "done") },
+  { name: "Replay", kind: "csv", value: (a) => (a.kind === "replay" ? detail(a).id : "") },
 ];
 
 /** @param {View} view */

@@ -10,6 +10,7 @@ import { listing, loaded, table } from "../table.js";
 import { card, code, dropZone, empty, facts, filters, heading, later, link, messageLink, notice } from "../ui.js";
 import { snippets } from "./snippets.js";
 
+const SECONDS = 30;
 const MAX_SCOPES = 500; // of /v1/totals
 
 /** @param {View} view */
@@ -18,15 +19,15 @@ export async function flows(view) {
   const totals = () => get("/v1/totals", { since: hoursAgo(6 * 24), by: "day" });
   return [
     heading("Flows", "Open a flow to see its rules or to try a file against them", filters(view, { scope: "tenant:flow" }, "Open")),
-    later(warnings()),
-    view.me.allTenants && card("Topics", later(topicTable())),
-    card("Active in the last 7 days", live(30, totals, (t) => flowTable(t, true))),
+    warnings(),
+    view.me.allTenants && card("Topics", live(SECONDS, () => get("/v1/flows/topics"), topicTable)),
+    card("Active in the last 7 days", live(SECONDS, totals, (t) => flowTable(t, true))),
     view.me.allTenants && card("Lag", live(STATUS_SECONDS, () => get("/v1/status"), lagTable)),
   ];
 }
 
-async function topicTable() {
-  const { items } = await get("/v1/flows/topics");
+/** @param {{items: Api["TopicLine"][]}} topics */
+function topicTable({ items }) {
   /** @type {Column<Api["TopicLine"]>[]} */
   const columns = [
     { name: "Raw topic", value: (t) => t.topic },
@@ -38,9 +39,9 @@ async function topicTable() {
 }
 
 /** @param {string} [tenant] */
-async function warnings(tenant) {
-  const { items } = await get("/v1/flows/warnings", { tenant });
-  return items.map((f) => notice("warn", f.text, f.repair && h("div", {}, "Repair: ", code(f.repair))));
+function warnings(tenant) {
+  const draw = (/** @type {Api["Finding"]} */ f) => notice("warn", f.text, f.repair && h("div", {}, "Repair: ", code(f.repair)));
+  return live(SECONDS, () => get("/v1/flows/warnings", { tenant }), ({ items }) => items.map(draw));
 }
 
 /** @param {Api["Totals"]["windows"]} windows @returns {Column<Api["HourItem"]>} */
@@ -91,7 +92,7 @@ async function flow(name, file) {
   const trial = [h("div", "column", dropZone(file, "See which key it gets. Nothing is registered.")), file && later(tryFile(scope, file))];
   return [
     heading(scope, `Keys are unique within ${ledgerScope}`, link(url("/", { tenant, flow, range: "30d" }), "Show traffic", "button")),
-    later(warnings(tenant)),
+    warnings(tenant),
     h(
       "div",
       "pair start",

@@ -2,18 +2,20 @@ import { get } from "../api.js";
 import { archiveNotices, purgeNotice } from "../archive.js";
 import { h } from "../dom.js";
 import { decoded, isOtherDocument, number, repeatsRejected, scopeName, senderOf } from "../format.js";
+import { hub, hubLearned } from "../hub.js";
 import { live } from "../live.js";
 import { url } from "../navigation.js";
 import { isOpen, reopen } from "../operations.js";
 import { itemButtons, itemOf, rejectButton } from "../rejections.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, lead, link, messageLink, notice, outcome, partyColumns, received, sourceName, technical, time, timeFacts } from "../ui.js";
+import { badge, button, card, code, empty, evidenceLink, facts, heading, idColumn, keyText, lead, link, messageLink, notice, outcome, partyColumns, received, sourceName, technical, time, timeFacts } from "../ui.js";
 
 /** @typedef {Api["HistoryEvent"]} HistoryEvent */
 
 /** The timeline of one key. @param {View} view */
 export async function message({ me, query: { scope, key, archive, reads } }) {
   if (!scope || !key) return notice("FAIL", "This link lacks a scope or a key. ", link(url("/search"), "Search for the message"));
+  await hubLearned();
   // Working the queue reads payloads, and those audit events would bury the copies.
   const source = async (cursor = "") => {
     const page = await get("/v1/history", { scope, key, archive, cursor, limit: 500 });
@@ -85,8 +87,9 @@ function columns(me, { scope, key }, archive) {
     { name: "What happened", kind: "wide", value: describe, cell: (e) => [describe(e), h("small", {}, sourceName(e.registration ?? e.sighting))] },
     { name: "Record", kind: "csv", value: place },
     { name: "SHA-256", kind: "csv", value: (e) => (e.registration ?? e.sighting)?.payloadSha256 },
-    { name: "Channel", value: (e) => (e.registration ?? e.sighting)?.flow },
+    { name: "Channel", head: hub.documents ? "Channel" : "Flow", value: (e) => (e.registration ?? e.sighting)?.flow },
     { name: "Name", kind: "csv", value: (e) => (e.registration ?? e.sighting)?.sourceName },
+    idColumn(() => key),
     { name: "", kind: "buttons", cell: buttons },
   ];
 }

@@ -2,13 +2,13 @@ import { get } from "../api.js";
 import { barChart, countsOf, outcomesIn, outcomesOf, periodsOf, rangeOf, sparkline, swatch, totalOf } from "../chart.js";
 import { fill, h } from "../dom.js";
 import { askAboutLoop } from "../feeds.js";
-import { atLeast, bytes, counted, duration, hoursAgo, messageName, number, percent, scopeName } from "../format.js";
+import { atLeast, bytes, counted, duration, messageName, number, percent, scopeName } from "../format.js";
 import { hub, hubLearned } from "../hub.js";
 import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, fileName, filters, heading, link, messageLink, notice, partyColumns, sentBy, sourceName, time } from "../ui.js";
+import { badge, button, card, code, empty, fileName, filters, heading, idColumn, link, messageLink, notice, partyColumns, sentBy, sourceName, time } from "../ui.js";
 import { flowTable } from "./flows.js";
 
 const SECONDS = 30;
@@ -23,7 +23,7 @@ export async function overview(view) {
     "div",
     "pair",
     card("Waiting for review", live(SECONDS, newest, openItems), link(url("/review", { tenant, flow }), "Open the queue")),
-    card("Retry loops", loops(view.me, tenant), partnersLink(tenant, flow)),
+    card("Retry loops", loops(view.me, range, tenant, flow), partnersLink(tenant, flow)),
   );
   return [
     heading("Overview", `Outcomes of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow" }), range.tabs),
@@ -88,21 +88,22 @@ function deliveredLoop(me, loop, file) {
   ];
 }
 
-/** @param {Api["Identity"]} me @param {string} [tenant] */
-function loops(me, tenant) {
+/** @param {Api["Identity"]} me @param {import("../chart.js").Range} range @param {string} [tenant] @param {string} [flow] */
+function loops(me, range, tenant, flow) {
   const source = async (cursor = "") => {
-    const { groups = [], next } = await get("/v1/sightings", { tenant, groupBy: "key", since: hoursAgo(24), limit: 5, cursor });
+    const { groups = [], next } = await get("/v1/sightings", { tenant, flow, groupBy: "key", since: range.since(), limit: 5, cursor });
     return { items: groups, next };
   };
   /** @type {Column<Api["LoopItem"]>[]} */
   const columns = [
     { name: "Scope", kind: "csv", value: (l) => l.scope },
+    idColumn((/** @type {Api["LoopItem"]} */ l) => l.key),
     { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [l.delivered ? deliveredLoop(me, l, l.delivered) : loopLink(l), h("small", {}, `${scopeName(l.scope, l.flow)} · first processed `, time(l.firstSeenAt))] },
     ...partyColumns((/** @type {Api["LoopItem"]} */ l) => l),
     { name: "Source", kind: "csv", value: (l) => l.sourceService },
     { name: "Duplicates", kind: "number", value: (l) => l.repeats },
     { name: "Every", kind: "number", value: (l) => duration(l.intervalSeconds) },
   ];
-  const none = empty("ok", "No new retry loops", "Keys that began to loop in the last 24 hours appear here, from 20 resends on. So do files that an answer has delivered as often.");
+  const none = empty("ok", "No retry loops", `Messages that have looped in the last ${range.label} appear here, from 20 resends on.`);
   return live(SECONDS, source, (first) => listing("retry-loops", source, columns, none, { first }));
 }

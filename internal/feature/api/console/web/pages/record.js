@@ -41,7 +41,7 @@ export async function record({ me, query }, place) {
   const parts = [payload(me, r), why(explanation, r, archive)];
   return [
     heading(
-      [titleOf(r), badge(["queued", "observed", "delivered"].find((name) => name === item?.outcome) ?? item?.state)],
+      [titleOf(r), badge(stateName(item))],
       r.partner ? h("span", "about", messageName({ ...r, scope: stored?.scope, sourceName: stored?.sourceName })) : code(place),
       stored && evidenceLink({ place, archive }),
     ),
@@ -49,9 +49,23 @@ export async function record({ me, query }, place) {
     purgeNotice(explanation.purgedUntil),
     explanation.standing && lead(explanation.standing.words, item?.state === "open"),
     r.decision && notice("info", r.decision),
+    r.redrivenAs && later(afterRedrive(r.redrivenAs)),
     advice(r),
     h("div", "worklist", h("div", "cards", r.status === "INVALID" ? parts.reverse() : parts), bar),
   ];
+}
+
+/** What became of a redriven dead letter. @param {string} place of its new record */
+async function afterRedrive(place) {
+  const { place: r, scope, key } = await get("/v1/explain", { place });
+  const links = h("div", "tools", link(url("/review", { place }), "Show that record"), r?.status !== "INVALID" && key && link(url("/m", { scope, key }), "Show the timeline"));
+  return notice("info", "It was checked again as ", code(place), ". ", r?.summary ?? "That record has no verdict yet.", links);
+}
+
+/** An item that an equal delivery has closed was itself never delivered. @param {import("../operations.js").Item | undefined} item */
+function stateName(item) {
+  if (item?.outcome === "delivered") return "closed";
+  return ["queued", "observed"].find((name) => name === item?.outcome) ?? item?.state;
 }
 
 /** @param {Api["PlaceExplained"]} r */
@@ -92,7 +106,7 @@ function why(explanation, r, archive) {
       "Equals a file from": r.sighting?.otherSender,
       "Came through": stored?.sourceService,
       Feed: stored?.feed && link(url("/feeds", { feed: stored.feed }), "Show its recent files"),
-      "All copies": explanation.key && link(url("/m", { scope: explanation.scope, key: explanation.key, archive }), "Show the timeline"),
+      "All copies": explanation.key && (r.status !== "INVALID" || r.sighting?.key) && link(url("/m", { scope: explanation.scope, key: explanation.key, archive }), "Show the timeline"),
     }),
     technical(r.words, !r.summary, facts({ Verdict: badge(r.status), Key: code(explanation.key), Reason: code(r.reason), Record: code(r.place), "SHA-256": code(stored?.payloadSha256) })),
   ]);

@@ -1,7 +1,7 @@
 import { get, post } from "../api.js";
 import { confirm, flags } from "../dialog.js";
 import { h } from "../dom.js";
-import { counted, number, percent } from "../format.js";
+import { counted, hoursAgo, number, percent } from "../format.js";
 import { live } from "../live.js";
 import { listing } from "../table.js";
 import { badge, button, code, empty, field, notice, time } from "../ui.js";
@@ -21,10 +21,14 @@ function columns(mayAct) {
   ];
   return [
     { name: "Replay", kind: "wide", value: (r) => r.id, cell: (r) => [h("strong", {}, r.id), h("small", {}, code(selection(r)))] },
+    { name: "Topic", kind: "csv", value: (r) => r.topic },
+    { name: "Tenant", kind: "csv", value: (r) => r.tenant ?? "" },
+    { name: "Flow", kind: "csv", value: (r) => r.flow ?? "" },
+    { name: "Shortfall", kind: "csv", value: (r) => r.shortfall },
     { name: "Started", kind: "wide", value: (r) => r.startedAt, cell: (r) => [time(r.startedAt), h("small", {}, `${r.actor}: ${r.reason}`)] },
     { name: "Progress", kind: "wide", value: (r) => `${r.done} of ${r.total}`, cell: progress },
     { name: "Sent", kind: "number", value: (r) => r.counts.new + (r.counts.released ?? 0) },
-    { name: "State", value: (r) => r.state, cell: (r) => badge(r.state) },
+    { name: "State", value: (r) => r.state, cell: (r) => badge(r.shortfall ? "incomplete" : r.state) },
     { name: "", kind: "buttons", cell: (r) => mayAct && buttons(r) },
   ];
 }
@@ -34,10 +38,7 @@ const selection = (r) =>
   [r.topic, r.offsets?.join(), r.since && `from ${r.since}`, r.until && `until ${r.until}`, r.tenant, r.flow, r.key].filter(Boolean).join(" ");
 
 /** @param {Api["Replay"]} r */
-const warnings = (r) =>
-  [r.error, r.counts.unjudged > 0 && `${counted(r.counts.unjudged, "record")} could not be judged.`,
-    r.counts.rejected ? `Left out ${counted(r.counts.rejected, "rejected record")}.` : "",
-    r.counts.outdated ? `Left out ${counted(r.counts.outdated, "outdated version")}.` : "", ...(r.notes ?? [])].filter(Boolean);
+const warnings = (r) => [r.error, r.shortfall, ...(r.notes ?? [])].filter(Boolean);
 
 /** @param {Api["Replay"]} r */
 function progress(r) {
@@ -85,7 +86,17 @@ function requestOf({ topic, since, until, offsets, tenant, flow, key, toTopic, i
   return { topic, ...range, tenant, flow, key, toTopic, id, rate: Number(rate) || undefined, newId: Boolean(newId), again: Boolean(again) };
 }
 
+/** Fills in a range that ends now. @param {HTMLElement} from @param {HTMLElement} until @param {number} hours */
+function chooseLast(from, until, hours) {
+  const [first, last] = [from, until].flatMap((label) => label.querySelector("input") ?? []);
+  first.value = hoursAgo(hours).slice(0, 16);
+  last.value = "";
+  first.dispatchEvent(new Event("input", { bubbles: true }));
+}
+
 export function startReplay() {
+  const from = field("From (UTC)", { name: "since", type: "datetime-local" });
+  const until = field("Until (UTC)", { name: "until", type: "datetime-local" });
   confirm({
     title: "New replay",
     verb: "Start replay",
@@ -93,8 +104,9 @@ export function startReplay() {
     fields: [
       field("Raw topic", { name: "topic", required: true }),
       field("Offsets", { name: "offsets", placeholder: "PARTITION:FIRST-LAST" }),
-      field("From (UTC)", { name: "since", type: "datetime-local" }),
-      field("Until (UTC)", { name: "until", type: "datetime-local" }),
+      from,
+      until,
+      h("div", "tools full", button("Last hour", () => chooseLast(from, until, 1), "small"), button("Last day", () => chooseLast(from, until, 24), "small")),
       field("Tenant", { name: "tenant", placeholder: "All" }),
       field("Flow", { name: "flow", placeholder: "All" }),
       field("Key", { name: "key", placeholder: "All" }),
@@ -111,6 +123,7 @@ export function startReplay() {
     },
     async send({ values, common }) {
       const r = await post("/v1/replays", { ...requestOf(values), ...common });
+      if (r.repeated) return notice("warn", `Replay ${r.id} was done before, so nothing is sent. To send the records again, give it another ID.`);
       const result = r.state === "dry_run" ? `Dry run: ${counted(r.counts.new + (r.counts.released ?? 0), "record")} would be sent.` : `Replay ${r.id} is ${r.state}.`;
       return [notice("info", result), warnings(r).map((text) => notice("warn", text))];
     },

@@ -49,7 +49,9 @@ function groups({ partners = [], reasons = [], partnerCount = 0 }, status) {
   /** @param {Params} filter @param {number} count @param {...Child} text */
   const row = (filter, count, ...text) => link(here({ ...filter, ...fromStart }), [h("div", {}, text), h("span", "count", number(count))], "item");
   const byPartner = partners.map((g) => row({ tenant: g.tenant === "?" ? "" : g.tenant, partner: g.partner }, g.count, partnerName(g.partner ?? ""), h("small", { title: g.advice }, `${tenantName(g.tenant)} · ${g.summary}`)));
-  const byReason = reasons.map((g) => row({ reason: g.reason }, g.count, g.summary, " ", reasonCode({ status, reason: g.reason }), h("small", {}, g.advice)));
+  /** Its code tells a group from another of the same title. @param {Api["ReviewGroup"]} g */
+  const codeOf = (g) => (reasons.some((other) => other !== g && other.summary === g.summary) ? code(g.reason) : reasonCode({ status, reason: g.reason }));
+  const byReason = reasons.map((g) => row({ reason: g.reason }, g.count, g.summary, " ", codeOf(g), h("small", {}, g.advice)));
   const shown = partnerCount > partners.length ? `The largest ${partners.length} of ${number(partnerCount)}` : counted(partnerCount, "partner");
   const partnerCard = hub.senders && card("By partner", h("div", "bounded", byPartner), h("span", "muted", shown));
   return partnerCount > 0 && h("div", hub.senders ? "pair groups" : "groups", partnerCard, card("By reason", h("div", "bounded", byReason)));

@@ -1,11 +1,12 @@
 import { get, upload } from "../api.js";
 import { archiveNotices, purgeNotice } from "../archive.js";
 import { fill, h } from "../dom.js";
-import { HOUR, isOtherDocument, scopeName } from "../format.js";
+import { HOUR, idOf, isOtherDocument, scopeName } from "../format.js";
+import { hub, hubLearned } from "../hub.js";
 import { go, here, url } from "../navigation.js";
 import { rejectFileButton } from "../rejections.js";
 import { listing } from "../table.js";
-import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, sentBy, sourceName, time, timeColumns, verdict } from "../ui.js";
+import { badge, card, code, dropZone, empty, field, form, heading, idColumn, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, sentBy, sourceName, time, timeColumns, verdict } from "../ui.js";
 
 const SHA256 = /^[0-9a-f]{64}$/i;
 const RECORD_ADDRESS = /^([\w.-]+\/\d+\/\d+|api:.+\/.+)$/;
@@ -15,17 +16,19 @@ const deliveries = { committed: "Delivered", never: "Never delivered, because of
 /** @param {View} view */
 export async function search(view) {
   const { me, query, file } = view;
+  await hubLearned();
   const criteria = form(
     "criteria",
     (values) => go(url("/search", { ...values, file: !values.q && file?.name })),
-    field("Number, key, prefix*, SHA-256 or record address", { name: "q", type: "search", value: query.q ?? "" }),
+    field(`${hub.documents ? "Number, key" : "ID"}, prefix*, SHA-256 or record address`, { name: "q", type: "search", value: query.q ?? "" }),
     !me.tenant && field("Tenant", { name: "tenant", value: query.tenant ?? "", placeholder: "All" }),
     field("First day", { name: "from", type: "date", value: query.from ?? "" }),
     field("Last day", { name: "to", type: "date", value: query.to ?? "" }),
     field("Include archive", { name: "archive", type: "checkbox", value: "true", checked: Boolean(query.archive) }),
     h("button", "button primary", "Search"),
   );
-  const examples = ["Try an invoice number such as ", code("RE-2026-0042"), ", a control number such as ", code("77001"), ", a file name, a Message-ID, or ", code("order-*"), "."];
+  const ediExamples = ["Try an invoice number such as ", code("RE-2026-0042"), ", a control number such as ", code("77001"), ", a file name, a Message-ID, or ", code("order-*"), "."];
+  const examples = hub.documents ? ediExamples : ["Try a message's ID, such as ", code("order-17"), ", or ", code("order-*"), "."];
   return [
     heading("Search", "Was this message here before?"),
     h("div", "card column", criteria, dropZone(file, "It is looked up by its keys and its hash, and not stored.")),
@@ -78,8 +81,9 @@ async function results({ me, query: { q = "", tenant, from, to, archive, thoroug
   const accepted = merged(all, pages, registrations, (r) => `${r.id} ${r.scope} ${r.key} ${r.firstSeenAt}`);
   const firstCopies = pages.map((page) => ({ items: page.copies ?? [], next: page.copiesNext }));
   const copies = merged(all, firstCopies, (one) => get("/v1/sightings", { ...one, thorough: "" }), (s) => `${s.place} ${s.scope} ${s.key} ${s.seenAt}`);
-  const [rows, held] = await Promise.all([listing("search", accepted, columns(archive, found?.sha256), null), listing("copies", copies, copyColumns(archive, found?.sha256), null)]);
-  const none = empty("search", "Nothing found", "Try an earlier first day, or include the archive. Find EDIFACT and X12 by control number. Batches that were not split are searched only in part: by their first few document numbers.");
+  const [rows, held] = await Promise.all([listing("search", exactFirst(accepted, q), columns(archive, found?.sha256), null), listing("copies", exactFirst(copies, q), copyColumns(archive, found?.sha256), null)]);
+  const ediAdvice = " Find EDIFACT and X12 by control number. Batches that were not split are searched only in part: by their first few document numbers.";
+  const none = empty("search", "Nothing found", `Try an earlier first day, or include the archive.${hub.documents ? ediAdvice : ""}`);
   const reject = file && found && (rows ?? held) && rejectFileButton(me, { sha256: found.sha256, fileName: file.name, tenant });
   return [card("Results", [coverage, unsearched, rows ?? (held ? notice("info", "No first copy matches, but these copies arrived.") : none)], reject), held && card("Resends and dead letters", held, rows && h("span", "muted", "Open a key for its identical resends too"))];
 }
@@ -106,6 +110,25 @@ function merged(queries, first, load, identify) {
   };
 }
 
+/**
+ * Marks the rows whose ID only resembles a searched text, and moves them to the end of each page.
+ * @template {{key?: string}} Row
+ * @param {import("../table.js").Source<Row>} source @param {string} text
+ * @returns {import("../table.js").Source<Row & {similar?: boolean}>}
+ */
+function exactFirst(source, text) {
+  const isOneID = text !== "" && !text.includes("*") && !SHA256.test(text);
+  const isSimilar = (/** @type {Row} */ { key }) => isOneID && key !== text && (idOf(key) ?? text) !== text;
+  return async (cursor) => {
+    const page = await source(cursor);
+    const items = page.items.map((row) => ({ ...row, similar: isSimilar(row) }));
+    return { ...page, items: items.sort((a, b) => Number(a.similar) - Number(b.similar)) };
+  };
+}
+
+/** @param {{similar?: boolean}} row */
+const similarity = ({ similar }) => similar && h("small", "warn", "Not the ID that you searched for");
+
 /** @param {Api["Searched"][]} searched @param {boolean} mayTryHarder */
 function describeCoverage(searched, mayTryHarder) {
   const keys = [...new Set(searched.flatMap((s) => s.keys ?? []))].join("; ");
@@ -124,10 +147,10 @@ function describeCoverage(searched, mayTryHarder) {
 const match = (row, fileSha256) =>
   fileSha256 && (row.payloadSha256 === fileSha256 ? h("small", {}, "Same bytes as your file") : h("small", "warn", "Same key as your file, different bytes"));
 
-/** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["Registration"]>[]} */
+/** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["Registration"] & {similar?: boolean}>[]} */
 function columns(archive, fileSha256) {
   return [
-    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), h("small", r.rejected ? "warn" : "", outcome(r) || (deliveries[r.forwarded ?? ""] ?? "Accepted")), h("small", {}, sourceName(r), sentBy(r)), match(r, fileSha256)] },
+    { name: "Key", head: hub.documents ? "Key" : "ID", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), similarity(r), h("small", r.rejected ? "warn" : "", outcome(r) || (deliveries[r.forwarded ?? ""] ?? "Accepted")), h("small", {}, sourceName(r), sentBy(r)), match(r, fileSha256)] },
     { name: "Scope", value: (r) => r.scope, cell: (r) => scopeName(r.scope, r.flow) },
     ...partyColumns((/** @type {Api["Registration"]} */ r) => r),
     ...timeColumns((/** @type {Api["Registration"]} */ r) => [r.recordTime, r.firstSeenAt]),
@@ -140,13 +163,14 @@ function columns(archive, fileSha256) {
     { name: "Rejected", kind: "csv", value: (r) => r.rejected },
     { name: "Flow", kind: "csv", value: (r) => r.flow },
     { name: "Name", kind: "csv", value: (r) => r.sourceName },
+    idColumn((/** @type {Api["Registration"]} */ r) => r.key),
   ];
 }
 
-/** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["SightingItem"]>[]} */
+/** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["SightingItem"] & {similar?: boolean}>[]} */
 function copyColumns(archive, fileSha256) {
   return [
-    { name: "Key", kind: "wide", value: (s) => s.key, cell: (s) => [messageLink(s, archive) || "No key", h("small", {}, sourceName(s), sentBy(s)), isOtherDocument(s) && h("small", {}, "Another document: ", code(s.aliases)), match(s, fileSha256)] },
+    { name: "Key", head: hub.documents ? "Key" : "ID", kind: "wide", value: (s) => s.key, cell: (s) => [messageLink(s, archive) || "No key", similarity(s), h("small", {}, sourceName(s), sentBy(s)), isOtherDocument(s) && h("small", {}, "Another document: ", code(s.aliases)), match(s, fileSha256)] },
     { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope, s.flow) },
     ...partyColumns((/** @type {Api["SightingItem"]} */ s) => s),
     ...timeColumns((/** @type {Api["SightingItem"]} */ s) => [s.recordTime, s.seenAt]),
@@ -157,5 +181,6 @@ function copyColumns(archive, fileSha256) {
     { name: "SHA-256", kind: "csv", value: (s) => s.payloadSha256 },
     { name: "Flow", kind: "csv", value: (s) => s.flow },
     { name: "Name", kind: "csv", value: (s) => s.sourceName },
+    idColumn((/** @type {Api["SightingItem"]} */ s) => s.key),
   ];
 }

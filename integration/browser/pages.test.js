@@ -1,0 +1,80 @@
+// TestPagesSayWhatHappened in ../actions_pages_tools_test.go runs this file. The tests run in order.
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { after, afterEach, test } from "node:test";
+import { fixture, HUNG_MS, launch, settled } from "./chromium.js";
+import { photograph } from "./screenshots.js";
+
+const browser = await launch();
+after(() => browser.close());
+const page = await browser.newPage({ baseURL: fixture.server });
+page.setDefaultTimeout(HUNG_MS);
+
+/** @type {string[]} */
+const errors = [];
+page.on("pageerror", (error) => errors.push(error.message));
+afterEach(() => assert.deepEqual(errors.splice(0), []));
+
+/** @param {string} path */
+async function textOf(path) {
+  await page.goto(path);
+  await settled(page);
+  return page.locator("main").innerText();
+}
+
+/** @param {string} card */
+async function csvOf(card) {
+  const download = page.waitForEvent("download");
+  await page.getByRole("region", { name: card }).getByRole("button", { name: "CSV" }).click();
+  return readFile(await (await download).path(), "utf8");
+}
+
+/** Fills in a replay of the last hour. @param {string} flow */
+async function replay(flow) {
+  await page.goto("/actions");
+  await page.getByRole("button", { name: "New replay" }).click();
+  await page.getByRole("button", { name: "Last hour" }).click();
+  await page.locator("dialog select").selectOption("acme");
+  for (const [name, value] of Object.entries({ topic: fixture.topic, flow, id: `of-${flow}`, reason: "lost" })) {
+    await page.locator(`dialog input[name=${name}]`).fill(value);
+  }
+}
+
+test("a dead letter says where its ID was expected, and what a redrive made of it", async () => {
+  assert.match(await textOf("/review?queue=invalid"), /The ID is missing.*shop expects it in .*dedup-key/);
+  assert.deepEqual(await photograph(page, "missing-id"), []);
+
+  assert.match(await textOf(`/review?place=${fixture.redriven}`), /checked again as \S+\/0\/\d/);
+  assert.deepEqual(await photograph(page, "redriven"), []);
+  await page.getByRole("link", { name: "Show the timeline" }).click();
+  await page.getByText("Accepted as the first copy").waitFor();
+});
+
+test("a search shows IDs as they were written, the exact one first", async () => {
+  assert.match(await textOf(`/search?q=${encodeURIComponent("Bestellung Müller/7")}`), /Müller\/7\n.*Müller\/7\/b\nNot the ID/s);
+  assert.deepEqual(await photograph(page, "search-ids"), []);
+  assert.match(await csvOf("Results"), /"Bestellung Müller\/7"/);
+  assert.match(await textOf("/search?q=evt-1"), /Resends and dead letters.*evt-1.*SEEN/s);
+});
+
+test("a replay that matches nothing says so, and is in its tenant's audit log", async () => {
+  await replay("odrers");
+  assert.deepEqual(await photograph(page, "replay-dialog"), []);
+  await page.getByRole("button", { name: "Start replay" }).click();
+  await page.getByText("Replay of-odrers is").waitFor();
+
+  await page.goto("/actions?tenant=acme");
+  await page.getByText("no record in the range matches").waitFor();
+  assert.deepEqual(await photograph(page, "replay-list"), []);
+  assert.match(await csvOf("Audit log"), /"replay".*"acme".*"of-odrers"/);
+  assert.match(await csvOf("Replays"), /"of-odrers".*"acme"/);
+});
+
+test("Flows recovers from an outage", async () => {
+  await page.clock.install();
+  await page.route("**/v1/flows/topics", (route) => route.fulfill({ status: 503, json: { detail: "PostgreSQL is unavailable." } }), { times: 1 });
+  await page.goto("/flows");
+  await page.getByText("PostgreSQL is unavailable.").waitFor();
+  await page.clock.fastForward("01:00");
+  await page.getByText("PostgreSQL is unavailable.").waitFor({ state: "detached" });
+});
