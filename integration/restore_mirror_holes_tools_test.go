@@ -161,11 +161,3 @@ func (b *bundle) configure(t *testing.T, topic, name, value string) {
 	altered, err := b.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{setting}, topic)
 	require.NoError(t, errors.Join(err, altered[0].Err))
 }
-
-func onSecondTopic(messages []message) []message {
-	moved := slices.Clone(messages)
-	for i := range moved {
-		moved[i].Topic = 1
-	}
-	return moved
-}

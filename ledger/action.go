@@ -18,9 +18,10 @@ type PartitionState struct {
 	// LastBlocked is the latest reason, also while a session checks again or after it went on.
 	LastBlocked string
 	// Unfiltered is true if no filter is expected to advance or recover the position: its topic
-	// is retired, deleted, replaced or left out of its group's configuration.
+	// is retired, deleted or left out of its group's configuration.
 	Unfiltered bool
 	Intake     bool // it is the split stage's, and therefore Unfiltered
+	Stale      bool // no filter has found it in sync with Kafka on this PostgreSQL server
 }
 
 // Action is an operator action to record in dedup_action. Detail is stored as JSON.

@@ -19,7 +19,12 @@ import (
 // and returns their number. No session can do that, because none is assigned such a partition.
 // cfg needs only Kafka, the Router, what reads a record, and the ledger's Positions and Previous.
 func RecoverFormer(ctx context.Context, cfg *Config, adm *kadm.Client, former *resume.FormerPartition) (int64, error) {
-	token := ledger.NewFencingToken()
+	p := &Processor{cfg: *cfg, budget: fetchbudget.New(fetchbudget.Default)}
+	return p.recoverFormer(ctx, adm, former, ledger.NewFencingToken())
+}
+
+func (p *Processor) recoverFormer(ctx context.Context, adm *kadm.Client, former *resume.FormerPartition, token ledger.FencingToken) (int64, error) {
+	cfg := &p.cfg
 	row, err := claimFormer(ctx, cfg.Ledger.Positions, former.Key, token)
 	if err != nil {
 		return 0, err
@@ -29,7 +34,7 @@ func RecoverFormer(ctx context.Context, cfg *Config, adm *kadm.Client, former *r
 	}
 	noteBackup(&row, former.Key.Topic)
 
-	f := newFormerRecovery(cfg, former, &row, token)
+	f := newFormerRecovery(p, former, &row, token)
 	r, err := f.proc.openReader(ctx, adm, former.From, f.partitions, func(rec *kgo.Record) (recoveredOutput, bool) {
 		return f.keepByOffset(ctx, rec)
 	})
@@ -95,9 +100,9 @@ type formerRecovery struct {
 	logged time.Time
 }
 
-func newFormerRecovery(cfg *Config, former *resume.FormerPartition, row *ledger.PositionRow, token ledger.FencingToken) *formerRecovery {
+func newFormerRecovery(proc *Processor, former *resume.FormerPartition, row *ledger.PositionRow, token ledger.FencingToken) *formerRecovery {
 	key := former.Key
-	proc := &Processor{cfg: *cfg, budget: fetchbudget.New(fetchbudget.Default)}
+	cfg := &proc.cfg
 	w := &recovery{
 		cluster: &cluster{&env{proc: proc, cfg: cfg, log: cfg.Log}},
 		p:       part{topicPartition: topicPartition{key.Topic, key.Partition.Partition}, id: key.Partition, token: token},
@@ -120,12 +125,30 @@ func newFormerRecovery(cfg *Config, former *resume.FormerPartition, row *ledger.
 // keepByOffset lets the reader merge the outputs by raw offset alone, because the epochs of
 // duplicates and dead letters are unknown.
 func (f *formerRecovery) keepByOffset(ctx context.Context, rec *kgo.Record) (recoveredOutput, bool) {
-	if o, err := topics.ReadOutput(rec); err != nil || o.Origin.Offset < f.last.Offset {
+	o, err := topics.ReadOutput(rec)
+	if err != nil || o.Origin.Offset < f.last.Offset {
 		return recoveredOutput{}, false
 	}
+	f.raiseEpoch(&o)
 	t, kept := f.keep(ctx, rec)
 	t.origin.Epoch = 0
 	return t, kept
+}
+
+// laterEpochs is how many leader elections are expected at most between two deliveries of a partition.
+const laterEpochs = 1000
+
+// raiseEpoch follows the leader elections since the backup, which only the deliveries still show.
+func (f *formerRecovery) raiseEpoch(o *topics.Output) {
+	if o.Origin.Partition != f.p.partition || !o.MayBeFrom(f.p.topic, f.p.id.Topic) {
+		return
+	}
+	if _, known := o.Epoch(f.p.id.Topic, 0, f.latest); known {
+		return
+	}
+	if epoch, found := o.Epoch(f.p.id.Topic, f.latest+1, f.latest+laterEpochs); found {
+		f.latest = epoch
+	}
 }
 
 // add gives an output outside clean the epoch of the record before it.

@@ -118,6 +118,15 @@ func (ld *lossDetector) scanScopes(ctx context.Context, sp *stalePartition) (map
 	if !stable {
 		return nil, errors.New("a transaction is open on its offset")
 	}
+	if sp.row == nil && !g.ours {
+		delivered, err := ld.hasDelivered(ctx, sp)
+		if err != nil {
+			return nil, err
+		}
+		if !delivered {
+			return map[string]scopesFound{}, nil
+		}
+	}
 	b, err := ld.cluster.rawBounds(ctx, []*part{p})
 	if err != nil {
 		return nil, err
@@ -136,12 +145,31 @@ func (ld *lossDetector) scanScopes(ctx context.Context, sp *stalePartition) (map
 	return ld.readScopes(ctx, sp, from, to)
 }
 
+// hasDelivered looks in clean for an output of a partition that has neither a position nor a marker.
+func (ld *lossDetector) hasDelivered(ctx context.Context, sp *stalePartition) (bool, error) {
+	if sp.route.Clean == "" {
+		return false, nil
+	}
+	w := &recovery{
+		cluster: ld.cluster, p: part{topicPartition: sp.topicPartition, id: sp.id}, l: recoveryRange{probe: true, verify: true},
+		partitions: []topicPartition{{sp.route.Clean, -1}}, // so each real partition counts as elsewhere
+		hashes:     rehasher{decoder: decoder{input: ld.cfg.Input, keyer: ld.cfg.Keyer}},
+	}
+	if err := w.askEpochs(ctx); err != nil {
+		return false, err
+	}
+	if err := w.noteOutputEnds(ctx); err != nil {
+		return false, err
+	}
+	return w.hasOutputElsewhere(ctx)
+}
+
 // doubtful returns the offsets of the records that may be in clean and not in PostgreSQL. Unless
 // the partition is blocked, its owner may yet commit a batch that the former server registered.
 func (sp *stalePartition) doubtful(g groupOffset, logEnd int64) (from, to int64) {
 	exact := g.ours && sp.held != ""
 	switch {
-	case sp.row == nil && !g.ours, exact && decideStart(g, sp.row).kind == startAt:
+	case exact && decideStart(g, sp.row).kind == startAt:
 		return 0, 0
 	case sp.row != nil:
 		from = sp.row.Committed.Offset

@@ -2,14 +2,11 @@ package processor
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -36,11 +33,12 @@ const (
 )
 
 // staleSet holds the partitions that are stale on one server. While the server ID stays the same
-// no commit is lost, so the set only shrinks.
+// no commit is lost, so the set only shrinks, unless receipts bring back positions.
 type staleSet struct {
 	server  string // "" until it was read
 	changes int64  // Processor.serverChanges when a batch last confirmed the server
 	checked time.Time
+	listed  map[ledger.Partition]bool // the positions that existed when it was read
 	parts   map[ledger.Partition]*stalePartition
 }
 
@@ -110,15 +108,27 @@ func (ld *lossDetector) refreshStale(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if server != ld.stale.server {
+	if server != ld.stale.server || ld.stale.overlooks(inSync) {
 		ld.forgetStale()
 		if ld.stale.parts, err = ld.findStale(ctx, inSync); err != nil {
 			return err
 		}
 		ld.stale.server = server
+		ld.stale.listed = inSync
 	}
 	ld.dropStale(func(sp *stalePartition) bool { return inSync[sp.id] })
 	return ld.narrowStale(ctx)
+}
+
+// overlooks reports whether a stale position has appeared since the set was read. A partition is marked
+// in sync only after the receipts were repeated, so the set cannot become empty before that is seen.
+func (s *staleSet) overlooks(inSync map[ledger.Partition]bool) bool {
+	for id, is := range inSync {
+		if _, listed := s.listed[id]; !is && !listed && s.parts[id] == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // forgetStale makes the next check read the set again.
@@ -135,75 +145,6 @@ func (ld *lossDetector) dropStale(match func(*stalePartition) bool) {
 		}
 		return drop
 	})
-}
-
-// findStale lists the stale partitions that a filter can still recover. A restore may have lost a
-// position too. The group's marker then shows the partition, unless the offsets were reset, so the
-// session also counts its own partitions that have no row.
-func (ld *lossDetector) findStale(ctx context.Context, inSync map[ledger.Partition]bool) (map[ledger.Partition]*stalePartition, error) {
-	all, err := ld.listPositions(ctx)
-	if err != nil {
-		return nil, err
-	}
-	offsets, err := ld.kafka.adm.FetchOffsets(ctx, ld.cfg.Group)
-	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-		return nil, fmt.Errorf("reading the group's offsets: %w", err)
-	}
-	found := map[ledger.Partition]*stalePartition{}
-	add := func(topic string, id ledger.Partition) {
-		if !inSync[id] && id.Topic != (ledger.TopicID{}) {
-			found[id] = &stalePartition{topicPartition: topicPartition{topic, id.Partition}, id: id, moved: time.Now()}
-		}
-	}
-	for _, o := range offsets.Sorted() {
-		if m, err := topics.ParseMarker(o.Metadata); err == nil && m.Ledger == ld.cfg.Ledger.ID {
-			add(o.Topic, ledger.Partition{Topic: m.Topic, Partition: o.Partition})
-		}
-	}
-	for _, p := range ld.assigned.parts {
-		if p.phase != blocked {
-			add(p.topic, p.id)
-		}
-	}
-	for id, row := range all {
-		add(row.Topic, id)
-	}
-	return found, ld.routeStale(ctx, found, all)
-}
-
-// routeStale gives this group's partitions their routes, and removes those of deleted topics. For a
-// topic outside this configuration, the ledger says whether another process recovers it.
-func (ld *lossDetector) routeStale(ctx context.Context, found map[ledger.Partition]*stalePartition, all positions) error {
-	names := map[string]bool{}
-	for _, sp := range found {
-		if ld.cfg.Router.IsRaw(sp.topic) {
-			names[sp.topic] = true
-		}
-	}
-	layout, err := topics.FetchLayout(ctx, ld.kafka.adm, slices.Collect(maps.Keys(names))...)
-	if err != nil {
-		return err
-	}
-	routes := map[string]topics.Route{}
-	for name := range names {
-		if route, err := ld.cfg.Router.Route(name); err == nil { // otherwise its owner blocks it
-			routes[name] = *route
-		}
-	}
-	for id, sp := range found {
-		sp.route = routes[sp.topic]
-		if row := all[id]; row != nil {
-			ofOtherGroup := row.Group != ld.cfg.Group
-			ofOtherProcess := !names[sp.topic]
-			if ofOtherGroup || ofOtherProcess {
-				continue
-			}
-		}
-		if current, _ := layout.ID(sp.topic); current != id.Topic {
-			delete(found, id)
-		}
-	}
-	return nil
 }
 
 // checkStale returns errAwaitsRecovery if a stale partition may feed the scope of a record. The

@@ -80,7 +80,7 @@ func TestARecordWaitsOnlyForWhatSomebodyRecovers(t *testing.T) {
 		change func(*ledger.PartitionState)
 		waits  bool
 	}{
-		"a deleted topic":            {func(row *ledger.PartitionState) { row.Partition.Topic = ledger.TopicID{9} }, false},
+		"a deleted topic":            {func(row *ledger.PartitionState) { row.Partition.Topic = ledger.TopicID{9} }, true},
 		"a topic of another process": {func(row *ledger.PartitionState) { row.Topic = "orders" }, true},
 		"another group":              {func(row *ledger.PartitionState) { row.Group = "other" }, true},
 		"another group, and it is stuck": {func(row *ledger.PartitionState) {

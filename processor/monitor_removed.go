@@ -28,6 +28,7 @@ func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, 
 	if err := gm.keepReplaced(ctx, deleted, states); err != nil {
 		return err
 	}
+	var stale []*ledger.PartitionState
 	logged := map[ledger.TopicID]bool{}
 	for i := range states {
 		row, id := &states[i], states[i].Partition.Topic
@@ -35,8 +36,11 @@ func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, 
 		if removed == row.Unfiltered {
 			continue // the mark is right already
 		}
-		onlyUnconfigured := removed && !deleted[id] // so the group still has its offset
-		if onlyUnconfigured && !gm.takeLastCommit(ctx, row) {
+		if removed && !deleted[id] && !gm.takeLastCommit(ctx, row) { // the group still has its offset
+			continue
+		}
+		if removed && row.Stale {
+			stale = append(stale, row)
 			continue
 		}
 		if err := gm.cfg.Ledger.Positions.MarkRemoved(ctx, row, removed); err != nil {
@@ -47,7 +51,10 @@ func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, 
 			gm.log.Warn("a topic is no longer filtered; the purge and the API stop waiting for it", "topic", row.Topic, "deleted", deleted[id])
 		}
 	}
-	return nil
+	if len(stale) == 0 || !gm.recoversForGroup(g) {
+		return nil
+	}
+	return gm.recoverRemoved(gm.backgroundCtx, stale, states) //nolint:contextcheck // it can take longer than a check
 }
 
 // keepReplaced takes the topics of a lost cluster out of deleted, so that after a restore the API
@@ -96,8 +103,8 @@ func (gm *groupMonitor) deletedTopics(ctx context.Context, listed kadm.TopicDeta
 	return deleted, nil
 }
 
-// takeLastCommit raises row.W to the group's offset, which a killed filter has not saved. It
-// returns false while a transaction is open on that offset.
+// takeLastCommit raises row.W to the group's offset, which a killed filter has not saved, and
+// notes what that offset says about lost commits. It returns false while a transaction is open on it.
 func (gm *groupMonitor) takeLastCommit(ctx context.Context, row *ledger.PartitionState) bool {
 	p := &part{topicPartition: topicPartition{row.Topic, row.Partition.Partition}, id: row.Partition}
 	offsets, err := gm.cluster.groupOffsets(ctx, []*part{p})
@@ -109,9 +116,9 @@ func (gm *groupMonitor) takeLastCommit(ctx context.Context, row *ledger.Partitio
 	switch st := decideStart(g, &row.PositionRow); st.kind {
 	case startAt:
 		row.Committed = st.at
+		row.Stale = false
 	case startRecover:
-		gm.log.Error("PostgreSQL has lost records of a topic that is no longer filtered, so their resends are NEW; to recover them, filter the topic again",
-			"topic", p.topic, "partition", p.partition, "from_offset", st.from.Offset, "to_offset", st.at.Offset)
+		row.Stale = true
 	default: // the group's offset proves nothing
 	}
 	return stable

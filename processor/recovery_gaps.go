@@ -85,7 +85,18 @@ func (w *recovery) checkDeleted(r *outputReader) error {
 	if w.deleted = r.gone(""); w.taken || w.truncated() { // missing outputs would go unnoticed
 		return w.deleted
 	}
+	if w.cleanReplaced {
+		w.deleted = fmt.Errorf("%w: %s was deleted and created again", errOutputsGone, w.clean)
+	}
 	return r.gone(w.clean)
+}
+
+// keepCleanReplaced binds the offsets that an unfinished recovery saves to no topic, so that the next one
+// still sees that clean was replaced.
+func (w *recovery) keepCleanReplaced(outs ledger.Outputs) {
+	if w.cleanReplaced {
+		outs.Bind(w.clean, ledger.TopicID{})
+	}
 }
 
 // truncated reports whether an unclean election has cut the log below a known position.

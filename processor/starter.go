@@ -100,6 +100,7 @@ func (s *starter) startAll(ctx context.Context, ready []*part, offsets map[*part
 			p.retry(recoveryRecheck)
 			continue
 		}
+		p.mayBeBehind = all[p.id] == nil || all[p.id].Stale
 		if err := s.startPartition(ctx, p, offsets[p], b, ends.of(p)); err != nil {
 			s.assigned.seekStarted(ready)
 			return err

@@ -205,5 +205,6 @@ func (s *starter) nothingToRecover(p *part, g groupOffset, b bounds) bool {
 	}
 	// Nothing suggests a commit, and keys could be recovered only from clean.
 	route, err := s.cfg.Router.Route(p.topic)
-	return err == nil && !g.found && s.router.layout.Count(route.Clean) == 0 && !s.router.layout.Hidden(route.Clean)
+	neverRegistered := !g.found && p.row.Decided.Offset == 0
+	return err == nil && neverRegistered && s.router.layout.Count(route.Clean) == 0 && !s.router.layout.Hidden(route.Clean)
 }

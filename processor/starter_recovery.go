@@ -14,12 +14,14 @@ func (s *starter) startRecovery(p *part, l recoveryRange) {
 	ctx, cancel := context.WithCancel(s.backgroundCtx)
 	p.beginRecovery(cancel)
 	l.outs = cloneOutputs(l.outs)
+	cleanReplaced := s.lostWithClean(p, &l)
 	s.router.bind(p, l.outs)
 	w := &recovery{
 		cluster: s.cluster, p: *p, l: l, partitions: s.recoveryPartitions(p, l.outs), counts: s.router.counts(p), seq: p.Seq(), decided: p.Decided(), last: l.from,
 		taken: l.outs[p.topic][ledger.OutputsTaken] > 0, clean: s.router.routes[p.topic].Clean, ids: map[string]ledger.TopicID{},
-		hashes: s.newRehasher(p.topic),
+		hashes: s.newRehasher(p.topic), cleanReplaced: cleanReplaced,
 	}
+	w.keepCleanReplaced(l.outs)
 	for _, out := range w.partitions {
 		w.ids[out.topic], _ = s.router.layout.ID(out.topic)
 	}
@@ -30,6 +32,15 @@ func (s *starter) startRecovery(p *part, l recoveryRange) {
 		case <-s.backgroundCtx.Done():
 		}
 	})
+}
+
+// lostWithClean reports whether deliveries of the range may have gone to a clean topic that was deleted since.
+// After a mere reset, the row knows every commit.
+func (s *starter) lostWithClean(p *part, l *recoveryRange) bool {
+	clean := s.router.routes[p.topic].Clean
+	id, _ := s.router.layout.ID(clean)
+	exact := l.verify && !p.mayBeBehind && l.from == p.Decided()
+	return !exact && l.outs.Replaced(clean, id)
 }
 
 func (s *starter) newRehasher(topic string) rehasher {

@@ -15,7 +15,7 @@ import (
 	"dedupledger/ledger/cold"
 )
 
-// receipts returns what a filter would write to the operator topic next.
+// receipts returns what a filter would write to the operator topic next, without the positions, which each test opens.
 func (b *bundle) receipts() (all []state.Decision) {
 	b.Helper()
 	store := cold.ActionStore{Ledger: b.l}
@@ -29,7 +29,9 @@ func (b *bundle) receipts() (all []state.Decision) {
 		require.NoError(b, store.MarkWritten(b.Context(), "topic", page))
 		for _, d := range page {
 			require.True(b, d.Kind != state.KindDismiss || d.Receipt.Dismissed.Valid())
-			all = append(all, *d.Receipt)
+			if d.Kind != state.KindOpen {
+				all = append(all, *d.Receipt)
+			}
 		}
 	}
 }

@@ -58,6 +58,24 @@ insert into dedup_position (topic_id, partition, topic, group_name, claim, timel
 values ($1, $2, $3, $4, $5, dedup_timeline(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(), case when not $9::boolean then '' end, $9)
 on conflict (topic_id, partition) do nothing`
 
+// A raw partition's first position gets a receipt, from which dedup_decisions gives it to an older backup.
+const openWithReceiptSQL = `
+with opened as (` + openSQL + `
+    returning *
+), receipt as (
+    insert into dedup_decision (id, kind, doc)
+    select r.id, 'position.open', jsonb_build_object(
+        'id', r.id, 'kind', 'position.open', 'actor', 'dedup run', 'place', p.topic,
+        'at', to_char(p.updated_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'),
+        'opened', jsonb_build_object('topicId', p.topic_id, 'partition', p.partition, 'group', p.group_name,
+                                     'epoch', p.w_epoch, 'offset', p.w_offset, 'outputs', p.outputs))
+    from opened p,
+         lateral (select left(encode(sha256(uuid_send(p.topic_id) || int4send(p.partition)), 'hex'), 32)::uuid as id) r
+    where not p.intake
+    on conflict do nothing
+)
+select from opened`
+
 // OpenPosition creates a partition's row with both offsets at start, not yet marked in
 // sync. created is false if the row exists; Fence then reveals its owner.
 func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (created bool, err error) {
@@ -68,7 +86,7 @@ func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim
 	if err := l.checkID(ctx); err != nil {
 		return false, err
 	}
-	return l.exec(ctx, fmt.Sprintf("opening the position of partition %s", key.Partition), openSQL,
+	return l.exec(ctx, fmt.Sprintf("opening the position of partition %s", key.Partition), openWithReceiptSQL,
 		uuid.UUID(key.Partition.Topic), key.Partition.Partition, key.Topic, key.Group, uuid.UUID(claim),
 		start.Epoch, start.Offset, outputs, key.Intake)
 }

@@ -12,7 +12,7 @@ import (
 // unfilteredSQL is ledger.PartitionState.Unfiltered for the position p.
 const unfilteredSQL = `((p.topic_id, p.partition) not in (select f.topic_id, f.partition from dedup_filtered_positions() f) is true)`
 
-// It leaves updated_at alone, which says which of two topics of one name is the current one.
+// It leaves updated_at alone, which orders the topics of one name for their retirement.
 const markRemovedSQL = `
 update dedup_position p
 set removed_claim = case when $4 then p.claim end,

@@ -20,7 +20,8 @@ const partitionStatesSQL = `
 select p.topic_id, p.partition, p.topic, p.group_name, p.claim, p.seq, p.d_epoch, p.d_offset, p.w_epoch, p.w_offset, p.outputs::text,
        case when p.held_claim = p.claim then coalesce(p.held, '') else '' end,
        case when p.held_claim = p.claim then coalesce(p.held_why, '') else '' end,
-       p.retired_at is not null, p.updated_at, coalesce(p.held, ''), p.intake, ` + unfilteredSQL + `
+       p.retired_at is not null, p.updated_at, coalesce(p.held, ''), p.intake, ` + unfilteredSQL + `,
+       (p.known_by <> (select dedup_server())) is true
 from dedup_position p `
 
 // PartitionStates lists all positions, by topic and partition.
@@ -47,7 +48,8 @@ func scanPartitionState(r pgx.CollectableRow) (s ledger.PartitionState, err erro
 	var topic, claim uuid.UUID
 	var outputs string
 	err = r.Scan(&topic, &s.Partition.Partition, &s.Topic, &s.Group, &claim, &s.Seq, &s.Decided.Epoch, &s.Decided.Offset,
-		&s.Committed.Epoch, &s.Committed.Offset, &outputs, &s.Blocked, &s.BlockedWhy, &s.Retired, &s.UpdatedAt, &s.LastBlocked, &s.Intake, &s.Unfiltered)
+		&s.Committed.Epoch, &s.Committed.Offset, &outputs, &s.Blocked, &s.BlockedWhy, &s.Retired, &s.UpdatedAt, &s.LastBlocked, &s.Intake, &s.Unfiltered,
+		&s.Stale)
 	if err != nil {
 		return s, fmt.Errorf("reading a position: %w", err)
 	}

@@ -6,12 +6,13 @@ import (
 	"dedupledger/ledger"
 )
 
-// A database without positions may have been restored to before the first start.
+// A database without a position that was ever in sync may have been restored to before the first start.
 const usageSQL = `
 select array(select distinct topic::text from dedup_position where retired_at is null and not intake), array(select scope::text from dedup_scope where max_window > 0),
        (select bool_and(known_by is not distinct from (select dedup_server())) is not true from dedup_filtered_positions()),
        array(select digest::text from dedup_flows order by noted_at desc),
-       not exists (select from dedup_position) and exists (select from dedup_action where kind = 'config.activate' and detail ? 'fromReceipt')`
+       not exists (select from dedup_position where known_by <> '')
+       and exists (select from dedup_action where kind = 'config.activate' and detail ? 'fromReceipt')`
 
 // Usage returns the topics, scopes and flows in use.
 func (l *Ledger) Usage(ctx context.Context) (*ledger.Usage, error) {

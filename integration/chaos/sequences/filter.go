@@ -30,9 +30,7 @@ func (r *run) stop(ctx context.Context) error {
 		_, err = r.takeParts(ctx)
 		err = errors.Join(err, r.sendFile(ctx))
 	}
-	err = errors.Join(err, r.observe(ctx))
-	r.model.stopped = r.model.tick()
-	return err
+	return errors.Join(err, r.observe(ctx))
 }
 
 // get returns the body of a response, or nothing if the filter does not answer.
@@ -129,6 +127,9 @@ func (r *run) await(ctx context.Context) error {
 		if len(state.Held) > 0 {
 			return false, r.unblock(ctx, state)
 		}
+		if recovering, err := r.awaitDeleted(ctx); recovering || err != nil {
+			return false, err
+		}
 		if len(r.kafka.files.waiting) > 0 || state.Status != "ready" || len(state.Running) < len(r.kafka.rawPartitions()) {
 			return false, nil
 		}
@@ -139,6 +140,24 @@ func (r *run) await(ctx context.Context) error {
 		return violated("no output", "waited in vain for %v; /readyz says %s", r.model.awaited(), body)
 	}
 	return err
+}
+
+// awaitDeleted reports whether a deleted raw topic is yet to be recovered. It retires one that the filter cannot recover.
+func (r *run) awaitDeleted(ctx context.Context) (bool, error) {
+	if r.deletedRaw == nil {
+		return false, nil
+	}
+	if err := r.connect(ctx); err != nil {
+		return false, err
+	}
+	var stale, blocked bool
+	err := r.db.QueryRow(ctx, `select count(*) > 0, bool_or(held_claim = claim and held = 'predecessor') is true
+		from dedup_filtered_positions() where topic_id::text = any($1) and known_by <> dedup_server()`, r.deletedRaw).Scan(&stale, &blocked)
+	if err != nil || !blocked {
+		return stale, err
+	}
+	r.model.counts["blocked: a deleted topic"]++
+	return true, r.retire(ctx, step{})
 }
 
 // unblock follows docs/operator/runbook.md, "A partition is blocked". It stops the filter, because a

@@ -63,11 +63,7 @@ type record struct {
 
 	rawGone, outGone bool
 	skipped          bool // a reset moved the group's offset past it before it was read
-	unmarked         bool // a reset erased the marker of its commit
-	forgotten        bool // nothing shows any more that its partition was filtered
 	saved            bool // the backup knows its verdict
-	savedInFlight    bool // the backup may not know that its output was committed
-	inFlight         bool // nor may the restored database, until a filter has started
 	lost             bool // a restore removed its verdict, and no filter has recovered it yet
 	excused          bool // a report or a documented limit says that the ledger may not know it
 	erased           bool
@@ -107,16 +103,15 @@ type model struct {
 	entries     map[key]*entry
 	unexplained []*output       // see judge
 	deleted     map[string]bool // topic IDs
-	// positions are the raw partitions that have a row in the ledger, and in the backup.
-	positions, savedPositions map[partition]bool
-	custody                   custody
-	counts                    map[string]int // for the summary
+	// positions are the raw partitions that were ever started. Their receipts outlast a restore.
+	positions map[partition]bool
+	custody   custody
+	counts    map[string]int // for the summary
 
 	failover failover
 	mirrored map[string]bool // IDs of the raw topics that a mirror has replaced
 
 	clock   int
-	stopped int             // when the filter last stopped, and so saved its committed offsets
 	renewed map[message]int // when it was last reopened or erased
 
 	lastReleases map[message]lastRelease
@@ -310,7 +305,7 @@ func (m *model) awaitsCopy(msg message) bool {
 
 func (m *model) take(o *output) error {
 	r := o.of
-	if r.out != nil && !r.forgotten && (!r.excused || !r.outGone) {
+	if r.out != nil && (!r.excused || !r.outGone) {
 		return violated("second output", "%s was %s and is now %s", r, r.out.status, o.status)
 	}
 	if want := map[string]string{statusNew: clean, statusSeen: duplicates, statusDrift: duplicates, statusInvalid: deadLetter}[o.status]; o.role != want {
@@ -332,7 +327,10 @@ func (m *model) take(o *output) error {
 		if r.out, r.judged = o, m.tick(); o.status == statusNew {
 			r.delivered = r.judged
 		}
-		r.outGone, r.saved, r.lost, r.erased, r.unmarked, r.forgotten = false, false, false, false, false, false
+		r.outGone = false
+		r.saved = false
+		r.lost = false
+		r.erased = false
 		m.counts["verdict "+o.status]++
 		return nil
 	}

@@ -1,9 +1,6 @@
 package main
 
-import (
-	"maps"
-	"slices"
-)
+import "slices"
 
 // What backups, restores and deletions do to the model, and what excuses a record.
 
@@ -25,23 +22,19 @@ func (e *entry) restsOn(r *record) bool {
 	return e.live == r || e.live != nil && r.rejected && e.live.message == r.message
 }
 
-// backUp notes what a backup has. A busy filter has not saved its last commits.
-func (m *model) backUp(busy bool) {
-	m.savedPositions = maps.Clone(m.positions)
+// backUp notes what a backup has.
+func (m *model) backUp() {
 	m.custody.backUp()
 	for _, r := range m.records {
 		r.saved = r.out != nil && !r.lost || r.unwanted
-		r.savedInFlight = r.inFlight || busy && r.judged > m.stopped
 		r.erasureSaved = r.erased && !r.erasureUndone
 	}
 }
 
 func (m *model) restore() {
-	m.positions = maps.Clone(m.savedPositions)
 	m.custody.restore()
 	for _, r := range m.records {
 		r.lost = r.out != nil && !r.saved
-		r.inFlight = r.saved && r.savedInFlight
 		r.unwanted = r.unwanted && r.saved // a skip has no receipt
 		r.erasureUndone = r.erased && !r.erasureSaved
 	}
@@ -64,7 +57,7 @@ func (m *model) deleteTopic(topic string) {
 // reset notes that another tool has set the group's offsets.
 func (m *model) reset(toEnd bool) {
 	for _, r := range m.records {
-		r.skipped, r.unmarked = toEnd && r.out == nil, r.out != nil
+		r.skipped = toEnd && r.out == nil
 	}
 }
 
@@ -72,29 +65,13 @@ func (m *model) reset(toEnd bool) {
 func (m *model) starting() {
 	m.repeatErasures()
 
-	// docs/operator/runbook.md, "Restoring PostgreSQL from a backup": keys from topics deleted since
-	// the backup are not recovered.
-	m.excuse("its topic was deleted after the backup", func(r *record) bool {
-		return r.lost && (m.deleted[r.at.topic] || m.deleted[r.out.at.topic])
+	// docs/operator/restore-and-fail-over.md: a held record whose output is gone has no key to recover.
+	m.excuse("it was held, and its output was deleted after the backup", func(r *record) bool {
+		return r.lost && !r.is(statusNew) && (m.deleted[r.out.at.topic] || m.deleted[r.at.topic] && r.outGone)
 	})
-	// ARCHITECTURE.md, "Where a partition starts": after a reset, a partition starts after its last
-	// committed output. A recreated topic has none.
-	m.excuse("its commit is newer than the backup, and its marker and output were deleted", func(r *record) bool {
-		return r.inFlight && r.unmarked && m.deleted[r.out.at.topic]
-	})
-	// There too: a partition whose position is lost is recovered "from the earliest output". It must
-	// block if that leaves out a delivery.
-	m.excuse("it was held, and expired before the earliest output", func(r *record) bool {
-		return r.lost && !m.positions[r.at.partition] && r.rawGone && !r.is(statusNew) && !m.hasOutputUpTo(r)
-	})
-	// ARCHITECTURE.md, "Where a partition starts": without a row, a marker or outputs, a partition
-	// starts at the group's offset or the log start. That can skip records, or filter them again.
-	for _, r := range m.records {
-		r.forgotten = r.forgotten || r.out != nil && m.looksNew(r.at.partition)
-	}
-	m.excuse("its partition lost its position, offset and outputs", func(r *record) bool { return r.forgotten && r.lost })
+	// ARCHITECTURE.md, "Where a partition starts": a new partition starts at the group's offset or the log start.
 	m.excuse("it lies before the start of a new partition", func(r *record) bool {
-		return r.out == nil && (r.rawGone || r.skipped) && m.looksNew(r.at.partition)
+		return r.out == nil && (r.rawGone || r.skipped) && m.isNew(r.at.partition)
 	})
 }
 
@@ -109,19 +86,10 @@ func (m *model) repeatErasures() {
 	}
 }
 
-// hasOutputUpTo reports whether Kafka still has an output of the record, or of an earlier one of its partition.
-func (m *model) hasOutputUpTo(r *record) bool {
-	return m.last(func(x *record) bool {
-		return x.at.partition == r.at.partition && x.at.offset <= r.at.offset && x.out != nil && !x.outGone
-	}) != nil
-}
-
-// looksNew reports whether nothing is left to show how far a partition was filtered.
-func (m *model) looksNew(p partition) bool {
-	filtered := m.where(func(r *record) bool { return r.at.partition == p && r.out != nil })
-	return !m.positions[p] && !m.deleted[p.topic] &&
-		!slices.ContainsFunc(filtered, func(r *record) bool { return !r.unmarked || r.is(statusNew) && !r.outGone }) &&
-		(filtered == nil || slices.ContainsFunc(filtered, func(r *record) bool { return r.outGone }))
+// isNew reports whether a partition was never filtered.
+func (m *model) isNew(p partition) bool {
+	filtered := m.last(func(r *record) bool { return r.at.partition == p && r.out != nil }) != nil
+	return !m.positions[p] && !m.deleted[p.topic] && !filtered
 }
 
 // started notes that the filter runs all raw partitions.
@@ -131,16 +99,17 @@ func (m *model) started(partitions map[partition]string) {
 	}
 	for _, r := range m.records {
 		r.lost = false
-		r.inFlight = false
 	}
 }
 
 // outputsGone notes that the product has blocked a partition for its deleted outputs.
-// A partition that is newer than the backup is recovered only from its log start (docs/operator/runbook.md).
 func (m *model) outputsGone(p partition) {
-	m.excuse("its partition blocked with outputs_gone", func(r *record) bool {
-		return r.at.partition == p && r.lost && (r.outGone || r.rawGone && !m.positions[p] && !r.is(statusNew))
-	})
+	m.excuse("its partition blocked with outputs_gone", func(r *record) bool { return r.at.partition == p && r.lost && r.outGone })
+}
+
+// retired notes that the operator has given up the deleted outputs of a deleted raw topic.
+func (m *model) retired(topic string) {
+	m.excuse("the operator has retired its topic", func(r *record) bool { return r.at.topic == topic && r.lost && r.outGone })
 }
 
 // gap notes a range that the product reports as having no outputs.

@@ -25,10 +25,9 @@ type mirrorState struct {
 // failover is the last one.
 type failover struct {
 	copies    []*record
-	missing   []*record       // those whose outputs this mirror had yet to copy
-	unknown   map[string]bool // raw topics that are newer than the database
-	restored  bool            // the database lacks verdicts
-	confirmed bool            // the operator has agreed that delivered records are judged again
+	missing   []*record // those whose outputs this mirror had yet to copy
+	restored  bool      // the database lacks verdicts
+	confirmed bool      // the operator has agreed that delivered records are judged again
 	// stopsAtFile means that the split stage must start at a file, although a later one is delivered.
 	stopsAtFile bool
 }
@@ -37,10 +36,9 @@ type failover struct {
 // has the new address of each record that the mirror has, in any topic.
 func (m *model) failOver(lost map[partition]string, moved map[address]address) []*record {
 	m.counts["failovers"]++
-	m.failover = failover{unknown: map[string]bool{}, restored: m.last(func(r *record) bool { return r.lost }) != nil}
+	m.failover = failover{restored: m.last(func(r *record) bool { return r.lost }) != nil}
 	for p := range lost {
 		m.mirrored[p.topic] = true
-		m.failover.unknown[p.topic] = !m.positions[partition{p.topic, 0}]
 	}
 	maps.Copy(m.mirrored, m.deleted) // they are retired with the others
 	m.moveOutputs(moved)
@@ -62,7 +60,6 @@ func (m *model) failOver(lost map[partition]string, moved map[address]address) [
 		}
 	}
 	m.excuse("neither the mirror nor the database has its verdict", func(r *record) bool { return r.lost && r.outGone })
-	m.excuse("the backup is older than its raw topic", func(r *record) bool { return r.lost && m.failover.unknown[r.at.topic] })
 	return m.failover.copies
 }
 
@@ -171,8 +168,6 @@ func (r *record) repeatsDelivery() bool {
 func (m *model) answer(flag, topic string, committed bool) string {
 	m.counts["retire asked for "+flag]++
 	switch {
-	case flag == askRecover:
-		m.recoverExcused()
 	case flag == askJudgeAgain:
 		m.failover.confirmed = true
 	case flag == askAssume && committed:
@@ -182,16 +177,6 @@ func (m *model) answer(flag, topic string, committed bool) string {
 		return flag + "=aborted"
 	}
 	return flag
-}
-
-// recoverExcused lets a delivery that the ledger had lost take its key back from a second one,
-// even if the mirror lacks that.
-func (m *model) recoverExcused() {
-	for _, e := range m.entries {
-		recovered := func(r *record) bool { return r != e.live && r.excused && !r.outGone && m.deleted[r.at.topic] }
-		wasTaken := e.live != nil || m.awaitsRedelivery(e)
-		e.unsure = e.unsure || wasTaken && slices.ContainsFunc(e.accepted, recovered)
-	}
 }
 
 // keepMissing lets the missing deliveries that the database knows hold their keys again. Those of
@@ -227,12 +212,12 @@ func (m *model) passCopies(o *output) error {
 }
 
 // mayJudge checks a record that has got an output. A delivered one is judged again only if
-// the operator has agreed, or if the database does not know its topic.
+// the operator has agreed.
 func (m *model) mayJudge(r *record) error {
 	switch {
 	case r.passed || r.unwanted:
 		return violated("second output", "%s was passed or skipped, and now has an output", r)
-	case r.repeatsDelivery() && !m.failover.confirmed && !m.failover.unknown[r.original.at.topic]:
+	case r.repeatsDelivery() && !m.failover.confirmed:
 		return violated("judged again", "%s has an output, although the mirror has the delivery of %s", r, r.original)
 	}
 	return nil

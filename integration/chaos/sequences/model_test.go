@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -42,7 +43,7 @@ func TestOnlyAHoldKeepsTheKeysOfAnUndoneErasure(t *testing.T) {
 		m := newModel()
 		first, err := filtered(m, 1, 0, statusNew, nil)
 		require.NoError(t, err)
-		m.backUp(false)
+		m.backUp()
 		m.erase("acme")
 		m.custody.held["acme"] = held
 		m.restore()
@@ -65,7 +66,7 @@ func TestABlockedPartitionExcusesOnlyItsLostRecords(t *testing.T) {
 		return err
 	}
 	require.NoError(t, accept(1, 0))
-	m.backUp(false)
+	m.backUp()
 	require.NoError(t, accept(2, 0))
 	require.NoError(t, accept(3, 1))
 	m.expire(clean)
@@ -81,30 +82,26 @@ func TestABlockedPartitionExcusesOnlyItsLostRecords(t *testing.T) {
 	requireViolation(t, "doubled", accept(2, 0)) // the excuse holds once
 }
 
-func TestOnlyACommitThatLeftNoTraceMayBeRepeated(t *testing.T) {
+func TestOnlyAnOperatorMayGiveUpADelivery(t *testing.T) {
 	t.Parallel()
-	for _, missing := range []string{"", "a busy backup", "a reset", "a recreated topic"} {
+	for _, deleted := range [][]string{{raw}, {clean}, {raw, clean}} {
 		m := newModel()
-		m.started(map[partition]string{{raw, 0}: raw})
-		first, err := filtered(m, 1, 0, statusNew, nil)
+		m.backUp()
+		_, err := filtered(m, 1, 0, statusNew, nil)
 		require.NoError(t, err)
-
-		m.backUp(missing != "a busy backup")
 		m.restore()
-		if missing != "a reset" {
-			m.reset(false)
-		}
-		if missing != "a recreated topic" {
-			m.deleteTopic(clean)
+		m.reset(false)
+		for _, topic := range deleted {
+			m.deleteTopic(topic)
 		}
 		m.starting()
 
-		err = judgeAlone(m, first.out)
-		if missing == "" {
-			require.NoError(t, err)
-		} else {
-			requireViolation(t, "second output", err)
-		}
+		_, err = filtered(m, 1, 1, statusNew, nil)
+		requireViolation(t, "doubled", err)
+
+		m.retired(raw)
+		_, err = filtered(m, 1, 1, statusNew, nil)
+		require.Equal(t, slices.Contains(deleted, clean), err == nil, "deleted: %v", deleted)
 	}
 }
 

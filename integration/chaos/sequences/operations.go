@@ -29,6 +29,7 @@ func operations() []operation {
 	return []operation{
 		{name: preset, apart: true, do: func(r *run, ctx context.Context, _ step) error { return r.addIntake(ctx) }},
 		{name: "version1", do: (*run).useVersion1},
+		{name: "no-receipts", apart: true, do: (*run).dropReceipts},
 		{name: "clock", apart: true, variants: []string{"record", "ledger"}, do: (*run).clock},
 		{name: "send", weight: 7, message: true, partition: true, variants: delivery, do: (*run).send},
 		{name: "resend", weight: 3, message: true, partition: true, variants: delivery, do: (*run).send},

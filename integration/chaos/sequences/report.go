@@ -60,7 +60,7 @@ func (r *run) checkReport(ctx context.Context) error {
 	}
 	for _, figures := range []map[figure]int64{reported, r.consumed} {
 		maps.DeleteFunc(figures, func(f figure, n int64) bool {
-			return n == 0 || r.model.last(func(x *record) bool { return x.message.scope() == f.scope && (x.excused || x.erased || x.forgotten) }) != nil
+			return n == 0 || r.model.last(func(x *record) bool { return x.message.scope() == f.scope && (x.excused || x.erased) }) != nil
 		})
 	}
 	if r.model.counts["figures of the report"] += len(reported); !maps.Equal(reported, r.consumed) {

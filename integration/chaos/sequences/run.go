@@ -57,8 +57,7 @@ type result struct {
 	counts map[string]int
 }
 
-// stepLimit outlasts the product's longest wait: a minute for each partition of a deleted
-// raw topic whose records Redis knows and PostgreSQL has lost.
+// stepLimit outlasts the product's longest wait, that for records which only Redis knows.
 const stepLimit = (maxPartitions + 2) * time.Minute
 
 // mode is a way to run and judge a sequence: *run or *steady.

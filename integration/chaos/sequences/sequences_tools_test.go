@@ -47,12 +47,14 @@ func TestShortSequences(t *testing.T) {
 		written(t, "another ID", "start; backup; init /id; send acme/orders1 0; id header:ref; send acme/orders1 1; send acme/orders2 0; restore; id none; redrive acme"),
 		// The backup is older than the raw partition's position.
 		written(t, "a first ID on an emptied ledger", "backup; send acme/orders1 0; restore; id /id"),
-		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
-		written(t, "outputs sent by key, and a reset", "start; backup; extend raw; send acme/keyed1 2; extend clean; reset latest; restore"),
-		written(t, "outputs sent by key, and no offsets", "start; backup; extend raw; send acme/keyed1 2; extend clean; reset delete; restore"),
-		written(t, "outputs sent by key outlive raw", "start; backup; extend raw; send acme/keyed1 2; extend clean; expire raw; reset delete; restore"),
-		written(t, "only the first output went by key", "start; backup; extend raw; send acme/keyed1 2; extend clean; send acme/keyed2 2; expire raw; restore"),
+		written(t, "outputs sent by key", "no-receipts; backup; extend raw; send acme/keyed1 2; extend clean; restore"),
+		written(t, "outputs sent by key, and a reset", "no-receipts; start; backup; extend raw; send acme/keyed1 2; extend clean; reset latest; restore"),
+		written(t, "outputs sent by key, and no offsets", "no-receipts; start; backup; extend raw; send acme/keyed1 2; extend clean; reset delete; restore"),
+		written(t, "outputs sent by key outlive raw", "no-receipts; start; backup; extend raw; send acme/keyed1 2; extend clean; expire raw; reset delete; restore"),
+		written(t, "only the first output went by key", "no-receipts; start; backup; extend raw; send acme/keyed1 2; extend clean; send acme/keyed2 2; expire raw; restore"),
 		written(t, "only clean has the record", "preset; backup; send acme/keyed1 0; expire raw; restore"),
+		written(t, "a deleted raw topic", "start; backup; extend all; send acme/keyed1 2; recreate raw; restore"),
+		written(t, "a commit without a trace", "start; backup; send acme/keyed1 0; recreate clean; reset delete; restore"),
 	}
 	jobs = append(jobs, &job{name: "seed-0", sequence: withPreset(0, draw(0, 10))}) // make sequences draws more
 	require.NoError(t, c.conduct(t.Context(), jobs))

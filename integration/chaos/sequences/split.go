@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -79,7 +78,7 @@ func (f *files) failOver(m *model, copied []*mirrored) {
 	clear(f.waiting)
 	f.again = map[message]bool{}
 
-	doubtful := slices.Contains(slices.Collect(maps.Values(m.failover.unknown)), true)
+	doubtful := false
 	all := mirroredParts(copied)
 	m.failover.stopsAtFile = stopsAtFile(m, all)
 	for _, parts := range all {

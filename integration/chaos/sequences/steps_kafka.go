@@ -64,13 +64,14 @@ func (r *run) recreate(ctx context.Context, s step) error {
 	return r.kafka.recreate(ctx, s.variant)
 }
 
-// retire retires the deleted raw topics that the ledger knows. A restore can undo that.
+// retire retires the deleted raw topics that were filtered. A restore can undo that.
 func (r *run) retire(ctx context.Context, _ step) error {
 	if err := r.stop(ctx); err != nil {
 		return err
 	}
 	for _, id := range r.deletedRaw {
 		if r.model.positions[partition{id, 0}] {
+			r.model.retired(id)
 			retire := []string{"topics", "retire", r.kafka.topics[raw].name + "@" + id}
 			if _, err := r.mustSucceed(ctx, retire, "--assume=committed", "--recover", "--accept-gap"); err != nil {
 				return err

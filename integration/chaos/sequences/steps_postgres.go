@@ -32,6 +32,13 @@ func (r *run) useVersion1(ctx context.Context, _ step) error {
 	return r.exec(ctx, `update dedup_meta set fingerprint = $1, rules = $2::jsonb, rules_at = now()`, rules.Fingerprint(), string(text))
 }
 
+// dropReceipts keeps new positions from getting receipts, as if the operator topic were missing.
+func (r *run) dropReceipts(ctx context.Context, _ step) error {
+	return execAt(ctx, r.database.OwnerURL, `create or replace function discard() returns trigger language plpgsql as 'begin return null; end';
+		create or replace trigger discard before insert on dedup_decision
+		for each row when (new.kind = 'position.open') execute function discard()`)
+}
+
 // backUp lets a running filter store its last commit first, unless the variant is "busy".
 func (r *run) backUp(ctx context.Context, s step) (err error) {
 	if r.filter != nil && s.variant == "" {
@@ -48,7 +55,7 @@ func (r *run) backUp(ctx context.Context, s step) (err error) {
 	if err := os.RemoveAll(r.backup); err != nil {
 		return err
 	}
-	r.model.backUp(r.filter != nil && s.variant == "busy")
+	r.model.backUp()
 	r.backupTimeline = r.timeline
 	r.backup, err = r.copyData(ctx)
 	return err

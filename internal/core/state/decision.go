@@ -19,6 +19,24 @@ const (
 	KindReinstate = "tenant.reinstate"
 )
 
+// KindOpen is the filter's own decision where a raw partition begins. It has no audit event.
+const KindOpen = "position.open"
+
+// Opened is the first position of a raw partition.
+type Opened struct {
+	TopicID   uuid.UUID      `json:"topicId"`
+	Partition int32          `json:"partition"`
+	Group     string         `json:"group"`
+	Epoch     int32          `json:"epoch"`
+	Offset    int64          `json:"offset"`
+	Outputs   ledger.Outputs `json:"outputs"`
+}
+
+// Valid reports whether the ledger can store the position.
+func (o *Opened) Valid() bool {
+	return o != nil && o.TopicID != uuid.Nil && o.Group != "" && o.Partition >= 0 && o.Epoch >= 0 && o.Offset >= 0
+}
+
 // Decision is the receipt of an operator's decision that must survive a restore.
 // dedup_decision_of builds it.
 type Decision struct {
@@ -42,6 +60,8 @@ type Decision struct {
 	Dismissed *Dismissed `json:"dismissed,omitempty"`
 
 	Feed *Feed `json:"feed,omitempty"` // of an answer
+
+	Opened *Opened `json:"opened,omitempty"` // of the topic in Target
 
 	Foreign bool `json:"foreign,omitempty"` // made in a ledger that the group used before this one
 }

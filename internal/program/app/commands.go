@@ -86,6 +86,7 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 		return nil, nil, fmt.Errorf("making the Kafka client: %w", err)
 	}
 	stores = &admin.Stores{Ledger: c, Client: cl, Kafka: kafka, Router: router, Group: cfg.Kafka.Group, Log: log}
+	stores.CatchUp = func(ctx context.Context) error { return catchUp(ctx, cfg, c, home, log) }
 	stores.Recover = func(ctx context.Context, lost []resume.FormerPartition) (int64, error) {
 		return recoverFormer(ctx, cfg, c, home, lost, log)
 	}

@@ -52,7 +52,17 @@ func recoverFormer(
 	return total, nil
 }
 
-// repeatReceipts gives the ledger its lost decisions and releases, and returns the rules that are
+// catchUp repeats the lost decisions, but only schedules the erasures.
+func catchUp(ctx context.Context, cfg *config.Config, l *cold.Ledger, home *installation.Home, log *slog.Logger) error {
+	journal, err := newJournal(cfg, l, home, log, true)
+	if err != nil {
+		return err
+	}
+	defer journal.Close()
+	return journal.CatchUp(ctx)
+}
+
+// repeatReceipts gives the ledger its lost erasures and releases after catchUp, and returns the rules that are
 // active then. Without them, a recovery would bring back erased rows and dismissed items.
 func repeatReceipts(ctx context.Context, cfg *config.Config, l *cold.Ledger, home *installation.Home, log *slog.Logger) (*rules.Set, error) {
 	journal, err := newJournal(cfg, l, home, log, true)
@@ -60,9 +70,6 @@ func repeatReceipts(ctx context.Context, cfg *config.Config, l *cold.Ledger, hom
 		return nil, err
 	}
 	defer journal.Close()
-	if err := journal.CatchUp(ctx); err != nil {
-		return nil, fmt.Errorf("reading the operator receipts: %w", err)
-	}
 	// An erasure removes the counts of its whole hour, and would take along those that are recovered.
 	if err := journal.FinishErasures(ctx); err != nil {
 		return nil, fmt.Errorf("repeating an erasure: %w", err)

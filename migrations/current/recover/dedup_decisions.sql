@@ -6,7 +6,7 @@
 --            decisions          state.Decision, oldest first. One with `foreign` was made
 --                               in another ledger: it only guides recovery
 --
--- Returns how many were repeated, or null if the stored offset is not `from`.
+-- Returns how many were repeated, not counting positions, or null if the stored offset is not `from`.
 create or replace function dedup_decisions(p_batch jsonb) returns integer
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
@@ -38,6 +38,18 @@ begin
         values ((v_doc->>'id')::uuid, v_doc->>'kind', v_doc, p_batch->>'writtenTo', case when v_doc->>'kind' = 'tenant.erase' and v_ours then '' end)
         on conflict do nothing;
         continue when not found;
+
+        -- The position comes back as it was opened, and stale. Its recovery then reads all its outputs.
+        if v_doc->>'kind' = 'position.open' then
+            insert into dedup_position (topic_id, partition, topic, group_name, claim, timeline, seq,
+                                        d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at, known_by)
+            select o."topicId", o.partition, v_doc->>'place', o."group", gen_random_uuid(), dedup_timeline(), 0,
+                   o.epoch, o."offset", o.epoch, o."offset", coalesce(o.outputs, '{}'), v_at, ''
+            from jsonb_to_record(v_doc->'opened')
+                 o ("topicId" uuid, partition integer, "group" text, epoch integer, "offset" bigint, outputs jsonb)
+            on conflict do nothing;
+            continue;
+        end if;
         v_repeated := v_repeated + 1;
 
         if v_doc->>'kind' = 'config.activate' then

@@ -2,7 +2,8 @@
 //
 // A trigger stores each decision in dedup_decision. From there its receipt is written to
 // the operator topic. On a new PostgreSQL server, a filter repeats the decisions that the
-// topic has and the database lacks, before it recovers or filters anything.
+// topic has and the database lacks, before it recovers or filters anything. The first
+// position of each raw partition is kept in the same way.
 package decisions
 
 import (
@@ -132,6 +133,8 @@ func (j *Journal) Run(ctx context.Context) {
 		if err != nil {
 			continue // the filter reports PostgreSQL outages
 		}
+		// Flush writes those of positions, and a filter without the operator topic is not warned of them.
+		unwritten = slices.DeleteFunc(unwritten, func(d state.UnwrittenDecision) bool { return d.Kind == state.KindOpen })
 		pause := syncInterval
 		if len(unwritten) > 0 {
 			pause = 0

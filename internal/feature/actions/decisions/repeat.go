@@ -200,7 +200,7 @@ func (j *Journal) decode(records []*kgo.Record) (all []state.Decision) {
 		switch {
 		case !valid(d) || hasNUL(rec.Value):
 			j.cfg.Log.Warn("skipping a malformed receipt", "topic", rec.Topic, "offset", rec.Offset)
-		case d.Foreign && d.Kind == state.KindActivate: // a new ledger has rules of its own
+		case d.Foreign && (d.Kind == state.KindActivate || d.Kind == state.KindOpen): // a new ledger has its own
 		default:
 			all = append(all, *d)
 		}
@@ -222,6 +222,8 @@ func valid(d *state.Decision) bool {
 	switch d.Kind {
 	case state.KindActivate:
 		return d.Target != "" && len(d.Target) <= 64 && len(d.Rules) > 0
+	case state.KindOpen:
+		return d.Target != "" && len(d.Target) <= 249 && d.Opened.Valid()
 	case state.KindReopen:
 		return d.Target == "" && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970
 	case state.KindReject:

@@ -39,6 +39,8 @@ type Stores struct {
 	Router *topics.Router
 	Group  string       // kafka.group
 	Log    *slog.Logger // receives progress lines; may be nil
+	// CatchUp repeats the receipts that a restored ledger lacks, among them the positions of newer topics.
+	CatchUp func(ctx context.Context) error
 	// Recover restores the ledger's rows from the outputs of a topic that is gone. It returns their number.
 	Recover func(ctx context.Context, lost []resume.FormerPartition) (int64, error)
 }

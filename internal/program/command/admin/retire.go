@@ -46,6 +46,12 @@ func (s *Stores) Retire(ctx context.Context, o Order, r Retirement) (*Report, er
 
 // retireBy applies a plan, after a recovery if the plan needs one and the operator has allowed it.
 func (s *Stores) retireBy(ctx context.Context, o Order, r Retirement, buildPlan func(context.Context, *inventory) (*plan, error)) (*Report, error) {
+	if !o.DryRun {
+		if err := s.CatchUp(ctx); err != nil {
+			return nil, fmt.Errorf("reading the operator receipts: %w", err)
+		}
+	}
+
 	var recovered *recovery
 	build := func(ctx context.Context) (*plan, error) {
 		in, err := s.takeInventory(ctx)
