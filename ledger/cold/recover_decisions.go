@@ -54,6 +54,13 @@ func (s ActionStore) ProtectFirstRules(ctx context.Context, topic uuid.UUID, off
 	return s.run(ctx, "storing the first rules as a decision", firstRulesDecisionSQL, map[string]any{"topic": topic, "offset": offset})
 }
 
+// RepeatHolds sets the legal holds again that RepeatDecisions has found lost. The caller has repeated
+// all receipts, because a later one may lift a hold.
+func (s ActionStore) RepeatHolds(ctx context.Context) error {
+	var done bool
+	return s.ask(ctx, "repeating legal holds", &done, `select true from dedup_repeat_holds()`)
+}
+
 // ContinueErasure does one step of a repeated erasure and returns the table, or "" if none is left.
 func (s ActionStore) ContinueErasure(ctx context.Context) (table string, err error) {
 	err = s.ask(ctx, "repeating an erasure", &table, `select coalesce(dedup_erase(), '')`)

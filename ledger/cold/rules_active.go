@@ -91,9 +91,10 @@ with token as materialized (select gen_random_uuid() as claim)
 update dedup_position p set claim = t.claim, held_claim = case when p.held_claim = p.claim then t.claim end,
     removed_claim = case when p.removed_claim = p.claim then t.claim end from token t`
 
-// The time tells apart two activations of one fingerprint, which differ in their history.
+// The time tells apart two activations of one fingerprint, which differ in their history. It only grows,
+// even if the clock was set back, because processes take an earlier one for a restore.
 const activateRulesSQL = `
-update dedup_meta set fingerprint = $3, rules = $4::jsonb, rules_at = clock_timestamp()
+update dedup_meta set fingerprint = $3, rules = $4::jsonb, rules_at = greatest(clock_timestamp(), rules_at + interval '1 microsecond')
 where coalesce(fingerprint, '') = $1 and ($2::timestamptz is null or coalesce(rules_at, 'epoch') = $2)`
 
 // ActivateRules is ReplaceRules with fixed rules. was is the active fingerprint.

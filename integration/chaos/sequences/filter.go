@@ -90,7 +90,7 @@ func (r *run) settle(ctx context.Context) error {
 	if len(r.sent) > 0 {
 		return violated("sent unasked", "%s was sent as %s %s", r.sent[0].of, r.sent[0].status, r.sent[0].replayID)
 	}
-	return nil
+	return r.checkHolds(ctx)
 }
 
 // rulesPatience is how long a filter may report other key rules before the operator activates

@@ -121,7 +121,7 @@ func newModel() *model {
 	return &model{
 		entries: map[key]*entry{}, deleted: map[string]bool{}, positions: map[partition]bool{}, counts: map[string]int{},
 		renewed: map[message]int{}, mirrored: map[string]bool{}, id: noEntry,
-		custody: custody{held: map[string]bool{}, heldOnline: map[string]bool{}, keptArchive: map[string]bool{}},
+		custody: custody{held: map[string]bool{}, keptArchive: map[string]bool{}},
 	}
 }
 

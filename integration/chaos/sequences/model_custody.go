@@ -20,37 +20,21 @@ type oldRow struct {
 // custody is what the ledger and the archive must keep.
 type custody struct {
 	rows []*oldRow
-	// held are the tenants on hold anywhere, in PostgreSQL, and in the backup.
-	held, heldOnline, savedHeld map[string]bool
+	// held are the tenants on hold, and those in the backup.
+	held, savedHeld map[string]bool
 	// keptArchive has each erased tenant, and whether its last erasure left the archive.
 	keptArchive map[string]bool
 }
 
-func (c *custody) hold(tenant string) {
-	c.held[tenant] = true
-	c.heldOnline[tenant] = true
-}
-
-func (c *custody) release(tenant string) {
-	delete(c.held, tenant)
-	delete(c.heldOnline, tenant)
-}
-
-// adopt gives PostgreSQL the holds that only the archive has.
-func (c *custody) adopt() { maps.Copy(c.heldOnline, c.held) }
-
 func (c *custody) backUp() {
-	c.savedHeld = maps.Clone(c.heldOnline)
 	for _, row := range c.rows {
 		row.saved = row.online
 	}
 }
 
-// restore keeps a hold that either the archive or the backup has.
+// restore keeps every hold, and brings back the lifted ones that the backup has.
 func (c *custody) restore() {
 	maps.Copy(c.held, c.savedHeld)
-	clear(c.heldOnline)
-	maps.Copy(c.heldOnline, c.savedHeld)
 	for _, row := range c.rows {
 		row.online = row.saved
 	}

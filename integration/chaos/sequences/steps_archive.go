@@ -60,9 +60,8 @@ func (r *run) asWriter(ctx context.Context, args ...string) (reply, error) {
 	if !r.restored {
 		return said, violated("refused", "without a restore, dedup %s: %s", strings.Join(args, " "), said.text)
 	}
-	// docs/operator/restore-and-fail-over.md: that command exits with 1, but the hold is in force.
 	if strings.Contains(said.text, "PostgreSQL has the hold") {
-		r.model.custody.hold(args[2])
+		r.model.custody.held[args[2]] = true
 	}
 
 	if err := r.adopt(ctx, step{}); err != nil {
@@ -81,7 +80,6 @@ func (r *run) adopt(ctx context.Context, _ step) error {
 		return violated("refused", "dedup archive adopt: %s", said.text)
 	}
 	r.restored = false
-	r.model.custody.adopt()
 	r.model.counts["adopted"]++
 	for _, tenant := range tenants {
 		if strings.Contains(said.text, "but the tenant "+tenant) {
@@ -134,9 +132,6 @@ func (r *run) hold(ctx context.Context, s step) error {
 		if !held[tenant] {
 			return nil
 		}
-		if err := r.adoptIfRestored(ctx); err != nil { // the backup may lack the hold
-			return err
-		}
 		args = append(args, "--release")
 	}
 	said, err := r.asWriter(ctx, args...)
@@ -146,9 +141,35 @@ func (r *run) hold(ctx context.Context, s step) error {
 	case !said.succeeded && (held[tenant] || !release):
 		return violated("refused", "dedup tenant hold: %s", said.text)
 	case release:
-		r.model.custody.release(tenant)
+		delete(held, tenant)
 	default:
-		r.model.custody.hold(tenant)
+		held[tenant] = true
+	}
+	return r.protect(ctx, said)
+}
+
+// heldInLedger returns the tenants that PostgreSQL has on hold.
+func (r *run) heldInLedger(ctx context.Context) (held map[string]bool, err error) {
+	if !r.archiving {
+		return map[string]bool{}, nil
+	}
+	if err := r.connect(ctx); err != nil {
+		return nil, err
+	}
+	err = r.db.QueryRow(ctx, `select coalesce(jsonb_object_agg(tenant, true), '{}') from dedup_tenant where held`).Scan(&held)
+	return held, err
+}
+
+// checkHolds requires that a filter which has started has repeated the lost holds.
+func (r *run) checkHolds(ctx context.Context) error {
+	stored, err := r.heldInLedger(ctx)
+	if err != nil {
+		return err
+	}
+	for tenant, held := range r.model.custody.held {
+		if held && !stored[tenant] {
+			return violated("hold lost", "PostgreSQL lacks the hold of %s", tenant)
+		}
 	}
 	return nil
 }

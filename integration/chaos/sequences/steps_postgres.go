@@ -55,6 +55,11 @@ func (r *run) backUp(ctx context.Context, s step) (err error) {
 	if err := os.RemoveAll(r.backup); err != nil {
 		return err
 	}
+	held, err := r.heldInLedger(ctx)
+	if err != nil {
+		return err
+	}
+	r.model.custody.savedHeld = held
 	r.model.backUp()
 	r.backupTimeline = r.timeline
 	r.backup, err = r.copyData(ctx)

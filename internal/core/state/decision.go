@@ -17,6 +17,8 @@ const (
 	KindAnswer    = "feed.answer"
 	KindErase     = "tenant.erase"
 	KindReinstate = "tenant.reinstate"
+	KindHold      = "tenant.hold"
+	KindLift      = "tenant.release"
 )
 
 // KindOpen is the filter's own decision where a raw partition begins. It has no audit event.
@@ -46,7 +48,7 @@ type Decision struct {
 	Actor  string    `json:"actor"`
 	Reason string    `json:"reason,omitempty"`
 
-	Target string          `json:"place,omitempty"` // the fingerprint of an activation; the tenant of an erasure
+	Target string          `json:"place,omitempty"` // the fingerprint of an activation; the tenant of an erasure or hold
 	Rules  json.RawMessage `json:"rules,omitempty"`
 
 	// The row that a reopen closed. A reinstatement takes back the erasures after FirstSeenAt.
@@ -60,6 +62,8 @@ type Decision struct {
 	Dismissed *Dismissed `json:"dismissed,omitempty"`
 
 	Feed *Feed `json:"feed,omitempty"` // of an answer
+
+	Hold string `json:"hold,omitempty"` // the name of a legal hold
 
 	Opened *Opened `json:"opened,omitempty"` // of the topic in Target
 

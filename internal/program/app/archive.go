@@ -101,6 +101,11 @@ func EraseTenant(ctx context.Context, cfg *config.Config, a *archive.Archive, o 
 	if err := requireOneDatabase(ctx, a.Conn, cfg, log); err != nil {
 		return nil, err
 	}
+	if !o.DryRun { // a restored database may lack a legal hold
+		if warning := RepeatLostDecisions(ctx, cfg, log); warning != "" {
+			log.Warn("the operator receipts were not read", "why", warning)
+		}
+	}
 	if len(cfg.Redis.Addrs) == 0 {
 		log.Warn("redis.addrs is not set, so cache entries stop answering but are not erased; if the running processes use Redis, set it here too")
 		o.Evict = func(ctx context.Context, keys []ledger.Key) error {

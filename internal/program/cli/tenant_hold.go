@@ -29,8 +29,15 @@ func newTenantHold(p *program) *cobra.Command {
 		if len(o.Name) > longReason {
 			return usage(c, fmt.Errorf("--name has %d bytes: write at most %d", len(o.Name), longReason))
 		}
-		h, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*archive.Hold, error) {
-			return a.HoldTenant(c.Context(), &o)
+		h, err := onArchive(c, p, func(cfg *config.Config, a *archive.Archive) (*archive.Hold, error) {
+			if o.Release && !o.DryRun { // a restored database may lack the hold
+				p.warnUnprotected(app.RepeatLostDecisions(c.Context(), cfg, p.logger(cfg)))
+			}
+			h, err := a.HoldTenant(c.Context(), &o)
+			if err == nil && !o.DryRun {
+				p.warnUnprotected(app.ProtectDecisions(c.Context(), cfg, p.logger(cfg)))
+			}
+			return h, err
 		})
 		if err != nil {
 			return err

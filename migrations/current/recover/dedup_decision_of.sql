@@ -28,6 +28,8 @@ as $$
                 from dedup_meta m where m.fingerprint = p.place)
            when p.kind = 'tenant.erase' and p.detail->>'state' = 'done' then
                jsonb_build_object('place', p.place)
+           when p.kind in ('tenant.hold', 'tenant.release') and p.detail ? 'details' then
+               jsonb_build_object('reason', p.reason, 'place', p.place, 'hold', p.detail#>'{details,name}')
            when p.kind = 'tenant.reinstate' then
                jsonb_build_object('reason', p.reason, 'place', p.place, 'firstSeenAt', p.detail->'firstSeenAt')
            end

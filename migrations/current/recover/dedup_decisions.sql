@@ -59,6 +59,8 @@ begin
             set fingerprint = v_doc->>'place', rules = v_doc->'rules',
                 rules_at = greatest(v_at, rules_at + interval '1 microsecond')
             where not exists (select from dedup_decision d where d.kind = 'config.activate' and (d.doc->>'at')::timestamptz > v_at);
+        elsif v_doc->>'kind' = 'tenant.hold' then
+            update dedup_decision d set item_state = 'lost' where d.id = (v_doc->>'id')::uuid; -- for dedup_repeat_holds
         elsif v_doc->>'kind' = 'reopen' then
             -- A row that is yet to be recovered is closed by dedup_learn.
             select d.* into v_row from dedup_ledger d
@@ -83,7 +85,7 @@ begin
         values (v_at, v_doc->>'actor', v_doc->>'kind', v_doc->>'scope', v_doc->>'key', v_doc->>'place',
                 coalesce(v_doc->>'reason', 'repeated from its receipt'),
                 jsonb_strip_nulls(jsonb_build_object('outcome', 'done', 'fromReceipt', true, 'firstSeenAt', v_doc->'firstSeenAt',
-                    'feed', v_doc->'feed',
+                    'feed', v_doc->'feed', 'hold', v_doc->'hold',
                     'expiresAt', v_doc->'expiresAt', 'rejected', v_doc->'rejected', 'state', case when v_doc->>'kind' = 'tenant.erase' then 'done' end))
                     || coalesce(v_doc->'dismissed', '{}'));
 

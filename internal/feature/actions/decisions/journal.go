@@ -33,6 +33,7 @@ type Store interface {
 	DecisionOffset(ctx context.Context, topic uuid.UUID) (int64, error)
 	RepeatDecisions(ctx context.Context, d *state.Decisions) (int, error)
 	ProtectFirstRules(ctx context.Context, topic uuid.UUID, offset int64) error
+	RepeatHolds(ctx context.Context) error
 	ContinueErasure(ctx context.Context) (string, error)
 	HeldErasures(ctx context.Context) ([]string, error)
 	UnwrittenDecisions(ctx context.Context, to string) ([]state.UnwrittenDecision, error)

@@ -172,6 +172,10 @@ func (j *Journal) copyReceipts(ctx context.Context, topic uuid.UUID, until time.
 		stored = batch.To
 	}
 
+	if err := j.cfg.Store.RepeatHolds(ctx); err != nil {
+		return err
+	}
+
 	// Not earlier: after a restore from before the first start, the stored rules only look like the first.
 	return j.cfg.Store.ProtectFirstRules(ctx, topic, stored)
 }
@@ -232,6 +236,9 @@ func valid(d *state.Decision) bool {
 		return len(d.Target) <= 300 && d.Scope != "" && d.Key != "" && d.Reason != ""
 	case state.KindDismiss:
 		return utf8.RuneCountInString(d.Target) <= 300 && d.Dismissed.Valid()
+	case state.KindHold, state.KindLift:
+		_, err := topics.ParseScope(d.Target + ":flow")
+		return err == nil && d.Hold != ""
 	case state.KindErase, state.KindReinstate:
 		_, err := topics.ParseScope(d.Target + ":flow")
 		return err == nil && (d.Kind == state.KindErase || d.FirstSeenAt.Year() >= 1970)
