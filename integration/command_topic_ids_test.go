@@ -99,7 +99,7 @@ func TestTopicsWithIDsAreAddedBesideARunningFilter(t *testing.T) {
 	said := s.firstInit(t, "--id=dedup-key", s.ownPattern())
 	require.Regexp(t, "producers write to "+first+".*dedup-key\nconsumers read "+s.output, said)
 	require.NotRegexp(t, `EDI|intake|\b180d|longest window|warning`, said)
-	require.Equal(t, "604800000", s.setting(t, s.output, "retention.ms"))
+	require.Equal(t, "2592000000", s.setting(t, s.output, "retention.ms"))
 	written := s.configText(t)
 	s.firstInit(t, "--id=dedup-key", s.ownPattern())
 	require.Equal(t, written, s.configText(t))

@@ -238,6 +238,8 @@ CREATE TRIGGER dedup_answered AFTER INSERT ON dedup_action FOR EACH ROW WHEN (ne
 CREATE TRIGGER dedup_decided AFTER INSERT ON dedup_action FOR EACH ROW WHEN (new.kind::text = ANY (ARRAY['config.activate'::character varying, 'reopen'::character varying, 'tenant.erase'::character varying]::text[])) EXECUTE FUNCTION dedup_decided();
 CREATE TRIGGER dedup_dismissed AFTER INSERT ON dedup_action FOR EACH ROW WHEN (new.kind::text = 'dismiss'::text) EXECUTE FUNCTION dedup_decided();
 CREATE TRIGGER dedup_erase_guard BEFORE INSERT ON dedup_action FOR EACH ROW WHEN (new.kind::text = 'tenant.erase'::text AND (new.detail ->> 'state'::text) = 'begun'::text) EXECUTE FUNCTION dedup_erase_guard();
+CREATE TRIGGER dedup_hold_changed AFTER INSERT ON dedup_action FOR EACH ROW WHEN (new.kind::text = 'tenant.hold'::text AND (new.detail ->> 'state'::text) = 'begun'::text OR new.kind::text = 'tenant.release'::text AND (new.detail ->> 'state'::text) = 'done'::text) EXECUTE FUNCTION dedup_decided();
+CREATE TRIGGER dedup_in_order BEFORE INSERT ON dedup_action FOR EACH ROW WHEN ((new.kind::text = ANY (ARRAY['config.activate'::character varying, 'feed.answer'::character varying, 'tenant.hold'::character varying, 'tenant.release'::character varying, 'tenant.reinstate'::character varying]::text[])) AND NOT new.detail ?| '{fromReceipt,moved}'::text[]) EXECUTE FUNCTION dedup_in_order();
 CREATE TRIGGER dedup_reinstated AFTER INSERT ON dedup_action FOR EACH ROW WHEN (new.kind::text = 'tenant.reinstate'::text) EXECUTE FUNCTION dedup_decided();
 CREATE TRIGGER dedup_rejected AFTER INSERT ON dedup_action FOR EACH ROW WHEN (new.kind::text = 'reject'::text) EXECUTE FUNCTION dedup_decided();
 

@@ -32,8 +32,8 @@ func (e *ReplicationError) Error() string {
 }
 
 // Ensure creates the plan's missing topics and checks the settings of all of them.
-// It never alters an existing topic: mismatches are reported with a repair command
-// and are not errors. Settings that the cluster's policy refuses are lowered or left
+// It alters an existing topic only for Plan.RaiseClean: mismatches are reported with
+// a repair command and are not errors. Settings that the cluster's policy refuses are lowered or left
 // out, and noted. After an error the report lists what was already created.
 func Ensure(ctx context.Context, adm *kadm.Client, p Plan) (Report, error) {
 	report, err := p.ensure(ctx, adm)
@@ -70,8 +70,9 @@ func (p *Plan) ensure(ctx context.Context, adm *kadm.Client) (Report, error) {
 	if err := describe(ctx, adm, states); err != nil {
 		return report, err
 	}
+	err = report.raiseClean(ctx, adm, p, states)
 	report.compare(p, states)
-	return report, nil
+	return report, err
 }
 
 // look reports missing topics and mismatches without creating anything.
@@ -93,7 +94,7 @@ func (r *Report) look(ctx context.Context, adm *kadm.Client, p *Plan, states []*
 		r.Settings[t.name] = t.settings
 	}
 	r.compare(p, states)
-	return nil
+	return r.raiseClean(ctx, adm, p, states)
 }
 
 // states looks up the plan's topics. A partial check omits topics that it cannot

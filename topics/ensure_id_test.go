@@ -23,8 +23,12 @@ func TestATopicWithAnIDGetsNoIntakeAndItsOwnRetention(t *testing.T) {
 	plan.Router, err = plan.Router.WithIntake("intake.{raw}")
 	require.NoError(t, err)
 	plan.HasID = func(raw string) bool { return strings.Contains(raw, ".id-") }
-	plan.Create.CleanRetention = 180 * 24 * time.Hour
-	plan.CleanRetentionWithID = 7 * 24 * time.Hour
+	plan.CleanRetentionOf = func(raw string) time.Duration {
+		if plan.HasID(raw) {
+			return 7 * 24 * time.Hour
+		}
+		return 180 * 24 * time.Hour
+	}
 	report, err := topics.Ensure(t.Context(), adm, plan)
 	require.NoError(t, err)
 

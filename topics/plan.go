@@ -64,9 +64,13 @@ type Plan struct {
 	Skip func(raw string) bool
 
 	// HasID, if set, chooses the raw topics of topics.ids. They carry no files, so they need no intake
-	// topic. Their clean topics get CleanRetentionWithID, unless that is zero.
-	HasID                func(raw string) bool
-	CleanRetentionWithID time.Duration
+	// topic.
+	HasID func(raw string) bool
+
+	// CleanRetentionOf, if set, replaces Create.CleanRetention for a raw topic's clean topic. With
+	// RaiseClean, that also holds for an existing one that still has the former default.
+	CleanRetentionOf func(raw string) time.Duration
+	RaiseClean       bool
 }
 
 func (p *Plan) hasID(raw string) bool { return p.HasID != nil && p.HasID(raw) }
@@ -139,18 +143,8 @@ func (p *Plan) wanted(routes []*Route, have *Layout) []*topicState {
 			}
 		}
 	}
-	p.shortenCleanWithID(outputs)
+	p.retainClean(outputs)
 	return append(outputs, inputs...)
-}
-
-// shortenCleanWithID gives CleanRetentionWithID to the new clean topics that get no documents.
-func (p *Plan) shortenCleanWithID(outputs []*topicState) {
-	for _, t := range outputs {
-		getsDocuments := slices.ContainsFunc(t.raw, func(raw string) bool { return !p.hasID(raw) })
-		if t.role == roleClean && !t.present && !getsDocuments && p.CleanRetentionWithID > 0 {
-			t.settings[cfgRetention] = strconv.FormatInt(p.CleanRetentionWithID.Milliseconds(), 10)
-		}
-	}
 }
 
 // outputs returns a route's required outputs, those of the plan's scopes and any

@@ -15,7 +15,7 @@ type Report struct {
 	CheckOnly  bool
 	Pattern    string     // topics.raw
 	Created    []NewTopic // in the order of creation
-	Present    []NewTopic // existing topics, without settings
+	Present    []NewTopic // existing topics, with only the settings that were raised
 	Mismatches []Mismatch
 	Settings   map[string]map[string]string // with CheckOnly: the readable settings by topic
 	Unread     acl.List                     // with Partial: the ACLs missing for a full check
@@ -57,8 +57,10 @@ func (r *Report) Print(w io.Writer) error {
 	if r.CheckOnly {
 		present = "exists       "
 	}
+	raised := "raised       "
 	if r.DryRun {
 		created = "would create "
+		raised = "would raise  "
 	}
 	for _, t := range r.Created {
 		if r.CheckOnly {
@@ -68,6 +70,10 @@ func (r *Report) Print(w io.Writer) error {
 		b.WriteString(created + t.String() + "\n")
 	}
 	for _, t := range r.Present {
+		if len(t.Settings) > 0 {
+			b.WriteString(raised + t.String() + "\n")
+			continue
+		}
 		b.WriteString(present + t.String() + "\n")
 	}
 	if len(r.Created)+len(r.Present) == 0 {

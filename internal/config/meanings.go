@@ -74,7 +74,7 @@ func meanings() map[string]string {
 		"topics.create.partitions":            "Partitions of topics created by `dedup topics ensure`. A clean topic gets as many as its raw topic",
 		"topics.create.replication":           "Replication factor of new topics. Lower it for fewer than three brokers",
 		"topics.create.raw_retention":         "Retention of new raw topics. Must exceed the longest outage you want to survive",
-		"topics.create.clean_retention":       "Retention of new clean topics, at least the raw retention",
+		"topics.create.clean_retention":       "Retention of new clean topics, at least the raw retention. Unless it is set, a topic with a longer window keeps its records for that window",
 		"topics.create.duplicates_retention":  "Retention of new duplicates topics, at least the raw retention",
 		"topics.create.dead_letter_retention": "Retention of new dead-letter topics, at least the raw retention",
 

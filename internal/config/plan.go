@@ -16,23 +16,32 @@ func (c *Config) TopicPlan(router *topics.Router, raw []string) topics.Plan {
 		Principal: c.Kafka.Principal(), Operator: true,
 	}
 	set, err := c.Rules()
-	if err != nil || len(c.Topics.IDs) == 0 { // the command reports an error
+	if err != nil { // the command reports it
 		return plan
 	}
 
-	plan.HasID = func(topic string) bool {
-		_, listed := set.ID(topic)
-		return listed
+	if !c.choosesCleanRetention(set) {
+		least := Default().Topics.Create.CleanRetention // the age of the oldest usable backup
+		plan.CleanRetentionOf = func(topic string) time.Duration {
+			var scope string
+			if fixed, is := router.FixedScope(topic); is {
+				scope = fixed.String()
+			}
+			return max(least, set.LongestWindowOf(topic, scope))
+		}
 	}
-	plan.CleanRetentionWithID = c.cleanRetentionWithID(set)
+	if len(c.Topics.IDs) > 0 {
+		plan.HasID = func(topic string) bool {
+			_, listed := set.ID(topic)
+			return listed
+		}
+	}
 	return plan
 }
 
-// cleanRetentionWithID undoes KeepCleanForWindow, which is for the late corrections of documents.
-func (c *Config) cleanRetentionWithID(set *rules.Set) time.Duration {
-	kept := c.Topics.Create.CleanRetention
-	if _, longest := set.Windows(); c.Preset == rules.PresetHub && kept == longest.Value {
-		return min(kept, Default().Topics.Create.CleanRetention)
-	}
-	return kept
+// choosesCleanRetention reports whether an operator has set it. `dedup init` writes the longest window for a hub.
+func (c *Config) choosesCleanRetention(set *rules.Set) bool {
+	_, longest := set.Windows()
+	writtenByInit := c.Preset == rules.PresetHub && c.Topics.Create.CleanRetention == longest.Value
+	return c.IsSet("topics.create.clean_retention") && !writtenByInit
 }

@@ -38,7 +38,8 @@ func newTopicsEnsure(p *program) *cobra.Command {
 		Use:   "ensure [RAW...]",
 		Short: "create missing topics and check the settings of existing ones",
 		Long: "Creates the named raw topics and their clean, duplicates and dead-letter topics if they are missing.\n" +
-			"Existing raw topics are included without being named. An existing topic is never changed: each\n" +
+			"Existing raw topics are included without being named. A clean topic that keeps 7 days is raised to its\n" +
+			"longest window, unless topics.create.clean_retention is set. No other topic is changed: each\n" +
 			"unsuitable setting is reported with the command that fixes it. Needs kafka.brokers.\n\n" +
 			"A running filter starts a topic once its outputs exist. So the command first activates a new entry of\n" +
 			"topics.ids, for which it needs postgres.url. If the configuration differs from the active rules in\n" +
@@ -67,6 +68,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			}
 			plan := cfg.TopicPlan(router, args)
 			plan.Scopes, plan.DryRun = of, dryRun
+			plan.RaiseClean = true
 			ensure := setup.Ensure{Config: cfg, File: p.file(), AddIDs: p.addIDs, Guard: app.NewGuard(accept, p.note), Progress: p.progress, Note: p.note}
 			report, err := ensure.Run(c.Context(), kadm.NewClient(client), plan)
 			if err != nil && len(report.Created) == 0 {

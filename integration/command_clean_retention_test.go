@@ -1,0 +1,37 @@
+package integration
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+//suite:full
+func TestEnsureRaisesOnlyTheFormerDefaultOfClean(t *testing.T) {
+	t.Parallel()
+	const week, tenDays, longestWindow = "604800000", "864000000", "15552000000"
+	b := newBundle(t, setup{
+		Hub: true, Topics: []string{"as2", "sftp"}, Partitions: 1, NoTopics: true,
+		Kafka: shared.services.KafkaBrokers[0], // without ACLs
+	})
+	b.createTopic(t, b.clean[0], map[string]string{"retention.ms": week})
+	b.createTopic(t, b.clean[1], map[string]string{"retention.ms": tenDays})
+	retention := func(topic string) string {
+		described, err := b.admin.DescribeTopicConfigs(t.Context(), topic)
+		require.NoError(t, err)
+		configs := described[0].Configs
+		return configs[slices.IndexFunc(configs, func(c kadm.Config) bool { return c.Key == "retention.ms" })].MaybeValue()
+	}
+	ensure := append([]string{"topics", "ensure"}, b.raw...)
+
+	require.Regexp(t, "would raise +"+b.clean[0], b.command(t, nil, append(ensure, "--dry-run")...))
+	require.NotContains(t, b.command(t, []string{"DEDUP_TOPICS_CREATE_CLEAN_RETENTION=7d"}, ensure...), "raised")
+	require.Equal(t, week, retention(b.clean[0]))
+
+	require.Regexp(t, "raised +"+b.clean[0], b.command(t, nil, ensure...))
+	until(t, "the broker has the new retention", func(context.Context) (bool, error) { return retention(b.clean[0]) == longestWindow, nil })
+	require.Equal(t, tenDays, retention(b.clean[1]))
+}
