@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 7ffda3b1750eaeeb
+-- functions: 172763dc4592d1bb
 
 -- plan: nothing
 create table dedup_destination (

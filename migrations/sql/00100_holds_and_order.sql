@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: fef033b12dd57b88
+-- functions: 5ecb882567bad10d
 
 -- A legal hold gets its receipt when it begins, because PostgreSQL keeps it even if the archive fails.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

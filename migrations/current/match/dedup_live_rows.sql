@@ -58,7 +58,7 @@ begin
                           from dedup_ledger d
                           where d.h = l.h and d.first_seen_at >= v_from and d.first_seen_at < v_until
                             and d.closed_at is null and d.scope = p_lines[l.nth].scope
-                            and (d.expires_at > p_at or d.expires_at > greatest(
+                            and (d.expires_at > p_at or coalesce(d.window_end, d.expires_at) > greatest(
                                      dedup_window_start(p_lines[l.nth].record_time, p_at), v_oldest))
                             and (d.key = p_lines[l.nth].key
                                  or dedup_same_document(d.key, p_lines[l.nth].key)
