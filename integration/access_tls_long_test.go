@@ -12,7 +12,7 @@ import (
 
 // logLevel matches the log's lines that have one of the levels.
 func logLevel(levels string) *regexp.Regexp {
-	return regexp.MustCompile(`.*"level":"(` + levels + `)".*`)
+	return regexp.MustCompile(`.* level=(` + levels + `) .*`)
 }
 
 // TestConnectionsAge: connections to Kafka and PostgreSQL give way to new ones

@@ -54,7 +54,8 @@ func TestATenantAndABareIDSelectDeliveriesFromBeforeASeparation(t *testing.T) {
 	require.Contains(t, s.shell(t, 0, "dedup explain acme:shop m-4"), "json:m-4")
 	require.Contains(t, s.shell(t, 0, "dedup search --exact m-4"), "json:m-4")
 
-	s.command(t, []string{"DEDUP_POSTGRES_URL=" + s.db.OwnerURL}, "tenant", "erase", "beta", "--live", "--reason", "contract ended")
+	erased := s.shell(t, 1, "DEDUP_POSTGRES_URL='"+s.db.OwnerURL+"' dedup tenant erase beta --live --reason 'contract ended'")
+	require.Contains(t, erased, "the scope "+topics.TopicScope(s.topic).String()+" keeps rows")
 	for name, topic := range map[string]string{"raw": s.topic, "clean": s.output} {
 		require.NotContains(t, s.replayed(t, 0, "all-"+name, "--topic "+topic), "beta:shop json:m-2", "an erased tenant's")
 	}

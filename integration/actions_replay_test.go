@@ -19,16 +19,43 @@ func TestSecondIncidentGetsItsOwnReplay(t *testing.T) {
 	o.feed(t, keyed("acme:x", "1", []byte("a")))
 	require.Zero(t, replay("INC-1").code)
 	o.feed(t, keyed("acme:x", "2", []byte("b")))
-	for _, reason := range []string{"INC-2", "INC-2", "INC-1"} {
+	for _, reason := range []string{"INC-2", "INC-2"} {
 		r := replay(reason)
 		require.Zero(t, r.code, r.stderr)
 		require.Equal(t, "a a b a b", o.cleanValues(t))
 	}
+	again := replay("INC-1")
+	require.Equal(t, 1, again.code, "it would leave b out")
+	require.Contains(t, again.stderr, "--offsets 0:1-1")
+	require.Equal(t, "a a b a b", o.cleanValues(t))
 
 	o.asOwner(t, `update dedup_replay set doc = jsonb_set(doc, '{startedAt}', to_jsonb(now() - interval '1 day'))`)
 	nextDay := replay("INC-1")
 	require.Equal(t, 1, nextDay.code)
 	require.Contains(t, nextDay.stderr, "earlier range")
+}
+
+//suite:full
+func TestAnUnfinishedReplayIsNotStartedAfresh(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
+	o.f = o.start(t, 0)
+	o.feed(t, keyed("acme:x", "1", []byte("a")), keyed("beta:x", "2", []byte("b")))
+	replay := func(args string) result {
+		return o.act(t, append([]string{"replay", "--topic", o.clean[0]}, strings.Fields(args)...)...)
+	}
+	for range 2 { // its own copies are no newer records
+		r := replay("--since 1h --tenant acme --id first")
+		require.Zero(t, r.code, r.stderr)
+	}
+	o.asOwner(t, `update dedup_replay set state = 'running', doc = jsonb_set(doc, '{finished}', 'false')`)
+
+	retyped := replay("--since 2h --tenant acme")
+	require.Equal(t, 1, retyped.code)
+	require.Contains(t, retyped.stderr, "--id first")
+	require.Zero(t, replay("--since 2h --tenant beta").code)
+	require.Zero(t, replay("--since 2h --tenant acme --id second").code)
+	require.Equal(t, "a b a b a", o.cleanValues(t))
 }
 
 //suite:full

@@ -45,10 +45,9 @@ func goLive(term *terminal) {
 
 	item := strings.Fields(term.run("dedup review -o json | grep -o 'raw-ingest.edi/[0-9/]*'"))[0]
 	term.says("Bank account changed", "dedup diff "+item+" archive/3-invoice.xml")
-	term.exits(2, asOwner+"dedup config activate")
-	term.run(asOwner + "dedup config activate --dry-run -c /dev/null")
+	term.says("using ./dedup.yaml", asOwner+"dedup config activate --dry-run")
 
 	term.stop()
 	server := term.background(term.listen, "DEDUP_POSTGRES_URL=postgres://dedup_app@db/dedup dedup serve")
-	require.NoError(t, server.Until(t.Context(), func() bool { return strings.Contains(server.Log(), "not in force") }))
+	require.NoError(t, server.Until(t.Context(), func() bool { return strings.Contains(server.Log(), "using ./dedup.yaml") }))
 }

@@ -29,6 +29,8 @@ type item struct {
 	res     *ledger.Result
 	verdict ledger.Verdict
 	reason  string
+
+	judgedAt time.Time // by PostgreSQL's clock
 }
 
 // observed reports whether the record goes to clean only because its flow is in

@@ -130,7 +130,7 @@ func (cl *classifier) output(it *item) *kgo.Record {
 		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason, Feed: it.reg.Document.Feed,
 		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, DuplicateNumber: it.res.DuplicateNumber,
 		Omit: omits(it.verdict, it.res, it.noPayload, cl.cfg.PayloadCopies), Observed: it.observed(),
-		Facts: topics.FactsOf(it.reg),
+		Facts: topics.FactsOf(it.reg), JudgedAt: it.judgedAt,
 	}
 	if it.reg.TenantFlow != ledger.UnreadableScope {
 		f.Scope = it.reg.TenantFlow

@@ -103,6 +103,7 @@ func (cl *classifier) registerChunk(ctx context.Context, b *batch, from, to int)
 	}
 	copy(b.results[from:to], a.Results) // a ledger may ignore c.Into
 	for i := range items {
+		items[i].judgedAt = a.Now
 		if it := &items[i]; it.res.Orphan { // count now: a redelivery will not report it again
 			cl.m.orphan(it.part.topic)
 		}

@@ -22,6 +22,7 @@ const (
 	HeaderVersionOf   = "dedup-version-of"           // later versions in clean: the dedup-id of the document's first version
 	HeaderStatus      = "dedup-status"               // all outputs: the verdict. In clean it is NEW, RELEASED, DRIFT for a correction, or any in observe mode
 	HeaderOutcome     = "dedup-outcome"              // duplicates: resend if the copy needs no decision, or review if it was held for a person to decide
+	HeaderJudgedAt    = "dedup-judged-at"            // duplicates, dead-letter: the ledger's time of the verdict, by which dedup report counts, in RFC 3339 and UTC
 	HeaderOrigin      = "dedup-origin"               // all outputs: topic/partition/offset of the raw record
 	HeaderTopicID     = "dedup-topic-id"             // duplicates, dead-letter: the raw topic's ID as a UUID, which tells apart topics of the same name
 	HeaderFirstSeenAt = "dedup-first-seen-at"        // clean, duplicates: the start of the window, in RFC 3339 and UTC

@@ -106,6 +106,13 @@ func (w *headerWriter) outcome(f *Decision) {
 	w.text(HeaderOutcome, ledger.OutcomeOf(f.Verdict, f.Reason).String())
 }
 
+// judged, like outcome, comes after the headers that are written only if they fit.
+func (w *headerWriter) judged(f *Decision, last *timeText) {
+	if !f.JudgedAt.IsZero() {
+		w.add(HeaderJudgedAt, len(w.buf), append(w.buf, last.of(f.JudgedAt)...))
+	}
+}
+
 // aliases writes the keys separated by spaces, which keys cannot contain.
 func (w *headerWriter) aliases(keys []ledger.Key) {
 	if len(keys) == 0 {

@@ -30,6 +30,7 @@ type Decision struct {
 	Omit            bool         // write the duplicate without its value
 	Observed        bool         // observe mode: send to clean whatever the verdict
 	Facts           FileFacts
+	JudgedAt        time.Time // the ledger's time of the verdict
 }
 
 // isLaterVersion reports whether the record is a correction with a key that names its document.
@@ -76,6 +77,7 @@ type Builder struct {
 
 	arena                        *Arena
 	cleanWindow, duplicateWindow windowText
+	judgedAt                     timeText
 }
 
 // target is an output topic with its number of partitions.
@@ -202,6 +204,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Verdict == ledger.Seen && !f.hasRow() { // it has no key, and so no first record
 		w := b.rowlessHeaders(in, f, ledger.Seen)
 		w.outcome(f)
+		w.judged(f, &b.judgedAt)
 		return b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	}
 	own, first := in.Topic, ""
@@ -218,7 +221,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	if len(own)+len(first) > room {
 		own = f.Origin.Topic.String()
 	}
-	w := b.newHeaderWriter(in, f, 18, widest(in)+outcomeLength)
+	w := b.newHeaderWriter(in, f, 19, widest(in)+outcomeLength+timeLength)
 	w.text(HeaderKey, f.Key)
 	w.text(HeaderScope, f.Scope)
 	w.text(HeaderStatus, f.Verdict.String())
@@ -244,6 +247,7 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	}
 	w.ifItFits(HeaderEnvelope, f.Envelope, in.Headers)
 	w.outcome(f)
+	w.judged(f, &b.judgedAt)
 	w.facts(&f.Facts)
 	out := b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	if f.Omit {
@@ -260,6 +264,7 @@ func (b *Builder) DeadLetter(in *kgo.Record, f *Decision) *kgo.Record {
 	}
 	w := b.rowlessHeaders(in, f, ledger.Invalid)
 	w.input(in)
+	w.judged(f, &b.judgedAt)
 	return b.record(in, b.dead(f), w.headers)
 }
 
@@ -289,6 +294,7 @@ func (b *Builder) Reference(in *kgo.Record, f *Decision, at time.Time) *kgo.Reco
 	if !at.IsZero() {
 		w.number(HeaderTimestamp, max(RecordTime(in).UnixMilli(), -1))
 	}
+	w.judged(f, &b.judgedAt)
 	out := b.record(&bare, b.dead(f), w.headers)
 	// Use the partition that the full record would have had.
 	out.Partition = Partition(in.Key, in.Partition, b.rawCount, b.dead(f).count)
@@ -300,7 +306,7 @@ func (b *Builder) dead(f *Decision) target {
 }
 
 func (b *Builder) rowlessHeaders(in *kgo.Record, f *Decision, v ledger.Verdict) headerWriter {
-	w := b.newHeaderWriter(in, f, 10, widest(in))
+	w := b.newHeaderWriter(in, f, 11, widest(in)+timeLength)
 	w.optional(HeaderKey, f.Key)
 	w.optional(HeaderScope, f.Scope)
 	w.text(HeaderStatus, v.String())

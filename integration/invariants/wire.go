@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -144,6 +145,9 @@ const (
 // Releases up to 0.9.0 do not write this header. Its two values bound it.
 const outcomeHeader = "dedup-outcome"
 
+// judgedHeader has a fixed length, and is outside maxOurHeaders too.
+const judgedHeader = "dedup-judged-at"
+
 func outcomeFaults(out *Output) []error {
 	if out.Kind != Duplicates {
 		return []error{fmt.Errorf("%s does not belong in %s", outcomeHeader, out.Kind)}
@@ -170,6 +174,14 @@ func headerFaults(o *Observation, out *Output, s *Sent) (faults []error) {
 		if h.Key == outcomeHeader && !seen[h.Key] {
 			seen[h.Key] = true
 			faults = append(faults, outcomeFaults(out)...)
+			continue
+		}
+		if h.Key == judgedHeader && !seen[h.Key] && out.Kind != Clean {
+			seen[h.Key] = true
+			_, err := time.Parse(time.RFC3339, string(h.Value))
+			if err != nil {
+				faults = append(faults, fmt.Errorf("%s: %w", judgedHeader, err))
+			}
 			continue
 		}
 		isFact := out.Kind != DeadLetter && strings.Contains(factHeaders, " "+h.Key+" ")

@@ -77,6 +77,9 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 		}
 	} else {
 		err = s.planReplay(ctx, &r.Replay, sel)
+		if err == nil && q.ID == "" {
+			err = s.refuseOverlap(ctx, &r.Replay, sel)
+		}
 	}
 	if err != nil || q.DryRun || r.Finished {
 		return r, err

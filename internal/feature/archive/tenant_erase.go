@@ -38,6 +38,23 @@ type Erasure struct {
 	RetainedRows int64 `json:"retainedRows"`
 	// ArchivedRows are the online ledger rows that KeepArchive archived first.
 	ArchivedRows int64 `json:"archivedRows"`
+	// SharedScopes keep rows from before `dedup topics separate`, of which some may be the tenant's.
+	SharedScopes []string `json:"sharedScopes,omitempty"`
+	// Untrimmed names each month whose export still repeats the rows that KeepArchive archived, and why.
+	Untrimmed []string `json:"untrimmed,omitempty"`
+}
+
+// Incomplete returns what the erasure has left undone, or nil.
+func (e *Erasure) Incomplete() error {
+	var left []error
+	for _, scope := range e.SharedScopes {
+		left = append(left, fmt.Errorf("the scope %s keeps rows from before its tenants were separated, and the ledger cannot tell which are %s's; "+
+			"`dedup tenant erase %s` erases those of all", scope, e.Tenant, ledger.Tenant(scope)))
+	}
+	for _, month := range e.Untrimmed {
+		left = append(left, fmt.Errorf("an earlier export still has the tenant's rows, until the month is exported again; see `dedup archive verify`. %s", month))
+	}
+	return errors.Join(left...)
 }
 
 // EraseTenant removes a tenant's data. Repeat it after an interruption, or when Object
@@ -135,11 +152,12 @@ func (a *Archive) archiveTenant(ctx context.Context, o *EraseOptions, p *erasure
 			p.result.ArchivedRows += m.Rows[kindLedger]
 		}
 
-		// An export that cannot be read must not stop an erasure. `archive verify` names a lost file, and
-		// the month's next run exports it again.
+		// An export that cannot be read must not stop an erasure.
 		err = p.inventory.trimExports(ctx, month)
 		unreadable := errors.Is(err, errNotTrimmed) || errors.Is(err, errChanged) || errors.Is(err, store.ErrFrozen)
-		if err != nil && !unreadable {
+		if unreadable {
+			p.result.Untrimmed = append(p.result.Untrimmed, fmt.Sprintf("%s: %v", month, err))
+		} else if err != nil {
 			return "", fmt.Errorf("rewriting the export of %s: %w", month, err)
 		}
 	}

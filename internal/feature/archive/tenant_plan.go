@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/core/state"
 	"dedupledger/internal/feature/archive/store"
 )
 
@@ -33,6 +34,10 @@ func (a *Archive) planErasure(ctx context.Context, o *EraseOptions) (*erasurePla
 	}
 	p := &erasurePlan{result: &Erasure{TenantData: *d, KeptArchive: o.KeepArchive}}
 	if err := a.countAtStake(ctx, o, p.result); err != nil {
+		return nil, err
+	}
+	p.result.SharedScopes, err = collect(ctx, a.Conn, pgx.RowTo[string], sharedScopesSQL, o.Tenant)
+	if err != nil {
 		return nil, err
 	}
 	if p.inventory, err = a.openIfUsable(ctx, o.Tenant); err != nil {
@@ -62,6 +67,18 @@ func (a *Archive) planErasure(ctx context.Context, o *EraseOptions) (*erasurePla
 	}
 	return p, a.planArchiving(ctx, o, p)
 }
+
+// sharedScopesSQL lists the scopes that the tenant $1 was separated from, while they have data from before that.
+const sharedScopesSQL = `
+select s.scope
+from (select place::text collate "C" as scope, min(at) as at from dedup_action
+      where scope >= $1 || ':' and scope < $1 || ';' and kind = '` + state.KindSeparate + `' and split_part(place, ':', 1) <> $1
+      group by 1) s
+where exists (select from dedup_ledger d where d.scope = s.scope and d.first_seen_at < s.at)
+   or exists (select from dedup_sighting d where d.scope = s.scope and d.seen_at < s.at)
+   or exists (select from dedup_archive a join dedup_archive_file f using (sequence)
+              where f.tenant = split_part(s.scope, ':', 1) and a.month <= to_char(s.at at time zone 'UTC', 'YYYY-MM'))
+order by 1`
 
 const erasedBeforeSQL = `select exists (select from dedup_tenant where tenant = $1 and erased_at is not null)`
 

@@ -146,8 +146,9 @@ func TestAnExportThatCannotBeRewrittenStopsNoErasure(t *testing.T) {
 	others = slices.DeleteFunc(others, func(name string) bool { return strings.Contains(name, "tenant=acme/") })
 	require.NoError(t, os.Remove(others[0]))
 
-	_, err = f.erase(true)
+	e, err := f.erase(true)
 	require.NoError(t, err)
+	require.ErrorContains(t, e.Incomplete(), string(march))
 	requireLookUp(t, f.searcher(), "hdr:6", 1, "")
 	require.Contains(t, f.problems(), filepath.Base(others[0]))
 

@@ -2,14 +2,17 @@ package app
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/base/pgtimeout"
+	"dedupledger/internal/core/state"
 	"dedupledger/internal/program/command/importer"
 	"dedupledger/internal/program/command/separate"
 	"dedupledger/ledger"
@@ -19,6 +22,14 @@ const keysOfScopeSQL = `
 select key, first_seen_at, expires_at
 from dedup_ledger
 where scope = $1 and closed_at is null and expires_at > now()`
+
+// $2: the new scopes; $3: the old one.
+const separatedSQL = `
+insert into dedup_action (actor, kind, scope, place, reason, detail)
+select $1, '` + state.KindSeparate + `', s.scope, $3::text, $4, jsonb_build_object('topic', $5::text)
+from unnest($2::text[]) s (scope)
+where s.scope <> $3 and not exists (
+    select from dedup_action a where a.scope = s.scope and a.key is null and a.kind = '` + state.KindSeparate + `' and a.place = $3)`
 
 // Separate runs `dedup topics separate`. order has what the import needs besides its file.
 func Separate(ctx context.Context, o *separate.Options, order *importer.Order, log *slog.Logger) (*separate.Report, error) {
@@ -46,7 +57,14 @@ func Separate(ctx context.Context, o *separate.Options, order *importer.Order, l
 		})
 		return err
 	}
-	return separate.Run(ctx, o)
+	report, err := separate.Run(ctx, o)
+	if report == nil || o.DryRun {
+		return report, err
+	}
+	_, auditErr := askLedger(ctx, o.Config, func(ctx context.Context, conn *pgx.Conn) (pgconn.CommandTag, error) {
+		return conn.Exec(ctx, separatedSQL, order.Actor, report.Owners, o.OldScope.String(), order.Reason, o.Topic)
+	})
+	return report, errors.Join(err, auditErr)
 }
 
 func eachLiveKey(ctx context.Context, conn *pgx.Conn, scope string, visit func(separate.Key) error) error {

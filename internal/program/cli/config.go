@@ -120,10 +120,8 @@ func newConfigShow(p *program) *cobra.Command {
 	return c
 }
 
-// explainFlows is explain for a question about a flow. The defaults are nobody's rules, so it
-// reads the local file wherever `dedup run` would.
+// explainFlows is explain for a question about a flow.
 func (p *program) explainFlows() (*config.Effective, error) {
-	p.selectFileOfRun()
 	e, err := p.explain()
 	if err != nil {
 		return nil, err
@@ -137,7 +135,7 @@ func (p *program) explainFlows() (*config.Effective, error) {
 
 // explain loads the configuration for display, requiring no setting.
 func (p *program) explain() (*config.Effective, error) {
-	p.noteLocalFile()
+	p.selectLocalFile()
 	e, warnings, err := config.Explain(p.file(), p.environ)
 	for _, w := range warnings {
 		p.note("warning: %s", w)

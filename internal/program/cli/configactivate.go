@@ -55,9 +55,6 @@ func newConfigActivate(p *program) *cobra.Command {
 			if strings.TrimSpace(o.Reason) == "" {
 				o.Reason = "dedup config activate"
 			}
-			if err := p.refuseUnreadRules(c); err != nil {
-				return err
-			}
 			if o.Config, err = p.loadHub("postgres.url"); err != nil {
 				return err
 			}

@@ -76,7 +76,8 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 		return d.runAlways(c, server, places)
 	}
 	if len(places) == 0 {
-		return d.matching(c, server, q)
+		left := leftInSharedScopes(c.Context(), server, q)
+		return withLeft(c, d.matching(c, server, q), left)
 	}
 	answer, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: places, Reason: d.why(), DryRun: d.dry, ExpectState: d.expect})
 	if err != nil {

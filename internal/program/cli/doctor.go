@@ -59,7 +59,7 @@ func newDoctor(p *program) *cobra.Command {
 				return err
 			}
 			if found = append(unresolved, found...); !drained {
-				found = slices.Concat(found, app.CheckIDs(c.Context(), cfg), p.skippedRules())
+				found = slices.Concat(found, app.CheckIDs(c.Context(), cfg))
 			}
 			return p.printFindings(found, found.Print)
 		},

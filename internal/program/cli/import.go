@@ -44,9 +44,6 @@ func newImport(p *program) *cobra.Command {
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
 		Args:        arguments(oneFile),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := p.refuseUnreadRules(c); err != nil {
-				return err
-			}
 			if c.Flags().Changed("documents") {
 				return p.importDocuments(c, append([]string{documents}, args...), &o)
 			}

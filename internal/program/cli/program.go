@@ -118,14 +118,11 @@ func (p *program) progress(format string, args ...any) {
 }
 
 // load reads the configuration file and the environment. required names the settings the
-// command needs; if empty, it needs all of config.Required. If one is missing and no file is
-// named, it reads the local file.
+// command needs; if empty, it needs all of config.Required. If no file is named, it reads the
+// local one.
 func (p *program) load(required ...string) (*config.Config, error) {
+	p.selectLocalFile()
 	c, warnings, err := config.Load(p.file(), p.environ, required...)
-	if p.fallBackToLocalFile(err) {
-		c, warnings, err = config.Load(localFile, p.environ, required...)
-	}
-	p.noteLocalFile()
 	for _, w := range warnings {
 		p.note("warning: %s", w)
 	}

@@ -92,11 +92,28 @@ func (r *releaseCommand) run(c *cobra.Command, places []string) error {
 	case r.again || r.filter.kind == "invalid" || r.expect != "" && r.expect != client.StateOpen:
 		return usage(c, errors.New("a filter selects only open drifts; --again needs places"))
 	default:
-		if places, err = r.matching(c, q); err != nil {
-			return err
-		}
-		r.expect, r.none = client.StateOpen, "no open drift matches; dedup review --by reason lists the codes"
+		return r.releaseMatching(c, q)
 	}
+	return r.release(c, places)
+}
+
+func (r *releaseCommand) releaseMatching(c *cobra.Command, q url.Values) error {
+	server, err := r.client(c, r.p)
+	if err != nil {
+		return err
+	}
+	q.Set("status", "DRIFT")
+	left := leftInSharedScopes(c.Context(), server, q)
+	places, err := r.matching(c, server, q)
+	if err == nil {
+		r.expect = client.StateOpen
+		r.none = "no open drift matches; dedup review --by reason lists the codes"
+		err = r.release(c, places)
+	}
+	return withLeft(c, err, left)
+}
+
+func (r *releaseCommand) release(c *cobra.Command, places []string) error {
 	r.bulk = r.filter.code != "" || len(places) > 1
 	for some := range slices.Chunk(places, placesPerRequest) {
 		if done := len(r.all.Items); done > 0 {
@@ -110,12 +127,7 @@ func (r *releaseCommand) run(c *cobra.Command, places []string) error {
 }
 
 // matching lists the open drifts of a filter, oldest first.
-func (r *releaseCommand) matching(c *cobra.Command, q url.Values) ([]string, error) {
-	server, err := r.client(c, r.p)
-	if err != nil {
-		return nil, err
-	}
-	q.Set("status", "DRIFT")
+func (r *releaseCommand) matching(c *cobra.Command, server *apiClient, q url.Values) ([]string, error) {
 	items, err := openItems(c.Context(), server, q)
 	switch {
 	case err != nil:

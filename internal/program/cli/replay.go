@@ -42,8 +42,8 @@ func newReplay(p *program) *cobra.Command {
 		Use:   "replay (--topic TOPIC (--since TIME | --offsets RANGE) | --id ID | --list) --reason WHY",
 		Short: "send what was NEW or released in a range of a raw or clean topic again",
 		Long: "Sends each selected record once per --id. The range is fixed at the first start, and the same command\n" +
-			"or --id with --reason resumes after a crash, Ctrl-C or --cancel. Other arguments start afresh, with\n" +
-			"a warning if the topic has an unfinished replay. The exit code is 1 unless every record was judged\n" +
+			"or --id with --reason resumes after a crash, Ctrl-C or --cancel. Other arguments need their own --id if\n" +
+			"they overlap an unfinished replay. The exit code is 1 unless every record was judged\n" +
 			"and the replay is done. Needs the filter's configuration and Kafka ACLs.",
 		Example: "  dedup replay --topic raw-ingest.as2 --since 2026-11-28 --until 2026-11-29 --tenant acme --dry-run\n" +
 			"  dedup replay --topic clean.as2 --since 30d --partner ALPHA:14 --type INVOIC --new-id --reason 'wrong mapping'\n" +
@@ -156,20 +156,20 @@ func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*clien
 			return nil, err
 		}
 	}
-	earlier, err := s.Replays(ctx)
-	if err != nil {
-		return nil, err
-	}
 	started, err := s.StartReplay(ctx, &r.q)
 	if err != nil {
 		return nil, err
 	}
-	r.warnOfUnfinished(started.ID, earlier)
 
 	bar := &replayBar{p: r.p}
 	defer bar.end()
 	switch {
 	case started.Finished:
+		if !r.resume {
+			if err := s.RefuseNewer(ctx, started, r.q.Selection, bar.show); err != nil {
+				return nil, err
+			}
+		}
 		r.repeated = true
 		r.p.note("replay %s was done before, so nothing is sent; another --id, or without one another --reason, sends the records again", started.ID)
 		return actions.View(started), nil

@@ -27,9 +27,10 @@ func newReport(p *program) *cobra.Command {
 		Short: "count messages per tenant, flow, period and outcome",
 		Long: "Shows message counts per scope and period. Each message is counted once, so\n" +
 			"IN = DELIVERED + RESENDS + REVIEW + UNREADABLE. CLEAN is the number of records that the clean\n" +
-			"topics got. --by month adds each month's totals. --by partner ranks the senders of held messages\n" +
-			"and loops instead, the worst first. The range is widened to whole periods: for a ranking, to hours\n" +
-			"if it is at most two days long, otherwise to days. Needs `dedup run` or `dedup serve`.",
+			"topics got. --by month adds each month's totals, and --by tenant sums the range for each tenant.\n" +
+			"--by partner ranks the senders of held messages and loops instead, the worst first. The range is\n" +
+			"widened to whole periods: by tenant or partner, to hours if it is at most two days long, otherwise\n" +
+			"to days. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup report --tenant acme --since 30d --by day -o csv\n  dedup report --by partner --since 7d --limit 10",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
@@ -38,10 +39,11 @@ func newReport(p *program) *cobra.Command {
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
 			}
-			if by != "partner" {
-				q.Set("by", by)
-			} else if isShort(q, time.Now()) {
-				q.Set("by", "hour")
+			if period := periodOf(by, q); period != "" {
+				q.Set("by", period)
+			}
+			if by == "tenant" {
+				list.fetch = fetchTenants
 			}
 			switch {
 			case partner != "":
@@ -67,13 +69,26 @@ func newReport(p *program) *cobra.Command {
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&tenant, "tenant", "", "a `TENANT`, or a glob such as acme-*")
 	c.Flags().StringVar(&flow, "flow", "", "only this `FLOW`")
-	c.Flags().StringVar(&by, "by", "hour", "`hour`, day or month, in UTC; or partner")
+	c.Flags().StringVar(&by, "by", "hour", "`hour`, day or month, in UTC; or tenant or partner")
 	c.Flags().StringVar(&partner, "partner", "", "show this `PARTNER` over time, with its loops")
 	c.Flags().StringVar(&sort, "sort", "", "rank partners by `COUNT`: resends, review, drifts, deadLetters or loops (default: all held)")
 	suggestNames(c, p)
 	span.add(c)
 	limitFlag(c, &list.limit, 0)
 	return c
+}
+
+// periodOf returns the periods in which the server counts, or "" for the default of a ranking.
+func periodOf(by string, q url.Values) string {
+	switch {
+	case by != "partner" && by != "tenant":
+		return by
+	case isShort(q, time.Now()):
+		return "hour"
+	case by == "tenant":
+		return "day"
+	}
+	return ""
 }
 
 // isShort reports whether a query's range has a start and is at most two days long.

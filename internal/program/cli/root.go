@@ -92,7 +92,7 @@ func newRoot(p *program) *cobra.Command {
 	}
 	flags := root.PersistentFlags()
 	flags.SortFlags = false
-	flags.StringVarP(&p.configFile, "config", "c", "", "configuration `FILE` (DEDUP_CONFIG); ./dedup.yaml is used if required settings are missing")
+	flags.StringVarP(&p.configFile, "config", "c", "", "configuration `FILE` (DEDUP_CONFIG); the default is ./dedup.yaml, if it exists")
 	flags.StringVar(&p.server, "server", "", "`URL` of the API for commands marked [H] (DEDUP_SERVER; default: the configuration's http.listen, or "+standardServer+")")
 	flags.StringVar(&p.tokenFile, "token-file", "", "`FILE` containing the API token (DEDUP_TOKEN_FILE)")
 	flags.StringVarP(&p.output, "output", "o", outputTable, "output `FORMAT`: table or json; [H] commands and send also take jsonl and csv, try on files csv, and explain html; topics tail takes table or jsonl")

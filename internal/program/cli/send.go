@@ -130,7 +130,6 @@ func (s *sendCommand) run(c *cobra.Command, names []string) error {
 			return err
 		}
 	}
-	s.selectFileOfRun()
 	if o.Config, err = s.loadHub("kafka.brokers"); err != nil {
 		return err
 	} else if s.watch {

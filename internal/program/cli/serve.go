@@ -30,7 +30,6 @@ func newServe(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p.warnOfRulesUnreadByServe()
 			return p.serve(c.Context(), cfg)
 		},
 	}

@@ -2,9 +2,13 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -84,7 +88,8 @@ func newTenantErase(p *program) *cobra.Command {
 		Use:   "erase TENANT",
 		Short: "delete a tenant's data for good",
 		Long: "Deletes the tenant's ledger rows, sightings, hourly counts, cache entries and archived files, and lists\n" +
-			"what remains. Stop the tenant's traffic first. Safe to repeat. Needs the schema owner, and Redis if in use.",
+			"what remains. It exits with 1 if a scope that the tenant has shared, or an unreadable export, keeps some of its rows.\n" +
+			"Stop the tenant's traffic first. Safe to repeat. Needs the schema owner, and Redis if in use.",
 		Example: "  dedup tenant erase acme --dry-run\n  dedup tenant erase acme --keep-archive --reason 'contract ended'",
 	}
 	c.Flags().BoolVar(&o.KeepArchive, "keep-archive", false, "archive the online rows first, and leave the archived files")
@@ -98,7 +103,7 @@ func newTenantErase(p *program) *cobra.Command {
 			if !o.DryRun {
 				p.warnUnprotected(app.ProtectDecisions(c.Context(), cfg, p.logger(cfg)))
 			}
-			return &erasure{e, remainsOf(e, &cfg.Topics.Create)}, nil
+			return &erasure{e, remainsOf(e, kafkaRetentions(c.Context(), cfg))}, nil
 		}, config.UsesRedis)
 		if err != nil {
 			return err
@@ -114,7 +119,7 @@ func newTenantErase(p *program) *cobra.Command {
 		case e.Rows+e.Sightings+e.HourlyCounts == 0 && e.ArchiveFiles == 0:
 			defer p.note("Nothing would be erased; check the tenant's name.")
 		}
-		return p.print(e, e.write)
+		return errors.Join(p.print(e, e.write), e.Incomplete())
 	})
 }
 
@@ -123,11 +128,28 @@ type erasure struct {
 	Remains []string `json:"remains"`
 }
 
-func remainsOf(e *archive.Erasure, topics *config.Create) []string {
-	d := setting.FormatDuration
+// kafkaRetentions says how long the topics keep a tenant's records. The erasure does not need Kafka.
+func kafkaRetentions(ctx context.Context, cfg *config.Config) string {
+	longest, err := app.LongestRetentions(ctx, cfg)
+	if err != nil {
+		return "unknown: " + err.Error()
+	}
+	var all []string
+	for _, kind := range slices.Sorted(maps.Keys(longest)) {
+		kept := setting.FormatDuration(longest[kind])
+		if longest[kind] == app.KeptForever {
+			kept = "for ever"
+		} else if longest[kind] == app.RetentionUnknown {
+			kept = "unknown (it needs DescribeConfigs)"
+		}
+		all = append(all, kind.String()+" "+kept)
+	}
+	return "the longest: " + strings.Join(all, ", ")
+}
+
+func remainsOf(e *archive.Erasure, retentions string) []string {
 	all := []string{
-		fmt.Sprintf("Kafka records until their retention ends (as configured: raw %s, clean %s, duplicates %s, dead-letter %s)",
-			d(topics.RawRetention), d(topics.CleanRetention), d(topics.DuplicatesRetention), d(topics.DeadLetterRetention)),
+		"Kafka records until their retention ends (" + retentions + ")",
 		fmt.Sprintf("%d audit events with their keys and reasons, also those of rejections, the records of releases and replays, scope names and backups", e.Actions),
 	}
 	switch {

@@ -78,7 +78,7 @@ func (s *separateCommand) run(c *cobra.Command, args []string) (err error) {
 	if err := s.parse(args[0]); err != nil {
 		return usage(c, err)
 	}
-	if err := cmp.Or(checkReason(c, s.reason, o.DryRun), s.refuseUnreadRules(c)); err != nil {
+	if err := checkReason(c, s.reason, o.DryRun); err != nil {
 		return err
 	}
 	if o.Config, err = s.loadHub("kafka.brokers", "postgres.url"); err != nil {

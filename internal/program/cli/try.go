@@ -167,11 +167,7 @@ func (t *tryCommand) loadWithFlags(required string) error {
 		return err
 	}
 	t.environ = slices.Concat(t.environ, flags.Environ())
-	if t.against != "" && t.skipsLocalFile() { // the defaults are nobody's current rules
-		t.progress("using ./%s", localFile)
-		t.configFile = localFile
-	}
-	t.cfg, err = t.loadHub(required)
+	t.cfg, err = t.loadForTrial(required)
 	problems, _ := errors.AsType[setting.Problems](err)
 	if len(problems) == 1 && problems.Incomplete() {
 		return errors.New("give the brokers with --kafka, or a configuration with --config")

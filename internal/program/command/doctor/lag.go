@@ -24,6 +24,7 @@ type Backlog struct {
 	Scope     string        // of that record; "" if unknown
 	Retention time.Duration // of the topic; 0: unknown
 	Caveat    string        // how the topic can lose records earlier; "" if it cannot
+	Stalled   []Partition   // by a producer's open transaction
 }
 
 // lossCaveat names the topic settings that can remove records before retention.ms.
@@ -73,6 +74,15 @@ func AskBacklog(ctx context.Context, adm *kadm.Client, ps []Partition, r *topics
 			b.Records, b.Behind = b.Records+n, b.Behind+1
 		}
 	}
+	stalled, err := stalledPartitions(ctx, adm, ps)
+	if err != nil {
+		return nil, err
+	}
+	for i := range stalled {
+		b := byTopic[stalled[i].Topic]
+		b.Stalled = append(b.Stalled, stalled[i])
+	}
+
 	out := make([]Backlog, 0, len(all))
 	for _, b := range all {
 		if b.Behind > 0 {
@@ -149,6 +159,11 @@ func (b *Backlog) firstTimed(ctx context.Context, adm *kadm.Client, ps []Partiti
 // JudgeBacklog compares lag with retention.
 func JudgeBacklog(all []Backlog) (fs Findings) {
 	for _, b := range all {
+		fs = append(fs, judgeStalled(b.Stalled)...)
+		if b.Behind == 0 && len(b.Stalled) > 0 {
+			continue
+		}
+
 		left := "retention unknown"
 		if b.Caveat != "" {
 			left = "records are kept for " + days(b.Retention) + b.Caveat

@@ -63,6 +63,8 @@ type Report struct {
 	Resent    []string    `json:"resent"`
 	Obsolete  []string    `json:"obsolete"`
 	Undecided []Undecided `json:"undecided"`
+
+	Owners []string `json:"-"` // the scopes that the records name
 }
 
 // Undecided is a held record that needs a person.
@@ -111,6 +113,9 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 		return nil, err
 	}
 	s.report.Scopes = len(s.scopes)
+	for scope := range s.scopes {
+		s.report.Owners = append(s.report.Owners, scope.String())
+	}
 	err := s.resendHeld(ctx)
 	return &s.report, err
 }

@@ -1,0 +1,105 @@
+package actions
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dedupledger/client"
+	"dedupledger/internal/core/state"
+)
+
+// refuseOverlap stops a new replay that could send what an unfinished one has sent, or will send.
+// Its operator has most likely mistyped the command that resumes that one.
+func (s *Service) refuseOverlap(ctx context.Context, r *state.Replay, sel *selection) error {
+	snap, err := s.cfg.Store.Snapshot(ctx, state.Query{Replays: true})
+	if err != nil {
+		return err
+	}
+	for i := range snap.Replays {
+		other := &snap.Replays[i]
+		if other.Finished || other.TopicID != r.TopicID || !rangesMeet(other.Ranges, r.Ranges) || !filtersMeet(other.Selected(), r.Selected()) {
+			continue
+		}
+		if theirs, err := parseSelection(other.Selected(), s.cfg.Router); err == nil && theirs.to == sel.to && timesMeet(theirs, sel) {
+			return refuse(client.CodeActionConflict, "replay %[1]s is unfinished, and this one would send some of its records again. "+
+				"Resume it with dedup replay --id %[1]s --reason WHY, or give this one its own ID", other.ID)
+		}
+	}
+	return nil
+}
+
+func rangesMeet(some, others []state.Range) bool {
+	return slices.ContainsFunc(some, func(a state.Range) bool {
+		return slices.ContainsFunc(others, func(b state.Range) bool { return a.Partition == b.Partition && a.From < b.To && b.From < a.To })
+	})
+}
+
+func timesMeet(a, b *selection) bool {
+	return (a.until.IsZero() || b.since.Before(a.until)) && (b.until.IsZero() || a.since.Before(b.until))
+}
+
+// filtersMeet is false only if one filter has two different plain values.
+func filtersMeet(a, b *client.ReplaySelection) bool {
+	meet := func(x, y string) bool { return x == "" || y == "" || x == y || strings.ContainsAny(x+y, "*?[{") }
+	return meet(a.Tenant, b.Tenant) && meet(a.Flow, b.Flow) && meet(a.Key, b.Key) && meet(a.Partner, b.Partner) && meet(a.Type, b.Type)
+}
+
+// RefuseNewer fails if a selection, typed again, has records to send that lie beyond its finished replay.
+func (s *Service) RefuseNewer(ctx context.Context, done *state.ReplayStatus, typed client.ReplaySelection, progress func(*client.Replay)) error {
+	if len(typed.Offsets) > 0 {
+		return nil
+	}
+	endMoved := typed.Until != done.Selection.Until // as by --until 10m
+	if endMoved {
+		typed.Since = done.Selection.Until
+	}
+	sel, err := parseSelection(&typed, s.cfg.Router)
+	if err != nil {
+		return err
+	}
+	rest := &state.ReplayStatus{Replay: state.Replay{ID: done.ID, TopicID: done.TopicID, Selection: typed, StartedAt: time.Now().UTC()}}
+	rest.Ranges, err = s.committed(ctx, typed.Topic, sel.since)
+	if err != nil {
+		return err
+	}
+
+	instead := "--since " + typed.Since
+	if !endMoved {
+		rest.Ranges = beyond(rest.Ranges, done.Ranges)
+		instead = "--offsets " + offsetsOf(rest.Ranges) + " in place of the times"
+	}
+	if !slices.ContainsFunc(rest.Ranges, unread) {
+		return nil
+	}
+	counted, err := s.CountReplay(ctx, rest, progress)
+	if err != nil || counted.Counts.New+counted.Counts.Released == 0 {
+		return err
+	}
+	return refuse(client.CodeActionConflict, "replay %s is done, but the selection now has newer records: %d. Nothing was sent. To send only those, give another ID and %s",
+		done.ID, counted.Counts.New+counted.Counts.Released, instead)
+}
+
+// beyond returns the parts of ranges that follow those of an earlier replay.
+func beyond(ranges, earlier []state.Range) (rest []state.Range) {
+	for _, r := range ranges {
+		if n := slices.IndexFunc(earlier, func(e state.Range) bool { return e.Partition == r.Partition }); n >= 0 {
+			r.From = max(r.From, earlier[n].To)
+			r.Next = r.From
+		}
+		if r.From < r.To {
+			rest = append(rest, r)
+		}
+	}
+	return rest
+}
+
+func offsetsOf(ranges []state.Range) string {
+	all := make([]string, len(ranges))
+	for i, r := range ranges {
+		all[i] = fmt.Sprintf("%d:%d-%d", r.Partition, r.From, r.To-1)
+	}
+	return strings.Join(all, ",")
+}
