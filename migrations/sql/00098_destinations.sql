@@ -1,5 +1,4 @@
 -- +goose Up
--- functions: 172763dc4592d1bb
 
 -- plan: nothing
 create table dedup_destination (

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 5ecb882567bad10d
+-- functions: 48dfa8e1b717b737
 
 -- A legal hold gets its receipt when it begins, because PostgreSQL keeps it even if the archive fails.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

@@ -35,15 +35,21 @@ begin
         select q.id from dedup_releases(p_scope, p_key, p_first) q
         union all
         -- The release that has made this row, if it is an equal file's and is still queued.
-        select q.id from original d, dedup_resend q
-        where d.origin_client = 'release' and q.doc->>'kind' = 'release' and q.state = 'queued'
-          and d.document_kind = 'file.copy' and (q.doc->>'scope', q.doc->>'rowKey') = (p_scope, p_key)
+        select q.id
+        from original d,
+             lateral (select q.id, q.doc from dedup_resend q
+                      where d.origin_client = 'release' and d.document_kind = 'file.copy' and q.state = 'queued'
+                      offset 0) q
+        where (q.doc->>'kind', q.doc->>'scope', q.doc->>'rowKey') = ('release', p_scope, p_key)
         union all
         -- Any other release that has made this row. It names the row that held its copy, so find it by its address.
-        select q.id from original d, dedup_resend q
-        where d.origin_client = 'release' and q.doc->>'kind' = 'release' and q.state <> 'failed'
-          and d.document_kind is distinct from 'file.copy'
-          and q.doc->>'sha256' = encode(d.payload_sha256, 'hex')
+        select q.id
+        from original d,
+             lateral (select q.id, q.state, q.doc from dedup_resend q
+                      where d.origin_client = 'release' and d.document_kind is distinct from 'file.copy'
+                        and q.doc->>'sha256' = encode(d.payload_sha256, 'hex')
+                      offset 0) q
+        where q.doc->>'kind' = 'release' and q.state <> 'failed'
           and d.origin_attempt = right(
               concat_ws('/', q.doc#>>'{raw,topic}', q.doc#>>'{raw,partition}', q.doc#>>'{raw,offset}'), 200)
     ), sent as (

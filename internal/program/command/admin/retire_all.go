@@ -16,6 +16,7 @@ type inventory struct {
 	existing map[ledger.TopicID]string
 	ids      map[string]ledger.TopicID
 	states   []ledger.PartitionState
+	searched map[ledger.TopicID]*findings // by searchTogether, until a plan takes them
 }
 
 func (s *Stores) takeInventory(ctx context.Context) (in *inventory, err error) {
@@ -79,6 +80,10 @@ func (s *Stores) planAll(ctx context.Context, in *inventory, r Retirement) (*pla
 	all := &plan{}
 	replaced, err := s.replacedTopics(ctx, all, in)
 	if err != nil {
+		return nil, err
+	}
+
+	if err := s.searchTogether(ctx, in, replaced); err != nil {
 		return nil, err
 	}
 

@@ -37,6 +37,7 @@ func (l outputLogs) topics() []string { return slices.Sorted(maps.Keys(l.ends)) 
 type findings struct {
 	outcomes map[int32]*outcome
 	logs     outputLogs
+	reach    int64 // see reachOf
 	searched int64 // offsets from the end of each log
 	feeders  []*feeder
 	mirror   *mirror // nil unless the topic has a successor that lacks positions
@@ -61,6 +62,25 @@ func (s *Stores) search(ctx context.Context, own []ledger.PartitionState, in *in
 
 // searchOnce returns a *behindError if the outputs are newer than the ledger.
 func (s *Stores) searchOnce(ctx context.Context, own []ledger.PartitionState, in *inventory, keep int) (f *findings, err error) {
+	id := own[0].Partition.Topic
+	f = in.searched[id]
+	delete(in.searched, id)
+	if f == nil {
+		if f, err = s.prepareSearch(ctx, own, in, keep); err != nil {
+			return nil, err
+		}
+		if err := s.searchOutputs(ctx, f); err != nil {
+			return nil, err
+		}
+	}
+	if err := f.requireCurrentLedger(); err != nil {
+		return nil, err
+	}
+	return f, s.matchMirror(ctx, f)
+}
+
+// prepareSearch returns the findings before any output is read.
+func (s *Stores) prepareSearch(ctx context.Context, own []ledger.PartitionState, in *inventory, keep int) (f *findings, err error) {
 	f = &findings{}
 	f.mirror, err = s.findMirror(ctx, own, in, keep)
 	if err != nil {
@@ -78,16 +98,11 @@ func (s *Stores) searchOnce(ctx context.Context, own []ledger.PartitionState, in
 	if err != nil {
 		return nil, err
 	}
-	if err := s.noteSpread(ctx, f); err != nil {
+	f.reach, err = s.reachOf(ctx, f.mirror, f.logs)
+	if err != nil {
 		return nil, err
 	}
-	if err := s.searchOutputs(ctx, f); err != nil {
-		return nil, err
-	}
-	if err := f.requireCurrentLedger(); err != nil {
-		return nil, err
-	}
-	return f, s.matchMirror(ctx, f)
+	return f, s.noteSpread(ctx, f)
 }
 
 func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, in *inventory, m *mirror) (outcomes map[int32]*outcome, err error) {
@@ -153,28 +168,6 @@ func (s *Stores) wasByKey(ctx context.Context, c *outcome, logs outputLogs) (boo
 	return found && first.Offset < until, err
 }
 
-// searchOutputs finds the outputs of a deleted topic by their headers, because stored
-// output offsets mean nothing on a mirror. It reads backwards from the log ends in
-// growing windows until every outcome is known or the logs are exhausted.
-func (s *Stores) searchOutputs(ctx context.Context, f *findings) error {
-	reach, err := s.reachOf(ctx, f.mirror, f.logs)
-	if err != nil {
-		return err
-	}
-	each := s.withProgress("searching the output topics", f.add)
-	for done, depth := int64(0), searchWindow+reach; ; done, depth = depth, 4*depth {
-		ranges := f.logs.window(done, depth)
-		// The first round also shows whether a mirror lags.
-		if done > 0 && f.complete() || len(ranges) == 0 {
-			return nil
-		}
-		if err := s.readOutputs(ctx, ranges, each); err != nil {
-			return err
-		}
-		f.searched = depth
-	}
-}
-
 // reachOf returns how far from their ends the output partitions can have outputs of the mirrored
 // records. An output has its record's timestamp, so none lies before the first that is as late.
 func (s *Stores) reachOf(ctx context.Context, m *mirror, logs outputLogs) (reach int64, err error) {
@@ -215,21 +208,20 @@ func (s *Stores) firstTimestamp(ctx context.Context, partitions []*copies) (mill
 	return millis, nil
 }
 
-func (f *findings) add(rec *kgo.Record) {
-	o, err := topics.ReadOutput(rec)
+func (f *findings) add(rec *kgo.Record, o *topics.Output) {
 	c := f.outcomes[o.Origin.Partition]
-	if err != nil || c == nil {
+	if c == nil || f.logs.ends[rec.Topic] == nil {
 		return
 	}
-	at, ours := c.add(&o, rec.Partition)
+	at, ours := c.add(o, rec.Partition)
 	if !ours {
-		f.mirror.addOther(rec, &o)
+		f.mirror.addOther(rec, o)
 		return
 	}
-	c.notePlace(rec, &o, at)
-	f.mirror.addOutput(rec, &o, c, 0, at)
+	c.notePlace(rec, o, at)
+	f.mirror.addOutput(rec, o, c, 0, at)
 	for _, feeder := range f.feeders {
-		feeder.add(rec, &o)
+		feeder.add(rec, o)
 	}
 }
 

@@ -21,6 +21,14 @@ with recursive s(scope, till) as (
     union all
     select (select min(d.scope) from dedup_hour d where d.scope > s.scope and d.scope < s.till), s.till from s where s.scope is not null)`
 
+// handledScopes does the same for dedup_handled, which has no index by time.
+const handledScopes = `,
+handled(scope, till) as (
+    select (select min(d.scope) from dedup_handled d where d.scope >= t.since and d.scope < t.till), t.till
+    from (select n || ':', n || ';' from unnest($1::text[]) n union all select '', '~' where $1 is null) t(since, till)
+    union all
+    select (select min(d.scope) from dedup_handled d where d.scope > s.scope and d.scope < s.till), s.till from handled s where s.scope is not null)`
+
 // ByTime is always true. It lets a statement use the index on the time of dedup_hour or dedup_day.
 const ByTime = `status like '%'`
 
@@ -35,7 +43,7 @@ func countsOf(unit, since, till string) string {
 
 // $1: tenants, null is all; $2: flow, null is any; $3: hour, day or month; $4, $5: time
 // range. Cursor: $6 time, $7 scope. Open items are neither purged nor archived, so they need no count.
-var hoursSQL = countedScopes + `
+var hoursSQL = countedScopes + handledScopes + `
 select x.at, x.scope, ` + talliesSQL + `,
        coalesce(sum(x.unknown) > 0, false), coalesce($3 = 'hour' and bool_or(x.whole_day), false),
        coalesce(sum(x.requests), 0)::bigint, coalesce(sum(x.observed), 0)::bigint, ` + sums("count", "open released dismissed equal release redrive replay rejected") + `
@@ -43,7 +51,8 @@ from (select date_trunc($3, d.hour, 'UTC') as at, d.* from (
       select ` + hourColumns + `, d.requests, d.observed, d.whole_day from ` + countsOf("hour", "$4", "$5") + `
       union all
       select d.*, 0, 0, 0, 0, 0, 0, false from (
-          select d.hour, d.scope, d.kind, d.count from dedup_handled d where d.hour >= $4 and d.hour < $5 and ` + ofTenants("$1") + `
+          select d.* from handled s, lateral (
+              select d.hour, d.scope, d.kind, d.count from dedup_handled d where d.scope = s.scope and d.hour >= $4 and d.hour < $5 offset 0) d
           union all
           select d.seen_at, split_part(d.scope, ':', 1) || ':' || d.flow, 'open', 1 from dedup_sighting d
           where d.state = 'open' and d.status = 'DRIFT' and d.seen_at >= $4 and d.seen_at < $5 and ` + ofTenants("$1") + `) d) d
@@ -98,12 +107,9 @@ func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours
 		if err != nil {
 			return err
 		}
-		from := micro(g.Since)
-		var at any
-		if g.begun {
-			from, at = micro(g.At), micro(g.At)
-		}
-		answer.Items, err = collect(ctx, s, readHour, hoursSQL, names, OrNull(q.Flow), string(by), from, micro(g.Till), at, g.key(0), g.limit+1)
+		page := hoursPage{pager: g, snapshot: s, names: names, flow: q.Flow, by: by}
+		err = page.fill(ctx)
+		answer.Items = page.items
 		answer.Items, answer.Next = cut(g, answer.Items, func(last *ledger.Hour) string { return g.next(last.At, last.Scope) })
 		answer.Searched = ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}
 		return err

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -81,23 +82,59 @@ func (r *Reader) Partners(ctx context.Context, q *review.PartnersQuery) (*review
 		if sums.bounds, err = boundsOf(micro(g.Since), micro(g.Till), by); err != nil {
 			return err
 		}
-		summed, err := sums.count(ctx, s, r.KeepPerKey)
+		ranked, err := r.rank(ctx, s, sums, g)
 		if err != nil {
 			return err
 		}
-		ranked := slices.Collect(maps.Values(sums.all))
-		review.Rank(ranked, q.Sort)
-		from := int(min(max(g.At, 0), int64(len(ranked)))) // the cursor holds a rank
-		to := min(from+g.limit, len(ranked))
-		if answer.Items, answer.Total = ranked[from:to], len(ranked); to < len(ranked) {
+		answer.Total = len(ranked.partners)
+		from := int(min(max(g.At, 0), int64(answer.Total))) // the cursor holds a rank
+		to := min(from+g.limit, answer.Total)
+		if to < answer.Total {
 			answer.Next = g.next(micro(int64(to)))
+			r.rankings.keep(ranked)
 		}
-		return sums.addSummedPeriods(ctx, s, summed, answer.Items)
+		answer.Items = sums.only(ranked.partners[from:to])
+		return sums.addSummedPeriods(ctx, s, ranked.summed, answer.Items)
 	})
 	if err != nil {
 		return nil, err
 	}
 	return answer, nil
+}
+
+// rank returns the ranking that the previous page has kept, or else makes it.
+func (r *Reader) rank(ctx context.Context, s snapshot, sums *partnerSums, g *pager) (*ranking, error) {
+	args, err := filterArgs(ctx, s, &sums.q.Filter, micro(g.Since), micro(g.Till))
+	if err != nil {
+		return nil, err
+	}
+	of, err := json.Marshal([]any{g.Of, g.Now, sums.q.Threshold, args}) // args has the tenants that the caller may see
+	if err != nil {
+		return nil, err
+	}
+	if kept := r.rankings.take(string(of)); kept != nil {
+		return kept, nil
+	}
+
+	summed, err := sums.count(ctx, s, args, r.KeepPerKey)
+	if err != nil {
+		return nil, err
+	}
+	ranked := &ranking{of: string(of), partners: slices.Collect(maps.Values(sums.all)), summed: summed}
+	review.Rank(ranked.partners, sums.q.Sort)
+	return ranked, nil
+}
+
+// only goes on with copies of one page's partners, and returns them.
+func (p *partnerSums) only(page []*review.PartnerStats) (copies []*review.PartnerStats) {
+	clear(p.all)
+	for _, ranked := range page {
+		stats := p.of(ranked.Tenant, ranked.Partner)
+		*stats = *ranked
+		stats.Periods = slices.Clone(ranked.Periods)
+		copies = append(copies, stats)
+	}
+	return copies
 }
 
 func boundsOf(since, until time.Time, by ledger.By) ([]time.Time, error) {
@@ -113,12 +150,8 @@ func boundsOf(since, until time.Time, by ledger.By) ([]time.Time, error) {
 }
 
 // count finds the totals of all partners. It returns the parameters of partnerSumsSQL.
-func (p *partnerSums) count(ctx context.Context, s snapshot, keep int) (summed []any, err error) {
+func (p *partnerSums) count(ctx context.Context, s snapshot, args []any, keep int) (summed []any, err error) {
 	f, span, hourly := &p.q.Filter, p.span(), p.by == ledger.ByHour
-	args, err := filterArgs(ctx, s, f, span.Since, span.Until)
-	if err != nil {
-		return nil, err
-	}
 	c := unsummed(span)
 	if f.Verdict == 0 && f.Reason == "" && !strings.HasPrefix(f.Partner, review.FlowPartner) { // the sums cannot be filtered by these
 		if c, err = coverageOf(ctx, s, span, hourly); err != nil {

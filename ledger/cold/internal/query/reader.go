@@ -30,6 +30,8 @@ type Reader struct {
 	WrapTx func(pgx.Tx) pgx.Tx
 	// Budget, if set, paces quick searches while a filter has a backlog.
 	Budget *rate.Limiter
+
+	rankings rankings
 }
 
 // codeCanceled is the SQLSTATE of a statement timeout.
