@@ -135,7 +135,7 @@ func (g *Gate) continues(ctx context.Context, h *Home) (proven bool, err error) 
 		return false, refuse("its original filters %s in the group %s, and these settings have another group or other topics", filtered[0].Name, filtered[0].Group)
 	}
 	if running, err := g.Store.FilteredBy(ctx, g.Group); err != nil || running {
-		return running, err // the filter of an earlier release has taken over
+		return running, err // a filter has taken over
 	}
 	group, err := g.Kafka.Group(ctx)
 	if err != nil {

@@ -93,7 +93,6 @@ func (s *server) feedAnswers(ctx context.Context, in *answersInput) (*output[cli
 	if problem != nil {
 		return nil, problem
 	}
-	// By default, an older client gets no answer that it would take for a wide one.
 	q := &review.AnswersQuery{Tenants: tenants, Flow: in.Flow, WideOnly: in.Show == "wide", Forgotten: in.Show == "forgotten", Page: in.page()}
 	page, err := s.cfg.Console.Feeds.Answers(ctx, q)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // Replaced are key rules that were active before. The ledger stores them inside the active
-// rules, so a receipt restores both, and older releases ignore them.
+// rules, so a receipt restores both.
 type Replaced struct {
 	// The ledger has the rules in full, or from key version 7 as a Diff. Its base is the next newer
 	// set with the same Tenant, or else the active rules. History resolves both into entries.

@@ -1,6 +1,5 @@
 -- Trigger function: gives each audit event of a decision that must survive a restore a row in
--- dedup_decision, in the same transaction. It thus covers the commands of older releases
--- too. Runs with the owner's privileges.
+-- dedup_decision, in the same transaction. Runs with the owner's privileges.
 -- Only the owner may call it.
 create or replace function dedup_decided() returns trigger
 language plpgsql volatile security definer

@@ -1,6 +1,6 @@
 -- Trigger for DRIFT events that are about to open a review item. It opens none if the reason
 -- says so, or if the row has an item for the same payload, whatever became of that. As a
--- trigger it also covers recovery and the functions of earlier releases. All writers hold
+-- trigger it also covers recovery. All writers hold
 -- the scope lock.
 --
 -- An item that cannot be released does not stand in for a Kafka record: one from the API, an observed one,

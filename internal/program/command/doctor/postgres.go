@@ -149,7 +149,7 @@ func (s *Server) judgeIndexes(fs *Findings) {
 			"version %s has a bug in BRIN bloom indexes: a search by payload hash can miss rows of an open month", s.Version)
 	}
 	if s.SharedPayloadTree {
-		fs.add(Warn, areaPostgres, "once all processes are upgraded, run dedup months ensure as the schema owner", "every month has the payload B-tree of an older release: it slows registration and enlarges the WAL")
+		fs.add(Warn, areaPostgres, "run dedup months ensure as the schema owner", "every month has the payload B-tree of an older release: it slows registration and enlarges the WAL")
 	}
 }
 
