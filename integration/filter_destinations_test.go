@@ -16,6 +16,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/core/acl"
 	"dedupledger/internal/dev/devservices"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
@@ -214,6 +215,8 @@ func TestTopicsThatSharedAFlowAreSeparated(t *testing.T) {
 
 	require.Equal(t, "SEEN SEEN SEEN NEW", f.verdictsOfPlain(t, f.shipping, orderOf(1, 5), orderOf(2, 5), orderOf(3, 6), orderOf(4, 5)))
 	require.Equal(t, "SEEN SEEN SEEN NEW", f.verdictsOfPlain(t, f.billing, orderOf(1, 5), orderOf(2, 5), orderOf(3, 5), orderOf(4, 5)))
+	version := f.outputsOf(t, f.billing, orderOf(3, 6))
+	require.NotEqual(t, ledger.ReasonRepeated, version[len(version)-1].Reason, "only shipping has got that version")
 	require.Equal(t, []string{"1", "3", "2", "4"}, f.keysIn(t, f.clean[0]))
 	require.Equal(t, []string{"2", "3", "1", "4"}, f.keysIn(t, f.clean[1]))
 	require.NotContains(t, f.command(t, nil, "doctor"), "had their IDs first")

@@ -18,6 +18,7 @@ import (
 // the filter itself misses none of them.
 var forOperators = map[string]bool{
 	"SELECT on dedup_ledger_v": true, "SELECT on dedup_action": true, "INSERT on dedup_action": true,
+	"UPDATE on dedup_secret": true, // dedup token secret --renew
 }
 
 // granted are the rights that dedup_app has by name, as `dedup migrate up` gave

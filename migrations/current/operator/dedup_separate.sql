@@ -65,6 +65,15 @@ begin
               and (d.scope, d.first_seen_at) <> ((w.old).scope, (w.old).first_seen_at))
     )
     select count(*) into v_moved from closed;
+
+    -- Later versions follow their topic. Otherwise the other side would hold them as delivered.
+    update dedup_sighting s set scope = x.scope from unnest(p_flows, p_scopes) x (flow, scope)
+    where s.scope = x.flow and s.origin_topic = any(v_ids)
+      and (s.state = 'released' or s.reason = 'correction' or s.delivered_as is not null);
+    update dedup_resend r set doc = jsonb_set(r.doc, '{scope}', to_jsonb(x.scope))
+    from unnest(p_flows, p_scopes) x (flow, scope)
+    where r.doc->>'scope' = x.flow and r.doc->>'kind' = 'release' and r.doc#>>'{raw,topic}' = any(p_topics);
+
     return v_moved;
 end
 $$;
