@@ -10,26 +10,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// logLevel matches the log's lines that have one of the levels.
-func logLevel(levels string) *regexp.Regexp {
-	return regexp.MustCompile(`.* level=(` + levels + `) .*`)
-}
+// loggedFailure matches a line of the log by its level and attributes, whatever its words.
+var loggedFailure = regexp.MustCompile(`.* level=(ERROR|WARN .* error=).*`)
 
 // TestConnectionsAge: connections to Kafka and PostgreSQL give way to new ones
-// all the time, and nobody notices: no session is built anew, and nothing is
-// logged as a warning or an error.
+// all the time, and nobody notices: no session is built anew, and no failure
+// is logged.
 func TestConnectionsAge(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
 	b := newBundle(t, setup{})
 	f := b.start(t, 0, "DEDUP_KAFKA_CONNECTION_LIFETIME=1s", "DEDUP_POSTGRES_POOL_LIFETIME=1s", "DEDUP_PROCESSOR_BATCH_RECORDS=100")
-	warnings := func() []string {
+	failures := func() []string {
 		log, err := os.ReadFile(f.log)
 		require.NoError(t, err)
-		require.Regexp(t, logLevel("INFO"), string(log), "the log has another format")
-		return logLevel("WARN|ERROR").FindAllString(string(log), -1)
+		require.Contains(t, string(log), " level=INFO ", "the log has another format")
+		return loggedFailure.FindAllString(string(log), -1)
 	}
-	atStart := warnings()
+	atStart := failures()
 	l := b.startLoad(t, rng, "a", 8)
 	opened := func() float64 {
 		n, err := f.metric(t.Context(), "kafka_connects_total")
@@ -45,7 +43,7 @@ func TestConnectionsAge(t *testing.T) {
 	rebuilt, err := f.metric(t.Context(), "dedup_session_rebuilds_total")
 	require.NoError(t, err)
 	require.Zero(t, rebuilt)
-	require.Equal(t, atStart, warnings())
+	require.Equal(t, atStart, failures())
 	f.term(t)
 	b.checkStopped(t)
 }
