@@ -57,7 +57,9 @@ func TestABacklogUnderTheLedgerClockHoldsNoMessageUnseen(t *testing.T) {
 	o := operate(t, newBundle(t, setup{Partitions: 1, Flows: ledgerClockRule, Unprepared: true}), true)
 	raw := o.raw[0]
 	since := time.Now().Add(-4 * time.Hour)
-	at := func(minutes time.Duration) *kgo.Record { return o.report(1, 0, since.Add(minutes*time.Minute)) }
+	at := func(minutes int) *kgo.Record {
+		return o.report(1, 0, since.Add(time.Duration(minutes)*time.Minute))
+	}
 	o.sendPlain(t, raw, at(0), at(9), at(60), at(61), at(120))
 	o.f = o.start(t, 0, oneSession)
 	o.outputsOf(t, raw)

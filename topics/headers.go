@@ -87,9 +87,9 @@ func Last(headers []kgo.RecordHeader, name string) (value []byte, ok bool) {
 
 // LastExact is like Last, but prefers the last header whose name has the same case.
 func LastExact(headers []kgo.RecordHeader, name string) (value []byte, ok bool) {
-	for i := len(headers) - 1; i >= 0; i-- {
-		if headers[i].Key == name {
-			return headers[i].Value, true
+	for _, h := range slices.Backward(headers) {
+		if h.Key == name {
+			return h.Value, true
 		}
 	}
 	return Last(headers, name)

@@ -139,7 +139,7 @@ topics:
 
 	for _, c := range []struct {
 		rec         *kgo.Record
-		days        time.Duration
+		days        int
 		recordClock bool
 	}{
 		{recordOf("raw-ingest.plain", "acme:as2", "x", "dedup-key=as2:1"), 30, false},
@@ -151,7 +151,7 @@ topics:
 	} {
 		r := e.Registration(c.rec, ledger.Origin{})
 		name := fmt.Sprintf("%s %s %s", c.rec.Topic, c.rec.Key, c.rec.Headers[0].Value)
-		require.Equal(t, c.days*setting.Day, r.Keys[0].Window, name)
+		require.Equal(t, time.Duration(c.days)*setting.Day, r.Keys[0].Window, name)
 		require.Equal(t, c.recordClock, r.RecordClock, name)
 	}
 }

@@ -15,7 +15,7 @@ func TestCleanOutlastsTheWindowsOfItsTopic(t *testing.T) {
 	t.Parallel()
 	const listed = "topics: {ids: {raw-ingest.a: dedup-key}}\n"
 	const fixed = "topics: {scopes: {raw-ingest.a: 'acme:a'}}\n"
-	for text, days := range map[string]time.Duration{
+	for text, days := range map[string]int{
 		"preset: hub\n":          180,
 		"preset: hub\n" + listed: 30,
 		listed:                   30,
@@ -38,6 +38,6 @@ func TestCleanOutlastsTheWindowsOfItsTopic(t *testing.T) {
 			require.Nil(t, plan.CleanRetentionOf, "the setting stands")
 			continue
 		}
-		require.Equal(t, days*setting.Day, plan.CleanRetentionOf("raw-ingest.a"), text)
+		require.Equal(t, time.Duration(days)*setting.Day, plan.CleanRetentionOf("raw-ingest.a"), text)
 	}
 }

@@ -27,8 +27,8 @@ func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.Drain
 	}
 	out := &ledger.DrainAnswer{Now: d.now.UTC(), States: make([]ledger.Drained, len(rows)), Entries: make([]ledger.CacheEntry, len(rows))}
 	for i := range rows {
-		out.States[i] = ledger.Drained(d.states[i])
-		out.Entries[i] = d.cacheEntry(i, rows[i].CacheEntry) //nolint:gosec // 1 to 3
+		out.States[i] = ledger.Drained(d.states[i]) //nolint:gosec // 1 to 3
+		out.Entries[i] = d.cacheEntry(i, rows[i].CacheEntry)
 	}
 	return out, nil
 }

@@ -40,24 +40,28 @@ var (
 	OpenItemsSQL  = openItemsSQL
 )
 
-// withPlans returns a copy of r that appends the plans of each transaction to plans.
-func withPlans(r query.Reader, plans *[]string) *query.Reader {
+// withPlans returns a copy of a reader that appends the plans of each transaction to plans.
+func withPlans(of *query.Reader, plans *[]string) *query.Reader {
+	r := &query.Reader{
+		Pool: of.Pool, Timeout: of.Timeout, KeepPerKey: of.KeepPerKey, LatestPages: of.LatestPages,
+		QuickSearch: of.QuickSearch, Classify: of.Classify, Budget: of.Budget,
+	}
 	r.WrapTx = func(tx pgx.Tx) pgx.Tx {
 		*plans = append(*plans, "")
 		return explaining{tx, plans}
 	}
-	return &r
+	return r
 }
 
 // ExplainAt returns the plans of At's three lookups: review items, by key and by date.
 func (l *Ledger) ExplainAt(ctx context.Context, q *ledger.AtQuery) (reviews, keys, scans string, err error) {
 	var byKey, byDate []string
-	if _, err := withPlans(*l.search, &byKey).At(ctx, q); err != nil {
+	if _, err := withPlans(l.search, &byKey).At(ctx, q); err != nil {
 		return "", "", "", err
 	}
 	keyless := *q
 	keyless.Keys = nil
-	if _, err := withPlans(*l.search, &byDate).At(ctx, &keyless); err != nil {
+	if _, err := withPlans(l.search, &byDate).At(ctx, &keyless); err != nil {
 		return "", "", "", err
 	}
 	return byKey[0], byKey[1], strings.Join(byDate[1:], ""), nil
@@ -66,35 +70,35 @@ func (l *Ledger) ExplainAt(ctx context.Context, q *ledger.AtQuery) (reviews, key
 // ExplainRegistrations runs the query and returns its plans.
 func (l *Ledger) ExplainRegistrations(ctx context.Context, q *ledger.RegistrationsQuery) (string, error) {
 	var plans []string
-	_, err := withPlans(*l.search, &plans).Registrations(ctx, q)
+	_, err := withPlans(l.search, &plans).Registrations(ctx, q)
 	return strings.Join(plans, ""), err
 }
 
 // ExplainRecordEvents runs the query and returns its plans.
 func (l *Ledger) ExplainRecordEvents(ctx context.Context, q *ledger.RecordEventsQuery) (string, error) {
 	var plans []string
-	_, err := withPlans(*l.search, &plans).RecordEvents(ctx, q)
+	_, err := withPlans(l.search, &plans).RecordEvents(ctx, q)
 	return strings.Join(plans, ""), err
 }
 
 // ExplainLoops runs the query and returns its plans.
 func (l *Ledger) ExplainLoops(ctx context.Context, q *ledger.LoopsQuery) (string, error) {
 	var plans []string
-	_, err := withPlans(*l.search, &plans).Loops(ctx, q)
+	_, err := withPlans(l.search, &plans).Loops(ctx, q)
 	return strings.Join(plans, ""), err
 }
 
 // ExplainHistory runs the query and returns its plans.
 func (l *Ledger) ExplainHistory(ctx context.Context, q *ledger.HistoryQuery) (string, error) {
 	var plans []string
-	_, err := withPlans(*l.search, &plans).History(ctx, q)
+	_, err := withPlans(l.search, &plans).History(ctx, q)
 	return strings.Join(plans, ""), err
 }
 
 // ExplainStretch runs the query and returns its plans.
 func (l *Ledger) ExplainStretch(ctx context.Context, in ledger.PageRange, scopes []string) (string, error) {
 	var plans []string
-	_, err := withPlans(*l.primary, &plans).CacheEntriesIn(ctx, in, scopes)
+	_, err := withPlans(l.primary, &plans).CacheEntriesIn(ctx, in, scopes)
 	return strings.Join(plans, ""), err
 }
 

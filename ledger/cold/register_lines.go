@@ -34,7 +34,6 @@ type chunk struct {
 	aliases  []keyRef // in the order of registrations
 	scope    []int32  // per registration, 1-based into scopes; 0: INVALID
 	advance  []int32  // per registration, 1-based into advances; 0: not from Kafka
-
 }
 
 // keyRef is one key of a registration.

@@ -25,7 +25,8 @@ func TestPrintedSequencesParse(t *testing.T) {
 			drawn[s.operation.name]++
 		}
 	}
-	require.Len(t, drawn, len(operations()))
+	require.NotContains(t, drawn, "no-receipts", "it is no default, so only written sequences have it")
+	require.Len(t, drawn, len(operations())-1)
 	require.Equal(t, 100, drawn[preset])
 	for _, text := range []string{"fly", "send", "send acme/keyed 0", "send acme/keyed1 -1", "reset", "backup twice", "failover new backup"} {
 		_, err := parseSequence(operations(), text)

@@ -22,13 +22,14 @@ func TestDocumentedCommands(t *testing.T) {
 	intake, operator := acl.Prefix("intake."), acl.Named("dedup-operator")
 	splitGroup := acl.Member("dedup-ledger-split")[:1] // the filter's prefix covers its transactional IDs
 	receipts := acl.Output(operator)[:2]               // Read and Write
+	samples := acl.Tail([]acl.Name{raw})
 	for _, c := range []struct {
 		who    string
 		rights acl.List
 	}{
 		{"User:dedup", slices.Concat(acl.Filter([]acl.Name{raw}, outputs, "dedup-ledger"), receipts)},
 		{"User:dedup", slices.Concat(acl.Split(intake, raw), splitGroup)},
-		{"User:dedup-topics", acl.Ensure(slices.Concat([]acl.Name{raw}, outputs, []acl.Name{intake, operator}))},
+		{"User:dedup-topics", slices.Concat(acl.Ensure([]acl.Name{raw}), samples, acl.Ensure(append(outputs, intake, operator)))},
 	} {
 		block := "```sh\n"
 		for _, line := range (acl.Principal{Name: c.who, Bootstrap: "kafka:9092"}).Commands(c.rights) {
@@ -45,7 +46,7 @@ func TestDocumentedRows(t *testing.T) {
 	require.NoError(t, err)
 	one := []acl.Name{acl.Named("duplicates")}
 	for row, rights := range map[string]acl.List{
-		"| `dedup topics ensure` | every topic it may make | %s |":                               acl.Ensure(one),
+		"| `dedup topics ensure`, `dedup config activate` | every topic it may make | %s |":      acl.Ensure(one),
 		"| `dedup topics check` | every topic it looks for, missing ones too | %s |":             acl.Check(one),
 		"| `dedup doctor` | those of the filter; topics `raw-ingest.*` | %s |":                   acl.Doctor(one),
 		"| `dedup serve` | topics `raw-ingest.*`, `clean.*`, `duplicates`, `dead-letter` | %s |": acl.Serve(one),

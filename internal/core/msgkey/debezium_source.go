@@ -26,8 +26,15 @@ func (x *jsonIndex) hasPosition(event jsonPlace) bool {
 
 // failoverFields can also differ when a change with a GTID comes again from another server's binlog.
 var failoverFields = slices.Concat(restartFields, ignored{
-	{"source", "server_id"}, {"source", "file"}, {"source", "pos"}, {"source", "row"}, {"source", "thread"}, {"source", "query"},
-	{"source", "ts_ms"}, {"source", "ts_us"}, {"source", "ts_ns"},
+	{"source", "server_id"},
+	{"source", "file"},
+	{"source", "pos"},
+	{"source", "row"},
+	{"source", "thread"},
+	{"source", "query"},
+	{"source", "ts_ms"},
+	{"source", "ts_us"},
+	{"source", "ts_ns"},
 })
 
 // gtidOf returns the GTID of a change as it is written, or nil. That of a snapshot only says where

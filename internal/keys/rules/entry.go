@@ -149,8 +149,12 @@ func (e Entry) Members() []Member {
 		window = setting.FormatDuration(e.Window)
 	}
 	all := []Member{
-		{"id", e.ID.String()}, {"tenant", string(e.Tenant)}, {"flow", e.Flow},
-		{"window", window}, {"window_clock", e.WindowClock}, {"clean", e.Clean},
+		{"id", e.ID.String()},
+		{"tenant", string(e.Tenant)},
+		{"flow", e.Flow},
+		{"window", window},
+		{"window_clock", e.WindowClock},
+		{"clean", e.Clean},
 	}
 	return slices.DeleteFunc(all, func(m Member) bool { return m.Value == "" })
 }

@@ -137,9 +137,10 @@ func kafkaRetentions(ctx context.Context, cfg *config.Config) string {
 	var all []string
 	for _, kind := range slices.Sorted(maps.Keys(longest)) {
 		kept := setting.FormatDuration(longest[kind])
-		if longest[kind] == app.KeptForever {
+		switch longest[kind] {
+		case app.KeptForever:
 			kept = "for ever"
-		} else if longest[kind] == app.RetentionUnknown {
+		case app.RetentionUnknown:
 			kept = "unknown (it needs DescribeConfigs)"
 		}
 		all = append(all, kind.String()+" "+kept)

@@ -20,7 +20,7 @@ func (s *separateCommand) runOwnIDs(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	action := ledger.Action{Actor: actor, Kind: "topics.separate", Target: o.Topic, Reason: s.reason, Detail: map[string]any{"ownIds": true}}
+	action := ledger.Action{Actor: actor, Kind: "separate.own_ids", Target: o.Topic, Reason: s.reason, Detail: map[string]any{"ownIds": true}}
 
 	bar := newStepBar(s.program)
 	o.Progress = bar.showIfSlow

@@ -24,7 +24,7 @@ func TestAChangeStreamIsRecognised(t *testing.T) {
 	var records []*kgo.Record
 	for sent := range 2 { // the connector restarts
 		for lsn, door := range []string{"shut", "open", "shut"} {
-			records = append(records, record(0, "1", fmt.Sprintf(`{"op":"u","after":{"door":%q},"source":{"lsn":%d},"ts_ms":%d}`, door, lsn, sent)))
+			records = append(records, record(0, "1", fmt.Sprintf(`{"op":"u","after":{"door":%q},"source":{"lsn":%d},"ts_ms":%d}`, door, lsn+1, sent)))
 		}
 		records = append(records, record(0, "1", fmt.Sprintf(`{"op":"d","source":{"lsn":9},"ts_ms":%d}`, sent)), nullValue("1"))
 	}
