@@ -228,10 +228,7 @@ func (h *feedHub) clerkRound(shops []*shop) {
 			}
 			h.answerForContent(s, asked, answer)
 		case choice == 3 && (s.answer != "" || len(s.own) > 0):
-			_, err := h.api.ForgetAnswer(h.t.Context(), &client.ForgetRequest{Feed: s.feed, Reason: "unsure"})
-			require.NoError(h.t, err)
-			s.answer = ""
-			clear(s.own)
+			h.forgetAnswers(s)
 		case asked.open && !s.empty:
 			asked.open = false
 			released = append(released, asked.output["dedup-origin"])
@@ -250,7 +247,23 @@ func (h *feedHub) clerkRound(shops []*shop) {
 	}
 }
 
+func (h *feedHub) forgetAnswers(s *shop) {
+	_, err := h.api.ForgetAnswer(h.t.Context(), &client.ForgetRequest{Feed: s.feed, Reason: "unsure"})
+	require.NoError(h.t, err)
+	s.answer = ""
+	clear(s.own)
+}
+
+// forgetOpposite is what a clerk must do before giving a closed item the opposite answer.
+func (h *feedHub) forgetOpposite(s *shop, asked *upload, answer string) {
+	opposes := func(given string) bool { return given != "" && given != answer }
+	if !asked.open && (opposes(s.answer) || opposes(s.own[asked.contents])) {
+		h.forgetAnswers(s)
+	}
+}
+
 func (h *feedHub) answerFor(s *shop, asked *upload, answer string) {
+	h.forgetOpposite(s, asked, answer)
 	done := h.answer(asked.output, answer)
 	require.Equal(h.t, s.answer, done.Before)
 	if answer != s.answer {
@@ -267,6 +280,7 @@ func (h *feedHub) answerForContent(s *shop, asked *upload, answer string) {
 		return
 	}
 
+	h.forgetOpposite(s, asked, answer)
 	done := h.answerContent(place, answer)
 	require.Equal(h.t, s.own[asked.contents], done.Before)
 	s.withdrawn = s.withdrawn || done.Before != ""

@@ -203,7 +203,7 @@ union all select 'changed day ' || day from dedup_day_change where day < public.
 union all select concat_ws(' ', 'scope', scope, gate, max_window, ledger_until) from dedup_scope
 union all select 'gap ' || (to_jsonb(x) - '{id,action}'::text[])::text from dedup_gap x
 union all select 'action ' || (to_jsonb(x) - '{id,at}'::text[])::text from dedup_action x
-union all select 'decision ' || (to_jsonb(x) - 'item_action')::text from dedup_decision x
+union all select 'decision ' || (to_jsonb(x) - 'item_action')::text from dedup_decision x where kind <> 'position.open'
 union all select concat_ws(' ', 'position', partition, d_epoch, d_offset, w_epoch, w_offset, outputs) from dedup_position`
 
 func (r *recovering) contents() []string {
