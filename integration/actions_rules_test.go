@@ -59,7 +59,8 @@ func TestActionsAfterARuleChange(t *testing.T) {
 	require.Contains(t, o.act(t, "redrive", redriven[0].Place, "--dry-run").stderr, "0 of 1 records can be sent")
 	require.Equal(t, []string{"NEW", "DRIFT", "NEW"}, []string{redriven[0].Verdict, redriven[1].Verdict, redriven[101].Verdict})
 	o.awaitSQL(t, `select count(*) = 102 from dedup_sighting where state = 'redriven'`)
-	require.Equal(t, counts, actDone[client.Replay](t, o, replay("--since", "1h", "--id", "all")...).Counts, "the range is fixed")
+	o.refused(t, "newer records: 101", replay("--since", "1h", "--id", "all")...)
+	require.Equal(t, counts, actDone[client.Replay](t, o, "replay", "--id", "all").Counts, "the range is fixed")
 
 	o.awaitSQL(t, `select state <> 'running' from dedup_replay where id = 'api'`)
 	require.Equal(t, client.ReplayDone, o.f.asked(t, "/v1/replays/api")["state"])

@@ -110,7 +110,6 @@ func TestStatusPageOutlastsPostgresWithoutRedis(t *testing.T) {
 	t.Parallel()
 	pg := ownPostgres(t)
 	f := newBundle(t, setup{Postgres: pg}).serve(t, "DEDUP_REDIS_ADDRS=", "DEDUP_REDIS_USERNAME=", "DEDUP_REDIS_PASSWORD=", "DEDUP_KAFKA_BROKERS=")
-	f.awaitLog(t, "reverse proxy")
 	require.NoError(t, pg.Stop(t.Context()))
 	f.awaitMetric(t, "dedup_ledger_blocked_seconds", nil, func(s float64) bool { return s > 0 })
 	for path, says := range map[string]string{"/readyz": `"redis":"not configured"`, "/v1/status": "no answer for"} {

@@ -2,12 +2,16 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/invariants"
 )
 
 // payments returns four events of each of two tenants, who number them alike. Each names its tenant in
@@ -29,8 +33,13 @@ func payments(inKey bool) (records []*kgo.Record) {
 // awaitCounts waits until clean has n records, and duplicates has held.
 func (s *shop) awaitCounts(t *testing.T, clean string, n, held int) {
 	t.Helper()
-	until(t, "the outputs in "+clean, func(context.Context) (bool, error) {
-		return len(s.committedIn(t, clean, s.duplicates)) >= n+held, nil
+	until(t, "the outputs in "+clean, func(ctx context.Context) (bool, error) {
+		// The client remembers for seconds that a topic was missing.
+		records, err := invariants.ReadCommitted(ctx, s.brokers, s.admin, clean, s.duplicates)
+		if errors.Is(err, kerr.UnknownTopicOrPartition) {
+			return false, nil
+		}
+		return len(records) >= n+held, err
 	})
 	require.Len(t, s.committedIn(t, clean), n)
 }
