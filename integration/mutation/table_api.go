@@ -16,7 +16,7 @@ var apiControls = []control{
 	return answer, err`,
 			`	t.cfg.Observe(TierCold, time.Since(start), err)
 	if err == nil && t.cfg.Hot != nil {
-		facts := FactsOf(chunk.Registrations, answer.Results)
+		facts := CacheEntriesOf(chunk.Registrations, answer.Results)
 		told, _ := t.cfg.Hot.PutEntries(ctx, Clock{Postgres: answer.Now, Local: start}, facts)
 		for i := range answer.Results {
 			for _, w := range told {
