@@ -235,7 +235,7 @@ func TestOnlyTheFilteredDatabaseWritesReceipts(t *testing.T) {
 	o.putBack(t, pg, backup) // for the command, a copy: no filter has seen it
 	require.Contains(t, o.erase(t, "beta").stderr, "restore")
 	require.Contains(t, o.try(t, nil, "doctor").stdout, "tenant.erase")
-	require.Len(t, o.committed(t, o.topic), 2, "the first rules, and the erasure of acme")
+	require.Len(t, o.committed(t, o.topic), 3, "the first rules, the first position, and the erasure of acme")
 
 	o.putBack(t, pg, backup)
 	o.start(t, 0, oneSession)
