@@ -38,6 +38,7 @@ func goLive(term *terminal) {
 	term.await("1 delivered, 2 resent, 1 sent to review", "dedup report --tenant birch --by month")
 	term.drained()
 	term.follow("dedup report")
+	term.says("birch", "dedup report --by tenant")
 	require.NotContains(t, term.follow("dedup doctor"), "no traffic")
 	require.NoError(t, watcher.Terminate(t.Context()))
 	require.NotContains(t, watcher.Log(), "WARN")

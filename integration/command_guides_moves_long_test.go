@@ -103,7 +103,7 @@ func (term *terminal) moveTenant() {
 	term.stop()
 	term.run("dedup tenant export acme --reason move")
 	term.write("dedup.yaml", strings.Replace(term.read("dedup.yaml"), "/dedup", "/second", 1))
-	term.run("createdb -U me second && dedup migrate up")
+	term.run("createdb -U me second && dedup migrate up --skip-indexes && dedup migrate up")
 	term.run("dedup import acme-export --reason move")
 	term.ready(term.background(term.listen, "dedup serve"))
 	term.says("SEEN", "dedup split inbox/2-batch.edi --out parts && dedup check --document $(ls parts/* | head -1) --scope acme:as2")

@@ -4,6 +4,7 @@ package integration
 
 import (
 	"compress/gzip"
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -161,11 +162,23 @@ func (b *bundle) produceBatches(t *testing.T, batches []dumpedBatch) {
 			require.NoError(t, transactions.BeginTransaction())
 			require.NoError(t, transactions.ProduceSync(t.Context(), records...).FirstErr())
 			require.NoError(t, transactions.EndTransaction(t.Context(), kgo.TryCommit))
+			b.awaitMarker(t, records[len(records)-1])
 		} else {
 			require.NoError(t, b.client.ProduceSync(t.Context(), records...).FirstErr())
 		}
 		require.Equal(t, batch.Records[0].Offset, records[0].Offset, batch.Topic)
 	}
+}
+
+// awaitMarker waits for the commit marker that follows a transaction's last record. The broker writes
+// it after its answer, so a further record could take its offset.
+func (b *bundle) awaitMarker(t *testing.T, last *kgo.Record) {
+	t.Helper()
+	until(t, "the commit marker in "+last.Topic, func(ctx context.Context) (bool, error) {
+		ends, err := b.admin.ListEndOffsets(ctx, last.Topic)
+		end, _ := ends.Lookup(last.Topic, last.Partition)
+		return end.Offset > last.Offset+1, err
+	})
 }
 
 func (r dumpedRecord) record(topic string) *kgo.Record {

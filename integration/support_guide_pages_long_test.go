@@ -111,6 +111,7 @@ var notFollowed = regexp.MustCompile(strings.Join([]string{
 	`^dedup topics separate|--reason 'separate the tenants'$`, // command_tenants_test.go runs them from their page
 	`^(helm|kubectl) `,                  // TestChartOnAnAPIServer has no kubelet, so it runs their equivalents
 	`^connect-mirror-maker|site lost'$`, // TestSiteLossWithMirrorMaker
+	`^dedup topics retire --recover$`,   // TestADeletedRawTopicWithExpiredOutputsWaitsForAnOperator
 	`^docker `,                          // make long-docker
 	`^(make|npm|go install|dedup demo)`, // .ci/run
 	`^go test .* -bench `,               // the methods of the measurements
