@@ -210,6 +210,7 @@ func TestAFirstEntryAfterARestoreKeepsTheReplacedKeys(t *testing.T) {
 
 			o.putBack(t, pg, backup)
 			o.edit(t, "topics:\n", fmt.Sprintf("topics:\n  ids:\n    %s: /id\n", o.raw[onShop]))
+			activate(t, o) // a filter would not, because a receipt tells it that the topic was filtered
 			o.f = o.start(t, 0, oneSession)
 			require.Equal(t, "SEEN", o.verdictsOn(t, onShop, resent()))
 			o.f.term(t)
