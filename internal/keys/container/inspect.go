@@ -65,6 +65,8 @@ type Contents struct {
 	Companions *Companions
 	// Several means that the package has several documents. Code then says whether it can be split.
 	Several bool
+	// HasLinks means that a ZIP or tar has a link, which counts from key version 9.
+	HasLinks bool
 }
 
 // Inspect opens all wrappers of a value, also inside each other. header may be nil.

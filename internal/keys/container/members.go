@@ -11,12 +11,27 @@ import (
 const appleDouble = "\x00\x05\x16\x07"
 
 // visitMembers adds the files of a ZIP or tar.
-func (w *walker) visitMembers(members []Item, depth int) {
+func (w *walker) visitMembers(files *archiveFiles, depth int) msgkey.Code {
+	var members []archived
+	for _, entry := range files.all {
+		if entry.target == "" {
+			members = append(members, entry)
+			continue
+		}
+		copies, code := w.followSymlink(files, entry)
+		if code != "" {
+			return code
+		}
+		members = append(members, copies...)
+	}
+
 	for _, member := range members {
-		if w.budget.version < msgkey.Version7 || !hasPrefix(member.Content, appleDouble) {
-			w.visit(member, nil, depth)
+		isAttributes := w.budget.version >= msgkey.Version7 && hasPrefix(member.content, appleDouble)
+		if len(member.content) > 0 && !isAttributes && !w.isSystemFile(member.name) {
+			w.visit(Item{Name: member.name, Content: member.content, Packed: true}, nil, depth)
 		}
 	}
+	return ""
 }
 
 // isSystemFile recognizes what macOS and Windows add to a folder.

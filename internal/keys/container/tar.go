@@ -51,15 +51,14 @@ func (w *walker) openTar(value []byte, depth int) msgkey.Code {
 		return msgkey.ContainerTooComplex
 	}
 
-	var members []Item
+	var files archiveFiles
 	in := bytes.NewReader(value)
 	archive := tar.NewReader(in)
 	for {
 		read := len(value) - in.Len()
 		entry, err := archive.Next()
 		if errors.Is(err, io.EOF) && endsTar(value, read) {
-			w.visitMembers(members, depth)
-			return ""
+			return w.visitMembers(&files, depth)
 		}
 		if err != nil && !errors.Is(err, tar.ErrInsecurePath) { // no name is used as a path
 			return msgkey.TarBroken
@@ -71,11 +70,16 @@ func (w *walker) openTar(value []byte, depth int) msgkey.Code {
 		w.filesLeft--
 
 		content, code := w.budget.untar(entry, archive)
+		switch {
+		case entry.Typeflag == tar.TypeLink && w.followsLinks():
+			code = w.addHardLink(&files, entry.Name, entry.Linkname)
+		case entry.Typeflag == tar.TypeSymlink && w.followsLinks():
+			files.addSymlink(entry.Name, entry.Linkname)
+		default:
+			files.add(archived{name: entry.Name, content: content})
+		}
 		if code != "" {
 			return code
-		}
-		if len(content) > 0 && !w.isSystemFile(entry.Name) {
-			members = append(members, Item{Name: entry.Name, Content: content, Packed: true})
 		}
 	}
 }

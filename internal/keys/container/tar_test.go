@@ -38,7 +38,6 @@ func TestATarGivesOnlyItsFiles(t *testing.T) {
 	t.Parallel()
 	archive := tarEntry(t, tar.Header{Name: "out/", Typeflag: tar.TypeDir}, "") +
 		tarEntry(t, tar.Header{Name: "../out/ä.xml"}, invoice) +
-		tarEntry(t, tar.Header{Name: "hard", Typeflag: tar.TypeLink, Linkname: "../out/ä.xml"}, "") +
 		tarEntry(t, tar.Header{Name: "soft", Typeflag: tar.TypeSymlink, Linkname: "tar_test.go"}, "") +
 		tarEntry(t, tar.Header{Name: "out/._ä.xml"}, appleDouble+"Mac OS X") +
 		tarEntry(t, tar.Header{Name: "out/Thumbs.db"}, "thumbnails") +

@@ -64,7 +64,7 @@ func (r Reader) walk(o *Outer) Contents {
 	w.visit(root, header, 0)
 	if len(w.Items) == 0 {
 		root.Code = msgkey.EmptyPayload
-		return Contents{Items: []Item{root}}
+		return Contents{Items: []Item{root}, HasLinks: w.HasLinks}
 	}
 	if w.encrypted {
 		w.markCiphertext()

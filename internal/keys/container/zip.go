@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"io/fs"
 	"slices"
 
 	"dedupledger/internal/core/msgkey"
@@ -62,7 +63,7 @@ func (w *walker) openZIP(value []byte, depth int) msgkey.Code {
 		return msgkey.ZipBroken
 	}
 
-	var members []Item
+	var files archiveFiles
 	for _, file := range archive.File {
 		isEmpty := file.UncompressedSize64 == 0 && file.CRC32 == 0 // as a folder is
 		if isEmpty || w.isSystemFile(file.Name) {
@@ -73,11 +74,13 @@ func (w *walker) openZIP(value []byte, depth int) msgkey.Code {
 		if code != "" {
 			return code
 		}
-		members = append(members, Item{Name: file.Name, Content: content, Packed: true})
+		if file.Mode()&fs.ModeSymlink != 0 && w.followsLinks() {
+			files.addSymlink(file.Name, string(content))
+		} else {
+			files.add(archived{name: file.Name, content: content})
+		}
 	}
-
-	w.visitMembers(members, depth)
-	return ""
+	return w.visitMembers(&files, depth)
 }
 
 // isOfficeFile recognizes Office Open XML and OpenDocument.
