@@ -61,6 +61,8 @@ type Positions interface {
 	// MarkRemoved stores whether the group has stopped consuming a partition, and raises its
 	// committed offset to that of s, unless the fencing token has changed.
 	MarkRemoved(ctx context.Context, s *ledger.PartitionState, removed bool) error
+	// BlockRemoved stores why a partition that nobody consumes needs an operator.
+	BlockRemoved(ctx context.Context, s *ledger.PartitionState, reason, why string) error
 	// LockedScopes maps those of the scopes that are locked to their lock holders.
 	LockedScopes(ctx context.Context, scopes []string) (map[string]string, error)
 }

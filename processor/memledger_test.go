@@ -324,6 +324,10 @@ func (*memLedger) PartitionStates(context.Context) ([]ledger.PartitionState, err
 
 func (*memLedger) MarkRemoved(context.Context, *ledger.PartitionState, bool) error { return nil }
 
+func (*memLedger) BlockRemoved(context.Context, *ledger.PartitionState, string, string) error {
+	return nil
+}
+
 func (*memLedger) LockedScopes(context.Context, []string) (map[string]string, error) {
 	return map[string]string{}, nil
 }

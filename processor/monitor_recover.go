@@ -172,6 +172,5 @@ func (gm *groupMonitor) awaitRetirement(ctx context.Context, row *ledger.Partiti
 		return nil
 	}
 	gm.log.Error("records that could be resends wait for an operator", "topic", row.Topic, "partition", row.Partition.Partition, "why", why)
-	_, err := gm.cfg.Ledger.Positions.Block(ctx, row.Partition, row.Token, blockedPredecessor, why)
-	return err
+	return gm.cfg.Ledger.Positions.BlockRemoved(ctx, row, blockedPredecessor, why)
 }

@@ -29,3 +29,16 @@ func (l *Ledger) MarkRemoved(ctx context.Context, s *ledger.PartitionState, remo
 	}
 	return nil
 }
+
+// No session fences such a position, so it keeps its timeline after a promotion.
+const blockRemovedSQL = `
+update dedup_position p set held = $4, held_why = $5, held_claim = p.claim
+where p.topic_id = $1 and p.partition = $2 and p.claim = $3`
+
+// BlockRemoved stores why a partition that nobody consumes needs an operator. It does nothing if the
+// fencing token has changed since s was read.
+func (l *Ledger) BlockRemoved(ctx context.Context, s *ledger.PartitionState, reason, why string) error {
+	what := fmt.Sprintf("recording why partition %s is blocked", s.Partition)
+	_, err := l.exec(ctx, what, blockRemovedSQL, uuid.UUID(s.Partition.Topic), s.Partition.Partition, uuid.UUID(s.Token), reason, why)
+	return err
+}
