@@ -52,15 +52,14 @@ func (l *Ledger) Fence(ctx context.Context, key ledger.PositionKey, claim ledger
 	return position, true, nil
 }
 
-const openSQL = `
-insert into dedup_position (topic_id, partition, topic, group_name, claim, timeline, seq,
-                            d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at, known_by, intake)
-values ($1, $2, $3, $4, $5, dedup_timeline(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(), case when not $9::boolean then '' end, $9)
-on conflict (topic_id, partition) do nothing`
-
 // A raw partition's first position gets a receipt, from which dedup_decisions gives it to an older backup.
-const openWithReceiptSQL = `
-with opened as (` + openSQL + `
+const openSQL = `
+with opened as (
+    insert into dedup_position (topic_id, partition, topic, group_name, claim, timeline, seq,
+                                d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at, known_by, intake)
+    values ($1, $2, $3, $4, $5, dedup_timeline(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(),
+            case when not $9::boolean then '' end, $9)
+    on conflict (topic_id, partition) do nothing
     returning *
 ), receipt as (
     insert into dedup_decision (id, kind, doc)
@@ -86,7 +85,7 @@ func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim
 	if err := l.checkID(ctx); err != nil {
 		return false, err
 	}
-	return l.exec(ctx, fmt.Sprintf("opening the position of partition %s", key.Partition), openWithReceiptSQL,
+	return l.exec(ctx, fmt.Sprintf("opening the position of partition %s", key.Partition), openSQL,
 		uuid.UUID(key.Partition.Topic), key.Partition.Partition, key.Topic, key.Group, uuid.UUID(claim),
 		start.Epoch, start.Offset, outputs, key.Intake)
 }
