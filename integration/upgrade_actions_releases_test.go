@@ -27,13 +27,15 @@ func TestUpgradeKeepsReviewItemsUsable(t *testing.T) {
 	o.f.term(t)
 	o.upgrade(t)
 	o.f = o.start(t, 0)
+	o.awaitSQL(t, `select bool_and(doc ? 'rowKey') from dedup_resend`)
+	require.Len(t, o.openItems(t), 4, "the copies of the released payload are closed")
 	later := o.feed(t, versions("acme:x", "k", "b", "e", "e")...)
-	require.Len(t, o.openItems(t), 7, "each payload has one item")
+	require.Len(t, o.openItems(t), 5, "a new payload has one item")
 	second := o.resent(t, "release", later[1].String())
 
 	require.Equal(t, first.DedupID, o.resent(t, "release", at[2].String()).DedupID)
 	require.Equal(t, second.DedupID, o.resent(t, "release", later[2].String()).DedupID)
-	o.resent(t, "release", at[5].String())
+	o.resent(t, "release", at[5].String(), "--again") // a later version has been delivered
 	require.Equal(t, "DRIFT", o.f.asked(t, "/v1/explain", "place", at[6].String())["place"].(map[string]any)["status"])
 	actDone[client.DismissResponse](t, o, "dismiss", at[6].String())
 	o.expireRaw(t, dead.Offset+1)
