@@ -71,7 +71,7 @@ func withUnwanted(rng *rand.Rand, q sequence) sequence {
 // withSpare sends half of the messages to the spare topic.
 func withSpare(rng *rand.Rand, q sequence) sequence {
 	for i, s := range q {
-		if s.operation.message && s.operation.partition && rng.IntN(2) == 0 {
+		if s.sends() && rng.IntN(2) == 0 {
 			q[i].partition += maxPartitions
 		}
 	}

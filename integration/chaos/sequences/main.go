@@ -58,7 +58,7 @@ func parse() *options {
 	flag.DurationVar(&o.campaign.limit, "for", 0, "begin no further sequence after this `time`")
 	flag.Usage = func() {
 		flag.PrintDefaults()
-		fmt.Fprintf(os.Stderr, "\nOperations, separated by semicolons. TENANT is one of %v and FLOW one of %v, or %s.\n", tenants, flows, orders)
+		fmt.Fprintf(os.Stderr, "\nOperations, separated by semicolons. TENANT is one of %v and FLOW one of %v, or of %v.\n", tenants, flows, laterFlows)
 		fmt.Fprintf(os.Stderr, "A message for PARTITION %d or higher goes to a spare raw topic.\n", maxPartitions)
 		for _, op := range operations() {
 			fmt.Fprintln(os.Stderr, " ", op)
@@ -110,7 +110,7 @@ func (o *options) draw(seed uint64, steps int) sequence {
 		q = withHazards(seed, q)
 	}
 	if o.release == "" {
-		q = withIDs(seed, q)
+		q = withOutages(seed, withDestinations(seed, withIDs(seed, q)))
 	}
 	if o.release == "" || o.release == released.V0100.Version {
 		q = withFailover(seed, q)

@@ -36,6 +36,8 @@ func (m message) hasRef() bool { return m.tenant == probeTenant || m.number != 2
 var (
 	tenants = []string{"acme", "beta"}
 	flows   = []string{keyed, strict, dated, invoice}
+	// laterFlows replace one of those after a sequence has been drawn.
+	laterFlows = []string{orders, billing, shipping, brief}
 )
 
 // ruleSets are the two configurations between which `activate rules` switches.
@@ -52,13 +54,27 @@ type message struct {
 
 func (m message) String() string { return fmt.Sprintf("%s/%s%d", m.tenant, m.flow, m.number) }
 
-func (m message) scope() string { return m.tenant + ":" + m.flow }
+func (m message) scope() string {
+	if m.isEvent() {
+		return m.tenant + ":" + eventsFlow
+	}
+	return m.tenant + ":" + m.flow
+}
+
+// recordKey returns the key of its Kafka records. That of an event names no tenant.
+func (m message) recordKey() string {
+	if m.isEvent() {
+		return fmt.Sprint("customer-", m.number)
+	}
+	return m.scope()
+}
 
 func parseMessage(text string) (message, bool) {
 	tenant, name, _ := strings.Cut(text, "/")
 	flow := strings.TrimRight(name, "0123456789")
 	number, err := strconv.Atoi(name[len(flow):])
-	return message{tenant, flow, number}, err == nil && slices.Contains(tenants, tenant) && (slices.Contains(flows, flow) || flow == orders)
+	knownFlow := slices.Contains(flows, flow) || slices.Contains(laterFlows, flow)
+	return message{tenant, flow, number}, err == nil && slices.Contains(tenants, tenant) && knownFlow
 }
 
 // tagHeader numbers the records of a sequence. The filter forwards it like any producer header.
@@ -75,7 +91,7 @@ func (m message) payload(revision int) []byte {
 	if m.flow == invoice {
 		return fmt.Appendf(nil, invoiceText, "urn:oasis:names:specification:ubl:schema:xsd:", m.number, revision)
 	}
-	if m.flow == changes || m.flow == orders {
+	if m.flow == changes || m.flow == orders || m.flow == brief || m.isEvent() {
 		return fmt.Appendf(nil, `{"id": "id-%d", "revision": %d}`, m.number, revision)
 	}
 	// The number names the flow, because a tenant's channels share their documents.
@@ -83,12 +99,15 @@ func (m message) payload(revision int) []byte {
 }
 
 func (m message) record(revision, tag int) *kgo.Record {
-	r := &kgo.Record{Key: []byte(m.scope()), Value: m.payload(revision)}
+	r := &kgo.Record{Key: []byte(m.recordKey()), Value: m.payload(revision)}
 	r.Headers = append(r.Headers, kgo.RecordHeader{Key: tagHeader, Value: []byte(strconv.Itoa(tag))})
 	if m.flow == orders && m.hasRef() {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: refHeader, Value: fmt.Appendf(nil, "ref-%d", m.number)})
 	}
-	if slices.Contains([]string{keyed, rejected, changes, orders}, m.flow) && revision != tombstone {
+	if m.isEvent() {
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: tenantHeader, Value: []byte(m.tenant)})
+	}
+	if slices.Contains([]string{keyed, rejected, changes, orders, brief}, m.flow) && revision != tombstone {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: "dedup-key", Value: fmt.Appendf(nil, "order-%d", m.number)})
 	}
 	return r

@@ -7,11 +7,18 @@ import (
 
 // The rules of docs/operator/release-and-replay.md.
 
-// reopen ends the window of the key that the output names.
+// reopen ends the window of the key that the output names, for each clean topic.
 func (m *model) reopen(o *output) {
-	m.renewed[o.of.message] = m.tick()
+	reopened := []message{o.of.message}
+	if o.of.message.isEvent() {
+		reopened = append(reopened, o.of.message.onOtherTopic())
+	}
+	for _, msg := range reopened {
+		m.renewed[msg] = m.tick()
+	}
+
 	for k, e := range m.entries {
-		if k.message == o.of.message && e.isNamedBy(o) {
+		if slices.Contains(reopened, k.message) && e.isNamedBy(o) {
 			e.live, e.unsure = nil, false
 		}
 	}

@@ -112,6 +112,12 @@ func (m *model) retired(topic string) {
 	m.excuse("the operator has retired its topic", func(r *record) bool { return r.at.topic == topic && r.lost && r.outGone })
 }
 
+// lacksPartOf reports whether neither the ledger nor an output shows that a part in a deleted raw topic
+// was filtered. Only the operator can then say whether its file is split again.
+func (m *model) lacksPartOf(topic string) bool {
+	return m.last(func(r *record) bool { return r.at.topic == topic && r.message.flow == batch && r.lost && r.outGone }) != nil
+}
+
 // gap notes a range that the product reports as having no outputs.
 func (m *model) gap(kind string, from address, to int64) error {
 	inside := func(r *record) bool {

@@ -13,8 +13,13 @@ type lastRelease struct {
 	records int // how many records had been written by then
 }
 
-// hasID reports whether the message's key is its producer's ID.
-func (m message) hasID() bool { return m.flow == keyed || m.flow == orders || m.flow == changes }
+// hasID reports whether the message's key is its producer's ID. Under the preset, that of keyed is its document.
+func (m *model) hasID(msg message) bool {
+	if msg.flow == keyed {
+		return !m.preset
+	}
+	return slices.Contains([]string{orders, changes, brief}, msg.flow) || msg.isEvent()
+}
 
 func (r *record) isReverted() bool { return r.is(statusDrift) && r.out.reason == reasonReverted }
 
@@ -29,7 +34,7 @@ func (m *model) noteRelease(r *record) {
 func (m *model) takeChangeBack(e *entry, o *output) bool {
 	r := o.of
 	otherRelease := m.last(func(x *record) bool { return x.message == r.message && x.revision != r.revision && len(x.releases) > 0 })
-	if o.status != statusDrift || !r.message.hasID() || otherRelease == nil {
+	if o.status != statusDrift || !m.hasID(r.message) || otherRelease == nil {
 		return false
 	}
 	asResend := *o
@@ -41,7 +46,7 @@ func (m *model) takeChangeBack(e *entry, o *output) bool {
 func (m *model) checkChangeBack(o *output) error {
 	r := o.of
 	last, released := m.lastReleases[r.message]
-	if o.status != statusSeen || !r.message.hasID() || !released || last.of.revision == r.revision {
+	if o.status != statusSeen || !m.hasID(r.message) || !released || last.of.revision == r.revision {
 		return nil
 	}
 

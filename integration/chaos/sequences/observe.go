@@ -22,7 +22,7 @@ func (r *run) observe(ctx context.Context) error {
 	err := r.kafka.read(ctx, func(_ string, rec *kgo.Record) error {
 		read = append(read, rec)
 		return nil
-	}, clean, duplicates, deadLetter)
+	}, r.kafka.outputs()...)
 	if err != nil {
 		return err
 	}
@@ -73,13 +73,19 @@ func (r *run) outputOf(role string, rec *kgo.Record) (*output, error) {
 	if of == nil {
 		return nil, violated("unknown output", "%s has record %d from %s", role, tagOf(rec), header("origin"))
 	}
-	if string(rec.Key) != of.message.scope() || header("payload") == "" && !bytes.Equal(rec.Value, of.value) {
+	if string(rec.Key) != of.message.recordKey() || header("payload") == "" && !bytes.Equal(rec.Value, of.value) {
 		return nil, violated("altered", "%s has another key or value in %s", of, role)
 	}
 	o := &output{
 		of: of, role: role, at: r.kafka.addressOf(role, rec),
 		status: header("status"), reason: header("reason"),
 		key: header("key"), id: header("id"), firstID: header("first-id"), replayID: header("replay-id"),
+	}
+	if role == clean || role == shippingClean {
+		if role != of.message.cleanRole() {
+			return nil, violated("wrong topic", "%s is in %s", of, role)
+		}
+		o.role = clean
 	}
 	if of.message.flow == rejected {
 		o.simplify()
@@ -169,7 +175,8 @@ func (r *run) openItems(ctx context.Context) (map[*record]string, error) {
 		of := r.model.last(func(x *record) bool {
 			return x.at.topic == item.Origin.TopicID && x.at.number == *item.Origin.Partition && fmt.Sprint(x.at.offset) == item.Origin.Offset
 		})
-		if of == nil || of.message.scope() != strings.Replace(item.Scope, "_documents", item.Flow, 1) {
+		tenant, _, _ := strings.Cut(item.Scope, ":")
+		if of == nil || of.message.scope() != tenant+":"+item.Flow {
 			return nil, violated("unknown item", "the review list has %s at %s", item.Scope, item.Place)
 		}
 		listed, places[of] = append(listed, of), item.Place

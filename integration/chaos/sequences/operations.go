@@ -16,6 +16,7 @@ type operation struct {
 	message, partition bool
 	// variants are the values of its last argument; "" may be left out. A repeated one is drawn more often.
 	variants []string
+	later    []string // further variants, which replace one of those after a sequence has been drawn
 	options  []string // in place of variants: any of these words, in this order
 	custody  bool     // needs an archive
 	apart    bool     // draw leaves it to another function
@@ -44,16 +45,17 @@ func operations() []operation {
 		{name: "backup", weight: 1, variants: []string{"", "", "busy"}, do: (*run).backUp},
 		{name: "restore", weight: 3, variants: []string{"", "", "running"}, do: (*run).restore},
 		{name: "promote", weight: 2, variants: []string{"", "lagging"}, do: (*run).promote},
-		{name: "recreate", weight: 4, variants: topics, do: (*run).recreate},
+		{name: "recreate", weight: 4, variants: topics, later: []string{shippingClean}, do: (*run).recreate},
 		{name: "retire", weight: 1, do: (*run).retire},
 		{name: "extend", weight: 2, variants: []string{"all", raw, clean}, do: (*run).extend},
-		{name: "expire", weight: 4, variants: topics, do: (*run).expire},
+		{name: "expire", weight: 4, variants: topics, later: []string{shippingClean}, do: (*run).expire},
 		{name: "reset", weight: 4, variants: []string{"earliest", "latest", "delete"}, do: (*run).reset},
 		{name: "start", weight: 1, do: func(r *run, ctx context.Context, _ step) error { return r.settle(ctx) }},
 		{name: "copy", variants: append([]string{"activate"}, tenants...), do: (*run).operateOnCopy},
 		{name: "slow", do: (*run).slowCommits},
 		{name: "id", apart: true, variants: idEntries, do: (*run).setID},
 		{name: "init", apart: true, variants: idPlaces, do: (*run).initTopic},
+		{name: "outage", apart: true, do: (*run).outage},
 		{name: "skip", apart: true, message: true, partition: true, do: (*run).skip},
 		{name: "tombstone", apart: true, partition: true, do: (*run).deleteRow},
 		{name: "reject", apart: true, partition: true, variants: []string{"", "resent"}, do: (*run).rejectDelivery},
@@ -106,7 +108,7 @@ func (o operation) String() string {
 	if len(o.options) > 0 {
 		text += " [" + strings.Join(o.options, "] [") + "]"
 	}
-	switch variants := slices.Compact(slices.Clone(o.variants)); {
+	switch variants := slices.Compact(slices.Concat(o.variants, o.later)); {
 	case len(variants) == 0:
 	case variants[0] == "":
 		text += " [" + strings.Join(variants[1:], "|") + "]"
@@ -136,6 +138,9 @@ func (s step) String() string {
 }
 
 func (s step) has(option string) bool { return slices.Contains(strings.Fields(s.variant), option) }
+
+// sends reports whether the step writes a record of its message.
+func (s step) sends() bool { return s.operation.message && s.operation.partition }
 
 func (s step) needsArchive() bool {
 	return s.operation.custody || strings.HasSuffix(s.variant, keepArchive)
@@ -187,7 +192,7 @@ func (o operation) parse(words []string) (s step, valid bool) {
 	}
 	if o.variants != nil {
 		s.variant = next()
-		valid = valid && slices.Contains(o.variants, s.variant)
+		valid = valid && slices.Contains(slices.Concat(o.variants, o.later), s.variant)
 	}
 	for _, option := range o.options {
 		if len(words) > 0 && words[0] == option {

@@ -33,7 +33,7 @@ func withPreset(seed uint64, q sequence) sequence {
 
 // addPreset makes channels of all flows but dated, whose documents stay in its own scope.
 func (r *run) addPreset(c *rig.Config) {
-	c.Flows = r.withClock(presetRuleSets[r.model.rules])
+	c.Flows = r.withWindows(presetRuleSets[r.model.rules])
 	c.Settings["preset"] = "hub"
 	c.Settings["channels"] = "[" + strings.Join([]string{keyed, strict, invoice, batch}, ", ") + "]"
 }

@@ -24,6 +24,7 @@ type run struct {
 	*worker
 	id    string // in the names of its topics, group and Redis keys
 	dir   string
+	began time.Time
 	trace io.Writer
 	model *model
 	kafka *cluster
@@ -45,7 +46,7 @@ type run struct {
 	firstTopics              []string
 	redisServers             int // lost so far
 
-	recordClock bool // see withClock
+	recordClock bool // see withWindows
 	archiving   bool // an archive is configured
 	restored    bool // since the archive was last adopted
 }
@@ -71,6 +72,7 @@ type mode interface {
 // execute runs a sequence and describes each step to trace.
 func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end result) {
 	r := &run{worker: w, id: "seq-" + strings.ToLower(rand.Text()[:10]), trace: trace, model: newModel(), gaps: map[gap]bool{}, consumed: map[figure]int64{}}
+	r.began = time.Now()
 	r.archiving = slices.ContainsFunc(q, step.needsArchive)
 	r.model.preset = slices.ContainsFunc(q, step.isPreset)
 	r.firstTopics = q.firstTopics()
@@ -152,7 +154,7 @@ func (r *run) configure() error {
 func (r *run) config() rig.Config {
 	c := rig.Config{
 		ID: rig.ID(r.id), Brokers: r.services.KafkaBrokers,
-		Postgres: r.database.AppURL, Partitions: 1, Flows: r.withClock(ruleSets[r.model.rules]),
+		Postgres: r.database.AppURL, Partitions: 1, Flows: r.withWindows(ruleSets[r.model.rules]),
 		Settings: rig.Settings{
 			"kafka.group": r.id, "topics.clean": r.id + ".clean", "topics.operator": r.id + ".operator",
 			"topics.duplicates": r.id + ".duplicates", "topics.dead_letter": r.id + ".dead-letter", "topics.max_record_bytes": "64KiB",

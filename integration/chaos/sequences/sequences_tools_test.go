@@ -54,6 +54,11 @@ func TestShortSequences(t *testing.T) {
 		written(t, "only the first output went by key", "no-receipts; start; backup; extend raw; send acme/keyed1 2; extend clean; send acme/keyed2 2; expire raw; restore"),
 		written(t, "only clean has the record", "preset; backup; send acme/keyed1 0; expire raw; restore"),
 		written(t, "a deleted raw topic", "start; backup; extend all; send acme/keyed1 2; recreate raw; restore"),
+		written(t, "a deleted raw topic waits after a promotion", "start; backup; recreate raw; traffic; recreate clean; traffic; backup; promote lagging"),
+		written(t, "a mirror that was deleted since the backup", "start; backup; send acme/keyed1 0; recreate clean; recreate raw; send acme/keyed2 0; recreate raw; restore"),
+		written(t, "a restore forgets who was first",
+			"start; backup; send acme/shipping1 0; send acme/billing1 0; correct acme/billing1 1; restore; release acme/billing1 listed; reopen acme/shipping1"),
+		written(t, "an outage outlasts the window", "start; backup; send acme/brief1 0; outage; resend acme/brief1 1; outage; restore; correct acme/brief1 0"),
 		written(t, "a commit without a trace", "start; backup; send acme/keyed1 0; recreate clean; reset delete; restore"),
 	}
 	jobs = append(jobs, &job{name: "seed-0", sequence: withPreset(0, draw(0, 10))}) // make sequences draws more

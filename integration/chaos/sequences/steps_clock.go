@@ -20,12 +20,13 @@ func (r *run) clock(ctx context.Context, s step) error {
 	return r.configure()
 }
 
-// withClock adds recordClockRule to a list of rules, if it is in use.
-func (r *run) withClock(rules string) string {
-	if !r.recordClock {
-		return rules
+// withWindows adds briefRule to a list of rules, and recordClockRule if it is in use.
+func (r *run) withWindows(rules string) string {
+	rules = strings.TrimSuffix(rules, "]") + ", " + briefRule
+	if r.recordClock {
+		rules += ", " + recordClockRule
 	}
-	return strings.TrimSuffix(rules, "]") + ", " + recordClockRule + "]"
+	return rules + "]"
 }
 
 // withRecordClock moves every other seed to the records' clock early on, and some of them back

@@ -23,7 +23,7 @@ const (
 const oneMore = "+1"
 
 func laggingTopics() (variants []string) {
-	for _, role := range append([]string{clean, duplicates, deadLetter, intake}, rawRoles...) {
+	for _, role := range append([]string{clean, duplicates, deadLetter, intake, shippingClean}, rawRoles...) {
 		variants = append(variants, role, role+oneMore)
 	}
 	return variants

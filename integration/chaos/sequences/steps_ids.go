@@ -60,7 +60,7 @@ func (r *run) initTopic(ctx context.Context, s step) error {
 // up to three times. Half of those seeds add the entry before the first order, by hand or with init.
 func withIDs(seed uint64, q sequence) sequence {
 	rng := rand.New(rand.NewPCG(seed, 4))
-	first := slices.IndexFunc(q, func(s step) bool { return s.operation.partition && s.operation.message })
+	first := slices.IndexFunc(q, step.sends)
 	if rng.IntN(3) > 0 || first < 0 || q.has("copy") { // a staging copy needs other topics
 		return q
 	}

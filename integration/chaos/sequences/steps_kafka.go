@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 )
 
 // send sends the original, resend the latest revision, and correct a new one.
@@ -43,6 +44,9 @@ func (r *run) produceTo(ctx context.Context, role string, partition int, sent *r
 	rec.Topic = t.name
 	rec.Partition = int32(partition) % t.partitions
 	rec.Value = sent.value
+	if sent.message.flow == brief {
+		rec.Timestamp = r.began
+	}
 	if err := r.kafka.client.ProduceSync(ctx, rec).FirstErr(); err != nil {
 		return fmt.Errorf("producing: %w", err)
 	}
@@ -53,6 +57,9 @@ func (r *run) produceTo(ctx context.Context, role string, partition int, sent *r
 }
 
 func (r *run) recreate(ctx context.Context, s step) error {
+	if r.kafka.topics[s.variant] == nil {
+		return nil
+	}
 	if err := r.stop(ctx); err != nil {
 		return err
 	}
@@ -73,7 +80,11 @@ func (r *run) retire(ctx context.Context, _ step) error {
 		if r.model.positions[partition{id, 0}] {
 			r.model.retired(id)
 			retire := []string{"topics", "retire", r.kafka.topics[raw].name + "@" + id}
-			if _, err := r.mustSucceed(ctx, retire, "--assume=committed", "--recover", "--accept-gap"); err != nil {
+			answers := []string{askAssume + "=committed", askRecover, askAcceptGap}
+			if r.split && r.model.lacksPartOf(id) {
+				answers = append(answers, askJudgeAgain)
+			}
+			if _, err := r.mustSucceed(ctx, retire, answers...); err != nil {
 				return err
 			}
 		}
@@ -87,11 +98,18 @@ func (r *run) extend(ctx context.Context, s step) error {
 		return err
 	}
 	r.model.byKey = r.model.byKey || s.variant != "all"
-	roles := append([]string{clean, duplicates, deadLetter}, r.kafka.raws()...)
-	return r.kafka.extend(ctx, maxPartitions, map[string][]string{"all": roles, raw: roles[1:], clean: roles[:1]}[s.variant]...)
+
+	roles := slices.DeleteFunc(append(r.kafka.outputs(), r.kafka.raws()...), func(role string) bool {
+		isClean := role == clean || role == shippingClean
+		return s.variant == raw && isClean || s.variant == clean && !isClean
+	})
+	return r.kafka.extend(ctx, maxPartitions, roles...)
 }
 
 func (r *run) expire(ctx context.Context, s step) error {
+	if r.kafka.topics[s.variant] == nil {
+		return nil
+	}
 	r.model.expire(r.kafka.topics[s.variant].id)
 	return r.kafka.expire(ctx, s.variant)
 }

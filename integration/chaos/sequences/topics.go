@@ -12,13 +12,13 @@ import (
 // spare is a second raw topic for the same scopes. A step reaches its partition n as maxPartitions+n.
 const spare = "spare"
 
-// rawRoles are the raw topics that a sequence can have. They share their output topics.
-var rawRoles = []string{raw, spare, changes, orders}
+// rawRoles are the raw topics that a sequence can have. All but shipping share their output topics.
+var rawRoles = []string{raw, spare, changes, orders, billing, shipping}
 
 // roleFor returns the raw topic that a message is sent to.
 func roleFor(m message, partition int) string {
 	switch {
-	case m.flow == changes, m.flow == orders:
+	case m.flow == changes, m.flow == orders, m.isEvent():
 		return m.flow
 	case partition >= maxPartitions:
 		return spare
@@ -27,7 +27,7 @@ func roleFor(m message, partition int) string {
 	}
 }
 
-// firstTopics returns the raw topics that exist from the start. orders comes with its first message.
+// firstTopics returns the topics that exist from the start, besides the shared outputs. orders comes with its first message.
 func (q sequence) firstTopics() []string {
 	roles := []string{raw}
 	if slices.ContainsFunc(q, func(s step) bool { return s.operation.message && s.partition >= maxPartitions }) {
@@ -35,6 +35,9 @@ func (q sequence) firstTopics() []string {
 	}
 	if q.has("tombstone") {
 		roles = append(roles, changes)
+	}
+	if slices.ContainsFunc(q, func(s step) bool { return s.message.isEvent() }) {
+		roles = append(roles, billing, shipping, shippingClean)
 	}
 	return roles
 }
@@ -73,8 +76,13 @@ func (r *run) addTopics(s rig.Settings) {
 	if t := r.kafka.topics[changes]; t != nil {
 		s["topics.scopes"] = fmt.Sprintf("{%s: %q}", t.name, probeTenant+":"+changes)
 	}
+
+	entries := r.kafka.eventEntries()
 	if r.model.id != noEntry {
-		s["topics.ids"] = fmt.Sprintf("{%s: {id: %q, window: 30d}}", r.kafka.names(orders)[0], r.model.id) // as init writes it
+		entries = append(entries, fmt.Sprintf("%s: {id: %q, window: 30d}", r.kafka.names(orders)[0], r.model.id)) // as init writes it
+	}
+	if entries != nil {
+		s["topics.ids"] = "{" + strings.Join(entries, ", ") + "}"
 	}
 }
 
@@ -101,7 +109,7 @@ func (r *run) newProbe(flow string) *record {
 func (r *run) probe(ctx context.Context) error {
 	for _, role := range r.kafka.raws() {
 		flow := keyed
-		if role == changes || role == orders {
+		if role != raw && role != spare {
 			flow = role
 		}
 
