@@ -69,6 +69,7 @@ func TestInitThenRun(t *testing.T) {
 	first := run(0, "created topic "+b.clean[0], owner)
 	require.Contains(t, first.stdout, "PostgreSQL's durability")
 	require.NotRegexp(t, `repair:|witness|exact|no member|slot|fingerprint|postgres:`, first.stdout+first.stderr)
+	require.NotContains(t, b.configText(t), "clean_retention")
 	require.Contains(t, first.stderr, "180 GB", "what the retention of clean costs")
 	described, err := b.admin.DescribeTopicConfigs(t.Context(), b.clean[0])
 	require.NoError(t, err)

@@ -58,7 +58,7 @@ type Init struct {
 
 	chosePreset bool
 	firstFiles  bool     // the first topic for files joins those with IDs
-	keepsWindow bool     // init has chosen the retention of clean
+	keepsWindow bool     // clean gets the longest window of a hub, which init explains
 	keyInDoubt  bool     // the records of a topic have an ID that no rule reads
 	backlogged  []string // the topics whose history the filter will read
 }

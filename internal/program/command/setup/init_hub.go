@@ -106,9 +106,6 @@ func (i *Init) chooseRules(ctx context.Context) error {
 
 	startsHub := isNew && len(i.Keyed) == 0 || i.firstFiles && c.Preset == rules.PresetHub
 	i.keepsWindow = startsHub && c.KeepCleanForWindow()
-	if i.keepsWindow {
-		i.write("topics.create.clean_retention", setting.FormatDuration(c.Topics.Create.CleanRetention))
-	}
 	return err
 }
 
