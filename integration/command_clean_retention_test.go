@@ -3,6 +3,7 @@ package integration
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -34,4 +35,17 @@ func TestEnsureRaisesOnlyTheFormerDefaultOfClean(t *testing.T) {
 	require.Regexp(t, "raised +"+b.clean[0], b.command(t, nil, ensure...))
 	until(t, "the broker has the new retention", func(context.Context) (bool, error) { return retention(b.clean[0]) == longestWindow, nil })
 	require.Equal(t, tenDays, retention(b.clean[1]))
+}
+
+//suite:full
+func TestEnsureFailsIfItMayNotRaiseClean(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Hub: true, Partitions: 1, NoTopics: true})
+	b.createTopic(t, b.clean[0], map[string]string{"retention.ms": "604800000"})
+	b.command(t, nil, "topics", "ensure", b.raw[0])
+
+	said := b.try(t, nil, "topics", "ensure")
+	mayAlter := b.restricted == ""
+	require.Equal(t, mayAlter, said.code == 0, said.stderr)
+	require.Equal(t, mayAlter, !strings.Contains(said.stderr, "AlterConfigs"), said.stderr)
 }

@@ -21,6 +21,7 @@ type Report struct {
 	Unread     acl.List                     // with Partial: the ACLs missing for a full check
 	Operator   *Mismatch                    // what is wrong with the operator topic; the filter is not affected
 	Notes      []Mismatch                   // settings worth knowing that need not be changed
+	Unraised   []string                     // the clean topics whose retention the cluster refused to raise
 	// RecordLimit is the largest max_record_bytes that the new topics allow, if the
 	// cluster refused the planned size; otherwise 0.
 	RecordLimit int64

@@ -57,6 +57,7 @@ func (r *Report) raiseClean(ctx context.Context, adm *kadm.Client, p *Plan, stat
 			short.Text += "; the cluster refused to raise it, which needs AlterConfigs"
 			short.Repair = (&comparison{plan: p}).set(t, cfgRetention, value)
 			r.Notes = append(r.Notes, short)
+			r.Unraised = append(r.Unraised, t.name)
 		case err != nil:
 			return fmt.Errorf("raising the retention of %s: %w", t.name, err)
 		default:

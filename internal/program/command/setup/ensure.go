@@ -106,6 +106,8 @@ func (e *Ensure) Run(ctx context.Context, admin *kadm.Client, plan topics.Plan) 
 		return report, errors.New(withheld(waiting, ids, e.commandsFor(waiting)))
 	case len(others) > 0 && len(plan.Raw) == 0:
 		return report, errNotAll
+	case len(report.Unraised) > 0 && len(plan.Raw) == 0: // a deployment's job names its topics, and must not fail an upgrade
+		return report, fmt.Errorf("the retention of %s was not raised; grant AlterConfigs, or run the command above", strings.Join(report.Unraised, ", "))
 	}
 	return report, nil
 }
