@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -65,10 +66,13 @@ func (s *Set) Purges() bool {
 }
 
 // ShortestOnLedgerClock returns the shortest window that may run on the ledger's clock. It is
-// unset if every flow has window_clock: record.
-func (s *Set) ShortestOnLedgerClock() (shortest Setting[time.Duration]) {
+// unset if every flow has window_clock: record. Given raw topics, it leaves out the rules that reach none.
+func (s *Set) ShortestOnLedgerClock(raw ...string) (shortest Setting[time.Duration]) {
 	for i := range s.rules {
 		r := &s.rules[i]
+		if len(raw) > 0 && !slices.ContainsFunc(raw, func(topic string) bool { return !s.overrulesWindow(topic, r) }) {
+			continue
+		}
 		isShorter := !shortest.Set || r.Window.Value < shortest.Value
 		if r.Window.Set && isShorter && !s.onRecordClock(r) {
 			shortest = r.Window

@@ -11,8 +11,7 @@ func (s *Set) LongestWindowOf(topic, scope string) (longest time.Duration) {
 	for i := range s.rules {
 		r := &s.rules[i]
 		isBuiltin := r.At == builtinPlace()
-		overruled := listed && isBuiltin && r.keyed || entry.Window > 0 && r.yieldsToEntry()
-		if !r.Window.Set || scope != "" && !r.match.match(scope) || overruled {
+		if !r.Window.Set || scope != "" && !r.match.match(scope) || s.overrulesWindow(topic, r) {
 			continue
 		}
 
@@ -25,4 +24,11 @@ func (s *Set) LongestWindowOf(topic, scope string) (longest time.Duration) {
 		}
 	}
 	return longest
+}
+
+// overrulesWindow reports whether a topic's entry keeps the window of a rule from applying there.
+func (s *Set) overrulesWindow(topic string, r *compiled) bool {
+	entry, listed := s.Entry(topic)
+	isOfFormat := r.At == builtinPlace() && r.keyed
+	return listed && isOfFormat || entry.Window > 0 && r.yieldsToEntry()
 }

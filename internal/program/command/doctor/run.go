@@ -226,7 +226,7 @@ func (p *checker) checkTopics(ctx context.Context) {
 	}
 	p.describeTopics(set)
 	p.add(p.judgeChangelogs(set))
-	if shortest := set.ShortestOnLedgerClock(); shortest.Set {
+	if shortest := set.ShortestOnLedgerClock(p.rawTopics()...); shortest.Set {
 		p.add(JudgeWindows(Window{Length: shortest.Value, At: shortest.At.String()},
 			RawRetentions(&report, p.router.IsRaw), c.Topics.Create.RawRetention))
 	}
