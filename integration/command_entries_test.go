@@ -118,3 +118,39 @@ func TestAFileFromGitIsCheckedBeforeItIsActive(t *testing.T) {
 	s.shell(t, 0, "dedup config activate --accept "+topic)
 	f.term(t)
 }
+
+//suite:full
+func TestTheFirstStartChecksItsFile(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.use("shop")
+	s.firstInit(t, "--id=dedup-key", s.ownPattern())
+	topic := s.plainTopic(t, "pay", nil, payments(true)...)
+	s.rewrite(t, "  ids:\n", "  ids:\n    "+topic+": {id: /eventID, tenant: record-key}\n")
+
+	f := s.launch(t, 0)
+	f.awaitReason(t, "--accept "+topic)
+	require.True(t, ask[bool](t, s.bundle, `select fingerprint is null from dedup_meta`))
+
+	s.shell(t, 0, "dedup topics ensure --accept "+topic)
+	f.awaitReady(t)
+	f.term(t)
+}
+
+//suite:full
+func TestInitActivatesAShortWindowWithItsPurge(t *testing.T) {
+	t.Parallel()
+	s, f := runningShop(t)
+	topic := s.plainTopic(t, "clicks", nil, payments(true)...)
+
+	require.NotContains(t, s.shell(t, 0, "dedup init "+topic+" --id /eventId --tenant record-key --window 1h"), "config activate")
+	require.Contains(t, s.configText(t), "purge_after")
+	s.awaitCounts(t, "clean."+topic, 8, 0)
+	s.awaitSQL(t, `select exists (select from dedup_lease where name = 'purge')`)
+
+	t.Log("nothing that describes this topic names a setting of EDI documents")
+	for _, line := range []string{"dedup config flow acme:" + topic, "dedup doctor"} {
+		require.NotRegexp(t, `(?i)channel|feed|document|edifact|as2:|window.*built in\)`, s.shell(t, 0, line), line)
+	}
+	f.term(t)
+}

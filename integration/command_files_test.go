@@ -152,7 +152,7 @@ func TestRulesThatAreNotInForceAreReported(t *testing.T) {
 		require.Contains(t, r.stdout, `"items"`, r.stderr)
 		return r.stderr
 	}
-	const warning = `(?s)not in force.*dedup run -c dedup.yaml`
+	const warning = `(?s)not in force.*dedup config activate`
 	observing := b.configText(t) + "flows: [{match: 'acme:*', mode: observe}]\n"
 	require.Empty(t, status(strings.ReplaceAll(observing, b.group, "other")), "the file of another installation")
 	require.Regexp(t, warning, status(observing))

@@ -18,7 +18,7 @@ func TestADeletedRuleIsReportedWhileItIsActive(t *testing.T) {
 	b.start(t, 0, env...).term(t)
 
 	b.writeConfig(t, setup{Flows: `- {match: "beta:*", lenient: true}`})
-	require.Regexp(t, `(?s)FAIL +rules .*warn +rules +acme:\* .*only observed`, b.try(t, env, "doctor").stdout)
+	require.Regexp(t, `(?s)warn +rules .*lenient.*warn +rules +acme:\* .*only observed`, b.try(t, env, "doctor").stdout)
 
 	b.writeConfig(t, setup{})
 	flow := b.try(t, env, "config", "flow", "acme:as2")

@@ -81,9 +81,10 @@ func TestAnAddedTopicNeedsNoActivation(t *testing.T) {
 
 	t.Log("another key for the topic does")
 	rekeyed := b.configWith(t, "rekeyed.yaml", "  - {match: 'shop:orders', extractors: [content]}\n", topic+": 'shop:orders'")
-	waiting := rekeyed.launch(t, 0)
-	waiting.awaitReason(t, "dedup config activate")
-	waiting.term(t)
+	edited := rekeyed.start(t, 0, oneSession)
+	edited.awaitLog(t, "is not the activated one")
+	edited.term(t)
+	require.Equal(t, int64(1), ask[int64](t, b, `select count(*) from dedup_action where kind = 'config.activate'`))
 }
 
 func TestANewTopicWithoutItsOutputLeavesTheFilterReady(t *testing.T) {

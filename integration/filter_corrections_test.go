@@ -78,9 +78,7 @@ func TestObservedCorrectionIsNotPassedAgain(t *testing.T) {
 		observed[i].Want.Observe = true
 	}
 	o.feed(t, observed...)
-	o.f.term(t)
-	o.edit(t, ", mode: observe", "")
-	o.f = o.start(t, 0)
+	o.changeRules(t, ", mode: observe", "")
 	o.feed(t, passing("k", "b", "c")...)
 	require.Equal(t, "a b b c", o.cleanValues(t))
 	require.Empty(t, o.openItems(t))

@@ -61,7 +61,6 @@ func TestARollbackOfFlowsUnderTraffic(t *testing.T) {
 		f.term(t)
 		f = file.start(t, 0, oneSession)
 	}
-	const named = `warn +rules +"filter on .*pid %d" runs with flows .*not activated`
 	requireWindow(10)
 
 	t.Log("a new file is activated, and the failed rollout brings the old one back")
@@ -77,23 +76,22 @@ func TestARollbackOfFlowsUnderTraffic(t *testing.T) {
 	b.command(t, nil, "config", "activate", "--reason", "roll back")
 	requireWindow(10)
 
-	t.Log("an edit takes effect at a restart, until an activation brings the process back in line")
+	t.Log("an edit takes effect only when it is activated")
 	edited := b.withRules(t, fmt.Sprintf(rule, 30))
 	restartWith(edited)
-	requireWindow(30)
-	require.Regexp(t, fmt.Sprintf(named, f.process().PID()), b.try(t, nil, "doctor").stdout)
-	b.command(t, nil, "config", "activate", "--reason", "one file for all")
+	f.awaitLog(t, "window is 30d here and 10d in the active rules")
 	requireWindow(10)
-	require.NotContains(t, b.try(t, nil, "doctor").stdout, "runs with flows")
+	require.Regexp(t, `warn +rules .*window is 30d here`, edited.try(t, nil, "doctor").stdout)
+	edited.command(t, nil, "config", "activate", "--reason", "a longer window")
+	requireWindow(30)
+	require.NotContains(t, edited.try(t, nil, "doctor").stdout, "window is")
 
-	api := edited.serve(t)
-	api.awaitLog(t, "window is 30d here and 10d in the active rules")
+	api := b.serve(t)
+	api.awaitLog(t, "window is 10d here and 30d in the active rules")
 	api.term(t)
 
 	orders := partner.stop()
 	b.awaitDrained(t)
 	b.requireClean(t, orders)
 	require.Len(t, b.committedIn(t, b.duplicates), orders)
-	f.term(t)
-	require.Zero(t, b.sumOf(t, `select count(*) from dedup_process`))
 }

@@ -23,8 +23,8 @@ func (b *bundle) withRules(t *testing.T, flows string) *bundle {
 // otherHeaderNames is a change that no running process can follow.
 var otherHeaderNames = []string{"DEDUP_TOPICS_HEADER_NAMES=dedup-key=X-Id"}
 
-// TestTwoSetsOfRules: a process with rules that were never active does not filter, and says which
-// rule and line. When they are made active both filter by them; what only the old chain finds was
+// TestTwoSetsOfRules: a process whose rules are not active filters by the active ones, and says which
+// rule and line differ. When they are made active both filter by them; what only the old chain finds was
 // counted, and stays SEEN with the same payload. A change of header names stops a filter, until the
 // first rules are active again.
 func TestTwoSetsOfRules(t *testing.T) {
@@ -37,16 +37,12 @@ func TestTwoSetsOfRules(t *testing.T) {
 
 	other := b.withRules(t, "  - {match: \"acme:as2\", extractors: [header, x12]}\n")
 	second := other.launch(t, 1, "DEDUP_PROCESSOR_STATIC_MEMBERSHIP=false")
-	second.awaitReason(t, "flows[0] acme:as2 ("+other.config+":")
-	second.awaitReason(t, "extractors is header, x12 here and header, edifact in the active rules ("+b.config+":")
-	b.awaitSQL(t, `select count(*) > 0 from pg_stat_activity where datname = current_database() and application_name similar to 'dedup slot 0 schema [0-9]+ rules ' || $1`, active)
+	second.awaitLog(t, "flows[0] acme:as2 ("+other.config+":")
+	second.awaitLog(t, "extractors is header, x12 here and header, edifact in the active rules ("+b.config+":")
+	second.awaitReady(t)
 
-	shown := b.try(t, nil, "doctor").stdout
-	require.Contains(t, shown, "fingerprint "+active+" is active, and on 1 of 2 processes")
-	require.Contains(t, shown, "1 process not filtering")
-	doctor := other.try(t, nil, "doctor")
-	require.Equal(t, 1, doctor.code)
-	require.Contains(t, doctor.stdout, "the configured key rules are not the active ones")
+	require.Contains(t, b.try(t, nil, "doctor").stdout, "fingerprint "+active+" is active")
+	require.Regexp(t, "warn +rules +this configuration is not the activated one", other.try(t, nil, "doctor").stdout)
 
 	const counted = "3 live keys: 2 will not be found by these rules, 0 may get a different key\n"
 	require.Contains(t, other.command(t, nil, "config", "activate", "--dry-run"), counted)
@@ -56,8 +52,7 @@ func TestTwoSetsOfRules(t *testing.T) {
 	require.Contains(t, other.command(t, nil, "config", "activate"), "are the active ones")
 	require.Equal(t, "config.activate INC-7 2", ask[string](t, b, `select string_agg(concat_ws(' ', kind, reason, detail->>'lost'), ', ') from dedup_action`))
 
-	second.awaitReady(t)
-	require.Contains(t, other.try(t, nil, "doctor").stdout, "is active, and on 2 of 2 processes")
+	require.Regexp(t, "fingerprint [0-9a-f]+ is active", other.try(t, nil, "doctor").stdout)
 	changed := order("acme:as2", "1", 6) // no key by the new chain
 	changed.Want = want{Code: "key.not_found"}
 	b.produce(t, changed, order("acme:as2", "2", 5), order("beta:as2", "1", 5))

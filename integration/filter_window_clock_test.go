@@ -134,6 +134,7 @@ func TestPurgeWaitsForLagAndIsReported(t *testing.T) {
 	// The resend waits in raw while another process purges.
 	o.copyIn(t, []*kgo.Record{o.report(1, 0, at.Add(time.Second/2))}, false)
 	o.edit(t, "window_clock: record", "window_clock: record, purge_after: 1s")
+	o.command(t, nil, "config", "activate")
 	o.serve(t)
 	o.awaitSQL(t, `select exists (select from dedup_lease l, dedup_ledger d where l.name = 'purge' and now() > d.expires_at + interval '3s')`)
 	require.Equal(t, 1, ask[int](t, o.bundle, `select count(*) from dedup_ledger`))

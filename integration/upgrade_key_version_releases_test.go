@@ -67,7 +67,7 @@ func TestUpgradeKeyVersion(t *testing.T) {
 	expect("DRIFT", invoiceWithoutVAT("2"))
 	advice := b.try(t, nil, "doctor").stdout
 	require.Contains(t, advice, "the ledger uses key version 1")
-	require.Contains(t, advice, "is active, and on 1 of 1 process")
+	require.Contains(t, advice, " is active")
 
 	t.Log("the latest version is activated")
 	require.Contains(t, b.command(t, nil, "config", "activate"), "6 live keys: 0 will not be found by these rules, 0 may get")

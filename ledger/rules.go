@@ -16,7 +16,8 @@ type Usage struct {
 	Expiry time.Time // when every existing row has expired
 	Topics []string  // the raw topics that a filter has started
 	Scopes []string  // the ledger scopes that have ever had a key
-	Flows  []string  // the digests of the flows and types that processes have run with, newest first
+	// Fingerprints are those of all rules that activations have stored or replaced. It is nil during an activation.
+	Fingerprints []string
 	// Incomplete is set while a recovery may still bring the keys of further scopes.
 	Incomplete bool
 	// Emptied is set if a restore has lost all positions, and receipts have brought the rules back.

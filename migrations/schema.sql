@@ -361,12 +361,6 @@ CREATE TABLE dedup_destination (
     CONSTRAINT dedup_destination_pkey PRIMARY KEY (tenant_flow, topic)
 );
 
-CREATE TABLE dedup_flows (
-    digest   text COLLATE "C" NOT NULL,
-    noted_at timestamptz NOT NULL DEFAULT clock_timestamp(),
-    CONSTRAINT dedup_flows_pkey PRIMARY KEY (digest)
-);
-
 CREATE TABLE dedup_flush (
     number     bigint NOT NULL,
     flushed_at timestamptz NOT NULL,
@@ -584,13 +578,6 @@ CREATE TABLE dedup_position (
 ) WITH (fillfactor=50);
 CREATE INDEX dedup_position_known ON dedup_position USING btree (known_by);
 CREATE TRIGGER dedup_seq_generation BEFORE UPDATE ON dedup_position FOR EACH ROW WHEN (new.seq > 0 AND (old.seq = 0 OR new.known_by IS DISTINCT FROM old.known_by)) EXECUTE FUNCTION dedup_seq_generation();
-
-CREATE TABLE dedup_process (
-    name    text COLLATE "C" NOT NULL,
-    flows   text COLLATE "C" NOT NULL,
-    seen_at timestamptz NOT NULL DEFAULT clock_timestamp(),
-    CONSTRAINT dedup_process_pkey PRIMARY KEY (name)
-);
 
 CREATE TABLE dedup_purged (
     purged_to timestamptz NOT NULL,

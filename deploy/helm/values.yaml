@@ -16,7 +16,7 @@ postgresOwnerURL: ""
 
 # Raw topics that a job creates with their intake topics and outputs. It uses the filter's
 # login and never alters a topic. [] omits the job. For a topic whose records have an ID, also
-# set config.topics.ids, as in {raw-ingest.orders: dedup-key}; the job activates a new entry.
+# set config.topics.ids, as in {raw-ingest.orders: dedup-key}.
 topics: [raw-ingest.as2]
 
 # Keys of existing Secrets. Each one with a name is mounted and entered in the
@@ -86,9 +86,10 @@ ingress:
 
 # The migration, indexes, topics, activation and months jobs.
 jobs:
-  # Runs `dedup config activate` before each upgrade and rollback, so that a change of key
-  # rules needs no command. Adding a topic does not need it (deploy/README.md).
+  # A job activates the rules in config before each upgrade. With true, it also does so before
+  # a rollback, and moves the ledger to the latest key version (deploy/README.md).
   activate: false
+  accept: [] # topics for which that job overrules a refusal of its check
   migrationDeadlineSeconds: 3600 # also raise helm's --timeout
   monthsSchedule: "17 1 * * *" # UTC; daily, so that a failed run is retried
   resources:

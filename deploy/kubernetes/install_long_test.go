@@ -65,7 +65,7 @@ func installEverything(t *testing.T, r *release) {
 	}
 	upgrade := func(args ...string) {
 		hooks := r.upgrade(t, func(*pod) {}, append(args, everything, "--values=testdata/scheduling.yaml")...)
-		require.Equal(t, []string{"dedup-migrate", "dedup-topics", "dedup-indexes"}, hooks)
+		require.Equal(t, []string{"dedup-migrate", "dedup-activate", "dedup-topics", "dedup-indexes"}, hooks)
 	}
 	upgrade()
 	first := checksums()

@@ -12,7 +12,7 @@ func TestManifests(t *testing.T) {
 	t.Parallel()
 	m, err := decode(files(t, "."))
 	require.NoError(t, err)
-	require.Len(t, m.pods(), 6)
+	require.Len(t, m.pods(), 7)
 	require.Empty(t, m.faults(t))
 }
 

@@ -87,7 +87,15 @@ func TestChartFitsAnExistingCluster(t *testing.T) {
 	for _, name := range []string{"Job/dedup-activate", "ConfigMap/dedup-activate"} {
 		require.Equal(t, "pre-install,pre-upgrade,pre-rollback", all[name].Metadata.Annotations["helm.sh/hook"], name)
 	}
-	require.NotContains(t, renderLeniently(t, threeAddresses), "Job/dedup-activate")
+}
+
+func TestEachUpgradeActivatesItsRules(t *testing.T) {
+	t.Parallel()
+	job := renderLeniently(t, threeAddresses, "--set=jobs.accept={orders}")["Job/dedup-activate"]
+	require.Equal(t, "pre-install,pre-upgrade", job.Metadata.Annotations["helm.sh/hook"])
+
+	args := render(t, threeAddresses, "--set=jobs.accept={orders}").pod("dedup-activate").main().Args
+	require.Subset(t, args, []string{"activate", "--keep-key-version", "--accept=orders"})
 }
 
 func TestAReleaseNamesItsImage(t *testing.T) {

@@ -140,7 +140,7 @@ var keysControls = []control{
 	{
 		name:    "an import by other rules than the active ones",
 		file:    "internal/config/rollout/import.go",
-		changes: []change{{`if why := r.Rules.Mismatch(&active); why != "" {`, `if why := r.Rules.Mismatch(&active); why == "never" {`}},
+		changes: []change{{`err == nil && r.Rules.isNew(`, `err != nil && r.Rules.isNew(`}},
 		in:      integration, test: "TestImportByTheActiveRules", says: `Not equal`,
 	},
 	{

@@ -6,9 +6,9 @@ const addedBeside = "TestTopicsWithIDsAreAddedBesideARunningFilter"
 var topicsControls = []control{
 	{
 		name:    "adding a topic: an unactivated edit is activated with it",
-		file:    "internal/config/rollout/addtopics.go",
-		changes: []change{{` || !hasFlowsOf(c, theirs, added)`, ` || false && !hasFlowsOf(c, theirs, added)`}},
-		in:      integration, test: addedBeside, says: `Not equal`,
+		file:    "internal/config/rollout/added.go",
+		changes: []change{{`if !theirs.HasFile() {`, `if true {`}},
+		in:      "./internal/config/rollout", test: "TestAnOutdatedFileWithANewTopicDoesNotActivateItself", says: `Should be false`,
 	},
 	{
 		name:    "adding a topic: a lost activation is overruled",

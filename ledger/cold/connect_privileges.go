@@ -54,10 +54,8 @@ func needs() (privileges, objects []string) {
 		{"select", "dedup_purged"},
 		{"select", "dedup_waiting"},
 		{"select insert update", "dedup_caught_up"},
-		{"select insert delete", "dedup_flows"},
 		{"select", "dedup_secret"},
 		{"select insert update delete", "dedup_signed_out"},
-		{"select insert update delete", "dedup_process"},
 	} {
 		for p := range strings.FieldsSeq(n.privileges) {
 			privileges, objects = append(privileges, p), append(objects, n.object)

@@ -125,7 +125,7 @@ func (l *Ledger) ChangeRules(ctx context.Context, was ledger.Rules, build func(*
 		if _, err := tx.Exec(ctx, fenceFiltersSQL, pgx.QueryExecModeSimpleProtocol); err != nil {
 			return err
 		}
-		usage, err := QueryUsage(ctx, tx)
+		usage, err := queryKeyUsage(ctx, tx)
 		if err != nil {
 			return err
 		}

@@ -17,7 +17,10 @@ func (r *run) clock(ctx context.Context, s step) error {
 		return err
 	}
 	r.recordClock = s.variant == "record"
-	return r.configure()
+	if err := r.configure(); err != nil {
+		return err
+	}
+	return r.activate(ctx, step{})
 }
 
 // withWindows adds briefRule to a list of rules, and recordClockRule if it is in use.

@@ -26,6 +26,8 @@ type ActivateOptions struct {
 	DryRun bool
 	// Force accepts that duplicates can pass.
 	Force bool
+	// KeepVersion leaves a ledger in use on its key version.
+	KeepVersion bool
 	// WrongKeys are the topics, and globs of the scopes, whose keys under all replaced rules are wrong.
 	WrongKeys []string
 	// ItemsToCompare counts the open review items that were hashed under other rules than these.
@@ -73,9 +75,6 @@ type Activation struct {
 	KeyGlobs []string `json:"keyGlobs,omitempty"`
 	// Restart names the changed settings for which running processes stop until they are restarted.
 	Restart []string `json:"restartFor,omitempty"`
-	// UnactivatedFlows counts the other sets of flows and types that processes have run with since
-	// the last activation. This one replaces them.
-	UnactivatedFlows int `json:"unactivatedFlows,omitempty"`
 	// ItemsToCompare is as in ActivateOptions.
 	ItemsToCompare int64 `json:"itemsToCompare,omitempty"`
 	// Moved are the filtered topics that get another clean topic.
@@ -86,6 +85,7 @@ type Activation struct {
 	onlyIDs                     bool     // the change replaces only entries of topics.ids
 	afterRestart                []string // what running processes go on without
 	otherFile                   bool     // the flows or types differ, if only in settings that make no key
+	binds                       bool     // so far, each process has applied its own flows
 	dryRun, movesPreset, preset bool
 	formats                     string // what the activation says about that setting
 }
@@ -123,8 +123,13 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return nil, fmt.Errorf("reading the active rules: %w", err)
 	}
 	theirs, _ := rules.ParseKeyRules(active.Text) // newChange reports rules that cannot be read
-	if !active.Empty {
-		ours = ours.withFormatsOf(theirs)
+	keepsVersion := o.KeepVersion && !active.Empty
+	if version, _ := theirs.Version(); keepsVersion && version < msgkey.Version3 {
+		return ours.keepEarlyVersion(&active)
+	}
+	ours, err = ours.replacing(&active, keepsVersion)
+	if err != nil {
+		return nil, err
 	}
 	usage, err := l.Usage(ctx)
 	if err != nil {
@@ -132,9 +137,11 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	}
 
 	out := &Activation{Fingerprint: ours.Fingerprint, Was: active.Fingerprint, dryRun: o.DryRun}
-	out.UnactivatedFlows = ours.countUnactivated(theirs, usage.Flows)
+	out.binds = !theirs.HasBindingFile()
 	out.ItemsToCompare = o.ItemsToCompare
-	out.Refusing = set.NewlyRefusing(theirs)
+	if !keepsVersion || theirs.ObeysInvalid() {
+		out.Refusing = set.NewlyRefusing(theirs)
+	}
 	out.otherFile = active.Fingerprint != ours.Fingerprint || !theirs.HasFileOf(set)
 	out.Moved, err = ours.movedOutputs(ctx, l)
 	if err != nil {
@@ -152,6 +159,9 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if history := c.was.History(time.Now()); alreadyActive && !declaresMore(history, o.WrongKeys) {
 		return out, nil // no replaced key is left to declare wrong
 	}
+	if keepsVersion {
+		c.next = c.next.ObeyingAs(theirs)
+	}
 	c.wrong, out.WrongKeys = o.WrongKeys, o.WrongKeys
 	c.usage = usage
 	out.OtherDifferences = set.OtherDifferences(theirs)
@@ -165,7 +175,8 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if err != nil {
 		return nil, fmt.Errorf("counting live keys: %w", err)
 	}
-	out.count(set, c.set, keys)
+	version, _ := ours.definition.Version() // this release has made it
+	out.count(set.At(version), c.set, keys)
 	if err := c.warnOfResends(keys, out.Groups); err != nil {
 		return nil, err
 	}
@@ -186,7 +197,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 
 // changesMore reports whether activating the active file again has an effect.
 func (a *Activation) changesMore() bool {
-	return a.UnactivatedFlows > 0 || a.ItemsToCompare > 0 || len(a.Refusing) > 0
+	return a.binds || a.ItemsToCompare > 0 || len(a.Refusing) > 0
 }
 
 // warnOfOtherFlows reveals a channel that was forgotten or misspelled.

@@ -34,33 +34,41 @@ func (m *KeyRules) under(theirs rules.KeyRules) rules.KeyRules {
 	return m.withFormatsOf(theirs).definition
 }
 
-// additions returns what m adds to theirs. It is empty if they also differ in another way.
+// additions returns what m adds to the key rules of theirs, with the patterns of its other new rules. It is
+// empty if they also differ in another way: an outdated file with one more topic would undo an activation.
 func (m *KeyRules) additions(theirs rules.KeyRules) rules.Additions {
 	added, only := m.under(theirs).Beyond(theirs)
-	if !only || m.movesRecords(theirs, m.definition) {
+	if !only || added.Empty() || m.movesRecords(theirs, m.definition) {
+		return rules.Additions{}
+	}
+	if !theirs.HasFile() {
+		return added
+	}
+
+	flows, only := m.set.FlowsBeyond(theirs)
+	for _, pattern := range flows.Patterns() {
+		switch {
+		case slices.Contains(added.Patterns(), pattern):
+		case slices.Contains(flows.Scopes, pattern):
+			added.Scopes = append(added.Scopes, pattern)
+		default:
+			only = false
+		}
+	}
+	if !only {
 		return rules.Additions{}
 	}
 	return added
 }
 
 // Preview gives the rule set what a filter would use once it has started with m.
-func (m *KeyRules) Preview(active *ledger.Rules) error {
-	if !m.mayAdd(active) {
+func (m *KeyRules) Preview(active *ledger.Rules, u *ledger.Usage) error {
+	if !m.Adds(active, u) {
 		return m.Follow(active, time.Now())
 	}
 
 	was := readable(active)
 	return m.set.Follow(m.under(was).WithFile(m.set).ObeyingAs(was), time.Now())
-}
-
-// mayAdd reports whether a filter with m activates it, provided that this alters no key. It does not
-// if its flows were replaced: an outdated file with one more topic would bring them back.
-func (m *KeyRules) mayAdd(active *ledger.Rules) bool {
-	if m.matches(active) {
-		return false
-	}
-	theirs := readable(active)
-	return !theirs.Replaces(m.flows) && !m.additions(theirs).Empty()
 }
 
 func (m *KeyRules) matchesPattern(topic string) bool {
@@ -96,10 +104,12 @@ func wasFiltered(topic string, entry rules.Entry, u *ledger.Usage) bool {
 	return slices.ContainsFunc(u.Topics, func(started string) bool { return topics.Succeeds(started, topic) })
 }
 
-// Adds reports whether a filter with m activates it by itself, because that alters no key.
+// Adds reports whether a filter with m activates it by itself, because that alters no key. Key rules that
+// were active before are never activated that way, so a restart does not bring back what was taken out.
 func (m *KeyRules) Adds(active *ledger.Rules, u *ledger.Usage) bool {
 	was := readable(active)
-	return m.mayAdd(active) && len(inUse(m.additions(was), was, u)) == 0
+	added := m.additions(was)
+	return !added.Empty() && m.isNew(active, u) && len(inUse(added, was, u)) == 0
 }
 
 // add activates ours under the ledger's key version, if that alters no key. If a filter registers a

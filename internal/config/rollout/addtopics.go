@@ -3,7 +3,6 @@ package rollout
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -22,8 +21,7 @@ type NewIDs struct {
 }
 
 // AddIDs activates the entries of topics that were never filtered, under the ledger's key version. It
-// activates nothing if the configuration differs in anything but added topics: an edit that nobody
-// has previewed could change the verdicts of other topics.
+// activates nothing if that could change the verdicts of a scope with keys, because nobody has seen a preview.
 func AddIDs(ctx context.Context, l Activator, c *config.Config, actor string) (NewIDs, error) {
 	set, err := c.Rules()
 	if err != nil {
@@ -35,17 +33,21 @@ func AddIDs(ctx context.Context, l Activator, c *config.Config, actor string) (N
 	}
 
 	for {
-		done, err := ours.addIDs(ctx, l, c, actor)
+		done, err := ours.addIDs(ctx, l, actor)
 		if !errors.Is(err, ledger.ErrRulesChanged) {
 			return done, err
 		}
 	}
 }
 
-func (m *KeyRules) addIDs(ctx context.Context, l Activator, c *config.Config, actor string) (NewIDs, error) {
+func (m *KeyRules) addIDs(ctx context.Context, l Activator, actor string) (NewIDs, error) {
 	active, err := l.ActiveRules(ctx)
-	if err != nil || active.Empty { // the first filter stores its own file
+	if err != nil {
 		return NewIDs{}, err
+	}
+	if active.Empty {
+		_, err := Activate(ctx, l, m.set, m, ActivateOptions{Actor: actor, Reason: "the first rules", Say: func(string, ...any) {}})
+		return NewIDs{Activated: slices.Sorted(maps.Keys(m.definition.Entries()))}, err
 	}
 	inactive := m.inactiveIDs(readable(&active))
 	if len(inactive) == 0 {
@@ -56,7 +58,7 @@ func (m *KeyRules) addIDs(ctx context.Context, l Activator, c *config.Config, ac
 	if err != nil {
 		return NewIDs{}, err
 	}
-	if why := m.whyNotAdded(c, &active, usage, inactive); why != "" {
+	if why := m.whyNotAdded(&active, usage, inactive); why != "" {
 		return NewIDs{Pending: inactive, Why: why}, nil
 	}
 
@@ -77,9 +79,8 @@ func (m *KeyRules) inactiveIDs(theirs rules.KeyRules) []string {
 }
 
 // whyNotAdded returns "" if the configuration is the activated one with further topics.
-func (m *KeyRules) whyNotAdded(c *config.Config, active *ledger.Rules, u *ledger.Usage, inactive []string) string {
+func (m *KeyRules) whyNotAdded(active *ledger.Rules, u *ledger.Usage, inactive []string) string {
 	theirs := readable(active)
-	added := m.additions(theirs)
 	filtered := slices.DeleteFunc(slices.Clone(inactive), func(topic string) bool { return !slices.Contains(u.Topics, topic) })
 
 	switch {
@@ -87,24 +88,10 @@ func (m *KeyRules) whyNotAdded(c *config.Config, active *ledger.Rules, u *ledger
 		return "a filter has already started on " + someOf(filtered) + ", with other keys"
 	case !theirs.HasFile():
 		return "the active rules were stored by an older release"
-	case !m.Adds(active, u) || !hasFlowsOf(c, theirs, added):
+	case !m.Adds(active, u):
 		differ, _ := m.differences(active) // they are readable
 		differ = append(differ, m.set.OtherDifferences(theirs)...)
 		return "the configuration also differs from the active rules in other ways (" + strings.Join(differ, "; ") + ")"
 	}
-	if n := m.countUnactivated(theirs, u.Flows); n > 0 {
-		return fmt.Sprintf("processes have run with %d other set(s) of flows, which an activation replaces", n)
-	}
 	return ""
-}
-
-// hasFlowsOf reports whether the flows and types are the activated ones, but for the rules of added fixed scopes.
-func hasFlowsOf(c *config.Config, theirs rules.KeyRules, added rules.Additions) bool {
-	before := *c
-	before.Flows = slices.DeleteFunc(slices.Clone(c.Flows), func(r rules.Rule) bool {
-		isScopeOf := func(topic string) bool { return c.Topics.Scopes[topic] == r.Match.Value }
-		return slices.Contains(added.Scopes, r.Match.Value) && slices.ContainsFunc(added.TopicNames(), isScopeOf)
-	})
-	set, err := before.Rules()
-	return err == nil && theirs.HasFileOf(set)
 }

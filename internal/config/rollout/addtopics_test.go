@@ -45,6 +45,7 @@ func (l *memory) process(t *testing.T, config string) *process {
 	_, set, m := configured(t, config)
 	return &process{set: set, Watcher: Watcher{
 		Store: l, Adder: l, Rules: &m, Log: slog.New(slog.DiscardHandler), Restore: func(context.Context) error { return nil },
+		Guard: func(context.Context) error { return nil },
 		Retry: func(ctx context.Context, query func(context.Context) error) error { return query(ctx) },
 	}}
 }
@@ -55,6 +56,14 @@ func (p *process) filters(t *testing.T) bool {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	return p.Await(ctx, "", func(string) { cancel() }) == nil
+}
+
+// isActivatedBy reports whether the start of a filter changes the active rules.
+func (l *memory) isActivatedBy(t *testing.T, config string) bool {
+	t.Helper()
+	before := l.active.Since
+	l.process(t, config).filters(t)
+	return !l.active.Since.Equal(before)
 }
 
 func (p *process) keyOf(flow string) string {
@@ -125,9 +134,7 @@ func TestOtherChangesStillNeedAnActivation(t *testing.T) {
 		l := ledgerOf(t, listing("c"))
 		require.True(t, l.process(t, listing("c", "a")).filters(t))
 		l.filtered, l.used = []string{"filtered"}, []string{"shop:keyed", "shop:a", "acme:as2"}
-		before := l.active
-		require.False(t, l.process(t, config).filters(t), name)
-		require.Equal(t, before, l.active, name)
+		require.False(t, l.isActivatedBy(t, config), name)
 	}
 }
 
@@ -136,7 +143,7 @@ func TestKeysInANamespaceCountAsUse(t *testing.T) {
 	shared := strings.NewReplacer("'acme:*', with_date: true", "'shop:*', namespace: all").Replace
 	l := ledgerOf(t, shared(listing()))
 	l.used = []string{"shop:all"}
-	require.False(t, l.process(t, shared(listing("a"))).filters(t))
+	require.False(t, l.isActivatedBy(t, shared(listing("a"))))
 }
 
 func TestTopicsWhoseNameIsTheirScopeAreAdded(t *testing.T) {

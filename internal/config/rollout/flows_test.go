@@ -2,29 +2,19 @@ package rollout
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/keys/rules"
+	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 )
 
-func (l *memory) NoteProcess(_ context.Context, _, flows string) error {
-	if !slices.Contains(l.flows, flows) {
-		l.flows = slices.Insert(l.flows, 0, flows)
-	}
-	return nil
-}
-
-func (l *memory) ForgetProcess(context.Context, string) error { return nil }
-
-// started is a process that has noted its flows.
+// started is a process that has got past Await.
 type started struct {
 	*process
 	warnings strings.Builder
@@ -35,9 +25,6 @@ func (l *memory) start(t *testing.T, config string) *started {
 	p := &started{process: l.process(t, config)}
 	p.Log = slog.New(slog.NewTextHandler(&p.warnings, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	require.True(t, p.filters(t))
-
-	presence := Presence{Ledger: l, Rules: p.Rules}
-	require.NoError(t, presence.Note(t.Context()))
 	return p
 }
 
@@ -77,114 +64,145 @@ func TestARestartDoesNotUndoAnActivation(t *testing.T) {
 	}
 }
 
-func TestAnEditTakesEffectUntilAnActivationReplacesIt(t *testing.T) {
+func TestAnEditTakesEffectOnlyWhenItIsActivated(t *testing.T) {
 	t.Parallel()
 	l := ledgerOf(t, windowOf(1))
-	for _, days := range []int{1, 2, 1, 2, 3} {
-		require.Equal(t, days, l.start(t, windowOf(days)).days(t), "the hub has had no activation")
-	}
-	edited := l.start(t, windowOf(3))
-
-	a, err := l.activate(t, windowOf(1), false)
-	require.NoError(t, err)
-	require.Equal(t, 2, a.UnactivatedFlows)
-	require.Regexp(t, "(?s)2 other.*active now", printed(t, a))
+	edited := l.start(t, windowOf(2))
 	require.Equal(t, 1, edited.days(t))
-	require.Equal(t, 1, l.start(t, windowOf(2)).days(t), "it was not running during the activation")
+	require.Regexp(t, "window.*dedup config activate", edited.warnings.String())
 
-	a, err = l.activate(t, windowOf(1), false)
-	require.NoError(t, err)
-	require.False(t, a.Activated, "nothing is left to replace")
-	require.Equal(t, 4, l.start(t, windowOf(4)).days(t))
+	l.mustActivate(t, windowOf(2))
+	require.Equal(t, 2, edited.days(t))
 }
 
-func TestReplacedFlowsStayReplacedAcrossARestore(t *testing.T) {
+func TestActivatedFlowsStayAcrossARestore(t *testing.T) {
 	t.Parallel()
 	l := ledgerOf(t, windowOf(1))
 	follower := l.start(t, windowOf(1))
 	backup := *l
 
-	l.start(t, windowOf(2))
 	l.mustActivate(t, windowOf(3))
 	require.Equal(t, 3, follower.days(t))
-	edited := l.start(t, windowOf(4))
 	receipt := l.active
 
 	*l = backup
 	require.Equal(t, 3, follower.days(t), "as `dedup serve`, which cannot read receipts")
-	outdated, editedAgain := l.start(t, windowOf(1)), l.start(t, windowOf(4))
+	outdated := l.start(t, windowOf(1))
 
 	l.active = receipt
 	require.Equal(t, 3, follower.days(t))
 	require.Equal(t, 3, outdated.days(t))
-	require.Equal(t, 3, l.start(t, windowOf(2)).days(t), "only the receipt knows these flows")
-	require.Equal(t, 4, edited.days(t), "the edit is newer than the repeated activation")
-	require.Equal(t, 4, editedAgain.days(t))
 }
 
-// storedByAnOlderRelease replaces the active rules as release 0.9.0 does, which lists no replaced flows.
-func (l *memory) storedByAnOlderRelease(t *testing.T, config string) {
+// storedByAnOlderRelease returns a ledger whose flows bind only the files that they have replaced.
+func storedByAnOlderRelease(t *testing.T, config string, replacedDigests ...string) *memory {
 	t.Helper()
 	_, set, m := configured(t, config)
 	previous := m.older[len(m.older)-1]
-	stored, err := previous.with(previous.definition.WithFile(set))
+	definition := previous.definition.WithFile(set)
+	definition[0].File.Binding = false
+	definition[0].File.Replaced = replacedDigests
+	stored, err := previous.with(definition)
 	require.NoError(t, err)
 
-	l.now = l.now.Add(time.Minute)
-	l.active = stored.rules()
+	l := ledgerWith(stored.rules())
 	l.active.Since = l.now
+	return l
 }
 
 func TestAnUpgradeKeepsTheFlowsOfEachProcess(t *testing.T) {
 	t.Parallel()
-	l := ledgerWith(ledger.Rules{})
-	l.storedByAnOlderRelease(t, windowOf(1))
+	l := storedByAnOlderRelease(t, windowOf(1))
 	upgraded := l.start(t, windowOf(2))
 	require.Equal(t, 2, upgraded.days(t), "the older release ran with this edit")
 
-	a, err := l.activate(t, windowOf(4), false)
-	require.NoError(t, err)
-	require.NotZero(t, a.KeyVersion)
-	for _, replaced := range []int{1, 2} {
-		require.Equal(t, 4, l.start(t, windowOf(replaced)).days(t))
-	}
+	l.used = []string{"acme:_documents"}
+	withKeyRule := strings.Replace(windowOf(2), "window", "lenient: true, window", 1)
+	require.False(t, l.process(t, withKeyRule).filters(t), "the stored flows would shorten its window")
+
+	l.mustActivate(t, windowOf(1))
+	require.Equal(t, 1, upgraded.days(t))
+	require.Equal(t, 1, l.start(t, windowOf(2)).days(t))
 }
 
-func TestFlowsStayReplacedUnderAnOlderKeyVersion(t *testing.T) {
+func TestFlowsThatAnOlderReleaseHasReplacedStayReplaced(t *testing.T) {
 	t.Parallel()
-	l := ledgerWith(ledger.Rules{})
-	l.storedByAnOlderRelease(t, windowOf(2))
-	_, _, first := configured(t, windowOf(1))
-	stored, err := first.with(readable(&l.active).Replacing(nil, []string{first.flows}))
-	require.NoError(t, err)
-	l.active.Text = stored.text
+	const digest = "8b52c8a1fd5a6089" // as release 0.11.0 has stored it
+	const replaced = `
+preset: hub
+document_types: [{name: bill, root: Bill, class: money, number: /Bill/No, accounts: /Bill/To}]
+flows: [{match: 'acme:*', key: 'x12:*', window: 36h, mode: observe}, {match: 'b:*', on_drift: pass, hash_ignore: [/at]}]`
+	l := storedByAnOlderRelease(t, strings.Replace(replaced, "36h", "2d", 1), digest)
 
-	p := l.start(t, windowOf(1))
+	p := l.start(t, replaced)
 	require.Equal(t, 2, p.days(t))
 	require.Regexp(t, "(?s)window.*key version", p.warnings.String())
 }
 
-// Ledgers store these digests. If one changes, a replaced file comes back after the upgrade.
-func TestTheDigestOfFlowsIsFrozen(t *testing.T) {
+func TestAnOutdatedFileWithANewTopicDoesNotActivateItself(t *testing.T) {
 	t.Parallel()
-	_, _, m := configured(t, `
-preset: hub
-document_types: [{name: bill, root: Bill, class: money, number: /Bill/No, accounts: /Bill/To}]
-flows: [{match: 'acme:*', key: 'x12:*', window: 36h, mode: observe}, {match: 'b:*', on_drift: pass, hash_ignore: [/at]}]`)
-	require.Equal(t, "8b52c8a1fd5a6089", m.flows)
+	for _, topic := range []string{"\ntopics: {scopes: {orders: 'shop:orders'}}", "\ntopics: {ids: {raw-ingest.orders: /id}}"} {
+		l := ledgerOf(t, windowOf(1))
+		l.mustActivate(t, windowOf(2))
+
+		require.False(t, l.process(t, windowOf(1)+topic).filters(t), "nor does it start the topic under other rules")
+		require.Equal(t, 2, l.start(t, windowOf(2)+topic).days(t))
+	}
 }
 
-func TestAReplacedFileWithANewTopicDoesNotActivateItself(t *testing.T) {
+func TestARestartDoesNotBringBackWhatWasTakenOut(t *testing.T) {
 	t.Parallel()
-	const topic = "\ntopics: {scopes: {orders: 'shop:orders'}}"
-	l := ledgerOf(t, windowOf(1))
-	l.mustActivate(t, windowOf(2))
+	for _, before := range []string{withIDs("{match: 'new:*', mode: observe}"), withIDs("", "new: /a")} {
+		l := ledgerOf(t, before)
+		l.mustActivate(t, withIDs(""))
 
-	outdated := l.process(t, windowOf(1)+topic)
-	require.False(t, outdated.filters(t))
-	require.ErrorContains(t, outdated.Check(t.Context()), "has replaced the flows")
+		restarted := l.start(t, before)
+		require.Empty(t, restarted.set.Observing())
+		require.Empty(t, restarted.set.Entries())
+	}
+}
 
-	require.Equal(t, 2, l.start(t, windowOf(2)+topic).days(t))
+func TestAFileWithoutAnActiveEntryStillUsesIt(t *testing.T) {
+	t.Parallel()
+	l := ledgerOf(t, withIDs("", "shop: /a"))
+	l.filtered = []string{"raw-ingest.shop"}
+
+	p := l.start(t, withIDs("{match: 'b:*', lenient: true}"))
+	require.Equal(t, []string{"as2 json:1"}, p.keysOn(t, "shop"))
+	require.Contains(t, p.warnings.String(), "raw-ingest.shop")
+}
+
+func TestANewTopicBringsTheRulesOfItsFlow(t *testing.T) {
+	t.Parallel()
+	added := withIDs("{match: '*:clicks', purge_after: 1d}", "clicks: /a")
+	l := ledgerOf(t, withIDs(""))
+	p := l.start(t, withIDs(""))
+	require.True(t, l.isActivatedBy(t, added))
+	require.NoError(t, p.Check(t.Context()))
+	require.True(t, p.set.Purges())
+
+	l = ledgerOf(t, withIDs(""))
+	l.used = []string{"a:clicks"}
+	require.False(t, l.isActivatedBy(t, added), "the rule would purge keys from before")
+}
+
+func TestTheFirstStartIsChecked(t *testing.T) {
+	t.Parallel()
+	l := ledgerWith(ledger.Rules{Empty: true})
+	refused := func() *process {
+		p := l.process(t, withIDs("", "shop: /a"))
+		p.Guard = func(context.Context) error { return errors.New("most records lack the ID") }
+		return p
+	}
+	require.False(t, refused().filters(t))
+	require.True(t, l.active.Empty)
+
+	p := refused()
+	p.Restore = func(context.Context) error {
+		l.active = ledgerOf(t, withIDs("", "shop: /a")).active
+		return nil
+	}
+	require.True(t, p.filters(t), "a receipt has brought back an entry that was accepted")
 }
 
 func TestAnImportFollowsTheActivatedFlows(t *testing.T) {
@@ -196,23 +214,46 @@ func TestAnImportFollowsTheActivatedFlows(t *testing.T) {
 	guard := ImportGuard{Store: l, Rules: &m}
 	require.NoError(t, guard.Check(t.Context()))
 	require.Equal(t, 2*day, set.Rules()[0].Window.Value)
-	require.Contains(t, guard.Lacking(), "window")
+	require.Contains(t, guard.Unused(), "window")
 }
 
-func TestTheListOfReplacedFlowsIsBounded(t *testing.T) {
+func TestAnImportRefusesKeyRulesThatWereNeverActive(t *testing.T) {
 	t.Parallel()
-	l := ledgerOf(t, windowOf(1))
-	for round := range 3 {
-		l.flows = nil
-		for n := range 1000 {
-			l.flows = append(l.flows, fmt.Sprint(round, "/", n))
-		}
-		l.mustActivate(t, windowOf(2))
+	lenient := hubWith("{match: 'acme:*', lenient: true}")
+	l := ledgerOf(t, hubWith())
+	check := func(config string) error {
+		_, _, m := configured(t, config)
+		return (&ImportGuard{Store: l, Rules: &m}).Check(t.Context())
+	}
+	require.ErrorContains(t, check(lenient), "not importing")
+
+	l.mustActivate(t, lenient)
+	require.NoError(t, check(hubWith()))
+}
+
+func TestAnActivationCanKeepTheKeyVersion(t *testing.T) {
+	t.Parallel()
+	activate := func(l *memory, config string) (*Activation, error) {
+		_, set, m := configured(t, config)
+		return Activate(t.Context(), l, set, &m, ActivateOptions{KeepVersion: true})
 	}
 
-	stored, err := rules.ParseKeyRules(l.active.Text)
+	l := storedByAnOlderRelease(t, windowOf(1))
+	p := l.start(t, windowOf(1))
+	for _, activated := range []bool{true, false} {
+		a, err := activate(l, windowOf(2))
+		require.NoError(t, err)
+		require.Equal(t, activated, a.Activated)
+		require.Zero(t, a.Replaced)
+	}
+	require.Equal(t, 2, p.days(t))
+	require.Equal(t, msgkey.CurrentVersion()-1, p.set.Version())
+
+	_, _, m := configured(t, "")
+	l = ledgerWith(m.older[0].rules())
+	a, err := activate(l, "")
 	require.NoError(t, err)
-	require.Len(t, stored.ReplacedFlows(), 2000)
-	require.True(t, stored.Replaces("2/999"))
-	require.False(t, stored.Replaces("0/0"))
+	require.False(t, a.Activated)
+	_, err = activate(l, inNamespace(1))
+	require.ErrorContains(t, err, "too old")
 }

@@ -15,29 +15,20 @@ import (
 type relation int
 
 const (
-	sameRules    relation = iota // they are its own, perhaps under an older key version
-	earlierRules                 // an activation has replaced it, so it takes its flows and types from the ledger
-	otherRules                   // it cannot run
+	ownRules    relation = iota // they are its own, perhaps under an older key version
+	storedRules                 // they differ, so it takes its flows and types from the ledger
+	otherRules                  // it cannot run
 )
 
 // following is the last active rules under which a process could run. Since is zero until it has read any.
 type following struct {
 	ledger.Rules
 	relation relation
-	flows    string    // the digest of their flows and types
 	until    time.Time // when the first of its look-ups of older keys ends; zero if it has none
 }
 
 // InUse returns the fingerprint of the rules that this process follows.
 func (m *KeyRules) InUse() string { return m.followed.Load().Fingerprint }
-
-// flowsInUse returns the digest of the flows and types that this process applies.
-func (m *KeyRules) flowsInUse() string {
-	if followed := m.followed.Load(); followed.relation == earlierRules {
-		return followed.flows
-	}
-	return m.flows
-}
 
 func (m *KeyRules) matches(active *ledger.Rules) bool { return m.relationTo(active) != otherRules }
 
@@ -49,22 +40,23 @@ func (m *KeyRules) relationTo(active *ledger.Rules) relation {
 	}
 
 	theirs := readable(active)
-	same := active.Fingerprint == m.Fingerprint || m.Outdated(active) || m.sameKeys(theirs)
-	replaced := theirs.Replaces(m.flows)
-
-	// A process that has taken the ledger's flows goes on doing so: a later file can have this
-	// one's key rules again, with another mode or window.
+	isOwn := m.HasKeyRulesOf(active) && (!theirs.Binds(m.set) || theirs.HasFileOf(m.set))
 	switch {
-	case same && was.relation == sameRules && !replaced:
-		return sameRules
+	case isOwn && was.relation == ownRules:
+		return ownRules
 	case m.lostBy(active):
 		return otherRules
-	case same && replaced, m.mayAdopt(theirs):
-		return earlierRules
-	case same:
-		return sameRules
+	case isOwn:
+		return ownRules
+	case theirs.HasFile() && len(m.startSettings(m.definition, theirs)) == 0:
+		return storedRules
 	}
 	return otherRules
+}
+
+// HasKeyRulesOf reports whether the configured key rules are the active ones, under any key version.
+func (m *KeyRules) HasKeyRulesOf(active *ledger.Rules) bool {
+	return active.Fingerprint == m.Fingerprint || m.Outdated(active) || m.sameKeys(readable(active))
 }
 
 // unrestored returns the followed rules in place of the active ones if a restore has lost an activation
@@ -103,23 +95,6 @@ func (m *KeyRules) lostBy(active *ledger.Rules) bool {
 	return active.Fingerprint != was.Fingerprint && active.Since.Before(was.Since)
 }
 
-// mayAdopt reports whether the configuration was active before theirs, and needs no restart for them.
-func (m *KeyRules) mayAdopt(theirs rules.KeyRules) bool {
-	if !theirs.HasFile() || len(m.startSettings(m.definition, theirs)) > 0 {
-		return false
-	}
-	if running := !m.followed.Load().Since.IsZero(); running {
-		return true
-	}
-	if m.withFormatsOf(theirs).definition.Preset().AllFormats() && !theirs.Preset().AllFormats() {
-		return false // formats: all has the fingerprint of auto, but may never have been activated
-	}
-
-	known := theirs.Configurations()
-	isKnown := func(o KeyRules) bool { return slices.Contains(known, o.Fingerprint) }
-	return isKnown(*m) || slices.ContainsFunc(m.older, isKnown)
-}
-
 // startSettings names the changes from was to is that a running process cannot follow, because
 // they decide how it reads its topics.
 func (m *KeyRules) startSettings(was, is rules.KeyRules) (names []string) {
@@ -150,7 +125,7 @@ func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
 		return nil
 	}
 	if was := m.followed.Load(); bytes.Equal(was.Text, active.Text) && (was.until.IsZero() || now.Before(was.until)) {
-		next.flows, next.until = was.flows, was.until
+		next.until = was.until
 		m.followed.Store(next)
 		return nil
 	}
@@ -159,9 +134,8 @@ func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	next.flows = stored.FlowsDigest()
 	follow := m.set.Follow
-	if next.relation == earlierRules {
+	if next.relation == storedRules {
 		follow = m.set.Adopt
 	}
 	if err := follow(stored, now); err != nil {
@@ -179,12 +153,12 @@ func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
 	return nil
 }
 
-// LackingRepair is the remedy for what Lacking reports.
-const LackingRepair = "use the newest configuration; only to go back to this one, run dedup config activate"
+// LackingRepair is the remedy for what Unused reports.
+const LackingRepair = "if this is your newest configuration, run dedup config activate; otherwise replace it with the activated one"
 
-// Lacking describes how the active rules differ from a configuration that they have replaced, or returns "".
-func (m *KeyRules) Lacking(active *ledger.Rules) string {
-	if m.relationTo(active) != earlierRules {
+// Unused describes how the active rules, which apply, differ from the configuration, or returns "".
+func (m *KeyRules) Unused(active *ledger.Rules) string {
+	if m.relationTo(active) != storedRules {
 		return ""
 	}
 	differ, _ := m.differences(active) // relationTo has read them
@@ -192,5 +166,5 @@ func (m *KeyRules) Lacking(active *ledger.Rules) string {
 	if len(differ) == 0 {
 		return ""
 	}
-	return "this configuration is outdated, so the active flows and types apply instead: " + strings.Join(differ, "; ")
+	return "this configuration is not the activated one, whose flows, types and entries apply instead: " + strings.Join(differ, "; ")
 }

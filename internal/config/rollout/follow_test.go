@@ -60,7 +60,9 @@ func TestAnEarlierConfigurationTakesWholeRules(t *testing.T) {
 		require.Equal(t, l.active.Fingerprint, restarted.Rules.InUse())
 	}
 
-	require.False(t, l.process(t, hubWith("{match: 'acme:*', lenient: true}")).filters(t), "it was never activated")
+	neverActive := l.start(t, hubWith("{match: 'acme:*', lenient: true}"))
+	require.Equal(t, settings(p.set), settings(neverActive.set))
+	require.Regexp(t, "lenient.*dedup config activate", neverActive.warnings.String())
 
 	t.Log("the first key rules return, with another window")
 	l.mustActivate(t, strings.Replace(first, "9d", "20d", 1))
@@ -132,7 +134,7 @@ func TestAnUpgradedHubFollowsItsFirstChange(t *testing.T) {
 		restarted := l.process(t, hubWith())
 		require.True(t, restarted.filters(t))
 		require.False(t, restarted.set.Preset().AllFormats())
-		require.False(t, l.process(t, hubWith()+"\nformats: all").filters(t), "it was never activated")
+		require.False(t, l.start(t, hubWith()+"\nformats: all").set.Preset().AllFormats(), "it was never activated")
 	}
 }
 

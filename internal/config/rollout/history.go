@@ -36,8 +36,6 @@ type change struct {
 
 	longestWindow time.Duration // that a key from before may have
 
-	keepsFlows bool // only the history changes, so no flows are replaced
-
 	usage   *ledger.Usage
 	wrong   []string // globs of the scopes whose old keys are wrong
 	resends []string // warnings of resends that replaced keys do not hold
@@ -55,9 +53,6 @@ func newChange(ours *KeyRules, active *ledger.Rules, force bool) (*change, error
 	c.longestWindow = longestWindowOf(c.was, c.set, ours.set)
 	c.replaced = c.was.ReplacedBy(ours.definition)
 	c.restart = ours.startSettings(c.was, ours.definition)
-	if len(c.restart) == 0 {
-		c.next = c.next.After(c.was)
-	}
 	return c, nil
 }
 
@@ -95,9 +90,6 @@ func (c *change) risk(what, remedy string) error {
 // stored returns the new rules as the ledger stores them, and their history.
 func (c *change) stored() (KeyRules, []rules.Replaced, error) {
 	next := c.next
-	if !c.keepsFlows {
-		next = next.Replacing(c.was, c.usage.Flows)
-	}
 	if c.was == nil {
 		encoded, err := c.ours.with(next)
 		return encoded, nil, err

@@ -90,7 +90,7 @@ func TestAFilterActivatesOnlyTheEntryOfANewTopic(t *testing.T) {
 	require.False(t, l.process(t, withIDs("", "shop: /b")).filters(t), "changed")
 	require.False(t, l.process(t, withIDs("", "new: /a")).filters(t), "one is removed")
 	require.False(t, l.process(t, withIDs("", "shop: /a", "web: /a")).filters(t), "its mirror was filtered")
-	require.True(t, l.process(t, withIDs("", "shop: /a", "new: /a")).filters(t))
+	require.True(t, l.isActivatedBy(t, withIDs("", "shop: /a", "new: /a")))
 }
 
 func TestAFilterOnARestoredLedgerKeepsASetForEachNewEntry(t *testing.T) {

@@ -25,6 +25,7 @@ type ImportGuard struct {
 	ImportLedger
 	Store
 	Rules    *KeyRules
+	Guard    Guard
 	Interval time.Duration
 	DryRun   bool
 	checked  time.Time
@@ -46,8 +47,8 @@ func (r *ImportGuard) Recheck(ctx context.Context) error {
 	return nil
 }
 
-// Lacking is KeyRules.Lacking for the rules that Check has followed.
-func (r *ImportGuard) Lacking() string { return r.Rules.Lacking(&r.Rules.followed.Load().Rules) }
+// Unused is KeyRules.Unused for the rules that Check has followed.
+func (r *ImportGuard) Unused() string { return r.Rules.Unused(&r.Rules.followed.Load().Rules) }
 
 // Renumbered is rules.KeyRules.RenumberedSince for the rules that Check has followed.
 func (r *ImportGuard) Renumbered() []string {
@@ -81,7 +82,7 @@ func (r *ImportGuard) AdmitTenant(ctx context.Context, l Adder, tenant string, t
 	}
 	history = append(history, lacking...)
 	slices.SortStableFunc(history, func(a, b rules.Replaced) int { return b.At.Compare(a.At) })
-	c := &change{ours: &KeyRules{definition: ours, Fingerprint: active.Fingerprint}, was: ours.WithHistory(history), next: ours, keepsFlows: true}
+	c := &change{ours: &KeyRules{definition: ours, Fingerprint: active.Fingerprint}, was: ours.WithHistory(history), next: ours}
 	out := &Activation{Fingerprint: active.Fingerprint, Was: active.Fingerprint}
 	return out.store(ctx, l, c, &active, actor, "the replaced rules of the imported tenant "+tenant)
 }
@@ -111,6 +112,9 @@ func (r *ImportGuard) Check(ctx context.Context) error {
 		if r.DryRun {
 			return nil
 		}
+		if refusal := r.Guard(ctx); refusal != nil {
+			return errors.New("not importing: " + notActivated(refusal))
+		}
 		active, err = r.FirstRules(ctx, r.Rules.rules(), false)
 	}
 	if err != nil {
@@ -119,6 +123,21 @@ func (r *ImportGuard) Check(ctx context.Context) error {
 	if why := r.Rules.Mismatch(&active); why != "" {
 		return errors.New("not importing: " + why)
 	}
+	if err := r.refuseNewRules(ctx, &active); err != nil {
+		return err
+	}
 	r.checked = time.Now()
 	return r.Rules.Follow(&active, r.checked)
+}
+
+// refuseNewRules keeps an import that is meant for new key rules from making the keys of the old ones.
+func (r *ImportGuard) refuseNewRules(ctx context.Context, active *ledger.Rules) error {
+	if running := !r.checked.IsZero(); running || r.Rules.HasKeyRulesOf(active) {
+		return nil
+	}
+	usage, err := r.Usage(ctx)
+	if err == nil && r.Rules.isNew(active, usage) {
+		return errors.New("not importing: " + r.Rules.explain(active))
+	}
+	return err
 }

@@ -3,6 +3,7 @@ package rollout
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,7 +21,6 @@ type KeyRules struct {
 	definition  rules.KeyRules
 	Fingerprint string
 	text        []byte // as stored in the ledger
-	flows       string // the digest of the configured flows and types
 
 	rawPattern string // topics.raw
 	router     *topics.Router
@@ -42,7 +42,6 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 
 	common := KeyRules{
 		router:      router,
-		flows:       set.FlowsDigest(),
 		rawPattern:  c.Topics.Names.Raw,
 		set:         set,
 		followed:    new(atomic.Pointer[following]),
@@ -70,7 +69,7 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 		return KeyRules{}, err
 	}
 	latest.text = first.text
-	latest.followed.Store(&following{Rules: latest.rules(), flows: latest.flows})
+	latest.followed.Store(&following{Rules: latest.rules()})
 	return latest, nil
 }
 
@@ -101,13 +100,40 @@ func (m *KeyRules) rules() ledger.Rules {
 	return ledger.Rules{Fingerprint: m.Fingerprint, Text: m.text}
 }
 
-// Mismatch explains how m differs from the active rules, or returns "". An older key
-// version or a later activation is no mismatch, because the process can follow it.
+// Mismatch explains why a process with m cannot follow the active rules, or returns "".
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
-	switch {
-	case m.matches(active):
+	if m.matches(active) {
 		return ""
-	case active.Fingerprint == "":
+	}
+	return m.explain(active)
+}
+
+// MismatchAtStart is Mismatch for a process that has not followed any rules yet. That also waits if new key
+// rules come with something that it must not go without: a topic's entry, or edits of flows that an older
+// release has run with.
+func (m *KeyRules) MismatchAtStart(active *ledger.Rules, u *ledger.Usage) string {
+	theirs := readable(active)
+	if m.isNew(active, u) && (!theirs.Binds(m.set) || len(m.inactiveIDs(theirs)) > 0) {
+		return m.explain(active)
+	}
+	return m.Mismatch(active)
+}
+
+// isNew reports whether the configured key rules have never been active.
+func (m *KeyRules) isNew(active *ledger.Rules, u *ledger.Usage) bool {
+	wasActive := func(fingerprint string) bool {
+		return m.hasFingerprint(fingerprint) || m.Outdated(&ledger.Rules{Fingerprint: fingerprint})
+	}
+	return !m.HasKeyRulesOf(active) && !slices.ContainsFunc(u.Fingerprints, wasActive)
+}
+
+func (m *KeyRules) hasFingerprint(fingerprint string) bool {
+	return m.Fingerprint == fingerprint || m.knownFormats != nil && m.knownFormats.Fingerprint == fingerprint
+}
+
+// explain says how the configured key rules differ from the active ones, and what to do.
+func (m *KeyRules) explain(active *ledger.Rules) string {
+	if active.Fingerprint == "" {
 		return "this ledger has keys but no recorded key rules: it was written by a version before 0.2; " + howToActivate
 	}
 	what := "the configured key rules are not the active ones"
@@ -117,9 +143,6 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 		differ = []string{err.Error()}
 	case len(differ) == 0:
 		differ = []string{"the active rules come from a version that derives keys differently"}
-	}
-	if readable(active).Replaces(m.flows) {
-		differ = append(differ, "an activation has replaced the flows and types of this configuration")
 	}
 	if why := m.versionTooOld(active); why != "" {
 		differ = append(differ, why)
@@ -144,7 +167,7 @@ func (m *KeyRules) advice(active *ledger.Rules) string {
 		return "The rules of this process were replaced: restart it with the new configuration"
 	case m.lostBy(active):
 		return "A restore has lost the last activation. If no filter repeats it, take the newest configuration, " + howToActivate
-	case m.mayAdd(active):
+	case !m.additions(readable(active)).Empty():
 		return "The first `dedup run` with this configuration activates it, unless the ledger already has records of the topics or scopes that it changes. In that case, " + howToActivate
 	}
 	return "If this configuration is outdated, use the one that was activated. Only if it is meant to replace the active rules, " + howToActivate

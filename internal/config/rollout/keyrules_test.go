@@ -37,7 +37,9 @@ func TestWhyAProcessIsNotReady(t *testing.T) {
 	_, _, renamed := configured(t, "topics: {header_names: {dedup-key: X-Id}}\nflows:\n  - {match: 'acme:*', extractors: [header, edifact]}\n")
 	_, _, scope := configured(t, "topics: {scope_from: [header]}\nflows:\n  - {match: 'acme:*', extractors: [header, edifact]}\n")
 	_, _, same := configured(t, "log: {level: debug}\n\nflows:\n  - {match: 'acme:*', extractors: [header, edifact], window: 9d}\n")
-	active := old.rules()
+	withoutFile, err := old.with(old.definition) // as older releases store them
+	require.NoError(t, err)
+	active := withoutFile.rules()
 	active.Since = time.Date(2026, 11, 30, 14, 0, 0, 0, time.UTC)
 
 	require.Empty(t, same.Mismatch(&active))
@@ -100,7 +102,7 @@ func TestAdviceDoesNotUndoAnActivation(t *testing.T) {
 	before, after := old.rules(), withoutFile.rules()
 	before.Since = time.Date(2026, 11, 30, 14, 0, 0, 0, time.UTC)
 	after.Since = before.Since.Add(time.Hour)
-	require.Contains(t, changed.Mismatch(&before), "config activate", "a new process waits for the activation")
+	require.Contains(t, changed.Unused(&before), "x12 here")
 
 	require.NoError(t, old.Follow(&before, before.Since))
 	require.NoError(t, old.Follow(&after, after.Since))

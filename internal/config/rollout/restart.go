@@ -29,20 +29,6 @@ func (a *Activation) noteRollout(c *change) {
 	if slices.ContainsFunc(c.ours.set.Rules(), func(r rules.Rule) bool { return r.IsFast() }) {
 		a.afterRestart = append(a.afterRestart, "apply a new durability: fast")
 	}
-	if c.ours.set.Purges() {
-		a.afterRestart = append(a.afterRestart, "apply the first purge_after")
-	}
-}
-
-// countUnactivated counts the noted flows that are neither these, nor the active ones, nor replaced already.
-func (m *KeyRules) countUnactivated(active rules.KeyRules, noted []string) (n int) {
-	activated := active.FlowsDigest()
-	for _, flows := range noted {
-		if flows != m.flows && flows != activated && !active.Replaces(flows) {
-			n++
-		}
-	}
-	return n
 }
 
 // printRollout says what running processes do.
@@ -59,10 +45,6 @@ func (a *Activation) printRollout(w io.Writer) {
 	if a.ItemsToCompare > 0 || changesHash {
 		_, _ = fmt.Fprintln(w, "A closed item stays closed, even if you take a hash_ignore back. "+
 			"dedup actions --kind close --limit 0 lists them,\nand dedup release PLACE --again sends one.")
-	}
-	if a.UnactivatedFlows > 0 {
-		_, _ = fmt.Fprintf(w, "Processes have run with %d other set(s) of flows and types that nobody activated. "+
-			"This file replaces them, also after a restart.\n", a.UnactivatedFlows)
 	}
 	if len(a.Restart) > 0 {
 		_, _ = fmt.Fprintf(w, "Running processes cannot follow a change of %s. They stop until you restart them with this configuration.\n",

@@ -126,7 +126,7 @@ func TestAChannelHasTheKeysOfItsTenantsDocuments(t *testing.T) {
 	for match, activates := range map[string]bool{"t0:sftp": false, "t0:as*": false, "t0:test": true, "t1:*": true} {
 		l := ledgerOf(t, "preset: hub")
 		l.used = []string{"t0:_documents"}
-		require.Equal(t, activates, l.process(t, "preset: hub\nflows: [{match: '"+match+"', namespace: n}]").filters(t), match)
+		require.Equal(t, activates, l.isActivatedBy(t, "preset: hub\nflows: [{match: '"+match+"', namespace: n}]"), match)
 		old := l.process(t, "preset: hub")
 		require.True(t, old.filters(t))
 		require.True(t, old.set.Preset().Hub)

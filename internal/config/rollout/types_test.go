@@ -25,7 +25,7 @@ func TestAddedTypesKeepNoReplacedRules(t *testing.T) {
 	for i := range maxReplaced + 2 {
 		way := []string{"root", "members", "starts_with"}[i%3]
 		types = append(types, fmt.Sprintf("{name: t%d, %s: T%[1]d, class: once}", i, way))
-		require.False(t, l.process(t, withTypes(types...)).filters(t), "it needs an activation")
+		require.False(t, l.isActivatedBy(t, withTypes(types...)), "it needs an activation")
 
 		a, err := l.activate(t, withTypes(types...), false)
 		require.NoError(t, err)

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,9 +13,7 @@ import (
 
 // Outdated reports whether the active rules are these under an older key version.
 func (m *KeyRules) Outdated(active *ledger.Rules) bool {
-	return slices.ContainsFunc(m.older, func(o KeyRules) bool {
-		return o.Fingerprint == active.Fingerprint || o.knownFormats != nil && o.knownFormats.Fingerprint == active.Fingerprint
-	})
+	return slices.ContainsFunc(m.older, func(o KeyRules) bool { return o.hasFingerprint(active.Fingerprint) })
 }
 
 // versionTooOld explains that the configuration cannot work on the ledger's key version,
@@ -30,4 +29,25 @@ func (m *KeyRules) versionTooOld(active *ledger.Rules) string {
 		return ""
 	}
 	return fmt.Sprintf("the ledger uses key version %d, but %s needs version 3, to which an activation moves it", version, strings.Join(needs, " and "))
+}
+
+// replacing returns the rules that an activation of m stores in place of the active ones.
+func (m *KeyRules) replacing(active *ledger.Rules, keepsVersion bool) (*KeyRules, error) {
+	theirs, _ := rules.ParseKeyRules(active.Text) // newChange reports rules that cannot be read
+	switch {
+	case active.Empty:
+		return m, nil
+	case keepsVersion:
+		kept, err := m.with(m.under(theirs))
+		return &kept, err
+	}
+	return m.withFormatsOf(theirs), nil
+}
+
+// keepEarlyVersion activates nothing. Such a ledger stores no flows, so its processes use their own.
+func (m *KeyRules) keepEarlyVersion(active *ledger.Rules) (*Activation, error) {
+	if !m.HasKeyRulesOf(active) {
+		return nil, errors.New("nothing was activated: the ledger's key version is too old to take other key rules; omit --keep-key-version")
+	}
+	return &Activation{Fingerprint: active.Fingerprint, Was: active.Fingerprint}, nil
 }

@@ -27,7 +27,7 @@ type memory struct {
 	fenced    func()
 	live      []ledger.LiveKeys
 	filtered  []string
-	flows     []string // noted
+	stored    []string // the fingerprints in the audit log
 }
 
 func ledgerWith(active ledger.Rules) *memory {
@@ -45,14 +45,18 @@ func (l *memory) LiveKeys(context.Context, func(time.Time)) ([]ledger.LiveKeys, 
 }
 
 func (l *memory) Usage(context.Context) (*ledger.Usage, error) {
-	return &ledger.Usage{At: l.now, Expiry: l.now.Add(day), Topics: l.filtered, Scopes: l.used, Incomplete: l.restored, Flows: l.flows}, nil
+	return &ledger.Usage{At: l.now, Expiry: l.now.Add(day), Topics: l.filtered, Scopes: l.used, Incomplete: l.restored, Fingerprints: l.stored}, nil
 }
 
 func (l *memory) PartitionStates(context.Context) ([]ledger.PartitionState, error) {
 	return l.positions, nil
 }
 
-func (l *memory) FirstRules(context.Context, ledger.Rules, bool) (ledger.Rules, error) {
+func (l *memory) FirstRules(_ context.Context, r ledger.Rules, _ bool) (ledger.Rules, error) {
+	if l.active.Empty {
+		l.active = r
+		l.active.Since = l.now
+	}
 	return l.active, nil
 }
 
@@ -62,6 +66,7 @@ func (l *memory) ChangeRules(ctx context.Context, _ ledger.Rules, build func(*le
 	u, _ := l.Usage(ctx)
 	_, r, err := build(u)
 	if err == nil {
+		l.stored = append(l.stored, l.active.Fingerprint, r.Fingerprint)
 		l.active, l.active.Since = r, l.now
 	}
 	return err

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dedupledger/internal/base/wait"
-	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 )
 
@@ -17,7 +16,11 @@ type Store interface {
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
 	RereadRules(ctx context.Context, known ledger.Rules) (ledger.Rules, error)
 	FirstRules(ctx context.Context, r ledger.Rules, lost bool) (ledger.Rules, error)
+	Usage(ctx context.Context) (*ledger.Usage, error)
 }
+
+// Guard returns why a process must not activate its own entries of topics.ids, or nil.
+type Guard func(context.Context) error
 
 // Watcher keeps a process on the active rules, and reports when it cannot follow them.
 type Watcher struct {
@@ -31,6 +34,7 @@ type Watcher struct {
 	Restore func(ctx context.Context) error
 	// Adder, if set, lets Await activate rules that alter no key. It needs Restore.
 	Adder Adder
+	Guard Guard
 }
 
 // reader reads the active rules.
@@ -125,28 +129,29 @@ func (w *Watcher) follow(ctx context.Context, read reader) (status, error) {
 }
 
 func (w *Watcher) switchTo(active *ledger.Rules) (mismatch string) {
-	was, flowsBefore := w.Rules.followed.Load(), w.Rules.flowsInUse()
+	was := w.Rules.followed.Load()
 	if err := w.Rules.Follow(active, time.Now()); err != nil {
 		return "this release cannot use the active rules: " + err.Error()
 	}
 
 	is, version := w.Rules.InUse(), int(w.Rules.set.Version())
-	lacking := ""
-	if starting := was.Since.IsZero(); starting {
-		lacking = w.Rules.Lacking(active)
+	starting := was.Since.IsZero()
+	unused := ""
+	if starting {
+		unused = w.Rules.Unused(active)
 	}
-	if lacking != "" {
-		w.Log.Warn(lacking, "fix", LackingRepair, "fingerprint", is)
+	if unused != "" {
+		w.Log.Warn(unused, "fix", LackingRepair, "fingerprint", is)
 	}
 
 	switch {
-	case is == was.Fingerprint && w.Rules.flowsInUse() != flowsBefore:
+	case is == was.Fingerprint && !starting && w.Rules.followed.Load().Since.After(was.Since):
 		w.Log.Info("following the activated flows and types", "fingerprint", is)
 	case is == was.Fingerprint:
 	case w.Rules.Outdated(active):
 		w.Log.Warn("following the ledger's key version, which is not the latest; `dedup doctor` says what it lacks, "+
 			"and `dedup config activate` moves it", "key_version", version, "fingerprint", is)
-	case lacking == "":
+	case unused == "":
 		w.Log.Info("following the ledger's key version and rules", "key_version", version, "fingerprint", is)
 	}
 	return w.Rules.Mismatch(active)
@@ -157,67 +162,25 @@ func (w *Watcher) switchTo(active *ledger.Rules) (mismatch string) {
 // and logs it after the words in consequence.
 func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mismatch string)) error {
 	matches := w.comparer(consequence, changed)
-	added := w.adder()
+	first := start{Watcher: w}
 	for {
 		var active status
 		err := w.Retry(ctx, func(ctx context.Context) (err error) {
-			active, err = w.poll(ctx, w.activeOrFirst)
+			if starting := w.Rules.followed.Load().Since.IsZero(); starting {
+				active, err = first.offer(ctx)
+				if err != nil || active.mismatch != "" {
+					return err
+				}
+			}
+			active, err = w.poll(ctx, w.active)
 			return err
 		})
-		if err == nil && added(ctx, &active.Rules) {
-			continue
-		}
 		if err != nil || matches(&active) {
 			return err
 		}
 		if wait.For(ctx, w.Interval) != nil {
 			return ctx.Err()
 		}
-	}
-}
-
-// activeOrFirst stores this process's rules on an empty ledger. That may be a backup from before the first
-// start, so a receipt can replace them at once. The process must not have followed them by then, or it
-// would take that for an activation, and go on although its own rules were never active.
-func (w *Watcher) activeOrFirst(ctx context.Context) (ledger.Rules, error) {
-	active, err := w.Store.ActiveRules(ctx)
-	if err != nil || !active.Empty {
-		return active, err
-	}
-
-	active, err = w.Store.FirstRules(ctx, w.Rules.followed.Load().Rules, false)
-	if err == nil && w.Restore != nil && w.Restore(ctx) == nil {
-		return w.Store.ActiveRules(ctx)
-	}
-	return active, err
-}
-
-// adder returns a function that adds this process's new topics and rules to the active rules, and reports
-// whether those have changed. It logs each cause of failure once.
-func (w *Watcher) adder() func(context.Context, *ledger.Rules) bool {
-	logged := ""
-	return func(ctx context.Context, active *ledger.Rules) bool {
-		outdated := w.Rules.replacedBy(active) || w.Rules.followed.Load().relation == earlierRules
-		if w.Adder == nil || outdated || !w.Rules.mayAdd(active) {
-			return false
-		}
-		var added rules.Additions
-		err := w.Restore(ctx) // otherwise this activation would overrule one that a restore has lost
-		if err == nil {
-			added, err = add(ctx, w.Adder, w.Rules, active, "dedup run")
-		}
-		switch {
-		case errors.Is(err, ledger.ErrRulesChanged):
-			return true
-		case err != nil && err.Error() != logged && ctx.Err() == nil:
-			logged = err.Error()
-			w.Log.Warn("the configured key rules were not activated", "error", err)
-		case err == nil:
-			w.Log.Info("activated the configured key rules; no existing key changes",
-				"topics", append(added.TopicNames(), added.ListedTopics()...), "scopes", added.Patterns())
-			return true
-		}
-		return false
 	}
 }
 

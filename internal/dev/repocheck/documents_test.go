@@ -269,7 +269,7 @@ func TestComplete(t *testing.T) {
 		pattern *regexp.Regexp
 	}{
 		{"docs/reference/metrics.md", ".go", "", regexp.MustCompile(`"(dedup_[a-z_]+[a-z])", "|Name: "(dedup_[a-z_]+)"`)},
-		{"migrations/README.md", ".sql", "migrations/sql/", regexp.MustCompile(`(?m)^create (?:table|view) (dedup_[a-z0-9_]+)`)},
+		{"migrations/README.md", ".sql", "migrations/schema.sql", regexp.MustCompile(`(?m)^CREATE (?:TABLE|VIEW) (dedup_[a-z0-9_]+)`)},
 		{"migrations/README.md", ".sql", "migrations/current/", regexp.MustCompile(`closed_by = '([a-z._]+)'`)},
 		{codesPage, ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
 		{codesPage, ".go", "internal/core/msgkey/codes.go", regexp.MustCompile(`Code = "([a-z0-9]+[._][a-z_]+)"`)},

@@ -5,17 +5,16 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"dedupledger/internal/core/msgkey"
 )
 
 // File has the flows and types of the activated configuration with all their settings, also those
-// that make no key. A process with an earlier configuration takes them from here, so it never
-// applies half a rule.
+// that make no key. A process whose own file differs takes them from here.
 type File struct {
 	BuiltinRules bool `json:"builtinRules"`
 	Entries      Diff `json:"entries"` // from the key rules, which have most of them
-	// Replaced has the digests of the flows and types that activations have replaced, newest first.
+	// Binding says that they apply to every process. Older releases let a restart apply an edit instead,
+	// unless its digest was among Replaced.
+	Binding  bool     `json:"binding,omitempty"`
 	Replaced []string `json:"replaced,omitempty"`
 	// ObeysInvalid says that on_missing_key: invalid counts under the preset.
 	ObeysInvalid bool `json:"obeysInvalid,omitempty"`
@@ -24,7 +23,8 @@ type File struct {
 // WithFile returns a copy that has the whole rules of s, a set from New. Its fingerprint is the same.
 func (m KeyRules) WithFile(s *Set) KeyRules {
 	m = slices.Clone(m)
-	m[0].File = &File{BuiltinRules: s.builtinRules, Entries: s.wholeRules().entries().diff(m.entries()), ObeysInvalid: true}
+	entries := s.wholeRules().entries().diff(m.entries())
+	m[0].File = &File{BuiltinRules: s.builtinRules, Entries: entries, Binding: true, ObeysInvalid: true}
 	return m
 }
 
@@ -47,46 +47,18 @@ func (m KeyRules) HasFileOf(s *Set) bool {
 	return m.HasFile() && m.wholeRules().equal(s.wholeRules())
 }
 
-// FlowsDigest identifies the configured flows and types with all their settings. It covers only what
-// the file says, so neither a new default nor a new key version changes it.
-func (s *Set) FlowsDigest() string { return s.wholeRules().Fingerprint() }
-
-// FlowsDigest is Set.FlowsDigest of the stored flows and types, or "" if there are none.
-func (m KeyRules) FlowsDigest() string {
-	if !m.HasFile() {
-		return ""
-	}
-	return m.wholeRules().Fingerprint()
+// Binds reports whether the stored flows and types apply in place of those of s. Those that an older
+// release has stored may lack an edit that its processes ran with, which an upgrade must not undo.
+func (m KeyRules) Binds(s *Set) bool {
+	return m.HasBindingFile() || m.HasFile() && slices.Contains(m[0].File.Replaced, s.wholeRules().Fingerprint())
 }
 
-// ReplacedFlows returns the digests of the flows and types that activations have replaced, newest first.
-func (m KeyRules) ReplacedFlows() []string {
-	if !m.HasFile() {
-		return nil
-	}
-	return m[0].File.Replaced
-}
+// HasBindingFile reports whether the stored flows and types apply to every process.
+func (m KeyRules) HasBindingFile() bool { return m.HasFile() && m[0].File.Binding }
 
-// Replaces reports whether a digest is among ReplacedFlows.
-func (m KeyRules) Replaces(digest string) bool { return slices.Contains(m.ReplacedFlows(), digest) }
-
-// Replacing returns a copy that replaces the flows of was, those that was has replaced, and the
-// noted ones, except its own. m comes from WithFile.
-func (m KeyRules) Replacing(was KeyRules, noted []string) KeyRules {
-	file := *m[0].File
-	file.Replaced = nil
-
-	listed := map[string]bool{"": true, m.FlowsDigest(): true}
-	for _, digest := range slices.Concat([]string{was.FlowsDigest()}, noted, was.ReplacedFlows()) {
-		if !listed[digest] && len(file.Replaced) < maxEarlier {
-			file.Replaced = append(file.Replaced, digest)
-		}
-		listed[digest] = true
-	}
-
-	m = slices.Clone(m)
-	m[0].File = &file
-	return m
+// FlowsBeyond is KeyRules.Beyond for the flows and types with all their settings. active has a file.
+func (s *Set) FlowsBeyond(active KeyRules) (Additions, bool) {
+	return s.wholeRules().Beyond(active.wholeRules())
 }
 
 // OtherDifferences is KeyRules.Differences for the settings that make no key.
@@ -120,8 +92,8 @@ func (s *Set) otherSettings(whole KeyRules) (others KeyRules) {
 // HasFile reports whether Set.Adopt can use the rules. Older releases store only the key rules.
 func (m KeyRules) HasFile() bool { return m.versioned() && m[0].File != nil }
 
-// Adopt is Follow for a set whose configuration is outdated. It takes the flows, types and
-// channels of the activated one in place of its own.
+// Adopt is Follow for a set whose configuration is not the activated one. It takes the stored flows,
+// types and channels in place of its own.
 func (s *Set) Adopt(active KeyRules, now time.Time) error {
 	file := active[0].File
 	whole := active.wholeRules()
@@ -151,31 +123,6 @@ func (s *Set) Adopt(active KeyRules, now time.Time) error {
 // other flow may lack the queue to PostgreSQL, and its keys in Redis.
 func (s *Set) startedFast(match string) bool {
 	return slices.ContainsFunc(s.own, func(r Rule) bool { return r.IsFast() && r.Match.Value == match })
-}
-
-// maxEarlier bounds Log.Earlier and File.Replaced. It is enough for years of daily activations.
-const maxEarlier = 2000
-
-// After returns a copy that lists was, and those before it, as earlier configurations.
-func (m KeyRules) After(was KeyRules) KeyRules {
-	earlier := was.Configurations()
-	m = slices.Clone(m)
-	m[0].Earlier = earlier[:min(len(earlier), maxEarlier)]
-	return m
-}
-
-// Configurations returns the fingerprints of the configurations that can run under these rules:
-// their own, and then the earlier ones. A configuration's fingerprint has the latest key version,
-// and counts formats: auto as all.
-func (m KeyRules) Configurations() []string {
-	if !m.versioned() {
-		return nil
-	}
-
-	latest := slices.Clone(m)
-	latest[0] = versionRule(msgkey.CurrentVersion())
-	own := []string{latest.Fingerprint(), latest.WithFormats(FormatsAll).Fingerprint()}
-	return append(slices.Compact(own), m[0].Earlier...)
 }
 
 // WithFormats returns a copy with another value of formats, if the rules have the preset.

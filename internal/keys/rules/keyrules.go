@@ -54,8 +54,6 @@ type Log struct {
 	PreviousUntil time.Time `json:"previousUntil,omitzero"`
 
 	File *File `json:"file,omitempty"`
-	// Earlier has the fingerprints of the configurations that were active before, newest first.
-	Earlier []string `json:"earlier,omitempty"`
 }
 
 // KeyRules returns outside followed by the key-determining settings of each rule.

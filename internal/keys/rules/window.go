@@ -55,8 +55,9 @@ func (w *windowRules) apply(f *Flow, rules []compiled) {
 	f.RecordClock, f.PurgeAfter = rules[w.clock].WindowClock.Value == ClockRecord, rules[w.purge].PurgeAfter.Value
 }
 
-// Purges reports whether any rule sets purge_after to a duration.
+// Purges reports whether any rule in use sets purge_after to a duration.
 func (s *Set) Purges() bool {
+	s = s.inUse()
 	for i := range s.rules {
 		if s.rules[i].PurgeAfter.Value > 0 {
 			return true

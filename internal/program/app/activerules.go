@@ -45,9 +45,17 @@ func UseActiveRules(ctx context.Context, cfg *config.Config, set *rules.Set) (wa
 	if err != nil || active.Empty {
 		return "", err
 	}
-	warning = ours.Mismatch(&active)
-	if lacking := ours.Lacking(&active); warning == "" && lacking != "" {
-		warning = lacking + "; " + rollout.LackingRepair
+	usage, err := askLedger(ctx, cfg, func(ctx context.Context, conn *pgx.Conn) (*ledger.Usage, error) { return cold.QueryUsage(ctx, conn) })
+	if err != nil {
+		return "", err
 	}
-	return warning, ours.Preview(&active)
+
+	warning = ours.MismatchAtStart(&active, usage)
+	switch unused := ours.Unused(&active); {
+	case ours.Adds(&active, usage):
+		warning = "the configured key rules are not the active ones yet; the first filter with them activates them, and so does dedup config activate"
+	case warning == "" && unused != "":
+		warning = unused + "; " + rollout.LackingRepair
+	}
+	return warning, ours.Preview(&active, usage)
 }

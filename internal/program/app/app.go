@@ -179,7 +179,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err := a.openJournal(ctx); err != nil {
 		return nil, err
 	}
-	if err := a.startRules(ctx); err != nil {
+	if err := a.awaitRules(ctx); err != nil {
 		return nil, err
 	}
 	if err := a.takeSlot(ctx); err != nil {

@@ -157,12 +157,12 @@ func withImportGuard[T any](
 		return nil, err
 	}
 	defer l.Close()
-	guard := &rollout.ImportGuard{Store: l, ImportLedger: l, Rules: &ours, Interval: rulesInterval, DryRun: dryRun}
+	guard := &rollout.ImportGuard{Store: l, ImportLedger: l, Rules: &ours, Guard: ownFileGuard(l, cfg, log), Interval: rulesInterval, DryRun: dryRun}
 	if err := guard.Check(ctx); err != nil {
 		return nil, ExplainPostgres(cfg.Postgres, err)
 	}
-	if lacking := guard.Lacking(); lacking != "" {
-		log.Warn(lacking, "fix", rollout.LackingRepair)
+	if unused := guard.Unused(); unused != "" {
+		log.Warn(unused, "fix", rollout.LackingRepair)
 	}
 	return do(l, set, guard)
 }

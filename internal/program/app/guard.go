@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -18,7 +17,6 @@ import (
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/internal/program/command/try"
-	"dedupledger/ledger"
 )
 
 // TryOptions reads a topic with the filter's code under a configuration.
@@ -90,35 +88,21 @@ func inUseOf(ctx context.Context, l rollout.Activator) (used setup.InUse, err er
 	return used, err
 }
 
-// recheckInterval is how long a filter believes a refusal. Its watcher asks every few seconds.
-const recheckInterval = time.Minute
+// ownFileGuard lets a process activate its own file only if `dedup config activate` would.
+func ownFileGuard(l rollout.Activator, cfg *config.Config, log *slog.Logger) rollout.Guard {
+	return func(ctx context.Context) error {
+		if len(cfg.Kafka.Brokers) == 0 { // a hub with only the API has no topic to read
+			return nil
+		}
 
-// guardedAdder lets a filter activate its own file only if `dedup config activate` would.
-type guardedAdder struct {
-	rollout.Activator
-	cfg *config.Config
-	log *slog.Logger
-
-	refusal error
-	until   time.Time
-}
-
-func (a *guardedAdder) ChangeRules(ctx context.Context, was ledger.Rules, build func(*ledger.Usage) (ledger.Action, ledger.Rules, error)) error {
-	if time.Now().Before(a.until) {
-		return a.refusal
-	}
-
-	guard := NewGuard(nil, func(format string, args ...any) { a.log.Info(fmt.Sprintf(format, args...)) })
-	guard.ReadInUse = func(ctx context.Context, _ *config.Config) (setup.InUse, error) { return inUseOf(ctx, a.Activator) }
-	switch err := guard.Check(ctx, a.cfg); {
-	case errors.Is(err, setup.ErrRefused):
-		a.refusal = fmt.Errorf("%w to dedup config activate", err)
-		a.until = time.Now().Add(recheckInterval)
-		return a.refusal
-	case err != nil:
+		guard := NewGuard(nil, func(format string, args ...any) { log.Info(fmt.Sprintf(format, args...)) })
+		guard.ReadInUse = func(ctx context.Context, _ *config.Config) (setup.InUse, error) { return inUseOf(ctx, l) }
+		err := guard.Check(ctx, cfg)
+		if errors.Is(err, setup.ErrRefused) {
+			return fmt.Errorf("%w to dedup config activate", err)
+		}
 		return err
 	}
-	return a.Activator.ChangeRules(ctx, was, build)
 }
 
 // CheckIDs repeats the check of each entry for `dedup doctor`. It only warns, because the operator may

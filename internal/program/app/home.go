@@ -127,7 +127,7 @@ func openAdmitted(ctx context.Context, cfg *config.Config, name string, r reach,
 // Installation returns the settings that tell whether a server runs with this configuration.
 // Hosts are left out, because a command may bypass the server's pooler.
 func Installation(cfg *config.Config) url.Values {
-	settings := url.Values{"http.tokens_file": {strconv.FormatBool(cfg.HTTP.TokensFile != "")}, SettingFlows: {FlowsDigest(cfg)}}
+	settings := url.Values{"http.tokens_file": {strconv.FormatBool(cfg.HTTP.TokensFile != "")}}
 	if len(cfg.Kafka.Brokers) > 0 {
 		settings.Set("kafka.group", cfg.Kafka.Group)
 	}

@@ -2,8 +2,6 @@ package app
 
 import (
 	"context"
-	"fmt"
-	"os"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -94,14 +92,14 @@ func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.A
 
 func (a *app) watcher() *rollout.Watcher {
 	w := &rollout.Watcher{
-		Store: a.cold, Rules: &a.keyRules, Interval: rulesInterval, Log: a.Log,
+		Store: a.cold, Rules: &a.keyRules, Guard: ownFileGuard(a.cold, a.Config, a.Log), Interval: rulesInterval, Log: a.Log,
 		Retry: func(ctx context.Context, query func(context.Context) error) error {
 			return a.ready.Retry(ctx, a.Log, "postgres", query, postgresRetriable)
 		},
 	}
 	if a.component == componentFilter {
 		w.Restore = a.journal.Restore
-		w.Adder = &guardedAdder{Activator: a.cold, cfg: a.Config, log: a.Log}
+		w.Adder = a.cold
 	}
 	return w
 }
@@ -115,25 +113,6 @@ func (a *app) followRules(ctx context.Context, timeout time.Duration) error {
 
 func (a *app) awaitRules(ctx context.Context) error {
 	return a.watcher().Await(ctx, "not "+a.activity(), func(mismatch string) { a.ready.SetWaiting("rules", mismatch) })
-}
-
-// startRules waits until the process can follow the active rules, and keeps its flows noted in the ledger.
-func (a *app) startRules(ctx context.Context) error {
-	if err := a.awaitRules(ctx); err != nil {
-		return err
-	}
-	host, err := os.Hostname()
-	if err != nil {
-		return fmt.Errorf("reading the host name: %w", err)
-	}
-
-	name := fmt.Sprintf("%s on %s, pid %d", a.component, host, os.Getpid())
-	presence := &rollout.Presence{Ledger: a.cold, Rules: &a.keyRules, Name: name, Log: a.Log}
-	if err := a.ready.Retry(ctx, a.Log, "postgres", presence.Note, postgresRetriable); err != nil {
-		return err
-	}
-	a.background(ctx, "presence", presence.Run)
-	return nil
 }
 
 // background runs loop in a goroutine until shutdown.

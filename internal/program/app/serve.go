@@ -57,7 +57,7 @@ func (a *app) startServe(ctx context.Context) error {
 	if err := a.openJournal(ctx); err != nil {
 		return err
 	}
-	if err := a.startRules(ctx); err != nil {
+	if err := a.awaitRules(ctx); err != nil {
 		return err
 	}
 	if err := a.openHot(); err != nil {

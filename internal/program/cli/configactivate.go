@@ -22,24 +22,21 @@ func newConfigActivate(p *program) *cobra.Command {
 	var accept []string
 	c := &cobra.Command{
 		Use:   "activate",
-		Short: "activate this configuration's key rules [S]",
-		Long: "The ledger stores the settings that determine message keys. A process whose key rules were never\n" +
-			"activated is not ready and does not filter, because it could give a known message a second key.\n\n" +
-			"This command activates the key rules of the given configuration. It first prints how many live keys\n" +
-			"the new rules will not find. For one window the filter looks those up under the replaced rules, so a\n" +
-			"resend with the same payload stays SEEN. Running processes switch to this file's flows and types,\n" +
-			"with all their settings. The command says if a change needs a restart.\n\n" +
-			"It replaces all other flows and types that processes have run with. A restart with one of those files\n" +
-			"does not bring it back: to go back, activate it. A newly edited file still takes effect at a restart.\n\n" +
+		Short: "activate this configuration's rules [S]",
+		Long: "The ledger stores the flows, types and entries of topics.ids that all processes use. A process whose\n" +
+			"file differs warns, and uses the stored ones. So an edit takes effect only through this command, and\n" +
+			"a restart never undoes it: to go back, activate the earlier file.\n\n" +
+			"It first prints how many live keys the new rules will not find. For one window the filter looks those\n" +
+			"up under the replaced rules, so a resend with the same payload stays SEEN. Running processes follow.\n" +
+			"The command says if a change needs a restart.\n\n" +
 			"It checks each new or changed entry of topics.ids against the topic's latest records, and refuses one\n" +
 			"that would lose or double messages. It also refuses to remove a filtered topic's entry, to change its\n" +
 			"tenant or flow, and to join or part clean topics. --dry-run then exits with 1 too; --accept overrules.\n" +
 			"Afterwards it creates the missing outputs of the listed topics that exist.\n\n" +
-			"The change is recorded in dedup_action, and repeating it has no effect. Rules for new topics or\n" +
-			"tenants need no activation: the first filter with the new configuration does it.\n\n" +
+			"The change is recorded in dedup_action, and repeating it has no effect.\n\n" +
 			"A replaced content key holds back no record that its new key tells apart, so earlier resends can\n" +
 			"pass. --wrong-keys says the same of other replaced keys, also after their activation.\n\n" +
-			"It also moves a ledger to the latest key version, so upgrade all processes first.\n\n" +
+			"It also moves a ledger to the latest key version, unless you give --keep-key-version.\n\n" +
 			"Needs postgres.url and all the rules. With kafka.brokers it also writes the receipt that keeps the\n" +
 			"activation across a restore of PostgreSQL; otherwise a running filter does.",
 		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml\n" +
@@ -85,6 +82,7 @@ func newConfigActivate(p *program) *cobra.Command {
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().StringArrayVar(&o.WrongKeys, "wrong-keys", nil, "declare the replaced keys of a topic, or of a tenant:flow `GLOB`, wrong, so that they hold back no distinct record; repeatable")
 	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: beyond 8 replaced sets of rules for the same match and key")
+	c.Flags().BoolVar(&o.KeepVersion, "keep-key-version", false, "leave the ledger on its key version")
 	addAccept(c, &accept)
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
 	return c

@@ -25,7 +25,7 @@ func newConfigFlow(p *program) *cobra.Command {
 		Long: "Prints each setting of a flow with its value and the file and line of its rule. The first matching\n" +
 			"rule that sets a value wins. A rule with `key` matches only some keys, so a setting can have several\n" +
 			"lines, in order of precedence. With --key each setting has one line.\n\n" +
-			"With postgres.url it includes the active rules that the file lacks, and warns if the file is not active.",
+			"With postgres.url it shows the active rules, and warns if the file differs from them.",
 		Example: "  dedup config flow acme:as2 -c /etc/dedup.yaml\n" +
 			"  dedup config flow acme:as2 --key 'edifact:4098765000014:14/4012345000023:14/77001'",
 		Args: arguments(oneFlow),

@@ -3,15 +3,11 @@ package cli
 import (
 	"context"
 	"errors"
-	"maps"
 	"os"
-	"slices"
-	"strings"
 
 	"dedupledger/client"
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
-	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/app"
 )
 
@@ -49,40 +45,29 @@ func (t *tryCommand) loadForTrial(required string) (*config.Config, error) {
 	return t.loadHub(required)
 }
 
-const useLocalFile = "start the filter with `dedup run -c " + localFile + "`. " +
-	"If a filter has run without these key rules, first run `dedup config activate`"
-
-// warnOfUnusedRules asks the server whether it has the local file's rules. This process's
-// environment says nothing about the one in which the server was started.
+// warnOfUnusedRules compares the local file with the rules of its ledger, if it is the server's file.
 func (p *program) warnOfUnusedRules(ctx context.Context, server *apiClient) {
 	if !p.skipsLocalFile() {
 		return
 	}
-	cfg, _, err := config.Load(localFile, p.environ, "topics.raw") // has a default, so no setting is required
-	if err != nil || cfg.Preset == rules.PresetAuto || len(cfg.Flows) == 0 && cfg.Preset != rules.PresetHub {
+	cfg, _, err := config.Load(localFile, p.environ, "postgres.url")
+	if err != nil || !p.isFileOf(ctx, server, cfg) || app.ResolvePreset(ctx, cfg) != nil {
 		return
 	}
-	defer func(was transport) { *server.transport = was }(*server.transport)
-	expected := p.expectedServer(cfg)
-	differs := func() bool {
-		server.transport.installation = expected.Encode()
-		_, err := server.Whoami(ctx)
-		refused, is := errors.AsType[*client.Error](err)
-		return is && refused.Code == client.CodeOtherInstallation
+	set, err := cfg.Rules()
+	if err != nil {
+		return
 	}
-	if differs() {
-		return // --server names an installation that the file is not for
-	}
-	if expected.Set(app.SettingFlows, app.FlowsDigest(cfg)); differs() {
-		p.note("warning: the rules in ./%s are not in force, unless you have activated them: "+
-			"the server was started without that file, or before it changed; %s", localFile, useLocalFile)
-		p.noteTopicsToRestartFor(cfg)
+	if warning, _ := app.UseActiveRules(ctx, cfg, set); warning != "" { // the status itself needs no database login
+		p.note("warning: the rules in ./%s are not in force: %s", localFile, warning)
 	}
 }
 
-// noteTopicsToRestartFor names the topics that an activation does not add to a running filter.
-func (p *program) noteTopicsToRestartFor(cfg *config.Config) {
-	if fixed := slices.Sorted(maps.Keys(cfg.Topics.Scopes)); len(fixed) > 0 {
-		p.note("Even after an activation, running filters need a restart to read a new topic of topics.scopes: %s", strings.Join(fixed, ", "))
-	}
+// isFileOf is false if --server names another installation than the configuration's.
+func (p *program) isFileOf(ctx context.Context, server *apiClient, cfg *config.Config) bool {
+	defer func(was transport) { *server.transport = was }(*server.transport)
+	server.transport.installation = p.expectedServer(cfg).Encode()
+	_, err := server.Whoami(ctx)
+	refused, is := errors.AsType[*client.Error](err)
+	return !is || refused.Code != client.CodeOtherInstallation
 }

@@ -97,7 +97,6 @@ func (p *program) findServer() (string, *transport, error) {
 // expectedServer returns the settings that a server must share with a configuration.
 func (p *program) expectedServer(cfg *config.Config) url.Values {
 	expected := app.Installation(cfg)
-	expected.Del(app.SettingFlows)                      // rules are edited while the server runs
 	if cfg.Places["kafka.group"] == (setting.Place{}) { // the server may get its group from a variable
 		expected.Del("kafka.group")
 	}

@@ -3,39 +3,25 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
-
-	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/config/rollout"
 	"dedupledger/internal/core/msgkey"
 )
 
-// Rules compares the configured key rules with the active ones and those of running
-// processes.
+// Rules compares the configured rules with the active ones.
 type Rules struct {
-	Ours      string // fingerprint of the configuration
-	Active    string // "" where none is
-	Refused   string // why a process with this configuration does not filter, or ""
-	Lacking   string // how an outdated configuration differs from the active rules, in words
-	Empty     bool   // the ledger has no keys yet
-	Outdated  bool   // the ledger uses an older key version
-	Adds      bool   // the configuration alters no key, so its first filter activates it
-	Version   int    // the ledger's key version
-	Processes map[string]int
+	Ours      string   // fingerprint of the configuration
+	Active    string   // "" where none is
+	Refused   string   // why a process with this configuration does not filter, or ""
+	Unused    string   // how the active rules differ from the configuration, in words
+	Empty     bool     // the ledger has no keys yet
+	Outdated  bool     // the ledger uses an older key version
+	Adds      bool     // the configuration alters no key, so its first filter activates it
+	Version   int      // the ledger's key version
 	Observing []string // rules that are not enforced, in words
 }
 
-// application_name holds each process's slot and rules. Processes still waiting for
-// their rules have no slot and are counted by address.
-const askProcesses = `
-select substring(application_name from ' rules ([0-9a-f]+)$'), count(distinct application_name || coalesce(client_addr::text, ''))
-from pg_stat_activity where datname = current_database() and application_name ~ '^dedup( slot [0-9]+| api)?( schema [0-9]+)? rules [0-9a-f]+$' group by 1`
-
-// AskRules counts connected processes by fingerprint and checks whether the ledger is
-// empty.
+// AskRules reads the key version, and whether the ledger is empty.
 func AskRules(ctx context.Context, q Querier, r *Rules) error {
 	if err := q.QueryRow(ctx, "select not exists (select from dedup_position) and not exists (select from dedup_scope)").Scan(&r.Empty); err != nil {
 		return fmt.Errorf("checking whether the ledger is empty: %w", err)
@@ -43,37 +29,22 @@ func AskRules(ctx context.Context, q Querier, r *Rules) error {
 	if err := q.QueryRow(ctx, "select coalesce((rules->0->'set'->'key_version'->>0)::integer, 1) from dedup_meta").Scan(&r.Version); err != nil {
 		return fmt.Errorf("reading the key version: %w", err)
 	}
-	rows, _ := q.Query(ctx, askProcesses) // ForEachRow returns the error
-	r.Processes = map[string]int{}
-	var fingerprint string
-	var n int
-	if _, err := pgx.ForEachRow(rows, []any{&fingerprint, &n}, func() error {
-		r.Processes[fingerprint] = n
-		return nil
-	}); err != nil {
-		return fmt.Errorf("listing the processes: %w", err)
-	}
 	return nil
 }
 
 // Judge reports mismatched and unenforced rules.
 func (r *Rules) Judge() (fs Findings) {
-	all := 0
-	for _, n := range r.Processes {
-		all += n
-	}
 	switch {
 	case r.Active == "" && r.Empty:
 		fs.add(OK, areaRules, "", "fingerprint %s; no rules are active yet: the first process activates its own", r.Ours)
 	case r.Adds:
 		fs.add(OK, areaRules, "", "fingerprint %s alters no key: the first filter with this configuration activates it", r.Ours)
-	case r.Active != r.Ours:
+	case r.Refused != "":
 		fs.add(Fail, areaRules, "dedup config activate --dry-run, or use the configuration of the active rules", "%s", r.Refused)
+	case r.Unused != "":
+		fs.add(Warn, areaRules, rollout.LackingRepair, "%s", r.Unused)
 	default:
-		fs.add(OK, areaRules, "", "fingerprint %s is active, and on %d of %s", r.Ours, r.Processes[r.Ours], processes(all))
-	}
-	if r.Lacking != "" {
-		fs.add(Warn, areaRules, rollout.LackingRepair, "%s", r.Lacking)
+		fs.add(OK, areaRules, "", "fingerprint %s is active", r.Active)
 	}
 	if r.Outdated {
 		faults := "opens no PDF, .p7m or gzip, compares raw bytes by default and gives some distinct documents one key"
@@ -93,21 +64,8 @@ func (r *Rules) Judge() (fs Findings) {
 		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/operator/older-hubs.md#key-versions)",
 			"the ledger uses key version %d, which %s; version %d does not", r.Version, faults, msgkey.CurrentVersion())
 	}
-	for _, fingerprint := range slices.Sorted(maps.Keys(r.Processes)) {
-		if r.Active != "" && fingerprint != r.Active {
-			fs.add(Warn, areaRules, "restart them with the configuration of the active rules, unless their rules are new and await activation",
-				"%s not filtering: other rules, fingerprint %s", processes(r.Processes[fingerprint]), fingerprint)
-		}
-	}
 	for _, rule := range r.Observing {
 		fs.add(Warn, areaRules, "set mode: enforce once the marked duplicates look correct", "%s is only observed: duplicates go to the clean topic, marked by dedup-status", rule)
 	}
 	return fs
-}
-
-func processes(n int) string {
-	if n == 1 {
-		return "1 process"
-	}
-	return strings.TrimSpace(fmt.Sprintf("%d processes", n))
 }

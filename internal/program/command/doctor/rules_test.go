@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/config/rollout"
 )
 
 func TestJudgeRules(t *testing.T) {
@@ -13,8 +15,8 @@ func TestJudgeRules(t *testing.T) {
 		want Findings
 	}{
 		"active": {
-			Rules{Ours: "9c41", Active: "9c41", Processes: map[string]int{"9c41": 3}},
-			Findings{{OK, areaRules, "fingerprint 9c41 is active, and on 3 of 3 processes", ""}},
+			Rules{Ours: "9c41", Active: "9c41"},
+			Findings{{OK, areaRules, "fingerprint 9c41 is active", ""}},
 		},
 		"empty ledger": {
 			Rules{Ours: "9c41", Empty: true},
@@ -25,16 +27,17 @@ func TestJudgeRules(t *testing.T) {
 			Findings{{Fail, areaRules, "this ledger has keys", "dedup config activate --dry-run, or use the configuration of the active rules"}},
 		},
 		"others": {
-			Rules{Ours: "9c41", Active: "77aa", Refused: "they differ", Processes: map[string]int{"9c41": 1, "77aa": 2}},
-			Findings{
-				{Fail, areaRules, "they differ", "dedup config activate --dry-run, or use the configuration of the active rules"},
-				{Warn, areaRules, "1 process not filtering: other rules, fingerprint 9c41", "restart them with the configuration of the active rules, unless their rules are new and await activation"},
-			},
+			Rules{Ours: "9c41", Active: "77aa", Refused: "they differ"},
+			Findings{{Fail, areaRules, "they differ", "dedup config activate --dry-run, or use the configuration of the active rules"}},
+		},
+		"not activated": {
+			Rules{Ours: "9c41", Active: "77aa", Unused: "they differ"},
+			Findings{{Warn, areaRules, "they differ", rollout.LackingRepair}},
 		},
 		"observing": {
-			Rules{Ours: "9c41", Active: "9c41", Processes: map[string]int{"9c41": 1}, Observing: []string{"newco:* (dedup.yaml:7)"}},
+			Rules{Ours: "9c41", Active: "9c41", Observing: []string{"newco:* (dedup.yaml:7)"}},
 			Findings{
-				{OK, areaRules, "fingerprint 9c41 is active, and on 1 of 1 process", ""},
+				{OK, areaRules, "fingerprint 9c41 is active", ""},
 				{Warn, areaRules, "newco:* (dedup.yaml:7) is only observed: duplicates go to the clean topic, marked by dedup-status", "set mode: enforce once the marked duplicates look correct"},
 			},
 		},

@@ -49,7 +49,6 @@ func (p *checker) checkRules(ctx context.Context) {
 		return
 	}
 	p.add(r.Judge())
-	p.checkFlows(ctx, set)
 }
 
 func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error {
@@ -61,8 +60,6 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 	if err != nil {
 		return err
 	}
-	r.Ours, r.Active, r.Refused = ours.Fingerprint, active.Fingerprint, ours.Mismatch(&active)
-	p.rulesInactive = !active.Empty && r.Refused != ""
 	if err := AskRules(ctx, p.conn, r); err != nil {
 		return err
 	}
@@ -71,9 +68,13 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 		return err
 	}
 	stored, _ := rules.ParseKeyRules(active.Text) // Mismatch reports unreadable rules
+	r.Ours = ours.Fingerprint
+	r.Active = active.Fingerprint
+	r.Refused = ours.MismatchAtStart(&active, usage)
 	r.Adds = ours.Adds(&active, usage)
-	r.Lacking = ours.Lacking(&active)
-	if err := ours.Preview(&active); err != nil {
+	r.Unused = ours.Unused(&active)
+	p.rulesInactive = !active.Empty && !ours.HasKeyRulesOf(&active)
+	if err := ours.Preview(&active, usage); err != nil {
 		return err
 	}
 	p.add(judgeIgnoredInvalid(set))
@@ -86,19 +87,6 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 		r.Observing = append(r.Observing, strings.TrimSpace(rule.Match.Value+" "+rule.Key.Value)+" ("+rule.Mode.At.String()+")")
 	}
 	r.Outdated = r.Active != "" && (r.Refused == "" || r.Adds) && r.Version < int(msgkey.CurrentVersion())
-
-	// Connections are named after their configuration, but the processes follow the ledger.
-	following := stored.Configurations()
-	if r.Refused == "" {
-		following = append(following, r.Ours)
-		r.Ours = r.Active
-	}
-	for _, fingerprint := range following {
-		if n := r.Processes[fingerprint]; n > 0 && fingerprint != r.Active {
-			r.Processes[r.Active] += n
-			delete(r.Processes, fingerprint)
-		}
-	}
 	return nil
 }
 

@@ -33,6 +33,16 @@ func (add AddIDs) before(ctx context.Context, c *config.Config, g *Guard, wanted
 		return rollout.NewIDs{}, err
 	}
 
+	// The first filter stores its own file, which may be edited until then. But it has no --accept.
+	if used.Rules.Empty {
+		if len(g.overruled) == 0 {
+			return rollout.NewIDs{}, nil
+		}
+		if err := g.Check(ctx, c); err != nil {
+			return rollout.NewIDs{}, err
+		}
+	}
+
 	done, err := add(ctx, c)
 	if err != nil {
 		return done, fmt.Errorf("activating topics.ids: %w", err)

@@ -113,7 +113,7 @@ func (i *Init) rulesAreInactive() (bool, error) {
 	if i.active.Empty {
 		return false, nil
 	}
-	if i.addition.changesRules() { // also if they were active once, which is no mismatch
+	if i.addition.changesRules() && len(i.starts.ids.Activated) == 0 {
 		return true, nil
 	}
 	set, err := i.cfg.Rules()
@@ -121,7 +121,7 @@ func (i *Init) rulesAreInactive() (bool, error) {
 		return false, err
 	}
 	ours, err := rollout.NewKeyRules(i.cfg, set)
-	return err == nil && ours.Mismatch(&i.active) != "", err
+	return err == nil && !ours.HasKeyRulesOf(&i.active), err
 }
 
 // unstarted returns the existing and the named raw topics that lack an output.

@@ -19,6 +19,7 @@ import (
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/clients"
+	"dedupledger/internal/config/rollout"
 	"dedupledger/internal/feature/avro"
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/migrations"
@@ -85,7 +86,7 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 // ledger must not get an entry that the file lacks.
 func (i *Init) apply(ctx context.Context, admin *kadm.Client, plan topics.Plan) (topics.Report, error) {
 	save := sync.OnceValue(i.save)
-	if len(i.addition.IDs) > 0 && !i.active.Empty {
+	if len(i.addition.IDs) > 0 && (!i.active.Empty || len(i.Guard.overruled) > 0) {
 		if err := save(); err != nil {
 			return topics.Report{}, err
 		}
@@ -301,7 +302,9 @@ func (i *Init) finish(ctx context.Context) error {
 	// so the operator chooses the moment.
 	extended := (i.unsaved == nil || i.Split) && i.addition.changesRules() || i.Split && (i.unsaved != nil || !i.addition.Empty())
 	extended = extended || len(i.starts.waiting)+len(i.starts.ids.Pending) > 0
-	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
+	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool {
+		return extended && f.Area == "rules" && (f.Level == doctor.Fail || f.Repair == rollout.LackingRepair)
+	})
 	if inactive >= 0 {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"
 	}

@@ -171,6 +171,6 @@ func TestTheRuleForAllFlowsLosesOnlyWhatInitWrote(t *testing.T) {
 		require.NoError(t, err)
 		inFile, err := written.Rules()
 		require.NoError(t, err)
-		require.Equal(t, inMemory.FlowsDigest(), inFile.FlowsDigest())
+		require.True(t, inMemory.KeyRules().WithFile(inMemory).HasFileOf(inFile))
 	}
 }
