@@ -199,3 +199,33 @@ func TestComparisonsResumeAfterAKillAndARestore(t *testing.T) {
 	require.ElementsMatch(t, append(want, place{Topic: o.raw[0], Offset: 6}.String()), o.awaitCompared(t),
 		"the retry of order 2 is a change back by now")
 }
+
+//suite:full
+func TestOneItemStandsForEqualChanges(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, ordersFlow("")), true)
+	o.f = o.start(t, 0)
+	invoice := func(total int, iban string) message {
+		return keyed("acme:orders", "bank", fmt.Appendf(nil, `{"total":%d,"meta":{"iban":%q}}`, total, iban))
+	}
+	const own, foreign = "DE89370400440532013000", "GB82WEST12345698765432"
+
+	a := o.feed(t, stampedOrder("a", 1, 1), stampedOrder("a", 2, 2), stampedOrder("a", 3, 3), stampedOrder("a", 2, 4), stampedOrder("a", 2, 5))
+	bank := o.feed(t, invoice(1, own), invoice(2, own), invoice(2, foreign))
+	back := o.feed(t, stampedOrder("back", 1, 1), stampedOrder("back", 2, 2), stampedOrder("back", 3, 3))
+	o.resent(t, "release", back[2].String())
+	afterRelease := o.feed(t, stampedOrder("back", 2, 4))[0]
+
+	o.edit(t, ignoresNothing, "hash_ignore: [/sentAt, /meta]")
+	o.activate(t)
+	want := addresses(a[1], a[2], bank[1], bank[2], back[1], afterRelease)
+	require.ElementsMatch(t, want, o.awaitCompared(t))
+	require.Contains(t, o.command(t, []string{"DEDUP_SERVER=" + o.f.url}, "actions", "--kind", "close"), a[3].String()+" ")
+
+	changed := o.feed(t, stampedOrder("a", 2, 6), stampedOrder("a", 4, 7))[1]
+	require.ElementsMatch(t, append(want, changed.String()), o.openItems(t), "a retry opens no item, but a further change does")
+
+	o.resent(t, "release", bank[1].String())
+	require.Contains(t, o.openItems(t), bank[2].String(), "the release of an equal copy leaves another account open")
+	o.resent(t, "release", a[1].String())
+}

@@ -48,6 +48,13 @@ func (s ActionStore) ItemsToCompare(ctx context.Context, q state.ItemQuery) (ite
 	return items, err
 }
 
+// RehashItems stores the hashes if the rules of rulesAt are still active, and pairs the items that are then equal.
+func (s ActionStore) RehashItems(ctx context.Context, rulesAt time.Time, hashes []state.ItemHash) (pairs []state.ItemPair, err error) {
+	doc := map[string]any{"rulesAt": rulesAt, "items": hashes}
+	err = s.run(ctx, "storing the items' new hashes", `select dedup_rehash_items($1::jsonb)`, doc, &pairs)
+	return pairs, err
+}
+
 // ItemsCompared closes the equal items, and notes that the others need no comparison under these rules.
 func (s ActionStore) ItemsCompared(ctx context.Context, r state.ItemResults) (closed int, err error) {
 	err = s.run(ctx, "closing equal items", `select dedup_items_compared($1::jsonb)`, r, &closed)

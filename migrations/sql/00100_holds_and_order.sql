@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 1fda1d3f86f0a330
+-- functions: 0ea016423545f137
 
 -- A legal hold gets its receipt when it begins, because PostgreSQL keeps it even if the archive fails.
 -- plan: locks dedup_action SHARE ROW EXCLUSIVE

@@ -32,6 +32,7 @@ type OpenItem struct {
 	ItemID
 	ItemGroup
 	Topic      string        `json:"topic"` // the raw topic's name
+	Key        string        `json:"key"`
 	SHA256     string        `json:"sha256"`
 	RecordTime time.Time     `json:"recordTime"`
 	Last       *LastDelivery `json:"last"` // nil if no delivery can stand for the item
@@ -52,8 +53,23 @@ type ItemResult struct {
 	Equals    string `json:"equals,omitempty"` // the Name of its last delivery, if the item is to be closed
 }
 
+// ItemHash is an open item's hash under the activated rules.
+type ItemHash struct {
+	ItemID
+	Mode      string `json:"mode"`
+	Canonical string `json:"canonical"`
+}
+
+// ItemPair is two open items of one message that have the same hash.
+type ItemPair struct {
+	First OpenItem `json:"first"`
+	Later OpenItem `json:"later"`
+	Equal bool     `json:"equal"` // by their payloads, so that First can stand for Later
+}
+
 // ItemResults count only while the rules of RulesAt are the active ones.
 type ItemResults struct {
 	RulesAt time.Time    `json:"rulesAt"`
 	Items   []ItemResult `json:"items"`
+	Pairs   []ItemPair   `json:"pairs,omitempty"`
 }

@@ -23,6 +23,7 @@ const (
 type ItemStore interface {
 	ItemGroups(ctx context.Context) ([]state.ItemGroup, error)
 	ItemsToCompare(ctx context.Context, q state.ItemQuery) ([]state.OpenItem, error)
+	RehashItems(ctx context.Context, rulesAt time.Time, hashes []state.ItemHash) ([]state.ItemPair, error)
 	ItemsCompared(ctx context.Context, r state.ItemResults) (closed int, err error)
 }
 
@@ -33,7 +34,8 @@ type Activated struct {
 	Decoder func(rawTopic string) Decoder
 }
 
-// Comparer closes the open review items that the activated rules call equal to their message's last delivery.
+// Comparer closes the open review items that the activated rules call equal to their message's last delivery,
+// or to an earlier item.
 type Comparer struct {
 	*Service
 	Store ItemStore
@@ -91,10 +93,13 @@ func (c *Comparer) comparePages(ctx context.Context, activated *Activated, group
 
 		page := &itemPage{Comparer: c, activated: activated}
 		page.compare(reading, items)
+		if err := page.comparePairs(reading); err != nil {
+			return err
+		}
 		if page.failure != nil {
 			failure = page.failure
 		}
-		if err := c.store(ctx, activated, page.results); err != nil {
+		if err := c.store(ctx, page); err != nil {
 			return err
 		}
 
@@ -106,14 +111,14 @@ func (c *Comparer) comparePages(ctx context.Context, activated *Activated, group
 	}
 }
 
-func (c *Comparer) store(ctx context.Context, activated *Activated, results []state.ItemResult) error {
-	if len(results) == 0 {
+func (c *Comparer) store(ctx context.Context, page *itemPage) error {
+	if len(page.results) == 0 {
 		return ctx.Err()
 	}
 
-	closed, err := c.Store.ItemsCompared(ctx, state.ItemResults{RulesAt: activated.RulesAt, Items: results})
+	closed, err := c.Store.ItemsCompared(ctx, state.ItemResults{RulesAt: page.activated.RulesAt, Items: page.results, Pairs: page.pairs})
 	if closed > 0 {
-		c.cfg.Log.Info("closed review items that equal their last delivery under the activated rules", "closed", closed, "compared", len(results))
+		c.cfg.Log.Info("closed review items that equal their last delivery or an earlier item under the activated rules", "closed", closed, "compared", len(page.results))
 	}
 	return err
 }

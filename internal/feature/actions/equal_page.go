@@ -26,6 +26,8 @@ type itemPage struct {
 	activated *Activated
 
 	results []state.ItemResult
+	hashes  []state.ItemHash // of the items that differ from their delivery
+	pairs   []state.ItemPair
 	failure error // of an item that has no result, and is worth another try
 }
 
@@ -104,15 +106,20 @@ func (p *itemPage) note(ctx context.Context, item *state.OpenItem, equal bool, e
 	p.results = append(p.results, result)
 }
 
-// readCopy takes an item's record from raw, or else from duplicates.
 func (p *itemPage) readCopy(ctx context.Context, item *state.OpenItem) (itemCopy, error) {
 	deliveredAt, err := topics.ParseRecordAddress(item.Last.Raw)
 	if err != nil {
 		return itemCopy{}, err
 	}
+	rec, err := p.readItem(ctx, item)
+	return itemCopy{OpenItem: item, record: rec, deliveredAt: deliveredAt}, err
+}
+
+// readItem takes an item's record from raw, or else from duplicates.
+func (p *itemPage) readItem(ctx context.Context, item *state.OpenItem) (*kgo.Record, error) {
 	sum, err := parseSum(item.SHA256)
 	if err != nil {
-		return itemCopy{}, err
+		return nil, err
 	}
 
 	raw := topics.RecordAddress{Topic: item.TopicID.String(), Partition: item.Partition, Offset: item.Offset}
@@ -121,9 +128,9 @@ func (p *itemPage) readCopy(ctx context.Context, item *state.OpenItem) (itemCopy
 		rec, err = p.records.FindPayload(ctx, sum, []records.Arrival{arrivalOfItem(item)})
 	}
 	if err != nil {
-		return itemCopy{}, err
+		return nil, err
 	}
-	return itemCopy{OpenItem: item, record: asSent(rec), deliveredAt: deliveredAt}, nil
+	return asSent(rec), nil
 }
 
 func arrivalOfItem(item *state.OpenItem) records.Arrival {
@@ -156,13 +163,22 @@ func (p *itemPage) equalsDelivery(ctx context.Context, held *itemCopy) (bool, er
 	}
 	delivered := asSent(found)
 
+	equal, err := p.hashesAlike(held, delivered)
+	if !equal && err == nil {
+		p.rehash(held)
+	}
+	return equal && p.keepsAccounts(ctx, held, delivered), err
+}
+
+// hashesAlike reports whether the activated rules and those of this process call the copy a resend of a record.
+func (p *itemPage) hashesAlike(held *itemCopy, delivered *kgo.Record) (bool, error) {
 	// This process may run with a later edit that nobody has activated, such as one that takes a hash_ignore back.
 	for _, decoder := range []func(string) Decoder{p.activated.Decoder, p.cfg.Decoder} {
 		if equal, err := isResend(decoder, held, delivered); !equal {
 			return false, err
 		}
 	}
-	return p.keepsAccounts(ctx, held, delivered), nil
+	return true, nil
 }
 
 // isResend reports whether a set of rules gives the copy a key and the hash of the delivered record.

@@ -1,5 +1,5 @@
--- Closes the items that equal their message's last delivery, and notes under which rules the others were compared.
--- It returns how many it has closed.
+-- Closes the items that equal their message's last delivery or an earlier item, and notes under which rules the
+-- others were compared. It returns how many it has closed.
 --
 --   p_doc  state.ItemResults
 --
@@ -59,6 +59,10 @@ begin
             where (s.origin_topic, s.origin_partition, s.origin_offset) = (x."topicId", x.partition, x."offset")
               and (s.seen_at = x."seenAt") is true and s.state is not null and s.reason <> 'hash.not_comparable';
         end if;
+    end loop;
+
+    for x in select p.value as pair from jsonb_array_elements(p_doc->'pairs') p loop
+        v_closed := v_closed + dedup_join_items(x.pair)::integer;
     end loop;
 
     return v_closed;

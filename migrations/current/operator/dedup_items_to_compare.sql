@@ -45,7 +45,7 @@ begin
         from page c
         left join lateral (
             select jsonb_build_object(
-                       'sha256', encode(s.payload_sha256, 'hex'), 'recordTime', s.record_time,
+                       'key', s.key, 'sha256', encode(s.payload_sha256, 'hex'), 'recordTime', s.record_time,
                        'last', dedup_completed_delivery(s)) as facts
             from dedup_sighting s
             where (s.origin_topic, s.origin_partition, s.origin_offset) = (c.topic, c.partition, c."offset")
