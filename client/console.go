@@ -28,6 +28,7 @@ type FlowWindow struct {
 
 	Keys   string `json:"keys" doc:"key glob; * matches all remaining keys"`
 	Window string `json:"window" example:"30d"`
+	Topic  string `json:"topic,omitempty" doc:"its raw topic, if the flow's topics have different windows"`
 }
 
 // Values of Finding.Level.
@@ -122,6 +123,11 @@ type TopicLine struct {
 	ID       string `json:"id" doc:"where its records have their ID"`
 	Compared string `json:"compared" doc:"whose IDs are compared"`
 	Clean    string `json:"clean" doc:"its clean topic"`
+
+	Tenant  string       `json:"tenant" doc:"where its records have their tenant"`
+	Flow    string       `json:"flow,omitempty" doc:"the flow of all its records"`
+	Scope   string       `json:"scope,omitempty" doc:"the tenant:flow of all its records"`
+	Windows []FlowWindow `json:"windows" nullable:"false" doc:"of its scope, or else of a flow that has no rule of its own"`
 }
 
 // Names is the response of GET /v1/names.

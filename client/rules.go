@@ -6,6 +6,8 @@ type Flow struct {
 
 	Scope       string        `json:"scope"`
 	Key         string        `json:"key,omitempty" doc:"the requested key"`
+	Topic       string        `json:"topic,omitempty" doc:"the raw topic for which the settings hold"`
+	Topics      []string      `json:"topics,omitempty" nullable:"false" doc:"the flow's raw topics"`
 	LedgerScope string        `json:"ledgerScope" doc:"scope in which the flow's keys are unique, unless a key-specific rule overrides it"`
 	Settings    []FlowSetting `json:"settings" nullable:"false" doc:"without a key, a name may appear several times; the first entry that matches a key applies"`
 }

@@ -155,11 +155,14 @@ func TestServeKeepsTenantsApart(t *testing.T) {
 		if probe == "GET /v1/whoami" || probe == "POST /v1/file-keys m" { // they read no ledger
 			want = "^200 "
 		}
+		if probe == "GET /v1/flows/topics" { // it names no tenant
+			want = "^200 .*" + h.raw[0]
+		}
 		if strings.HasPrefix(probe, "GET /v1/flows/warnings") { // only a hub with the preset has any
 			want = `^200 {"items":\[\]}`
 			require.Regexp(t, "^403 ", before["one "+probe])
 		}
-		if probe == "GET /v1/status" || probe == "POST /v1/doctor" || probe == "GET /v1/gaps" || probe == "GET /v1/archive" || probe == "GET /v1/flows/topics" { // they are of no tenant
+		if probe == "GET /v1/status" || probe == "POST /v1/doctor" || probe == "GET /v1/gaps" || probe == "GET /v1/archive" { // they are of no tenant
 			want = "^200 "
 			require.Regexp(t, "^403 ", before["one "+probe])
 		}

@@ -51,7 +51,7 @@ test("a dead letter says where its ID was expected, and what a redrive made of i
 });
 
 test("a search shows IDs as they were written, the exact one first", async () => {
-  assert.match(await textOf(`/search?q=${encodeURIComponent("Bestellung Müller/7")}`), /Müller\/7\n.*Müller\/7\/b\nNot the ID/s);
+  assert.match(await textOf(`/search?q=${encodeURIComponent("Bestellung Müller/7")}`), /Searched for the ID Bestellung Müller\/7;.*Müller\/7\n.*Müller\/7\/b\nNot the ID/s);
   assert.deepEqual(await photograph(page, "search-ids"), []);
   assert.match(await csvOf("Results"), /"Bestellung Müller\/7"/);
   assert.match(await textOf("/search?q=evt-1"), /Resends and dead letters.*evt-1.*SEEN/s);
@@ -65,6 +65,7 @@ test("a replay that matches nothing says so, and is in its tenant's audit log", 
 
   await page.goto("/actions?tenant=acme");
   await page.getByText("no record in the range matches").waitFor();
+  await page.getByRole("region", { name: "Audit log" }).getByText("0 sent").waitFor();
   assert.deepEqual(await photograph(page, "replay-list"), []);
   assert.match(await csvOf("Audit log"), /"replay".*"acme".*"of-odrers"/);
   assert.match(await csvOf("Replays"), /"of-odrers".*"acme"/);

@@ -55,7 +55,7 @@ test("an item links to the remedy for retries", async () => {
 test("the page Flows has a line for each topic", async () => {
   await page.getByLabel("Pages").getByRole("link", { name: "Flows" }).click();
   await settled(page);
-  assert.match(await page.getByLabel("Topics").first().innerText(), /raw-ingest\S+\t.*dedup-key.*\t.*tenant:flow.*\tclean\./);
+  assert.match(await page.getByLabel("Topics").first().innerText(), /raw-ingest\S+\t.*dedup-key.*\t.*tenant:flow.*\tclean\./s);
 });
 
 const NAMES = "**/v1/names";

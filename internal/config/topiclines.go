@@ -18,6 +18,19 @@ type TopicLine struct {
 	Clean    string `json:"clean"`
 }
 
+// TenantOf says where the records of a route have their tenant, in the words of topics.ids as far as it has them.
+func TenantOf(route *topics.Route) string {
+	switch {
+	case route.Fixed():
+		return "always " + route.Scope.Tenant
+	case route.TenantFrom != "":
+		return string(route.TenantFrom)
+	case route.Tenant != "":
+		return "always " + route.Tenant
+	}
+	return "each record's tenant:flow"
+}
+
 func (l TopicLine) String() string {
 	return fmt.Sprintf("%s: ID from %s; compared within %s; to %s", l.Topic, l.ID, l.Compared, l.Clean)
 }

@@ -39,6 +39,11 @@ func (s ReviewStore) Names(ctx context.Context, tenants ledger.Tenants) (*review
 	return s.Ledger.search.Names(ctx, tenants)
 }
 
+// FlowTopics returns, by tenant:flow, the raw topics on which it has had a message. scopes is nil for all.
+func (s ReviewStore) FlowTopics(ctx context.Context, tenants ledger.Tenants, scopes []string) (map[string][]string, error) {
+	return s.Ledger.search.FlowTopics(ctx, tenants, scopes)
+}
+
 // The origin of the event d, as dedup_dismiss audits it.
 const auditedOriginSQL = `case when d.origin_gate = 1 then format('kafka:%s/%s/%s/%s', d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset)
     else format('api:%s/%s', d.origin_client, d.origin_attempt) end`

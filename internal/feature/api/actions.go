@@ -2,8 +2,11 @@ package api
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -28,7 +31,7 @@ type actionInput struct {
 func (s *server) actionsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "actions", Method: http.MethodGet, Path: "/v1/actions", Summary: "List audit events",
-		Description: "Events that may concern several tenants require access to all tenants.",
+		Description: "Events that may concern several tenants require access to all tenants. Of a replay of several tenants, each of them sees the time, the actor and the outcome.",
 	}, auth.RoleRead, s.actions, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
 		OperationID: "action", Method: http.MethodGet, Path: "/v1/actions/{id}", Summary: "Get one audit event",
@@ -48,6 +51,9 @@ func (s *server) actions(ctx context.Context, in *actionsInput) (*output[client.
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
+	for i := range a.Items {
+		hideSharedReplay(clientOf(ctx), &a.Items[i])
+	}
 	return &output[client.ActionPage]{client.ActionPage{Items: convertAll(a.Items, actionOf), Next: next(a.Next)}}, nil
 }
 
@@ -60,5 +66,25 @@ func (s *server) action(ctx context.Context, in *actionInput) (*output[client.Ac
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
+	hideSharedReplay(clientOf(ctx), a)
 	return &output[client.Action]{Body: actionOf(a)}, nil
+}
+
+// hideSharedReplay removes what can name or count other tenants from a replay that the caller shares with them.
+func hideSharedReplay(c *auth.Client, a *ledger.AuditEvent) {
+	if a.Kind != "replay" || c.AllTenants() {
+		return
+	}
+	var detail struct {
+		Outcome   string                 `json:"outcome"`
+		Selection client.ReplaySelection `json:"selection"`
+	}
+	err := json.Unmarshal(a.Detail, &detail)
+	if tenant := detail.Selection.Tenant; err == nil && !strings.ContainsAny(tenant, "*?[{") && tenant != "" {
+		return // the ledger has matched that tenant
+	}
+
+	a.Target = ""
+	a.Reason = "a replay of several tenants"
+	a.Detail = fmt.Appendf(nil, `{"outcome":%q}`, detail.Outcome)
 }

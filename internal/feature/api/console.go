@@ -24,7 +24,7 @@ type Console struct {
 	Archived      func(context.Context) ([]client.ArchivedMonth, error)
 	KeptApart     func(context.Context, *rules.Set, ledger.Tenants) ([]client.Finding, error)
 	TopicLines    func(set *rules.Set, names ...string) []config.TopicLine // optional
-	Reviews       Reviews
+	Reviews       ConsoleLedger
 	Feeds         Feeds
 	Trail         func(context.Context, []ledger.Event) (*review.Trail, error)                  // optional
 	Deadlines     func(context.Context, []ledger.RecordEvent) (map[int]*client.Deadline, error) // optional
@@ -41,8 +41,8 @@ func (s *server) consoleRoutes() {
 		OperationID: "flowWarnings", Method: http.MethodGet, Path: "/v1/flows/warnings", Summary: "List the flows whose numbered documents are kept apart",
 	}, auth.RoleRead, s.flowWarnings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
-		OperationID: "topicLines", Method: http.MethodGet, Path: "/v1/flows/topics", Summary: "List the raw topics, with the place of their ID and their clean topic",
-		Description: "Requires access to all tenants.",
+		OperationID: "topicLines", Method: http.MethodGet, Path: "/v1/flows/topics", Summary: "List the raw topics, with their ID, tenant, window and clean topic",
+		Description: "Without access to all tenants, only the topics that have had the caller's messages, or that belong to its tenants alone.",
 	}, auth.RoleRead, s.topicLines, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
 		OperationID: "names", Method: http.MethodGet, Path: "/v1/names", Summary: "List known scopes and raw topics, for suggestions",

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -18,13 +19,14 @@ import (
 type flowsInput struct {
 	Scope string `query:"scope" required:"true" minLength:"1" example:"acme:as2" doc:"tenant:flow; the tenant is optional as in check-and-register"`
 	Key   string `query:"key" doc:"dedup key without the with_date suffix; a non-canonical key becomes hdr:<encoded>"`
+	Topic string `query:"topic" maxLength:"249" example:"raw-ingest.shop" doc:"the raw topic whose entry in topics.ids applies; default: the flow's first topic"`
 }
 
 func (s *server) flowsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "explainFlow", Method: http.MethodGet, Path: "/v1/flows",
 		Summary: "Show a flow's settings and the rule that sets each",
-	}, auth.RoleRead, s.flows, http.StatusUnprocessableEntity)
+	}, auth.RoleRead, s.flows, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) flows(ctx context.Context, in *flowsInput) (*output[client.Flow], error) {
@@ -45,10 +47,27 @@ func (s *server) flows(ctx context.Context, in *flowsInput) (*output[client.Flow
 			return nil, invalidField(rules.KeyEmpty, "query.key", "must not be blank")
 		}
 	}
-	flow, known := explain.OfFlow(s.cfg.Flows.Set, scope.String(), key)
+
+	used, err := s.usedTopics(ctx, []string{scope.String()})
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	own := s.topicsOf(c, scope, used[scope.String()])
+	topic := in.Topic
+	if topic == "" && len(own) > 0 {
+		topic = own[0]
+	}
+	entry, err := s.cfg.Flows.Set.TopicFor(s.cfg.Flows.Router, topic)
+	if hidden := topic != "" && !c.AllTenants() && !slices.Contains(own, topic); hidden || err != nil {
+		return nil, invalidField(client.CodeQueryMalformed, "query.topic", "names no topic of this flow")
+	}
+
+	flow, known := explain.OfFlowOn(s.cfg.Flows.Set, entry, scope.String(), key)
 	if !known {
 		return nil, unknownFlow("query.scope")
 	}
+	flow.Topic = topic
+	flow.Topics = own
 	hideOtherTenants(c, scope, flow.Settings)
 	return &output[client.Flow]{Body: flow}, nil
 }
@@ -71,25 +90,6 @@ func (s *server) flowWarnings(ctx context.Context, in *TenantInput) (*output[cli
 			f.Repair = "ask the hub's operator to run dedup doctor"
 		}
 		out.Body.Items = append(out.Body.Items, f)
-	}
-	return out, nil
-}
-
-func (s *server) topicLines(ctx context.Context, _ *struct{}) (*output[client.TopicLines], error) {
-	if !clientOf(ctx).AllTenants() {
-		return nil, newProblem(client.CodeScopeForbidden, "Raw topics mix tenants, so their list requires access to all.")
-	}
-	out := &output[client.TopicLines]{client.TopicLines{Items: []client.TopicLine{}}}
-	if s.cfg.Console.TopicLines == nil {
-		return out, nil
-	}
-
-	filtered, err := s.cfg.Console.Reviews.Names(ctx, clientOf(ctx))
-	if err != nil {
-		return nil, s.queryProblem(ctx, err)
-	}
-	for _, l := range s.cfg.Console.TopicLines(s.cfg.Flows.Set, filtered.Topics...) {
-		out.Body.Items = append(out.Body.Items, client.TopicLine{Topic: l.Topic, Listed: l.Listed, ID: l.ID, Compared: l.Compared, Clean: l.Clean})
 	}
 	return out, nil
 }

@@ -16,11 +16,12 @@ import (
 )
 
 type keyInput struct {
-	Scope   string `query:"scope" example:"acme:as2" doc:"use this flow's extractors and options, and show each result. Cannot be combined with format or lenient"`
-	Topic   string `query:"topic" example:"raw-ingest.shop" doc:"with scope: the message's raw topic, whose entry in topics.ids says where the ID is"`
-	Format  string `query:"format" example:"edifact" doc:"an extractor, or auto (default): the dedup-key header, then format detection"`
-	Lenient bool   `query:"lenient" doc:"skip trailer checks, like a rule with lenient: true"`
-	RawBody []byte `contentType:"application/octet-stream"`
+	Scope     string `query:"scope" example:"acme:as2" doc:"use this flow's extractors and options, and show each result. Cannot be combined with format or lenient"`
+	Topic     string `query:"topic" example:"raw-ingest.shop" doc:"with scope: the message's raw topic, whose entry in topics.ids says where the ID is"`
+	RecordKey string `query:"recordKey" maxLength:"4096" doc:"the Kafka record key, if it is part of the ID"`
+	Format    string `query:"format" example:"edifact" doc:"an extractor, or auto (default): the dedup-key header, then format detection"`
+	Lenient   bool   `query:"lenient" doc:"skip trailer checks, like a rule with lenient: true"`
+	RawBody   []byte `contentType:"application/octet-stream"`
 }
 
 type keyOutput struct{ Body *client.KeyReport }
@@ -37,7 +38,7 @@ func (s *server) keyRoute() {
 }
 
 func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
-	header := recordHeaders(requestInfoOf(ctx).header)
+	header := withRecordKey(recordHeaders(requestInfoOf(ctx).header), in.RecordKey)
 	release, busy := s.awaitUnpacking(ctx, in.RawBody, header)
 	if busy != nil {
 		return nil, busy
@@ -107,5 +108,15 @@ func recordHeaders(h http.Header) explain.Headers {
 			return nil, false
 		}
 		return []byte(values[len(values)-1-back]), true
+	}
+}
+
+// withRecordKey adds a record key, which no HTTP header can carry.
+func withRecordKey(header explain.Headers, key string) explain.Headers {
+	return func(name string, back int) ([]byte, bool) {
+		if name == msgkey.HeaderRecordKey {
+			return []byte(key), key != "" && back == 0
+		}
+		return header(name, back)
 	}
 }

@@ -57,7 +57,7 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/partners/messages":         {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/flows/warnings":            {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/names":                     {"", "", "own data"},
-		"GET /v1/flows/topics":              {"", "", client.CodeScopeForbidden},
+		"GET /v1/flows/topics":              {"", "", "own data"},
 		"GET /v1/archive":                   {"", "", client.CodeScopeForbidden},
 		"POST /v1/replays/{id}/resume":      {"", `{"reason":"x"}`, client.CodeScopeForbidden},
 		"GET /v1/gaps":                      {"", "", client.CodeScopeForbidden},
@@ -174,7 +174,7 @@ func TestTenantsAreApart(t *testing.T) {
 	for endpoint, c := range asked {
 		method, path, _ := strings.Cut(endpoint, " ")
 		who := "two"
-		if path == "/v1/status" || path == "/v1/doctor" || path == "/v1/gaps" || path == "/v1/archive" || path == "/v1/flows/topics" || strings.HasPrefix(path, "/v1/replays") {
+		if path == "/v1/status" || path == "/v1/doctor" || path == "/v1/gaps" || path == "/v1/archive" || strings.HasPrefix(path, "/v1/replays") {
 			who = "all" // these are of no tenant
 		}
 		require.NotEqual(t, http.StatusForbidden, b.send(t, method, path+c.query, who, c.body).status, endpoint)

@@ -2,14 +2,12 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
-	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/ledger"
 )
 
@@ -42,28 +40,22 @@ func (s *server) totals(ctx context.Context, in *totalsInput) (*output[client.To
 	}
 	t := client.Totals{Periods: []client.PeriodCounts{}, Scopes: []client.PeriodCounts{}, Searched: searched(a.Searched, nil)}
 	t.Windows = map[string][]client.FlowWindow{}
+	scopes := []string{}
 	for i := range a.Items {
 		if counts := countsOf(&a.Items[i]); counts.Scope == "" {
 			t.Periods = append(t.Periods, counts)
 		} else {
 			t.Scopes = append(t.Scopes, counts)
-			t.Windows[counts.Scope] = s.windowsOf(counts.Scope)
+			scopes = append(scopes, counts.Scope)
 		}
+	}
+
+	used, err := s.usedTopics(ctx, scopes)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	for _, scope := range scopes {
+		t.Windows[scope] = s.windowsOf(clientOf(ctx), scope, used[scope])
 	}
 	return &output[client.Totals]{t}, nil
-}
-
-// windowsOf is empty for a scope without rules.
-func (s *server) windowsOf(scope string) []client.FlowWindow {
-	windows := []client.FlowWindow{}
-	if scope == ledger.UnreadableScope {
-		return windows
-	}
-	flow, _ := explain.OfFlow(s.cfg.Flows.Set, scope, "")
-	for _, setting := range flow.Settings {
-		if setting.Name == "window" {
-			windows = append(windows, client.FlowWindow{Keys: setting.Keys, Window: fmt.Sprint(setting.Value)})
-		}
-	}
-	return windows
 }

@@ -25,9 +25,14 @@ func readAuditEvent(r pgx.CollectableRow) (a ledger.AuditEvent, err error) {
 // A replay has no scope, but its selection may name one tenant.
 const auditedTenant = `coalesce(split_part(d.scope, ':', 1), case when d.kind = 'replay' then d.detail#>>'{selection,tenant}' end)`
 
-// Events without a tenant may concern several, so they match only if $1 is null.
+// concernsTenants tests the event d against $1, which is null for all tenants. A replay of several tenants
+// concerns those whose records it has sent. Any other event without a tenant matches only null.
+const concernsTenants = `($1::text[] is null or ` + auditedTenant + ` = any($1) or d.kind = 'replay' and exists (
+    select from unnest($1::text[]) t, dedup_handled h
+    where h.scope >= t || ':' and h.scope < t || ';' and h.kind = 'replay' and starts_with(h.receipt, (d.detail->>'id') || '/')))`
+
 const auditEventsSQL = auditColumns + `
-where ($1::text[] is null or ` + auditedTenant + ` = any($1)) and d.at >= $2 and d.at < $3
+where ` + concernsTenants + ` and d.at >= $2 and d.at < $3
   and ($4::text is null or d.actor = $4) and ($5::text is null or d.kind = $5) and ($6::bigint = 0 or d.id < $6)
   and d.kind <> all(string_to_array($8::text, ','))
 order by d.id desc limit $7`
@@ -58,7 +63,7 @@ func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 	return answer, nil
 }
 
-const auditEventSQL = auditColumns + `where d.id = $1 and ($2::text[] is null or ` + auditedTenant + ` = any($2))`
+const auditEventSQL = auditColumns + `where d.id = $2 and ` + concernsTenants
 
 // Action returns one audit event.
 func (r *Reader) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.AuditEvent, error) {
@@ -71,7 +76,7 @@ func (r *Reader) Action(ctx context.Context, tenants ledger.Tenants, id int64) (
 		if err != nil {
 			return err
 		}
-		all, err := collect(ctx, s, readAuditEvent, auditEventSQL, id, names)
+		all, err := collect(ctx, s, readAuditEvent, auditEventSQL, names, id)
 		if err == nil && len(all) == 0 {
 			err = ledger.ErrNotFound
 		}

@@ -43,9 +43,10 @@ export async function post(path, body, id = "") {
   return (await request(path.replace("{id}", encodeURIComponent(id)), {}, init)).json();
 }
 
-/** @template {Route} P @param {P} path @param {Params} params @param {File} file @returns {Promise<Result<P, "post">>} */
-export async function upload(path, params, file) {
-  const init = { method: "POST", headers: { "Content-Type": "application/octet-stream" }, body: file };
+/** @template {Route} P @param {P} path @param {Params} params @param {File} file @param {Headers} headers @returns {Promise<Result<P, "post">>} */
+export async function upload(path, params, file, headers = new Headers()) {
+  if (!headers.has("Content-Type")) headers.set("Content-Type", "application/octet-stream");
+  const init = { method: "POST", headers, body: file };
   try {
     return await (await request(path, params, init)).json();
   } catch (error) {

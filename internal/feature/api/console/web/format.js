@@ -43,6 +43,7 @@ export function partnerName(partner) {
 /** A message with its partner, or with its scope if it names none. @param {{document?: string, sourceName?: string, partner?: string, scope?: string}} message */
 export function messageName({ document, sourceName = "", partner = "", scope }) {
   const name = decoded(document || encodeURIComponent(sourceName)) || "A message";
+  if (partner === "flow/?") return `${name} without a tenant or flow`;
   const flow = partner.match(/^flow\/([^?]+)$/)?.[1];
   if (!flow) return `${name} from ${partnerName(partner)}`;
   return `${name} in ${scope ? `${scope.split(":")[0]}:` : ""}${flow}`;

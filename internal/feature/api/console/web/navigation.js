@@ -47,6 +47,6 @@ export function remember(changes) {
 /** Tries a file against the open flow, or else searches for it. @param {File | undefined} file */
 export function openFile(file) {
   if (!file) return;
-  const stay = currentPath() === "/search" || (currentPath() === "/flows" && currentQuery().scope);
+  const stay = currentPath() === "/search" || (currentPath() === "/flows" && (currentQuery().scope || currentQuery().topic));
   go(stay ? here({ file: file.name, q: "" }) : url("/search", { file: file.name }), file);
 }

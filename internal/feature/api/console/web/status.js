@@ -1,6 +1,6 @@
 import { get } from "./api.js";
 import { h, icon } from "./dom.js";
-import { counted, duration, number } from "./format.js";
+import { counted, duration, number, scopeName } from "./format.js";
 import { live, poll } from "./live.js";
 import { url } from "./navigation.js";
 import { listing, loaded } from "./table.js";
@@ -56,7 +56,7 @@ export function lagTable({ lag = [] }) {
     { name: "Raw topic", kind: "wide", value: (l) => l.topic },
     { name: "Waiting", kind: "number", value: (l) => l.offsets },
     { name: "Oldest", kind: "number", value: (l) => l.oldestAt, cell: (l) => (l.oldestAt ? [duration(l.oldestSeconds), h("small", {}, time(l.oldestAt))] : l.offsets ? "unknown" : "none") },
-    { name: "Scope of the oldest", value: (l) => l.oldestScope ?? "" },
+    { name: "Scope of the oldest", value: (l) => l.oldestScope ?? "", cell: (l) => scopeName(l.oldestScope) },
     { name: "Record", kind: "csv", value: (l) => l.oldest },
   ];
   return listing("lag", loaded(lag, 100), columns, empty("warn", "The lag is unknown", "This server cannot read the offsets of any raw topic."));

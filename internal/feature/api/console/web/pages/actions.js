@@ -1,14 +1,26 @@
 import { get } from "../api.js";
 import { h } from "../dom.js";
-import { scopeName } from "../format.js";
+import { number, scopeName } from "../format.js";
 import { live } from "../live.js";
 import { here } from "../navigation.js";
 import { listing } from "../table.js";
 import { badge, button, card, code, empty, filters, heading, messageLink, partyColumns, tabs, time } from "../ui.js";
 import { replays, startReplay } from "./replays.js";
 
-/** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string, id?: string, selection?: {tenant?: string}}} */
+/** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string, id?: string, counts?: Api["ReplayCounts"], selection?: {tenant?: string}}} */
 const detail = (action) => Object(action.detail);
+
+/** Whose messages a replay has selected. @param {Api["ActItem"]} action */
+function replayed(action) {
+  const { selection } = detail(action);
+  return selection && (selection.tenant ?? "All tenants");
+}
+
+/** A replay is also done if it has sent nothing. @param {Api["ActItem"]} action */
+function sent(action) {
+  const { counts } = detail(action);
+  return action.kind === "replay" && counts && h("small", counts.new ? "" : "warn", `${number(counts.new)} sent`);
+}
 
 /** @type {Column<Api["ActItem"]>[]} */
 const columns = [
@@ -18,11 +30,11 @@ const columns = [
   { name: "Action", value: (a) => a.kind, cell: (a) => [h("strong", {}, a.kind), a.kind === "replay" && h("small", {}, code(detail(a).id))] },
   { name: "Scope", kind: "csv", value: (a) => a.scope },
   { name: "Key", kind: "csv", value: (a) => a.key },
-  { name: "Subject", kind: "wide", cell: (a) => [messageLink(a), h("small", {}, [scopeName(a.scope) || detail(a).selection?.tenant, code(a.place)].filter(Boolean).map((part, i) => [i > 0 && " · ", part]))] },
-  ...partyColumns((/** @type {Api["ActItem"]} */ a) => ({ key: a.key, scope: a.scope || detail(a).selection?.tenant })),
+  { name: "Subject", kind: "wide", cell: (a) => [messageLink(a), h("small", {}, [scopeName(a.scope) || replayed(a), code(a.place)].filter(Boolean).map((part, i) => [i > 0 && " · ", part]))] },
+  ...partyColumns((/** @type {Api["ActItem"]} */ a) => ({ key: a.key, scope: a.scope || replayed(a) })),
   { name: "Record", kind: "csv", value: (a) => a.place },
   { name: "Reason", kind: "wide", value: (a) => a.reason, cell: (a) => [a.reason, h("small", {}, detail(a).error)] },
-  { name: "Outcome", value: (a) => detail(a).outcome ?? "done", cell: (a) => badge(detail(a).outcome ?? "done") },
+  { name: "Outcome", value: (a) => detail(a).outcome ?? "done", cell: (a) => [badge(detail(a).outcome ?? "done"), sent(a)] },
   { name: "Replay", kind: "csv", value: (a) => (a.kind === "replay" ? detail(a).id : "") },
 ];
 

@@ -1,38 +1,44 @@
-import { get, upload } from "../api.js";
+import { get } from "../api.js";
 import { countsOf, LABELS, outcomesIn, outcomesOf, stack } from "../chart.js";
 import { h } from "../dom.js";
-import { bytes, hoursAgo, percent, scopeName } from "../format.js";
+import { hoursAgo, percent, scopeName } from "../format.js";
 import { live } from "../live.js";
-import { url } from "../navigation.js";
+import { here, url } from "../navigation.js";
 import { remedy } from "../retries.js";
 import { lagTable, STATUS_SECONDS } from "../status.js";
-import { listing, loaded, table } from "../table.js";
-import { card, code, dropZone, empty, facts, filters, heading, later, link, messageLink, notice } from "../ui.js";
+import { listing, loaded } from "../table.js";
+import { card, code, empty, facts, filters, heading, link, notice, tabs } from "../ui.js";
 import { snippets } from "./snippets.js";
+import { trial } from "./trial.js";
 
 const SECONDS = 30;
 const MAX_SCOPES = 500; // of /v1/totals
 
 /** @param {View} view */
 export async function flows(view) {
-  if (view.query.scope) return flow(view.query.scope, view.file);
+  if (view.query.scope || view.query.topic) return flow(view);
   const totals = () => get("/v1/totals", { since: hoursAgo(6 * 24), by: "day" });
   return [
-    heading("Flows", "Open a flow to see its rules or to try a file against them", filters(view, { scope: "tenant:flow" }, "Open")),
+    heading("Flows", "Open a topic or a flow to see its rules, or to try a message against them", filters(view, { scope: "tenant:flow" }, "Open")),
     warnings(),
-    view.me.allTenants && card("Topics", live(SECONDS, () => get("/v1/flows/topics"), topicTable)),
+    card("Topics", live(SECONDS, () => get("/v1/flows/topics"), topicTable)),
     card("Active in the last 7 days", live(SECONDS, totals, (t) => flowTable(t, true))),
     view.me.allTenants && card("Lag", live(STATUS_SECONDS, () => get("/v1/status"), lagTable)),
   ];
 }
 
+/** @param {Api["TopicLine"]} topic */
+const idCell = ({ listed, id }) => (listed ? code(id) : id);
+
 /** @param {{items: Api["TopicLine"][]}} topics */
 function topicTable({ items }) {
   /** @type {Column<Api["TopicLine"]>[]} */
   const columns = [
-    { name: "Raw topic", value: (t) => t.topic },
-    { name: "ID from", value: (t) => t.id, cell: (t) => (t.listed ? code(t.id) : t.id) },
-    { name: "Compared within", kind: "wide", value: (t) => t.compared },
+    { name: "Raw topic", value: (t) => t.topic, cell: (t) => link(url("/flows", { topic: t.topic }), t.topic) },
+    { name: "ID", kind: "wide", value: (t) => t.id, cell: (t) => ["ID from ", idCell(t), h("small", {}, `compared within ${t.compared}`)] },
+    { name: "Compared within", kind: "csv", value: (t) => t.compared },
+    { name: "Tenant", value: (t) => t.tenant },
+    windowColumn((/** @type {Api["TopicLine"]} */ t) => t.windows),
     { name: "Clean topic", value: (t) => t.clean },
   ];
   return listing("topics", loaded(items), columns, empty("flows", "No raw topics", "A topic appears once it is filtered."));
@@ -44,14 +50,17 @@ function warnings(tenant) {
   return live(SECONDS, () => get("/v1/flows/warnings", { tenant }), ({ items }) => items.map(draw));
 }
 
-/** @param {Api["Totals"]["windows"]} windows @returns {Column<Api["HourItem"]>} */
-function windowColumn(windows) {
-  const of = (/** @type {Api["HourItem"]} */ s) => windows[s.scope] ?? [];
-  const value = (/** @type {Api["HourItem"]} */ s) => of(s).map((w) => (w.keys === "*" ? w.window : `${w.window} for ${w.keys}`)).join(", else ");
-  /** @param {Api["HourItem"]} s */
-  function cell(s) {
-    const [usual, ...others] = new Set(of(s).map((w) => w.window).reverse());
-    return h("span", { title: value(s) }, others.length > 0 ? ["By key type", h("small", {}, `${others.join(", ")}, else ${usual}`)] : usual);
+/** @template Row @param {(row: Row) => Api["FlowWindow"][]} windowsOf @returns {Column<Row>} */
+function windowColumn(windowsOf) {
+  const describe = (/** @type {Api["FlowWindow"]} */ w) => [w.window, w.keys !== "*" && `for ${w.keys}`, w.topic && `on ${w.topic}`].filter(Boolean).join(" ");
+  const value = (/** @type {Row} */ row) => windowsOf(row).map(describe).join(", else ");
+  /** @param {Row} row */
+  function cell(row) {
+    const windows = windowsOf(row);
+    const [usual, ...others] = new Set(windows.map((w) => w.window).reverse());
+    const byTopic = windows.filter((w) => w.topic && w.keys === "*").map((w) => h("small", {}, describe(w)));
+    if (byTopic.length > 0) return h("span", { title: value(row) }, "By topic", byTopic);
+    return h("span", { title: value(row) }, usual, others.length > 0 && h("small", {}, `some formats: ${others.join(", ")}`));
   }
   return { name: "Window", value, cell };
 }
@@ -69,7 +78,7 @@ export async function flowTable({ scopes, windows }, withWindows) {
     ...verdicts,
     ...outcomes,
     { name: "Duplicates", kind: "number", value: (s) => percent(outcomesOf(s).resends + outcomesOf(s).review, s.in.count) },
-    ...(withWindows ? [windowColumn(windows)] : []),
+    ...(withWindows ? [windowColumn((/** @type {Api["HourItem"]} */ s) => windows[s.scope] ?? [])] : []),
     { name: "", cell: (s) => stack("share", countsOf(s)) },
   ];
   return [
@@ -78,41 +87,36 @@ export async function flowTable({ scopes, windows }, withWindows) {
   ];
 }
 
-/** @param {string} name @param {File} [file] */
-async function flow(name, file) {
-  const { scope, ledgerScope, settings } = await get("/v1/flows", { scope: name });
+/** A flow on one of its topics, or a topic with a flow that stands for its records. @param {View} view */
+async function flow(view) {
+  const { items } = await get("/v1/flows/topics");
+  const asked = items.find((t) => t.topic === view.query.topic);
+  const typical = asked && (asked.scope ?? `${view.me.tenant ?? "any"}:${asked.flow ?? "any"}`);
+  const { scope, topic, topics = [], ledgerScope, settings } = await get("/v1/flows", { scope: view.query.scope || typical, topic: view.query.topic });
+  const line = items.find((t) => t.topic === topic);
   const [tenant, flow] = scope.split(":");
   /** @type {Column<Api["Setting"]>[]} */
   const columns = [
     { name: "Setting", value: (s) => s.name, cell: (s) => [s.name, s.keys !== "*" && h("span", "muted", " for ", code(s.keys))] },
     { name: "Keys", kind: "csv", value: (s) => s.keys },
     { name: "Value", value: (s) => String(s.value), cell: (s) => code([s.value].flat().join(", ") || "–") },
-    { name: "Set by", value: (s) => s.from, cell: (s) => h("span", "muted", s.from, " ", code(s.match)) },
+    { name: "Set by", value: (s) => s.from, cell: (s) => h("span", "muted", s.rule === "topics.ids" ? "the topic's entry" : [s.from, " ", code(s.match)]) },
   ];
-  const trial = [h("div", "column", dropZone(file, "See which key it gets. Nothing is registered.")), file && later(tryFile(scope, file))];
+  const isOneFlow = Boolean(view.query.scope || line?.scope);
+  const title = isOneFlow
+    ? heading(scope, `Keys are unique within ${ledgerScope}`, link(url("/", { tenant, flow, range: "30d" }), "Show traffic", "button"))
+    : heading(topic, "The rules of a flow that has none of its own. Name a flow to see its rules", filters(view, { scope: "tenant:flow" }, "Open"));
+  const choice = topics.length > 1 && tabs("Raw topic", topics.map((name) => [name, here({ topic: name }), name === topic]));
+  const about = line && facts({ "Raw topic": line.topic, "ID from": idCell(line), Tenant: line.tenant, "Clean topic": line.clean });
   return [
-    heading(scope, `Keys are unique within ${ledgerScope}`, link(url("/", { tenant, flow, range: "30d" }), "Show traffic", "button")),
-    warnings(tenant),
+    title,
+    isOneFlow && warnings(tenant),
+    about && card("Topic", about, choice),
     h(
       "div",
       "pair start",
+      h("div", "cards", trial({ scope, topic }, isOneFlow, view.file), remedy(), snippets(isOneFlow ? scope : "TENANT:FLOW", line?.clean)),
       card("Effective rules", h("div", "rules", await listing("rules", loaded(settings, 100), columns, null))),
-      h("div", "cards", remedy(), card("Try a file", trial), snippets(scope)),
     ),
-  ];
-}
-
-/** @param {string} scope @param {File} file */
-async function tryFile(scope, file) {
-  const { key, code: reason, sha256, size, flow } = await upload("/v1/flows/try", { scope }, file);
-  /** @type {Column<Api["Tried"]>[]} */
-  const columns = [
-    { name: "Extractor", value: (t) => t.extractor },
-    { name: "Result", kind: "wide", cell: (t) => [code(t.key ?? t.code), t.fields?.map((f) => h("small", {}, `${f.name}: ${f.value}`))] },
-  ];
-  return [
-    key ? notice("ok", "Its key is ", messageLink({ scope, key })) : notice("warn", "Without headers it would be INVALID: ", code(reason)),
-    facts({ Window: flow?.window, Size: bytes(size), Aliases: code(flow?.aliases.join(" ")), "SHA-256": code(sha256) }),
-    table(columns, flow?.tried ?? []),
   ];
 }

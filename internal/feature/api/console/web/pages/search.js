@@ -129,9 +129,15 @@ function exactFirst(source, text) {
 /** @param {{similar?: boolean}} row */
 const similarity = ({ similar }) => similar && h("small", "warn", "Not the ID that you searched for");
 
+/** Names a producer's ID in place of its key. @param {string} criterion of the server, such as "key hdr:a%2Fb" */
+function asWritten(criterion) {
+  const id = criterion.startsWith("key ") && idOf(criterion.slice("key ".length));
+  return id ? `the ID ${id}` : criterion;
+}
+
 /** @param {Api["Searched"][]} searched @param {boolean} mayTryHarder */
 function describeCoverage(searched, mayTryHarder) {
-  const keys = [...new Set(searched.flatMap((s) => s.keys ?? []))].join("; ");
+  const keys = [...new Set(searched.flatMap((s) => s.keys ?? []))].map(asWritten).join("; ");
   const unfinished = [...new Set(searched.flatMap((s) => s.notCovered))].join(", ");
   const [{ since, until, archive }] = searched;
   const advice = mayTryHarder ? link(here({ thorough: true }), "Search for longer") : "Narrow the dates or name a tenant.";

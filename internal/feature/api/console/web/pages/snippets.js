@@ -25,10 +25,10 @@ consumer.subscribe([${topic}])`,
     kgo.DisableAutoCommit())`,
 };
 
-/** Consumer settings for a flow. Producers choose the raw topic, so the rules cannot name its clean topic. @param {string} scope */
-export function snippets(scope) {
+/** Consumer settings for a flow. @param {string} scope @param {string} clean its clean topic, if that is known */
+export function snippets(scope, clean = "") {
   const language = h("select", { ariaLabel: "Language" }, Object.keys(languages).map((name) => h("option", {}, name)));
-  const topic = field("Clean topic", { placeholder: "clean.NAME for raw-ingest.NAME" });
+  const topic = field("Clean topic", { value: clean, placeholder: "clean.NAME for raw-ingest.NAME" });
   const text = h("pre");
   const show = () => fill(text, languages[language.value](JSON.stringify(topic.querySelector("input")?.value || "clean.NAME")));
   language.oninput = topic.oninput = show;
