@@ -146,7 +146,7 @@ func TestInitActivatesAShortWindowWithItsPurge(t *testing.T) {
 	require.NotContains(t, s.shell(t, 0, "dedup init "+topic+" --id /eventId --tenant record-key --window 1h"), "config activate")
 	require.Contains(t, s.configText(t), "purge_after")
 	s.awaitCounts(t, "clean."+topic, 8, 0)
-	s.awaitSQL(t, `select exists (select from dedup_lease where name = 'purge')`)
+	s.awaitSQL(t, `select exists (select from dedup_caught_up)`) // the purge has begun without a restart
 
 	t.Log("nothing that describes this topic names a setting of EDI documents")
 	for _, line := range []string{"dedup config flow acme:" + topic, "dedup doctor"} {

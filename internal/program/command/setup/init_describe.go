@@ -68,7 +68,7 @@ func (i *Init) describeTopics(ctx context.Context, admin *kadm.Client, router *t
 	}
 	for _, r := range i.addition.Rules {
 		if r.PurgeAfter > 0 {
-			i.Progress("keys are deleted a day after their window (purge_after: 1d); running filters purge only after a restart")
+			i.Progress("keys are deleted a day after their window (purge_after: 1d)")
 		}
 	}
 	for _, topic := range i.Keyed {
