@@ -156,9 +156,9 @@ func TestRestoreToAnEmptyLedgerKeepsTheFirstRules(t *testing.T) {
 			o.putBack(t, pg, backup)
 			o.edit(t, readsEDIFACT, readsX12)
 			if !activatesFirst {
-				edited := o.launch(t, 0, oneSession)
-				edited.awaitLog(t, "is not the activated one")
-				edited.term(t)
+				waiting := o.launch(t, 0, oneSession)
+				waiting.awaitReason(t, "not the active ones")
+				waiting.term(t)
 			}
 			o.command(t, nil, "config", "activate", "--reason", "test")
 			o.f = o.start(t, 0, oneSession)

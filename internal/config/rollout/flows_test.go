@@ -257,3 +257,14 @@ func TestAnActivationCanKeepTheKeyVersion(t *testing.T) {
 	_, err = activate(l, inNamespace(1))
 	require.ErrorContains(t, err, "too old")
 }
+
+// Without a receipt, only the file knows the rules of the keys that the recovery brings back.
+func TestNewKeyRulesWaitOnARestoredLedger(t *testing.T) {
+	t.Parallel()
+	l := ledgerOf(t, "")
+	l.restored = true
+	require.False(t, l.process(t, inNamespace(1)).filters(t))
+
+	l.restored = false
+	require.True(t, l.process(t, inNamespace(1)).filters(t))
+}

@@ -108,12 +108,14 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	return m.explain(active)
 }
 
-// MismatchAtStart is Mismatch for a process that has not followed any rules yet. That also waits if new key
-// rules come with something that it must not go without: a topic's entry, or edits of flows that an older
-// release has run with.
+// MismatchAtStart is Mismatch for a process that has not followed any rules yet. One with new key rules
+// also waits if the active ones could be wrong for it.
 func (m *KeyRules) MismatchAtStart(active *ledger.Rules, u *ledger.Usage) string {
 	theirs := readable(active)
-	if m.isNew(active, u) && (!theirs.Binds(m.set) || len(m.inactiveIDs(theirs)) > 0) {
+	lackEntry := len(m.inactiveIDs(theirs)) > 0
+	mayLackEdit := !theirs.Binds(m.set)
+	mayBeRestored := u.Incomplete // and an activation may have had no receipt
+	if m.isNew(active, u) && (lackEntry || mayLackEdit || mayBeRestored) {
 		return m.explain(active)
 	}
 	return m.Mismatch(active)
