@@ -79,7 +79,10 @@ func (w *watcher) run(sql string) effect {
 	}
 	after := w.relations()
 	for oid, was := range w.before {
-		is := after[oid]
+		is, exists := after[oid]
+		if !exists { // dropping a table neither reads nor writes its rows
+			continue
+		}
 		if is.scans > scans[oid].scans && !slices.Contains(e.scans, was.table) {
 			e.scans = append(e.scans, was.table)
 		}
