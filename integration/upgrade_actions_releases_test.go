@@ -31,9 +31,11 @@ func TestUpgradeKeepsReviewItemsUsable(t *testing.T) {
 	require.Len(t, o.openItems(t), 4, "the copies of the released payload are closed")
 	later := o.feed(t, versions("acme:x", "k", "b", "e", "e")...)
 	require.Len(t, o.openItems(t), 5, "a new payload has one item")
-	second := o.resent(t, "release", later[1].String())
-
 	require.Equal(t, first.DedupID, o.resent(t, "release", at[2].String()).DedupID)
+	o.asOwner(t, `delete from dedup_resend; delete from dedup_journal`) // only the receipts are left
+	require.Equal(t, first.DedupID, o.resent(t, "release", later[0].String()).DedupID)
+
+	second := o.resent(t, "release", later[1].String())
 	require.Equal(t, second.DedupID, o.resent(t, "release", later[2].String()).DedupID)
 	o.resent(t, "release", at[5].String(), "--again") // a later version has been delivered
 	require.Equal(t, "DRIFT", o.f.asked(t, "/v1/explain", "place", at[6].String())["place"].(map[string]any)["status"])
@@ -42,8 +44,6 @@ func TestUpgradeKeepsReviewItemsUsable(t *testing.T) {
 	require.Equal(t, "NEW", o.resent(t, "redrive", "--reason-code", "scope.fed_by_api").Verdict)
 	require.Empty(t, o.openItems(t))
 
-	o.asOwner(t, `delete from dedup_resend; delete from dedup_journal`) // only the receipts are left
-	require.Equal(t, first.DedupID, o.resent(t, "release", later[0].String()).DedupID)
 	require.EqualValues(t, 3, actDone[client.Replay](t, o, "replay", "--topic", o.raw[0], "--offsets", "0:1-10").Counts.Released)
 	require.Equal(t, "a b e c dead a b c e", o.cleanValues(t))
 }
