@@ -90,7 +90,7 @@ func remediesOfBuiltInFormats(t *testing.T) []remedy {
 	ubl := func(number, date string) string {
 		return strings.Replace(filledSample(t, "invoice.ubl", "number="+number), "2026-11-02", date, 1)
 	}
-	const december, january = "2026-12-30", "2027-01-02"
+	const december = "2026-12-30"
 	payment := func(control, amount string) string {
 		return filledSample(t, "set.x12", "type=820", "control="+control, "head=BPR*C*"+amount+"*C*ACH", "party=TRN*1*1")
 	}
@@ -114,17 +114,9 @@ func remediesOfBuiltInFormats(t *testing.T) []remedy {
 		limit: []arrival{letThrough(report(1, "A")), letThrough(report(2, "A"))},
 		cured: []arrival{heldBack(report(2, "A")), letThrough(report(3, "B")), heldBack(report(4, "B")).on("sftp"), letThrough(report(5, "C"))},
 	}, {
-		says:  "Add `van`",
-		limit: []arrival{letThrough(invoice(1, "A")), letThrough(invoice(1, "A")).on("van"), letThrough(invoice(2, "B")).on("van")},
-		cured: []arrival{heldBack(invoice(3, "B")), letThrough(invoice(4, "C")), heldBack(invoice(5, "C")).on("van")},
-	}, {
 		says:  "Name outbound flows",
 		limit: []arrival{letThrough(invoice(1, "A")).on("sftp"), heldBack(invoice(1, "A"))},
 		cured: []arrival{letThrough(invoice(2, "B")).on("out"), letThrough(invoice(2, "B")), heldBack(invoice(2, "B")).on("out")},
-	}, {
-		says: "`invoice_date: none`", after: `"T:*", invoice_date: none`,
-		limit: []arrival{letThrough(ubl("A", december)), letThrough(ubl("A", january))},
-		cured: []arrival{heldBack(strings.Replace(ubl("A", december), "119.00", "900.00", 1)), letThrough(ubl("B", december)), heldBack(ubl("B", january))},
 	}, {
 		says: "Set a longer [window]", before: `"T:sftp", window: 1s`, after: `"T:*", window: 365d`,
 		limit: []arrival{letThrough(po(1, "A+9")).on("sftp").thenWait(), letThrough(po(1, "A+9"))},
@@ -237,7 +229,7 @@ func TestRemedies(t *testing.T) {
 
 	o.writeConfig(t, setup{Flows: flows(func(r remedy) string { return r.after })})
 	o.edit(t, "topics:\n", declaredTypes(t, all)+"topics:\n  operator: "+o.topic+"\n")
-	o.changeRules(t, "channels: [", "channels: [van, ")
+	o.changeRules(t, "channels: [", "separate_flows: ['*:out']\nchannels: [")
 	for i, r := range all {
 		h.receive(t, tenant(i), "with "+r.says, r.cured)
 	}

@@ -38,6 +38,8 @@ const (
 	ReasonLate          = "drift.late"           // DRIFT: a declared change is over five minutes older than the last delivered version, which came on another partition
 	ReasonAfterWindow   = "drift.after_window"   // DRIFT: its timestamp is a whole window after the first copy's, so it may be a new message. It may equal the first copy, and needs a review whatever on_drift says
 	ReasonOtherDocument = "drift.other_document" // DRIFT: another document has reused a control number or transport ID. It needs a review whatever on_drift says
+	ReasonOtherFlow     = "drift.other_flow"     // DRIFT: the document has come over another flow of its tenant, and one of the two is no channel. It may equal that copy, and needs a review whatever on_drift says
+	ReasonOtherYear     = "drift.other_year"     // DRIFT: an invoice or payment has come with this number and a date in the year before or after, within 60 days. It needs a review whatever on_drift says
 	ReasonOtherSyntax   = "drift.other_syntax"   // DRIFT: a delivered invoice has come again over the same amount, as CII in place of UBL or the reverse
 	ReasonSameBody      = "drift.same_body"      // DRIFT: a payment without a number, a stock adjustment, a call-off, a batch of claims or an IDoc has come again in another envelope. It needs a review whatever on_drift says
 	ReasonEqualFile     = "drift.equal_file"     // DRIFT: a file without a number equals an earlier one, and no transport ID shows that it is a resend. It needs a review whatever on_drift says, until its feed has an answer

@@ -41,6 +41,12 @@ type Document struct {
 	Sender string // who sent a record whose key names no partner, as a field of a key
 	Feed   string // the ID that a file without a number shares with those of its sender, name and beginning
 	State  bool   // its type says that the file reports a state; it is not stored
+
+	Date string // as 2026-12-28, if its key has that year
+
+	// These say where else to look if the document has no row; see neighbors.go. They are not stored.
+	OtherYear string // its key in the year before or after, if that is within ReprintDays of Date
+	Peers     string // patterns of its tenant's flows, as "-test +*"; the first that matches decides. "" means none
 }
 
 // NamesEnvelope reports whether a key names a transmission, as dedup_envelope does. A

@@ -96,7 +96,11 @@ CREATE TYPE dedup_line AS (
     accounts_hash  text COLLATE "C",
     sent_by        text COLLATE "C",
     feed           text COLLATE "C",
-    copy_key       text COLLATE "C"
+    copy_key       text COLLATE "C",
+    dated          text COLLATE "C",
+    other_year     text COLLATE "C",
+    peers          text COLLATE "C",
+    held_as        text COLLATE "C"
 );
 
 CREATE TYPE dedup_match AS (
@@ -479,6 +483,7 @@ CREATE TABLE dedup_ledger (
     accounts_hash    text COLLATE "C",
     sent_by          text COLLATE "C",
     feed             text COLLATE "C",
+    document_date    date,
     CONSTRAINT dedup_ledger_closed CHECK ((closed_at IS NULL) = (closed_by IS NULL)),
     CONSTRAINT dedup_ledger_hash CHECK (octet_length(payload_sha256) = 32),
     CONSTRAINT dedup_ledger_origin CHECK ((origin_gate = 1) = (origin_topic IS NOT NULL AND origin_partition IS NOT NULL AND origin_epoch IS NOT NULL AND origin_offset IS NOT NULL)),
@@ -617,10 +622,11 @@ CREATE INDEX dedup_resend_queued ON dedup_resend USING btree (queued_at) WHERE s
 CREATE INDEX dedup_resend_unreviewed ON dedup_resend USING btree (id) WHERE state::text = 'sent'::text AND NOT reviewed;
 
 CREATE TABLE dedup_scope (
-    max_window   integer NOT NULL DEFAULT 0,
-    gate         smallint,
-    scope        character varying(81) COLLATE "C" NOT NULL,
-    ledger_until timestamptz,
+    max_window      integer NOT NULL DEFAULT 0,
+    gate            smallint,
+    scope           character varying(81) COLLATE "C" NOT NULL,
+    ledger_until    timestamptz,
+    documents_until timestamptz,
     CONSTRAINT dedup_scope_gate CHECK (gate = ANY (ARRAY[1, 2])),
     CONSTRAINT dedup_scope_pkey PRIMARY KEY (scope),
     CONSTRAINT dedup_scope_window CHECK (max_window >= 0 AND max_window <= 34560000)

@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -21,8 +22,8 @@ func ledgerScopeOf(keyer topics.Keyer, o *topics.Output) string {
 // namespaceOf returns the value of topics.HeaderNamespace. A row in the flow's own scope needs
 // none, unless the rules have changed, which can mislead ledgerScopeOf.
 func (e *env) namespaceOf(it *item) string {
-	scope := it.reg.Keys[0].Scope
-	if scope == it.reg.TenantFlow && !it.rekeyed && !it.rulesChanged {
+	scope := cmp.Or(it.res.Entry.Scope, it.reg.Keys[0].Scope) // a neighbor's row can be in another
+	if scope == it.reg.TenantFlow && scope == it.reg.Keys[0].Scope && !it.rekeyed && !it.rulesChanged {
 		return ""
 	}
 	_, namespace, _ := strings.Cut(scope, ":")

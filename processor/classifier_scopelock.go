@@ -97,11 +97,22 @@ func (cl *classifier) send(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 func ledgerScopes(c *ledger.Chunk) []string {
 	scopes := map[string]bool{}
 	for i := range c.Registrations {
-		for _, key := range c.Registrations[i].Keys {
-			scopes[key.Scope] = true
+		for _, scope := range locksOf(&c.Registrations[i]) {
+			scopes[scope] = true
 		}
 	}
 	return slices.Collect(maps.Keys(scopes))
+}
+
+// locksOf returns the ledger scopes that a record's registration locks.
+func locksOf(r *ledger.Registration) []string {
+	switch {
+	case len(r.Keys) == 0:
+		return nil
+	case r.HasPeers():
+		return []string{r.Keys[0].Scope, ledger.SharedScope(r.Keys[0].Scope)}
+	}
+	return []string{r.Keys[0].Scope}
 }
 
 // pauseLocked pauses the partitions that have a record of a locked scope in b.
@@ -111,12 +122,15 @@ func (cl *classifier) pauseLocked(b *batch) bool {
 	}
 	var paused []*part
 	for i := range b.items {
-		p, keys := b.items[i].part, b.items[i].reg.Keys
-		if len(keys) == 0 || cl.locked.holders[keys[0].Scope] == "" || slices.Contains(paused, p) {
+		p := b.items[i].part
+		scopes := locksOf(b.items[i].reg)
+		locked := slices.IndexFunc(scopes, func(scope string) bool { return cl.locked.holders[scope] != "" })
+		if locked < 0 || slices.Contains(paused, p) {
 			continue
 		}
 		p.retry(lockRetry)
-		p.lockedScope, paused = keys[0].Scope, append(paused, p)
+		p.lockedScope = scopes[locked]
+		paused = append(paused, p)
 		cl.narrow.forget(p)
 		cl.log.Warn("a ledger scope is locked in PostgreSQL; its partition waits", "topic", p.topic, "partition", p.partition,
 			"scope", p.lockedScope, "holder_xid", cl.locked.holders[p.lockedScope])

@@ -57,11 +57,17 @@ type stalePartition struct {
 	rescan  time.Time // earliest retry of a failed scan
 }
 
+// peersOf returns a name for all ledger scopes in which a tenant's documents are looked up.
+func peersOf(tenant string) string { return tenant + ":*" }
+
 // mayFeed reports whether the partition may have lost a record in the ledger scope of k.
 func (sp *stalePartition) mayFeed(keyer topics.Keyer, k ledger.Key) bool {
 	shares := func(scope topics.Scope) bool {
 		if scope.String() == k.Scope {
 			return true
+		}
+		if k.Scope == peersOf(scope.Tenant) {
+			return !keyer.ForTopic(sp.topic).Listed() // a listed topic has no documents
 		}
 		return k.Key != "" && keyer.LedgerScope(scope, k.Key) == k.Scope
 	}
@@ -169,8 +175,15 @@ func (ld *lossDetector) checkStale(ctx context.Context, b *batch) (err error) {
 	waits := map[*part]bool{}
 	for i := range b.items {
 		it := &b.items[i]
-		if len(it.reg.Keys) > 0 && !waits[it.part] && len(ld.feeders(it.reg.Keys[0])) > 0 {
-			it.part.wait = &recoveryWait{key: it.reg.Keys[0], since: time.Now()}
+		if len(it.reg.Keys) == 0 || waits[it.part] {
+			continue
+		}
+		key := it.reg.Keys[0]
+		if it.reg.HasPeers() && len(ld.feeders(key)) == 0 {
+			key = ledger.Key{Scope: peersOf(ledger.Tenant(key.Scope))}
+		}
+		if len(ld.feeders(key)) > 0 {
+			it.part.wait = &recoveryWait{key: key, since: time.Now()}
 			waits[it.part], err = true, errAwaitsRecovery
 		}
 	}

@@ -87,6 +87,7 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	to.Document.Sender = keyed.Document.Sender
 	to.Document.Feed = keyed.Document.Feed
 	to.Document.Name = keyed.Document.Name
+	to.Document.Date = keyed.Document.Date
 }
 
 // likeRow hashes a version as its stored row is hashed. The time of an imported row does not tell its key version.

@@ -16,7 +16,7 @@ test("each user sees the warnings of their tenants", async (t) => {
     if (token === "operator" && path === "/flows") assert.deepEqual(await photograph(page, "flows-apart"), []);
     return (await page.locator("main .notice").allInnerTexts()).join("\n");
   }
-  assert.match(await warnings("operator", "/flows"), /acme:edi, beta:edi.*channels: \[.*edi].*separate_flows/s);
+  assert.match(await warnings("operator", "/flows"), /acme:edi, beta:edi.*aliases: \[document].*separate_flows/s);
   assert.match(await warnings("operator", "/flows?scope=acme:edi"), /acme:edi: /);
   const own = await warnings("beta", "/flows");
   assert.match(own, /beta:edi/);

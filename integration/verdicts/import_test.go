@@ -45,8 +45,9 @@ func (c *verdictCase) checkImported(t *testing.T) {
 		}
 		// An archived file was processed, whatever its transport ID was.
 		file := docalias.IsFile(r.regs[last].Keys[0].Key)
+		hasNeighbor := ledger.IsNeighborReason(strings.TrimPrefix(c.verdicts()[last], "DRIFT ")) // and so was such a document
 		switch verdict := c.verdicts()[last]; {
-		case strings.HasPrefix(verdict, "NEW"), file && verdict == "DRIFT drift.other_document":
+		case strings.HasPrefix(verdict, "NEW"), hasNeighbor, file && verdict == "DRIFT drift.other_document":
 			want = append(want, ledger.Entered)
 		case verdict == "DRIFT correction":
 			want = append(want, ledger.EnteredVersion)
@@ -73,7 +74,7 @@ func (c *verdictCase) checkImported(t *testing.T) {
 		require.Equal(t, want, bring(n, true), "dry run to %s", s.text)
 		require.Equal(t, want, bring(1+n%2*n, false), s.text)
 		require.Subset(t, []ledger.Imported{ledger.Known, ledger.KnownOtherHash}, bring(n, false), "repeated to %s", s.text)
-		if want[last] == ledger.KnownOtherHash || file && strings.Contains(s.want, opensReview) { // later results depend on its review item
+		if want[last] == ledger.KnownOtherHash || hasNeighbor || file && strings.Contains(s.want, opensReview) { // later results depend on its review item
 			return
 		}
 		got := r.register(n, len(c.sends)).verdicts()

@@ -106,6 +106,7 @@ func (r *run) release(i int) string {
 	require.Empty(r.t, held.How, "nothing has arrived since the request")
 	request.RegisteredAt, request.VersionOf, r.ids[request.ID] = held.RegisteredAt, held.VersionOf, i
 	request.Follows = held.Follows
+	request.Neighbor = held.Neighbor
 	request.TakeOwnWindow()
 	require.NoError(r.t, pool.QueryRow(ctx, `select clock_timestamp()`).Scan(&request.SentAt))
 	_, err = actions.Apply(ctx, &state.Receipts{Resends: []state.Resend{*request}})
@@ -129,7 +130,7 @@ func (r *run) releaseOf(i int) *state.Resend {
 	request := &state.Resend{
 		ID: uuid.New(), Kind: state.KindRelease, Actor: "clerk", Reason: "checked", SHA256: hex.EncodeToString(reg.PayloadSHA256[:]),
 		Raw: state.Address{Topic: r.topic.String(), Partition: reg.Origin.Partition, Offset: reg.Origin.Offset}, RawTopicID: uuid.UUID(r.topic),
-		Scope: key.Scope, Key: key.Key, Matched: res.Matched, HeldKeys: append([]string{res.Matched}, d.Keys[1:]...), FirstSeenAt: res.Entry.FirstSeenAt, Document: d,
+		Scope: r.heldIn(i), Key: key.Key, Matched: res.Matched, HeldKeys: append([]string{res.Matched}, d.Keys[1:]...), FirstSeenAt: res.Entry.FirstSeenAt, Document: d,
 		EqualFile: res.Drift == ledger.ReasonEqualFile || res.Held, SameBody: res.Drift == ledger.ReasonSameBody, TenantFlow: reg.TenantFlow,
 	}
 	request.DescribeFile(*reg)

@@ -1,6 +1,7 @@
 package verdicts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -106,7 +107,7 @@ func (r *run) compile(flow string) (config.Config, *rules.Set) {
 	}
 	settings := fmt.Sprintf("topics: {scopes: {%s: 'any:in'}}\nflows: [{match: '*:*', %s}]", rawTopic, flow)
 	if r.hub {
-		settings += "\npreset: hub"
+		settings += "\npreset: hub\nseparate_flows: ['*:separate']"
 	}
 	if l, known := compiled.Load(settings); known {
 		return *l.(loaded).cfg, l.(loaded).set
@@ -238,11 +239,18 @@ func (r *run) output(i int) ledger.RecoveredOutput {
 	for n, k := range reg.Keys {
 		if n == 0 {
 			o.Key = k
+			o.Key.Scope = r.heldIn(i)
 		} else {
 			o.Aliases = append(o.Aliases, k.Key)
 		}
 	}
 	return o
+}
+
+// heldIn returns the ledger scope that the output of the ith record names. Its result may be another run's.
+func (r *run) heldIn(i int) string {
+	_, namespace, _ := strings.Cut(cmp.Or(r.results[i].Entry.Scope, r.regs[i].Keys[0].Scope), ":")
+	return r.topic.String() + ":" + namespace
 }
 
 func result(v ledger.Verdict, reason string) string {

@@ -236,6 +236,7 @@ func (c *Config) Rules() (*rules.Set, error) {
 	preset := rules.Preset{
 		Hub:      c.Preset == rules.PresetHub || c.Preset == rules.PresetAuto,
 		Channels: c.Channels,
+		Separate: c.SeparateFlows,
 		Splits:   c.Topics.Intake != "",
 		Formats:  c.Formats,
 		Types:    c.DocumentTypes,

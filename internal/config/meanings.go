@@ -161,7 +161,7 @@ func meanings() map[string]string {
 		"otel.endpoint":              "URL of an OTLP/HTTP receiver for [traces](operator/monitoring.md#tracing), such as `http://collector:4318`. Unset disables tracing",
 		"otel.sample_ratio":          "Fraction of batches, and of requests without `traceparent`, to trace: 0 to 1",
 		"preset":                     "`hub` makes each numbered document [its own key](engineer/when-a-document-comes-again.md#preset), whatever envelope or channel brought it. `auto` is `hub` with splitting for a new ledger, and otherwise what the ledger has. A change needs an activation",
-		"separate_flows":             "Globs of the `tenant:flow` whose numbered documents are kept apart on purpose. It only ends the warning, and needs no activation",
+		"separate_flows":             "Globs of the `tenant:flow` whose numbered documents are compared with no flow outside `channels`, such as outbound ones. It needs no activation",
 		"formats":                    "Under `preset: hub`, `all` delivers [files of any format](engineer/what-happens-to-a-file.md) and splits packages of documents, and `known` does neither. `auto` is `all` for a new ledger, and otherwise what the ledger has. A change needs an activation",
 		"channels":                   "Under `preset: hub`, the flows of a tenant that share the keys of numbered documents. A change needs an activation",
 		"builtin_rules":              "Apply the built-in rules after yours. If `false`, records of a flow without a rule are INVALID `flow.unknown`",

@@ -46,12 +46,13 @@ func (l *Ledger) RegisterRequests(ctx context.Context, calls []ledger.Request) (
 	calls = slices.Clone(calls) // a file may take another key
 	open, twins := distinct(calls)
 	registered := false
-	for rounds := 2*len(calls) + 1; len(open) > 0; rounds-- {
+	met := neighbors{}
+	for rounds := 3*len(calls) + 1; len(open) > 0; rounds-- {
 		if rounds == 0 {
 			return nil, fmt.Errorf("registering requests: %w: requests still rejected at the retry limit", ledger.ErrUnavailable)
 		}
 		now, later := nextRound(calls, open)
-		left, err := l.callRound(ctx, calls, now, out)
+		left, err := l.callRound(ctx, calls, now, met, out)
 		if err != nil && registered {
 			return nil, fmt.Errorf("%w: only some requests were registered: %s", ledger.ErrUnavailable, err.Error())
 		} else if err != nil {
@@ -115,7 +116,7 @@ func distinct(calls []ledger.Request) (open []int, twins map[int]int) {
 }
 
 // callRound runs one statement and returns the unresolved requests.
-func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []int, out *ledger.Response) (left []int, err error) {
+func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []int, met neighbors, out *ledger.Response) (left []int, err error) {
 	c := &ledger.Chunk{Ingress: ledger.IngressAPI, Registrations: make([]ledger.Registration, len(open))}
 	named := newArray(pgtype.BoolOID, len(open), 1)
 	for j, i := range open {
@@ -124,12 +125,14 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 		c.Registrations[j].Observe = calls[i].Observe && calls[i].ByDocument
 		named.bool(calls[i].Named)
 	}
-	k, err := layOut(c, make(refusals, len(open)))
+	led := met.among(open)
+	k, err := layOut(led.lead(c), make(refusals, len(open)))
 	if err != nil {
 		return nil, fmt.Errorf("encoding requests: %w", err)
 	}
 	defer k.release()
 	k.calls = true
+	k.neighbors = led
 
 	var a answer
 	var known known
@@ -170,7 +173,8 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 		return without(open, func(j int) bool { return slices.Contains(known.line, int32(j+1)) }), nil //nolint:gosec // at most MaxChunk
 	case a.rekeys():
 		for _, m := range a.matches {
-			calls[open[m.line-1]].TakeCopyKey(m.matched)
+			i := open[m.line-1]
+			met.rekey(i, &calls[i].Registration, &m)
 		}
 		return open, nil
 	case len(a.refusedScopes) > 0:

@@ -66,6 +66,12 @@ func (s ActionStore) Held(ctx context.Context, r *state.Resend, step string) (he
 		held.VersionOf = r.VersionOf
 		return held, nil
 	}
+	if held.Neighbor { // the row that held it is another document's
+		own := *r
+		own.HeldKeys = nil
+		held.VersionOf, err = s.versionOf(ctx, &own)
+		return held, err
+	}
 	held.VersionOf, err = s.versionOf(ctx, r)
 	if err == nil && held.VersionOf == uuid.Nil {
 		held.VersionOf, err = s.repeatedBy(ctx, r, held.RowKey)

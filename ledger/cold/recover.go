@@ -75,7 +75,7 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 
 // documentText is what dedup_document reads. No key has a bar.
 func documentText(d ledger.Document) string {
-	return strings.Join([]string{"", d.Kind, d.Envelope, d.Number, d.File, d.Observed, d.Name, d.Sender, d.Feed}, "|")
+	return strings.Join([]string{"", d.Kind, d.Envelope, d.Number, d.File, d.Observed, d.Name, d.Sender, d.Feed, d.Date}, "|")
 }
 
 func addCanonical(p *params, recovered []ledger.RecoveredOutput) {

@@ -16,7 +16,11 @@ func (k *chunk) callerEntries(calls []ledger.Request, open []int) (all *array, a
 			continue
 		}
 		at := &entries[k.scope[j]-1]
-		switch e := callerEntry(calls[i].AllowedIngress, calls[i].Shared); e {
+		e := callerEntry(calls[i].AllowedIngress, calls[i].Shared)
+		if calls[i].HasPeers() { // Kafka may feed one of them
+			e = "both"
+		}
+		switch e {
 		case "":
 		case "both":
 			*at, asked = e, true

@@ -32,12 +32,14 @@ var register = newBulkFunction("dedup_register", registerAnswer+", dedup_server(
 func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
 	refused := make(refusals, len(c.Registrations))
 	var orphans []int32
-	// Each round refuses a record, or gives a file its copy's key; in practice there are two.
-	for range 2*len(c.Registrations) + 1 {
-		k, err := layOut(c, refused)
+	met := neighbors{}
+	// Each round refuses a record, or gives it other keys; in practice there are two.
+	for range 3*len(c.Registrations) + 1 {
+		k, err := layOut(met.lead(c), refused)
 		if err != nil {
 			return nil, fmt.Errorf("encoding a chunk: %w", err)
 		}
+		k.neighbors = met
 
 		var a answer
 		err = l.registerOnce(ctx, k, &a)
@@ -49,7 +51,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 		orphans = append(orphans, a.orphans...)
 		if a.rekeys() {
 			for _, m := range a.matches {
-				c.Registrations[m.line-1].TakeCopyKey(m.matched)
+				met.rekey(int(m.line-1), &c.Registrations[m.line-1], &m)
 			}
 			continue
 		}
@@ -110,7 +112,7 @@ func (a *answer) read(r *row) {
 	a.rows = scanComposites(r, readStored)
 }
 
-// rekeys reports whether nothing was registered, because the files in matches need other keys.
+// rekeys reports whether nothing was registered, because the records in matches need other keys.
 func (a *answer) rekeys() bool { return len(a.refusedLines) > 0 && len(a.matches) > 0 }
 
 // match is a valid record that inserted no row.

@@ -56,6 +56,7 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.optional(document.Sender)
 	c.optional(document.Feed)
 	c.optional(k.copyKey(ref))
+	k.addNeighborFields(c, ref)
 
 	c.end()
 }

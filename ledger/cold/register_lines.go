@@ -34,6 +34,8 @@ type chunk struct {
 	aliases  []keyRef // in the order of registrations
 	scope    []int32  // per registration, 1-based into scopes; 0: INVALID
 	advance  []int32  // per registration, 1-based into advances; 0: not from Kafka
+
+	neighbors neighbors // to which the registrations have been led
 }
 
 // keyRef is one key of a registration.
@@ -48,7 +50,7 @@ func layOut(c *ledger.Chunk, refused refusals) (*chunk, error) {
 	if err := k.check(); err != nil {
 		return nil, err
 	}
-	k.layScopes()
+	k.layScopes(k.peerLocks()...)
 	k.layHeads()
 	if err := k.checkTakeovers(); err != nil {
 		return nil, err

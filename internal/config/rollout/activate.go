@@ -209,7 +209,7 @@ func (c *change) warnOfOtherFlows(keys []ledger.LiveKeys) {
 		}
 	}
 	if names := slices.Sorted(maps.Keys(apart)); preset.Hub && len(names) > 0 && !slices.Equal(preset.Channels, c.was.Preset().Channels) {
-		c.resends = append(c.resends, fmt.Sprintf("channels (%s) omits flows with documents, such as %s: a copy on another flow passes again",
+		c.resends = append(c.resends, fmt.Sprintf("channels (%s) omits flows with documents, such as %s: a copy on another flow needs a review",
 			strings.Join(preset.Channels, ", "), strings.Join(names[:min(len(names), shownGroups)], ", ")))
 	}
 }

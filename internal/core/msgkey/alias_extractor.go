@@ -22,7 +22,8 @@ type businessDocument struct {
 	kind, subtype             string // as INVOIC and 380
 	number, version, revision string
 	year, function, issuer    string
-	isCopy                    bool // its function marks it as one
+	date                      string // as Identity.Date
+	isCopy                    bool   // its function marks it as one
 	group
 }
 
@@ -129,11 +130,17 @@ func (all documents) fields(room int) string {
 
 // yearOf returns the year of a date that starts with CCYYMMDD, or with YYMMDD if short.
 func yearOf(date string, short bool) string {
+	date = dayOf(date, short)
+	return date[:min(len(date), len("CCYY"))]
+}
+
+// dayOf is yearOf, but returns CCYYMMDD. Only the year is checked.
+func dayOf(date string, short bool) string {
 	if short {
 		date = "20" + date
 	}
 	if len(date) < len("CCYYMMDD") || !datePattern(date[:4], "dddd") {
 		return ""
 	}
-	return date[:4]
+	return date[:len("CCYYMMDD")]
 }

@@ -55,7 +55,7 @@ func (s *service) parties(segment []byte) group {
 // readHeading reads the segments after UNH, up to the first group that has dates of its
 // own, and returns the rest.
 func (s *service) readHeading(data []byte, d *businessDocument) []byte {
-	var issued, own string // years
+	var issued, own string // dates
 	begun := false
 	for tag, segment := range s.Segments(&data) {
 		if endsHeading(tag) {
@@ -68,13 +68,14 @@ func (s *service) readHeading(data []byte, d *businessDocument) []byte {
 		case string(tag[:]) == "DTM" && issued == "":
 			switch qualifier := s.valueAt(segment, 1, 0); {
 			case qualifier == "137":
-				issued = s.dtmYear(segment)
+				issued = s.dtmDay(segment)
 			case qualifier == "3" && d.kind == "INVOIC", qualifier == "4" && d.kind == "ORDERS":
-				own = s.dtmYear(segment)
+				own = s.dtmDay(segment)
 			}
 		}
 	}
-	d.year = cmp.Or(issued, own)
+	d.date = cmp.Or(issued, own)
+	d.year = yearOf(d.date, false)
 	return data
 }
 
@@ -109,16 +110,16 @@ func isX12Original(purpose string) bool { return purpose == "00" || purpose == "
 // x12DebitInvoice is what an empty BIG07 means.
 const x12DebitInvoice = "DI"
 
-// dtmYear reads the year by the format code (UNTDID 2379), or without one by the length.
-func (s *service) dtmYear(segment []byte) string {
+// dtmDay reads the day by the format code (UNTDID 2379), or without one by the length.
+func (s *service) dtmDay(segment []byte) string {
 	date := s.valueAt(segment, 1, 1)
 	switch s.valueAt(segment, 1, 2) {
 	case "102", "203", "204", "205", "303", "304":
-		return yearOf(date, false)
+		return dayOf(date, false)
 	case "101", "201", "202", "301", "302":
-		return yearOf(date, true)
+		return dayOf(date, true)
 	case "":
-		return yearOf(date, len(date) == len("YYMMDD") || len(date) == len("YYMMDDHHMM"))
+		return dayOf(date, len(date) == len("YYMMDD") || len(date) == len("YYMMDDHHMM"))
 	}
 	return ""
 }

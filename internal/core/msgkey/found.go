@@ -9,6 +9,7 @@ type Found struct {
 	date   string // encoded interchange date; only if dated
 	suffix int    // length of the test indicator's field at the end of full
 	dated  bool
+	issued string // of an XML invoice, as Identity.Date
 
 	version Version // of the 200-character rule; only if the key is near that length
 

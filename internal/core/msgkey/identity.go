@@ -18,6 +18,7 @@ type Identity struct {
 	Kind     string // what it does to the document, such as "change"
 	Declared bool   // as Found.Declared
 	Money    bool
+	Date     string // on which it was issued, starting with CCYYMMDD or CCYY-MM-DD; not checked
 	Number   string // its own, encoded, if it is an EDIFACT change and Key has another
 	Type     string // the name of its declared type, whose hash leaves out all of an SBDH
 	Form     []byte // what the mode body hashes in place of the value, if the type is neither XML nor JSON
@@ -100,7 +101,7 @@ func (c *contents) identity() Identity {
 	// Payments with a filler such as NONREF or 999999 may differ only in their time.
 	filler := d.class == classMoney && !strings.ContainsAny(d.number, "12345678")
 	return Identity{
-		Key: c.parties + c.all[0] + c.test, Kind: d.effect, Declared: !c.undeclared, Money: d.class == classMoney,
+		Key: c.parties + c.all[0] + c.test, Kind: d.effect, Declared: !c.undeclared, Money: d.class == classMoney, Date: d.date,
 		timeless: d.class != classOnce && !filler, unstamped: Found{contents: c}.Unstamped(), created: c.created,
 	}
 }
@@ -154,7 +155,7 @@ func isTimeOfDay(time string) bool {
 }
 
 func identifyInvoice(data []byte, own *Found) Identity {
-	id := Identity{Key: own.full, Kind: docalias.Other, Money: true, timeless: true}
+	id := Identity{Key: own.full, Kind: docalias.Other, Money: true, Date: own.issued, timeless: true}
 	_, fields, _ := strings.Cut(own.full, ":")
 	isUBLInvoice := own.Extractor == UBL && !isUpper(fields[0]) // the key of any other starts with its root's name
 	if own.Extractor == CII || isUBLInvoice {

@@ -161,11 +161,13 @@ func (v *invoice) key(scheme string, codes invoiceCodes, with *settings) (Found,
 		b = append(append(b, "/by:"...), v.buyer...)
 		b = endField(b, 0)
 	}
-	if !v.test {
-		return newFound(string(b)), ""
+	suffix := ""
+	if v.test {
+		suffix = "/T"
 	}
-	f := newFound(string(append(b, "/T"...)))
-	f.suffix = len("/T")
+	f := newFound(string(append(b, suffix...)))
+	f.suffix = len(suffix)
+	f.issued = v.date
 	return f, ""
 }
 

@@ -93,7 +93,9 @@ func (h *isa) readBeginning(segment []byte, t *documentType, d *typedDocument) {
 	at := &t.x12
 	date, function := value(at.date), value(at.function)
 	d.number, d.release, d.subtype = value(at.number), value(at.release), value(at.subtype)
-	d.version, d.year = d.release, yearOf(date, len(date) == len("YYMMDD"))
+	d.version = d.release
+	d.date = dayOf(date, len(date) == len("YYMMDD"))
+	d.year = yearOf(d.date, false)
 	d.effect = effectOf(d.kind, t, function)
 	isChangeByType := t.changes != "" && !slices.Contains(x12Copies, function)
 	d.declared = isChangeByType || slices.Contains(x12Changes, function)

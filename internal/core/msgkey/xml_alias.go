@@ -87,6 +87,7 @@ func (c *contents) readUBL(p *payload, with *settings) (d typedDocument, ok bool
 	// A change often has only the endpoint. The issuer's numbers are the same for all recipients.
 	c.parties = Document + ":" + cmp.Or(u.sellers[SellerEndpoint.index()], u.party()) + "/-/"
 	d.kind, d.number, d.year = u.kind, u.number, InvoiceYear.of(u.date)
+	d.date = u.date
 	d.version = u.qualifiers[0]
 	status := u.qualifiers[ublStatus-ublVersion]
 	d.function = status
@@ -127,6 +128,7 @@ func (c *contents) readCXML(p *payload, _ *settings) (d typedDocument, ok bool) 
 		d.kind, d.number = "ShipNoticeRequest", notice[0]
 	default:
 		d.kind, d.number, d.year = "InvoiceDetailRequest", bill[0], yearOf(bill[2], false)
+		d.date = bill[2]
 		d.series = strings.TrimPrefix(bill[1], "standard")
 	}
 	operation := cmp.Or(order[1], notice[1])

@@ -29,6 +29,7 @@ type Feed struct {
 // The release goes to clean under B, and a retry of Tuesday's upload is SEEN of that row.
 func (r *Resend) DescribeFile(reg ledger.Registration) {
 	d := r.Document
+	d.Date = reg.Document.Date
 	d.Sender = reg.Document.Sender
 	d.Feed = reg.Document.Feed
 	d.State = reg.Document.State
@@ -56,14 +57,19 @@ func (r *Resend) DescribeFile(reg ledger.Registration) {
 	}
 }
 
-// hasOwnRow reports whether the release of an equal file has inserted a row under its copy key.
-func (r *Resend) hasOwnRow() bool { return r.EqualFile && !r.RegisteredAt.IsZero() }
+// hasOwnRow reports whether the release of an equal file has inserted a row under its copy key,
+// or that of a copy which was held with its neighbor has one under its own key.
+func (r *Resend) hasOwnRow() bool { return (r.EqualFile || r.Neighbor) && !r.RegisteredAt.IsZero() }
 
-// TakeOwnWindow gives a released equal file the window of the row that it has got, and reports whether it has one.
+// TakeOwnWindow gives such a release the window of the row that it has got, and reports whether it has one.
 func (r *Resend) TakeOwnWindow() bool {
 	if r.hasOwnRow() {
 		r.FirstSeenAt = r.RegisteredAt
 		r.ExpiresAt = r.RegisteredAt.Add(time.Duration(r.Document.Seconds) * time.Second)
+	}
+	if r.hasOwnRow() && r.Neighbor {
+		r.Scope = r.Document.Scope
+		r.Matched = ""
 	}
 	return r.hasOwnRow()
 }

@@ -76,6 +76,9 @@ type Resend struct {
 	// own, for which no equal delivery stands in.
 	EqualFile bool `json:"equalFile,omitempty"`
 
+	// Neighbor says that the copy was held with the row of another flow or year. Its release belongs to its own key.
+	Neighbor bool `json:"-"`
+
 	// AsIs says that the release sends a dead letter, whose contents the filter has not read.
 	AsIs bool `json:"asIs,omitempty"`
 
@@ -107,7 +110,8 @@ type Document struct {
 	Elsewhere []Row    `json:"elsewhere,omitempty"` // its keys under other rules
 	Observed  []string `json:"observed,omitempty"`  // the channels in observe mode, unless its own is
 
-	// As in ledger.Document. Only a file without a number has more than Sender.
+	// As in ledger.Document. A numbered document has only Date and Sender.
+	Date       string    `json:"date,omitempty"`
 	Sender     string    `json:"sender,omitempty"`
 	Feed       string    `json:"feed,omitempty"`
 	Name       string    `json:"name,omitempty"`
@@ -155,6 +159,8 @@ type Held struct {
 	Compare      *Delivery     `json:"compare"` // if set, there is no answer until it is in Document.Compared
 	VersionOf    uuid.UUID     `json:"-"`       // only at StepSend
 	Caution      string        `json:"caution"` // see dedup_caution
+
+	Neighbor bool `json:"neighbor"` // as in Resend
 
 	// ChangeBack says that another version has followed the equal delivery.
 	ChangeBack bool `json:"changeBack"`

@@ -30,6 +30,8 @@ type Reference struct {
 	owners    map[*ledger.Entry]string    // the first key with an issuer that has met a row
 	documents []ledger.Key                // the inserted aliases of documents, in order
 	transfers map[[3]string]*ledger.Entry // see transferOf
+	numbered  []*ledger.Entry             // the rows that can be neighbors, in order
+	held      map[refHeld]ledger.Origin   // the first record of each
 	accounts  Counts
 }
 
@@ -62,6 +64,7 @@ func NewReference(clock func() time.Time) *Reference {
 		copies:    map[*ledger.Entry]refCopies{},
 		owners:    map[*ledger.Entry]string{},
 		transfers: map[[3]string]*ledger.Entry{},
+		held:      map[refHeld]ledger.Origin{},
 		accounts:  Counts{},
 	}
 }
@@ -162,6 +165,10 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 	r.ingress[k.Scope] = gate
 	reg = r.meetIssuers(reg, now)
 	row, by := r.meet(reg, now)
+	var heldAs string
+	if row == nil && r.made[reg.Origin] == nil {
+		row, by, heldAs = r.meetNeighbor(reg, now)
+	}
 	if own := r.made[reg.Origin]; own != nil && !fresh {
 		row, by = own, own.Key // also when its window has ended: copies may have been SEEN of it
 	} else if was := r.counted[reg.Origin]; !fresh && was != nil && was.verdict != ledger.New && now.Before(was.row.ExpiresAt) {
@@ -174,7 +181,11 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 	if by != k.Key || by != row.Key {
 		out.Matched = by
 	}
-	out.Entry, out.Drift = *row, r.onDrift(reg, row, by)
+	out.Entry = *row
+	out.Drift = heldAs
+	if heldAs == "" {
+		out.Drift = r.onDrift(reg, row, by)
+	}
 	v, _ := ledger.JudgeResult(reg, out)
 	if fresh {
 		out.DuplicateNumber = r.first(reg, row, v)
@@ -253,6 +264,9 @@ func (r *Reference) insert(reg *ledger.Registration, now time.Time) *ledger.Entr
 			r.windows[name] = append(r.windows[name], row)
 			slices.SortFunc(r.windows[name], func(a, b *ledger.Entry) int { return a.WindowEnd.Compare(b.WindowEnd) })
 		}
+	}
+	if reg.HasPeers() || reg.Document.Date != "" {
+		r.numbered = append(r.numbered, row)
 	}
 	r.made[reg.Origin], r.copies[row] = row, refCopies{{Registration: *reg, delivered: true}}
 	return row

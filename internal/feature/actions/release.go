@@ -121,6 +121,7 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 func heed(r *state.Resend, held *state.Held) (deliveredAt time.Time, err error) {
 	r.RowKey, r.RegisteredAt, r.VersionOf = held.RowKey, held.RegisteredAt.UTC(), held.VersionOf
 	r.Follows = held.Follows
+	r.Neighbor = held.Neighbor
 	r.Caution = held.Caution
 	if r.ExpectState != "" && r.ExpectState != cmp.Or(held.State, client.StateNone) {
 		return held.DeliveredAt, Stale(held.State, held.By)

@@ -9,7 +9,7 @@ import (
 	"dedupledger/topics"
 )
 
-// nameOwnRow makes the record and the receipt of a released equal file name the row that it has got.
+// nameOwnRow makes the record and the receipt of a release name the row that it has got, as an equal file does.
 // The window of the first copy may end a minute later.
 func nameOwnRow(rec *kgo.Record, r *state.Resend) {
 	if !r.TakeOwnWindow() {

@@ -166,6 +166,9 @@ func completeVerdict(v *client.Verdict, r *ledger.Request, result *ledger.Reques
 	if r.CopyKey() != "" && result.Matched == "" { // it may have taken the key of a delivered copy
 		v.Key = result.Entry.Key
 	}
+	if row := result.Entry.Scope; r.HasPeers() && row != r.Keys[0].Scope { // it is held with its neighbor
+		v.LedgerScope = row
+	}
 	if r.IsUnkeyed() {
 		v.Reason = ledger.Unkeyed
 	}

@@ -51,6 +51,13 @@ func (c column) converter() (converter, error) {
 		return int64Converter(parquet.Int(64), 0), nil
 	case "timestamptz":
 		return int64Converter(parquet.Timestamp(parquet.Microsecond), postgresEpoch), nil
+	case "date":
+		const epochDays = postgresEpoch / (86_400 * 1_000_000)
+		return converter{
+			dictionary(parquet.Date()),
+			func(b []byte) parquet.Value { return parquet.Int32Value(int32(be.Uint32(b)) + epochDays) },
+			func(b []byte, v parquet.Value) []byte { return be.AppendUint32(b, uint32(v.Int32()-epochDays)) },
+		}, nil
 	case "int4":
 		return converter{
 			dictionary(parquet.Int(32)),

@@ -72,6 +72,9 @@ where (m.origin_topic, m.origin_partition) = (g.topic_id, g.partition)
 select dedup_lock_scopes(3::smallint, array_agg(scope::text order by scope), null, array_agg(max_window order by scope))
 from json_populate_recordset(null::dedup_scope, $1::json->'scopes') where scope in (select scope from dedup_moved) having count(*) > 0`
 
+	noteDocumentsSQL = `
+select dedup_note_documents(array(select distinct scope from dedup_moved where document_kind is not null and dedup_numbered(key)))`
+
 	// On the records' clock, a late record still meets an expired row.
 	selectRowsSQL = `
 delete from dedup_moved where expires_at <= now() and window_end is null;
@@ -189,6 +192,9 @@ func (a *Archive) insertStaged(ctx context.Context, o *ImportOptions, m *Move, k
 	}
 	inserted := &done.Sightings
 	if kind == kindLedger {
+		if err := a.exec(ctx, noteDocumentsSQL); err != nil {
+			return err
+		}
 		tag, err := a.Conn.Exec(ctx, dropConflictsSQL)
 		if err != nil {
 			return err

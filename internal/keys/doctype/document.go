@@ -24,6 +24,7 @@ type Document struct {
 
 	value    []byte
 	alias    docalias.Alias // without what depends on the class
+	date     string         // as the file has it
 	isChange bool
 }
 
@@ -43,13 +44,14 @@ func (t *Type) document(value []byte, found values) *Document {
 		d.Lacks = "issuer"
 	}
 
+	d.date = found.of(t.date, isPresent).first
 	last := len(number) - 1
 	d.alias = docalias.Alias{
 		Sender:    cmp.Or(docalias.Field(issuer...), t.Name),
 		Recipient: docalias.NoRecipient,
 		Type:      docalias.Field(slices.Concat([]string{t.Name}, number[:last], series)...),
 		Number:    docalias.Field(number[last]),
-		Year:      yearOf(found.of(t.date, isPresent).first),
+		Year:      yearOf(d.date),
 	}
 	d.isChange = slices.ContainsFunc(t.change, found.declares)
 	return d
@@ -86,7 +88,7 @@ func (d *Document) DropYear() { d.alias.Year = "" }
 // Identity returns the keys of a numbered document in a class other than State. It is zero if they
 // need a hash and the file has none, as JSON with a repeated member.
 func (d *Document) Identity(class string) msgkey.Identity {
-	id := msgkey.Identity{Type: d.Type.Name, Kind: docalias.Original, Money: class == Money}
+	id := msgkey.Identity{Type: d.Type.Name, Kind: docalias.Original, Money: class == Money, Date: dayFirst.ReplaceAllString(d.date, "$3$2$1")}
 	a := d.alias
 	a.Function = docalias.OriginalFunction
 
@@ -160,6 +162,7 @@ func isIssuer(text string) bool {
 
 var (
 	yearFirst = regexp.MustCompile(`^(19|20)\d\d($|\D|(0[1-9]|1[0-2])[0-3]\d)`)
+	dayFirst  = regexp.MustCompile(`^(\d\d)\.(\d\d)\.(\d{4})`)
 	yearLater = regexp.MustCompile(`\b(19|20)\d\d\b`)
 )
 

@@ -90,6 +90,7 @@ func ReadIDoc(value []byte, key string) *Document {
 		Year:      cmp.Or(yearOf(r.found["EDK02/009/DATUM"]), yearOf(r.found["EDK03/026/DATUM"]), yearOf(r.found["EDK03/012/DATUM"])),
 		Issuer:    docalias.Field(strings.TrimLeft(seller, "0")),
 	}}
+	d.date = cmp.Or(r.found["EDK02/009/DATUM"], r.found["EDK03/026/DATUM"], r.found["EDK03/012/DATUM"])
 	if len(control) > 4 {
 		d.alias.Rest = "/" + control[4]
 	}

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -25,12 +24,8 @@ func (t Traffic) Add(set *Set, scope topics.Scope, value []byte) {
 	}
 }
 
-// Apart is a cause for which some flows do not share their numbered documents.
-type Apart struct{ Cause, Remedy string }
-
-// KeptApart returns the scopes whose documents can pass twice, by cause. It ignores modes, so that
-// a misnamed flow shows while it is still observed.
-func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[Apart][]string {
+// KeptApart returns the sorted scopes whose documents can pass twice, because their rules have no aliases.
+func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) (scopes []string) {
 	var flows []*Flow
 	first, several := map[string]string{}, map[string]bool{} // the ledger scopes of each tenant
 	for scope, numbered := range traffic {
@@ -43,7 +38,7 @@ func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[A
 			if hasNothingToShare := f.ownKeys && !numbered; hasNothingToShare {
 				continue
 			}
-			if f.whyApart() != (Apart{}) {
+			if !f.ownKeys {
 				flows, place = append(flows, f), f.space
 			}
 		}
@@ -52,15 +47,14 @@ func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) map[A
 		}
 		several[tenant] = several[tenant] || first[tenant] != place
 	}
-	all := map[Apart][]string{}
+
 	for _, f := range flows {
-		knownByEnvelope := !f.ownKeys && !traffic[f.scope]
-		if several[ledger.Tenant(f.scope)] || knownByEnvelope {
-			why := f.whyApart()
-			all[why] = append(all[why], f.scope)
+		if knownByEnvelope := !traffic[f.scope]; knownByEnvelope || several[ledger.Tenant(f.scope)] {
+			scopes = append(scopes, f.scope)
 		}
 	}
-	return all
+	slices.Sort(scopes)
+	return scopes
 }
 
 // readsOnlyIDs reports whether a flow has a rule for its producers' own IDs. Its earlier records
@@ -69,18 +63,4 @@ func (f *Flow) readsOnlyIDs() bool {
 	extractors := slices.DeleteFunc(slices.Clone(f.Extractors), func(name string) bool { return name == msgkey.Header })
 	ofIDs := []string{msgkey.JSON, msgkey.Headers, msgkey.CE, msgkey.Content}
 	return !f.ownKeys && len(extractors) == 1 && slices.Contains(ofIDs, extractors[0])
-}
-
-func (f *Flow) whyApart() Apart {
-	const effect = ", so a copy on another flow of the tenant passes again"
-	_, name, _ := strings.Cut(f.scope, ":")
-	switch channels := f.set.preset.Channels; {
-	case !f.ownKeys:
-		return Apart{"a flow without aliases is outside the preset, so a copy in a new envelope or on another flow can pass again", "set aliases: [document] in its rule, in place of aliases: []"}
-	case f.set.rules[f.chosen.namespace].Namespace.Value != "":
-		return Apart{"the flow has a namespace" + effect, "remove namespace from its rule"}
-	case !slices.Contains(channels, name):
-		return Apart{name + " is not a channel" + effect, fmt.Sprintf("set channels: [%s]", strings.Join(append(slices.Clip(channels), name), ", "))}
-	}
-	return Apart{}
 }

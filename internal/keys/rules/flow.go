@@ -46,6 +46,7 @@ type Flow struct {
 	allFormats        bool     // it does so with formats: all
 	documents         string   // the ledger scope of numbered documents under the preset
 	observed          string   // of a channel: as in ledger.Document
+	peers             string   // likewise
 	builtinExtractors bool     // no rule of the user names its extractors
 	refusesUnkeyed    bool     // a rule of the user has on_missing_key: invalid
 	skippedTypes      []string // in a copy, for lookUpUntypedPackage

@@ -44,6 +44,7 @@ func (s *Set) follow(today source, active KeyRules, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	today.preset.Separate = s.preset.Separate // the ledger does not store it
 	inUse, err := compileSet(today.own, today.builtinRules, version, today.preset)
 	if err != nil {
 		return err

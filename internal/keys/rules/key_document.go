@@ -84,6 +84,7 @@ func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found
 	d.Window, d.LedgerScope = documentWindow(c, &f.set.rules[byNumber.window].Rule, d.WindowRule), f.LedgerScopeOf(key)
 	keyed := f.keyedAs(key, &d)
 	keyed.Document = ledger.Document{Kind: c.Kind, Number: c.Number, Envelope: f.envelopeOf(m, found, c), Observed: f.observed}
+	f.addNeighbors(&keyed.Document, c)
 	read.identity, read.money = c.Key, c.Money
 	if read.envelope = c.own.FullKey(); !read.noHash {
 		f.addDocumentHash(&keyed, m, c)

@@ -38,6 +38,7 @@ const (
 type Preset struct {
 	Hub      bool
 	Channels []string // the flows of a tenant that share those keys
+	Separate []string // globs of the scopes that are compared with no other flow; no key depends on them
 	Splits   bool     // the split stage runs
 	Formats  string   // "" means FormatsAuto
 	Types    []doctype.Declaration

@@ -319,6 +319,7 @@ func (s *Set) resolveWith(scope string, listed *Entry) *Flow {
 	f.options = with
 	f.types = s.catalogOf(f)
 	f.placeDocuments()
+	f.peers = f.findPeers()
 	return f
 }
 

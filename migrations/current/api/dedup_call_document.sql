@@ -26,6 +26,11 @@ declare
     is_new   boolean := true;
     v_event  record;
 begin
+    if l.peers is not null and not dedup_is_shared(l.scope) then -- see dedup_match_neighbors
+        perform dedup_lock_scopes(dedup_gate_any(), array_agg(x.scope order by x.scope), null, array_agg(0))
+        from (values (l.scope), (split_part(l.scope, ':', 1) || ':_documents')) x (scope);
+    end if;
+
     select s.max_window into v_window from dedup_scope s
     where s.scope = l.scope and s.max_window >= l.seconds and s.ledger_until is null
     for no key update /* the scope lock */;
@@ -52,17 +57,21 @@ begin
         is_new := cardinality(dedup_candidates(array[l.scope], array[l.key], array[l.h], v_from, 'infinity')) = 0;
     end if;
 
+    if is_new and l.kind is not null and dedup_match_neighbors(v_at, p_lines, null, '{}') is not null then
+        return;
+    end if;
+
     if is_new then
         insert into dedup_ledger (
             h, scope, key, first_seen_at, last_seen_at, expires_at,
             origin_gate, origin_offset, origin_client, origin_attempt,
             payload_sha256, canonical_sha256, hash_mode, source_service, flow,
-            document_kind, envelope, file_hash, source_name, sent_by, feed)
+            document_kind, envelope, file_hash, source_name, sent_by, feed, document_date)
         values (
             l.h, l.scope, l.key, v_at, v_at, v_at + make_interval(secs => l.seconds),
             v_gate, l."offset", l.client, l.attempt,
             l.payload, l.canonical, l.mode, l.source, split_part(l.account, ':', 2),
-            l.kind, l.envelope, decode(l.file, 'hex'), l.source_name, l.sent_by, l.feed);
+            l.kind, l.envelope, decode(l.file, 'hex'), l.source_name, l.sent_by, l.feed, l.dated::date);
     else
         stored := dedup_store_copy(p_keep, v_at, v_from, p_lines, p_named);
         if stored is null then

@@ -43,6 +43,7 @@ begin
             select coalesce((select s.max_window from dedup_scope s where s.scope = x), 0) from unnest(p_scopes) x);
     else
         p_windows := (dedup_lock_scopes(dedup_gate_any(), p_scopes, null, p_windows)).windows;
+        perform dedup_note_documents(array(select distinct l.scope from unnest(p_lines) l where dedup_numbered(l.key)));
     end if;
     v_at := clock_timestamp();
 

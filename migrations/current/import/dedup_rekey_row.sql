@@ -36,6 +36,7 @@ begin
     document.canonical_sha256 := p_line.canonical;
     document.document_kind := p_line.kind;
     document.envelope := coalesce(p_line.envelope, p_row.envelope, substring(p_row.key from '^(?!file:).*'));
+    document.document_date := p_line.dated::date;
     document.accounts_hash := p_line.accounts_hash;
     document.retry_count := p_row.retry_count + early.retries;
     document.drift_count := p_row.drift_count + early.drifts;

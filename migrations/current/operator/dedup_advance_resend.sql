@@ -19,14 +19,15 @@ set enable_bitmapscan = off
 set jit = off
 as $$
 declare
-    v_scope   constant text := p_doc->>'scope';
+    v_scope   text := p_doc->>'scope';
     v_own     constant text := concat_ws('/', p_doc#>>'{raw,topic}', p_doc#>>'{raw,partition}', p_doc#>>'{raw,offset}');
-    v_first   constant timestamptz := p_doc->>'firstSeenAt';
+    v_first   timestamptz := p_doc->>'firstSeenAt';
     v_matched constant text := coalesce(p_doc->>'matched', p_doc->>'key');
     v_release constant boolean := p_doc->>'kind' = 'release';
     v_queued  constant timestamptz := (
         select r.queued_at from dedup_resend r where r.id = (p_doc->>'id')::uuid and r.state = 'queued');
     v_row_key text;
+    v_own_row timestamptz; -- of a copy that is held with its neighbor: when its own key got a row
     v_held    jsonb;
     v_event   record; -- of the held copy; its fields are null if it has none
     v_earlier record; -- a delivery that is or may be equal
@@ -71,6 +72,18 @@ begin
         (select coalesce(l.alias_of, l.key) from dedup_ledger l
          where l.ctid = any(dedup_places(v_scope, v_matched, v_first, null)) and l.first_seen_at = v_first limit 1),
         v_matched);
+
+    -- A copy that is held with its neighbor is another document, so only its own key counts from here on.
+    if dedup_neighbor_reason(v_event.reason) and p_doc ? 'document' then
+        v_scope := p_doc#>>'{document,scope}';
+        v_row_key := p_doc#>>'{document,keys,0}';
+        select coalesce(min(d.alias_of), v_row_key), max(d.first_seen_at) into v_row_key, v_own_row
+        from dedup_rows_since(v_scope, v_row_key, p_doc) d
+        where d.closed_at is null and d.expires_at > clock_timestamp();
+        v_first := coalesce(v_own_row, v_first);
+        p_doc := p_doc - 'matched' || jsonb_build_object('scope', v_scope, 'firstSeenAt', v_first);
+        v_held := v_held || '{"neighbor": true}';
+    end if;
     v_held := v_held || jsonb_build_object('rowKey', v_row_key);
     if v_event.reason = 'drift.rejected' then
         v_held := v_held || jsonb_build_object('caution', dedup_caution(p_doc, v_row_key));
@@ -192,7 +205,8 @@ begin
 
     -- 6. Nothing stands in its way. It is sent unless the item's state has changed since the request.
     if p_step = 'send' and coalesce(p_doc->>'expectState' = coalesce(v_event.state, 'none'), true) then
-        v_held := v_held || jsonb_build_object('registeredAt', dedup_release_keys(p_doc, clock_timestamp()));
+        v_held := v_held || jsonb_build_object(
+            'registeredAt', coalesce(v_own_row, dedup_release_keys(p_doc, clock_timestamp())));
         v_held := v_held || jsonb_build_object('follows', dedup_last_corrections(v_scope, v_row_key, v_first));
     end if;
     return v_held;

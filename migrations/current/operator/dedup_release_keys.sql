@@ -82,6 +82,9 @@ begin
     end if;
     perform dedup_lock_scopes(
         dedup_gate_any(), array[v_scope], null, array[(p_doc#>>'{document,seconds}')::integer]); -- notes the window
+    if dedup_numbered(v_free[1]) then
+        perform dedup_note_documents(array[v_scope]);
+    end if;
 
     -- The first free key becomes the primary one.
     insert into dedup_ledger (
@@ -94,7 +97,7 @@ begin
         closed_at, closed_by,
         document_kind, envelope,
         sent_by, feed, source_name,
-        record_time)
+        record_time, document_date)
     select dedup_digest(v_scope, k), p_at, p_at,
            p_at + make_interval(secs => (p_doc#>>'{document,seconds}')::integer),
            dedup_gate_import(), 'release', v_raw,
@@ -104,7 +107,7 @@ begin
            v_ended, case when v_ended is not null then 'reopened' end,
            p_doc#>>'{document,kind}', case when k = v_free[1] then p_doc#>>'{document,envelope}' end,
            p_doc#>>'{document,sender}', p_doc#>>'{document,feed}', p_doc#>>'{document,name}',
-           (p_doc#>>'{document,recordTime}')::timestamptz
+           (p_doc#>>'{document,recordTime}')::timestamptz, (p_doc#>>'{document,date}')::date
     from unnest(v_free) k;
     return p_at;
 end

@@ -55,6 +55,10 @@ begin
         where coalesce((h.seen_at, h."offset") > (p_seen_at, v_offset),
                        ((h.release).doc->'raw') - 'offset' = (p_doc->'raw') - 'offset' and h."offset" > v_offset)
           and exists (select from unnest(h.keys) own, unnest(v_names) k where dedup_same_document(own, k))
+          -- A row that a release has made is dated by that release, and not by its copy's arrival.
+          and not (h."offset" = -1 and exists (
+              select from history r where ((r.release).doc->>'registeredAt')::timestamptz = v_first
+                                      and r.payload = h.payload))
     ), last_return as materialized (
         -- The last time that the partner sent the copy's version again, in a new envelope.
         select l.* from later l where l.version = v_version and l.new_envelope

@@ -1,4 +1,5 @@
--- Returns a field of ledger.Document, or null, from 'PREFIX|kind|envelope|number|file|observed|name|sender|feed'.
+-- Returns a field of ledger.Document, or null, from
+-- 'PREFIX|kind|envelope|number|file|observed|name|sender|feed|date'.
 -- The entry points dedup_learn and dedup_reject take that text, and dedup_line has it as its reason.
 -- The planner inlines it.
 create or replace function dedup_document(p_reason text, p_field text) returns text
@@ -13,5 +14,6 @@ as $$
         when 'name' then 7
         when 'sender' then 8
         when 'feed' then 9
+        when 'date' then 10
     end), '')
 $$;

@@ -10,6 +10,9 @@ begin
           from unnest(p_keys) k offset 0) m
     where to_regclass('public.dedup_ledger' || to_char(m.start at time zone 'UTC', '_YYYY_MM')) is null;
 
+    perform dedup_note_documents(array(
+        select distinct p_outputs[k.line].scope from unnest(p_keys) k where dedup_numbered(k.key)));
+
     insert into dedup_ledger (
         h, scope, key, alias_of,
         first_seen_at, expires_at, record_time, window_end,
@@ -22,7 +25,7 @@ begin
         document_kind,
         envelope, file_hash,
         source_name, sent_by,
-        feed)
+        feed, document_date)
     select
         k.h, o.scope, k.key, case when not k.is_primary then o.key end,
         o.first_seen_at, o.expires_at, o.record_time, o.window_end,
@@ -35,7 +38,7 @@ begin
         dedup_document(o.document, 'kind'),
         dedup_document(own.document, 'envelope'), decode(dedup_document(own.document, 'file'), 'hex'),
         dedup_document(own.document, 'name'), dedup_document(own.document, 'sender'),
-        dedup_document(own.document, 'feed')
+        dedup_document(own.document, 'feed'), dedup_document(o.document, 'date')::date
     from unnest(p_keys) k,
          lateral (select (p_outputs[k.line]).*) o,
          lateral (select case when k.is_primary then o.document end as document) own;

@@ -30,7 +30,7 @@ begin
         retry_count, drift_count,
         origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt,
         payload_sha256, canonical_sha256, hash_mode, source_service, flow, record_time,
-        document_kind, envelope, file_hash, source_name, accounts_hash, sent_by, feed)
+        document_kind, envelope, file_hash, source_name, accounts_hash, sent_by, feed, document_date)
     select
         l.h, l.scope, l.key, l.alias_of,
         w.first, w.first, w.ends,
@@ -39,7 +39,8 @@ begin
         v_retry[l.nth], v_drift[l.nth],
         p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
         l.payload, l.canonical, l.mode, l.source, split_part(l.account, ':', 2), l.record_time,
-        l.kind, l.envelope, decode(l.file, 'hex'), l.source_name, l.accounts_hash, l.sent_by, l.feed
+        l.kind, l.envelope, decode(l.file, 'hex'), l.source_name, l.accounts_hash, l.sent_by, l.feed,
+        l.dated::date
     from unnest(p_lines) l,
          lateral (select coalesce(p_firsts[l.line], p_at) as first, nullif(p_ends[l.line], '-infinity') as ends) w
     where v_new[l.line] and l.head is not null;

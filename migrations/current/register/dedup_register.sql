@@ -18,9 +18,9 @@
 --   seqs              new sequence number per partition
 --   refused_scopes    scopes that belong to the other ingress
 --   refused_lines     without verdicts: lines that an output topic rejected earlier.
---                     With verdicts: files that need another key, which their verdicts name; see dedup_match_copies.
+--                     With verdicts: records that need other keys; see dedup_match_copies and dedup_match_neighbors.
 --                     After any refusal nothing is registered. The caller marks those records INVALID, or gives
---                     the files their keys, and calls again.
+--                     them their keys, and calls again.
 --   orphans           lines that closed a row whose record lies in a gap
 --   verdicts          in line order. A line without one was inserted and is NEW. See also dedup_mark_items.
 --   stored            the rows that the verdicts refer to
@@ -63,7 +63,7 @@ declare
     v_aliases     boolean;        -- several keys may lead to one row
     v_files       boolean;        -- a line is a file without a number
     v_matches     dedup_match[];   -- which line is compared with which row
-    v_rekeyed     dedup_verdict[]; -- the files that need another key; null if none does
+    v_rekeyed     dedup_verdict[]; -- the records that need other keys; null if none does
     v_moved       dedup_left[];    -- from dedup_move_events
 begin
     -- 1. Lock.
@@ -136,6 +136,9 @@ begin
     if v_files then
         v_rekeyed := dedup_match_copies(at, p_lines, v_redelivered, verdicts);
     end if;
+    if v_rekeyed is null and not p_plain then
+        v_rekeyed := dedup_match_neighbors(at, p_lines, v_redelivered, verdicts);
+    end if;
 
     -- 4. Decide what becomes of changed payloads, and of equal files.
     if cardinality(stored) > 0 and v_rekeyed is null and not p_plain then
@@ -144,6 +147,9 @@ begin
 
     if cardinality(verdicts) > 0 and v_rekeyed is null then
         verdicts := dedup_on_drift(p_gate, p_lines, stored, verdicts, from_kafka or p_documents);
+        if not p_plain then
+            verdicts := dedup_hold_neighbors(p_gate, p_lines, verdicts);
+        end if;
         if from_kafka then
             verdicts := dedup_after_window(at, p_lines, stored, verdicts);
         end if;

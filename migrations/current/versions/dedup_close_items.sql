@@ -88,8 +88,8 @@ begin
           and not exists (
               select from dedup_rejected(dedup_delivery(l.topic, l.partition, l."offset", null), l.payload))
 
-          -- An equal file, or a copy from a later window, may be a message of its own.
-          and coalesce(s.reason, '') not in ('drift.equal_file', 'drift.after_window')
+          -- An equal file, or a copy from a later window or another flow, may be a message of its own.
+          and coalesce(s.reason, '') not in ('drift.equal_file', 'drift.after_window', 'drift.other_flow')
 
           -- A change back always has a payload that its own row has delivered.
           and (s.reason is distinct from 'drift.reverted'

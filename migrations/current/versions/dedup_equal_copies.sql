@@ -32,6 +32,7 @@ as $$
                d.state is not null and d.delivered_as is distinct from 'observed'
                    and (d.gate = public.dedup_gate_kafka() or p_gate <> public.dedup_gate_kafka()) as item
         from public.dedup_equal_drifts(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) d
+        where not public.dedup_neighbor_reason(d.reason) -- its release would go to another row
     )
     select count(*) > 0 as exist,
            bool_or(e.own) is true as own,

@@ -17,7 +17,7 @@ begin
         select
         from dedup_equal_drifts(
             new.scope, coalesce(new.row_key, new.key), new.row_first_seen_at, new.payload_sha256, null, null) e
-        where e.state is not null and e.delivered_as is distinct from 'observed'
+        where e.state is not null and e.delivered_as is distinct from 'observed' and not dedup_neighbor_reason(e.reason)
           and (e.gate = dedup_gate_kafka() or new.origin_gate <> dedup_gate_kafka())
           -- An update must not find the event itself.
           and (e.seen_at, e.topic, e.partition, e.epoch, e."offset", tg_op)

@@ -76,6 +76,10 @@ func describeRepeat(x *ledger.RecordEvent, original *arrival) (result, detail st
 		detail = "It takes a change back, and returns to an earlier version."
 	case x.Reason == ledger.ReasonAfterWindow:
 		detail = "It was written a whole window after " + of + "."
+	case x.Reason == ledger.ReasonOtherFlow:
+		detail = "It came over another flow than " + of + "."
+	case x.Reason == ledger.ReasonOtherYear:
+		detail = "It is dated in another year than " + of + "."
 	case x.Reason == ledger.ReasonEqualFile:
 		detail = "The same content as " + of + ", in another transmission."
 	case x.Reason == ledger.ReasonSameBody:

@@ -83,7 +83,7 @@ func (in *Inspector) findByRaw(ctx context.Context, q *inspection, rec *records.
 	if err := in.findRecorded(ctx, q, place, reg.Keys); err != nil {
 		return err
 	}
-	if q.key() == "" && (reg.CopyKey() != "" || reg.Document.Feed != "") { // the registration may have given it a copy's key
+	if q.key() == "" && (reg.CopyKey() != "" || reg.Document.Feed != "" || reg.HasPeers()) { // the registration may have given it other keys
 		if err := in.findCopy(ctx, q, place); err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -47,22 +46,23 @@ func AskTraffic(ctx context.Context, q Querier, deep bool, wanted func(tenant st
 
 // JudgeTraffic warns of the flows of a hub with the preset that keep their documents apart.
 func JudgeTraffic(c *config.Config, set *rules.Set, traffic rules.Traffic) (fs Findings) {
-	const shown = 10                                     // causes, and scopes of each
+	const shown = 10
 	intended, _ := rules.MatchScopes(c.SeparateFlows...) // checked when the configuration was loaded
-	apart := set.KeptApart(traffic, intended)
-	for i, why := range slices.SortedFunc(maps.Keys(apart), func(a, b rules.Apart) int { return strings.Compare(a.Cause, b.Cause) }) {
-		if i == shown {
-			fs.add(Warn, areaChannels, "", "flows with %s keep their numbered documents apart too", counted(len(apart)-shown, "other name"))
-			break
-		}
-		scopes, more := slices.Sorted(slices.Values(apart[why])), ""
-		if len(scopes) > shown {
-			scopes, more = scopes[:shown], fmt.Sprintf(" and %d more", len(scopes)-shown)
-		}
-		repair := fmt.Sprintf(`%s, and run dedup config activate. If it is intended, set separate_flows: ["%s"] (docs/engineer/when-a-document-comes-again.md#channels)`,
-			why.Remedy, strings.Join(slices.Concat(c.SeparateFlows, scopes), `", "`))
-		fs.add(Warn, areaChannels, repair, "%s%s: numbered documents are kept apart: %s", strings.Join(scopes, ", "), more, why.Cause)
+	scopes := set.KeptApart(traffic, intended)
+	if len(scopes) == 0 {
+		return nil
 	}
+	more := ""
+	if len(scopes) > shown {
+		more = fmt.Sprintf(" and %d more", len(scopes)-shown)
+		scopes = scopes[:shown]
+	}
+
+	repair := fmt.Sprintf(`set aliases: [document] in its rule, in place of aliases: [], and run dedup config activate. `+
+		`If it is intended, set separate_flows: ["%s"] (docs/engineer/when-a-document-comes-again.md#channels)`,
+		strings.Join(slices.Concat(c.SeparateFlows, scopes), `", "`))
+	fs.add(Warn, areaChannels, repair, "%s%s: numbered documents are kept apart: a flow without aliases is outside the preset, "+
+		"so a copy in a new envelope or on another flow can pass again", strings.Join(scopes, ", "), more)
 	return fs
 }
 

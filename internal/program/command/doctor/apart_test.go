@@ -26,22 +26,20 @@ func judgedTraffic(t *testing.T, settings string, traffic rules.Traffic) Finding
 
 func TestWhichFlowsAreKeptApart(t *testing.T) {
 	t.Parallel()
-	const observed, outside = "flows: [{match: 'a:{sftp,edi}', mode: observe}]", "flows: [{match: 'a:as2', aliases: []}]"
+	const outside = "flows: [{match: 'a:as2', aliases: []}]"
 	for name, c := range map[string]struct {
 		settings string
 		traffic  rules.Traffic
 		want     []string
 	}{
-		"one flow in each tenant":   {"", rules.Traffic{"a:edi": true, "b:as2": true}, nil},
-		"two flows, no channel":     {"", rules.Traffic{"a:edi": true, "a:van": true}, []string{"a:edi", "a:van"}},
-		"one of them is declared":   {"separate_flows: ['*:van']", rules.Traffic{"a:edi": true, "a:van": true}, nil},
-		"a channel's older keys":    {"", rules.Traffic{"a:edi": true, "a:_documents": true}, []string{"a:edi"}},
-		"acknowledgements only":     {"", rules.Traffic{"a:acks": false, "a:as2": true}, nil},
-		"an observed channel":       {observed, rules.Traffic{"a:sftp": true, "a:as2": true}, nil},
-		"misnamed and observed":     {observed, rules.Traffic{"a:sftp": true, "a:edi": true}, []string{"a:edi"}},
-		"one namespace for all":     {"flows: [{match: 'a:*', namespace: n}]", rules.Traffic{"a:edi": true, "a:as2": true}, nil},
-		"one flow, keyed by number": {outside, rules.Traffic{"a:as2": true}, nil},
-		"one flow, by its envelope": {outside, rules.Traffic{"a:as2": false}, []string{"a:as2"}},
+		"two flows, no channel":         {"", rules.Traffic{"a:edi": true, "a:van": true}, nil},
+		"a namespace":                   {"flows: [{match: 'a:edi', namespace: n}]", rules.Traffic{"a:edi": true, "a:as2": true}, nil},
+		"beside another flow":           {outside, rules.Traffic{"a:as2": true, "a:van": true}, []string{"a:as2"}},
+		"beside a channel's older keys": {outside, rules.Traffic{"a:as2": true, "a:_documents": true}, []string{"a:as2"}},
+		"beside acknowledgements":       {outside, rules.Traffic{"a:as2": true, "a:acks": false}, nil},
+		"it is declared":                {outside + "\nseparate_flows: ['*:as2']", rules.Traffic{"a:as2": true, "a:van": true}, nil},
+		"one flow, keyed by number":     {outside, rules.Traffic{"a:as2": true}, nil},
+		"one flow, by its envelope":     {outside, rules.Traffic{"a:as2": false}, []string{"a:as2"}},
 	} {
 		var got []string
 		for _, f := range judgedTraffic(t, c.settings, c.traffic) {
@@ -58,9 +56,8 @@ func TestTheReportOfTwentyThousandFlowsIsShort(t *testing.T) {
 	for i := range 10_000 {
 		traffic[fmt.Sprintf("t%d:edi", i)], traffic[fmt.Sprintf("t%d:own%[1]d", i)] = true, true
 	}
-	found := judgedTraffic(t, "separate_flows: ['x:test']", traffic)
-	require.Len(t, found, 11)
+	found := judgedTraffic(t, "separate_flows: ['x:test']\nflows: [{match: '*:edi', aliases: []}]", traffic)
+	require.Len(t, found, 1)
 	require.Contains(t, found[0].Text, "9990 more")
 	require.Contains(t, found[0].Repair, `["x:test", "t0:edi"`, "earlier declarations stay")
-	require.Contains(t, found[10].Text, "9991")
 }

@@ -173,6 +173,9 @@ func (t *fileTrial) decide(d *Document, i int, rec *kgo.Record) {
 	if found == nil && len(r.Keys) > 1 && slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return rules.NamesBatch(k.Key) }) {
 		found = t.matchLinked(r, rec.Value)
 	}
+	if found == nil {
+		found, _ = t.judge.memory.neighborOf(r)
+	}
 	v := t.judge.judge(i, rec)
 	d.Verdict, d.Reason, d.sum = v.String(), v.reason, short(&r.PayloadSHA256)
 	d.Outcome = ledger.OutcomeOf(v.Verdict, v.reason).String()

@@ -100,6 +100,8 @@ func (d *Document) printChanges(w io.Writer) {
 		format = "  %s is a new version of %s of %s, and passes without a review\n"
 	case ledger.ReasonSameBody:
 		format = "  %s is %s, with the same content as %s\n"
+	case ledger.ReasonOtherYear:
+		format = "  %s is %s again, dated in another year than %s\n"
 	case ledger.ReasonReverted:
 		format = "  %s takes %s of %s back to an earlier version\n"
 	}

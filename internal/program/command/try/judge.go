@@ -89,8 +89,15 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 	if len(r.Keys) > 0 {
 		first = j.memory.first(&r.Keys[nth])
 	}
+	var heldAs string
+	if found == nil {
+		found, heldAs = j.memory.neighborOf(r)
+	}
 	j.result = ledger.Result{}
 	switch {
+	case heldAs != "":
+		j.result.Entry = j.memory.entry(found, r)
+		j.result.Drift = j.memory.holdWithNeighbor(found, r, heldAs)
 	case found != nil:
 		j.result.Entry = j.memory.entry(found, r)
 		if nth > 0 || found.primary != j.memory.digest(&r.Keys[0]).short() {

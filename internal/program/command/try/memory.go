@@ -50,6 +50,8 @@ type memory struct {
 	transfers map[digest]*row          // by the transport IDs of files
 	senders   map[*row]docalias.Sender // of the first copies of files of the class once
 	standing  map[*row][32]byte        // the hash of a document's last delivery, if that was a package
+	numbered  map[*row]numbered        // the rows that can be neighbors
+	peers     map[string][]string      // the ledger scopes that have some, by tenant
 	pages     [][]row
 	rows      uint32
 	modes     []string
@@ -60,7 +62,7 @@ func newMemory() *memory {
 	return &memory{
 		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, senders: map[*row]docalias.Sender{},
 		keys: map[digest]uint32{}, windows: map[digest][]uint32{}, items: map[digest]uint64{}, issuers: map[digest]issuers{},
-		transfers: map[digest]*row{}, standing: map[*row][32]byte{},
+		transfers: map[digest]*row{}, standing: map[*row][32]byte{}, numbered: map[*row]numbered{}, peers: map[string][]string{},
 	}
 }
 
@@ -145,6 +147,7 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 	m.noteTransfer(made, r)
 	m.rewrapped(made, r)
 	m.noteStanding(made, r)
+	m.noteNumbered(made, r)
 	made.start = rules.WindowOf(r, m.now).Start.UnixMilli()
 	made.seconds = uint32(r.Keys[0].Window / time.Second) //nolint:gosec // at most 400 days
 	for i := range slices.Backward(r.Keys) {

@@ -1,0 +1,71 @@
+package try
+
+import (
+	"slices"
+
+	"dedupledger/ledger"
+)
+
+// numbered is what makes a document's row the neighbor of another.
+type numbered struct {
+	date     string
+	hasPeers bool
+}
+
+// noteNumbered keeps what neighborOf needs of a NEW record.
+func (m *memory) noteNumbered(made *row, r *ledger.Registration) {
+	if r.HasPeers() || r.Document.OtherYear != "" {
+		m.numbered[made] = numbered{r.Document.Date, r.HasPeers()}
+	}
+	scope := r.Keys[0].Scope
+	tenant := ledger.Tenant(scope)
+	if r.HasPeers() && !slices.Contains(m.peers[tenant], scope) {
+		m.peers[tenant] = append(m.peers[tenant], scope)
+	}
+}
+
+// neighborOf is dedup_find_neighbors for a record without a row. It returns nil if there is none.
+func (m *memory) neighborOf(r *ledger.Registration) (found *row, reason string) {
+	if len(r.Keys) == 0 || !r.HasPeers() && r.Document.OtherYear == "" {
+		return nil, ""
+	}
+	own := r.Keys[0]
+	scopes := []string{own.Scope}
+	if r.HasPeers() {
+		scopes = append(scopes, m.peers[ledger.Tenant(r.TenantFlow)]...)
+	}
+
+	for _, key := range []string{own.Key, r.Document.OtherYear} {
+		for _, scope := range scopes {
+			found = m.firstOfAnyIssuer(ledger.Key{Scope: scope, Key: key})
+			switch other, known := m.numbered[found]; {
+			case !known, scope != own.Scope && !other.hasPeers:
+			case key == own.Key && scope != own.Scope:
+				return found, ledger.ReasonOtherFlow
+			case key != own.Key && ledger.NearInTime(other.date, r.Document.Date):
+				return found, ledger.ReasonOtherYear
+			}
+		}
+	}
+	return nil, ""
+}
+
+// firstOfAnyIssuer is first for a key that may add or omit its issuer.
+func (m *memory) firstOfAnyIssuer(k ledger.Key) *row {
+	if found := m.first(&k); found != nil {
+		return found
+	}
+	other := ledger.Key{Scope: k.Scope, Key: ledger.WithoutIssuer(k.Key)}
+	if other.Key == k.Key {
+		other.Key = m.issuers[m.digest(&other)].first
+	}
+	return m.first(&other)
+}
+
+// holdWithNeighbor is dedup_hold_neighbors.
+func (m *memory) holdWithNeighbor(found *row, r *ledger.Registration, reason string) string {
+	if !m.note(versionOf(found, r, r.TenantFlow+" "+r.Keys[0].Key)) {
+		return ledger.ReasonRepeated
+	}
+	return reason
+}
