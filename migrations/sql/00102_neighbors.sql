@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 7e68553ea4189909
+-- functions: 11eb17b4d07d7898
 
 -- ledger.Document.Date. Two years share a number only if its dates are close.
 -- plan: locks dedup_ledger ACCESS EXCLUSIVE

@@ -42,6 +42,9 @@ func advice(code string) string {
 		return "The field or the whole value is empty."
 	case string(msgkey.HeadersMissing), string(msgkey.HeadersEmpty), string(msgkey.RecordKeyMissing), string(msgkey.RecordKeyEmpty):
 		return "The record lacks this header or record key. Choose a --id that every record has." + letThrough
+	case ledger.ReasonAfterWindow:
+		return "It came after its window, but a backlog is filtered at once, so it would go to review. " +
+			"Set window_clock: record to measure the window by the records' timestamps."
 	case string(msgkey.JSONNotJSON):
 		return "The value is not JSON. Use --id record-key, header:NAME or content."
 	case topics.CodeAvroNoRegistry:

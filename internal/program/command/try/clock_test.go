@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/ledger"
 )
 
 // Twenty devices report every hour, and each report is resent a second later.
@@ -23,8 +25,10 @@ func TestABacklogIsJudgedByTheFlowsClock(t *testing.T) {
 	require.Empty(t, r.Warnings)
 
 	r = judged(t, &Options{Rules: rulesOf(t, "record-key", "window=10m", "window_clock=ledger")}, records...)
-	require.Equal(t, Verdicts{New: 20, Seen: 940}, r.Verdicts)
-	require.Regexp(t, "^920 .*window_clock: record", r.Warnings[0])
+	require.Equal(t, Verdicts{New: 20, Seen: 20, Drift: 920}, r.Verdicts)
+	require.Equal(t, ledger.ReasonAfterWindow, r.Reasons[0].Code)
+	require.EqualValues(t, 460, r.Reasons[0].Records)
+	require.Contains(t, r.Reasons[0].Advice, "window_clock: record")
 	require.NotContains(t, text(t, r), "catches them in a backlog")
 }
 

@@ -104,6 +104,9 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 			j.result.Matched = r.Keys[nth].Key
 		}
 		j.result.Drift = j.onDrift(found, r, nth)
+		if j.result.Matched == "" {
+			j.result.Drift = j.memory.afterWindow(found, r, j.result.Drift)
+		}
 	case len(r.Keys) > 0:
 		j.memory.insert(r, rec.Timestamp.UnixMilli())
 		j.result.Entry.Origin, j.result.Inserted = r.Origin, true

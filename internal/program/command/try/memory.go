@@ -52,6 +52,7 @@ type memory struct {
 	standing  map[*row][32]byte        // the hash of a document's last delivery, if that was a package
 	numbered  map[*row]numbered        // the rows that can be neighbors
 	peers     map[string][]string      // the ledger scopes that have some, by tenant
+	decidedAt map[digest][]int64       // by version: the timestamps of its corrections and its items after the window
 	pages     [][]row
 	rows      uint32
 	modes     []string
@@ -62,7 +63,8 @@ func newMemory() *memory {
 	return &memory{
 		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, senders: map[*row]docalias.Sender{},
 		keys: map[digest]uint32{}, windows: map[digest][]uint32{}, items: map[digest]uint64{}, issuers: map[digest]issuers{},
-		transfers: map[digest]*row{}, standing: map[*row][32]byte{}, numbered: map[*row]numbered{}, peers: map[string][]string{},
+		transfers: map[digest]*row{}, standing: map[*row][32]byte{},
+		decidedAt: map[digest][]int64{}, numbered: map[*row]numbered{}, peers: map[string][]string{},
 	}
 }
 

@@ -21,7 +21,6 @@ type tally struct {
 	reasons  []Reason // few: the codes are a fixed set
 	repeated []repeated
 	delays   histogram
-	heldLate int64 // records past their window that window_clock: ledger holds in a backlog
 }
 
 // repeated is one of the rows with the most duplicates.
@@ -70,9 +69,6 @@ func (t *tally) repeat(first *row, r *ledger.Registration, rec *kgo.Record, v le
 	late := v == ledger.New || !r.RecordClock && ms >= window.Milliseconds()
 	if t.delays.add(ms, late); !late {
 		return 0
-	}
-	if v != ledger.New {
-		t.heldLate++
 	}
 	return window
 }

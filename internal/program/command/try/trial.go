@@ -161,7 +161,6 @@ func (t *trial) report(stopped error) *Report {
 	}
 	t.copies.describe(r)
 	t.schemaKeys.describe(r)
-	r.warnOfBacklog(t.judges[0].tally.heldLate)
 	if !t.o.Suggest {
 		r.adviseOnChosenKey()
 	}

@@ -10,14 +10,6 @@ import (
 	"dedupledger/topics"
 )
 
-// warnOfBacklog warns of records that are held only because a backlog is filtered at once.
-func (r *Report) warnOfBacklog(held int64) {
-	if held > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%d records of %s came after their window, but a backlog is filtered at once, so they would go to review; "+
-			"set window_clock: record to measure the window by the records' timestamps", held, r.Topic))
-	}
-}
-
 // schemaKeys counts the message keys that are a record key with a schema ID in it.
 type schemaKeys int
 

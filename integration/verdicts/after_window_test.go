@@ -1,0 +1,24 @@
+package verdicts
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The reference ledger has no such rule, so this is no case of the table.
+func TestTryAgreesOnCopiesAfterTheWindow(t *testing.T) {
+	t.Parallel()
+	cases, err := parseCases("case\nflow window: 10m, window_clock: ledger\n" +
+		"send `ok` @dedup-key=a               -> NEW\n" +
+		"send `ok` @dedup-key=a @time=9m      -> SEEN\n" +
+		"send `ok` @dedup-key=a @time=1h      -> DRIFT drift.after_window\n" +
+		"send `ok` @dedup-key=a @time=1h5m    -> DRIFT drift.repeated\n" +
+		"send `down` @dedup-key=a @time=1h6m  -> DRIFT drift.after_window\n" +
+		"send `ok` @dedup-key=a @time=2h      -> DRIFT drift.after_window")
+	require.NoError(t, err)
+
+	c := &cases[0]
+	require.Equal(t, c.verdicts(), newRun(t, c, postgres).register(0, 1).verdicts())
+	require.Equal(t, c.verdicts(), newRun(t, c, postgres).tried())
+}
