@@ -42,10 +42,9 @@ type RecordExplanation struct {
 	Partner  string `json:"partner,omitempty" doc:"as in the review queue"`
 	Document string `json:"document,omitempty" doc:"as in the review queue"`
 
-	Advice   string    `json:"advice,omitempty" doc:"what to do with an open item"`
-	AsIs     bool      `json:"asIs,omitempty" doc:"it is a dead letter whose reason code allows a release with asIs"`
-	Settled  string    `json:"settled,omitempty" doc:"why an open item can be dismissed: its content, or a repaired resend, has gone to clean"`
-	Deadline *Deadline `json:"deadline,omitempty" doc:"as in the review queue"`
+	Advice  string `json:"advice,omitempty" doc:"what to do with an open item"`
+	AsIs    bool   `json:"asIs,omitempty" doc:"it is a dead letter whose reason code allows a release with asIs"`
+	Settled string `json:"settled,omitempty" doc:"why an open item can be dismissed: its content, or a repaired resend, has gone to clean"`
 
 	Words        []string      `json:"words" nullable:"false" doc:"the recorded verdict and its reason, then the result under the current rules"`
 	Status       string        `json:"status,omitempty" enum:"NEW,SEEN,DRIFT,INVALID" doc:"recorded verdict, if any"`

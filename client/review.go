@@ -14,16 +14,7 @@ type ReviewItem struct {
 	Document string `json:"document,omitempty" doc:"the key's document or control number, percent-encoded"`
 	Summary  string `json:"summary" doc:"why it was held, without reading the payload"`
 
-	Deadline *Deadline `json:"deadline,omitempty" doc:"of an open item, unless its record is kept for ever"`
-	Copies   int64     `json:"copies,omitempty" doc:"in GET /v1/review/feeds: the feed's open items that match, including this one"`
-}
-
-// Deadline says until when an open item can be released or redriven.
-type Deadline struct {
-	_ struct{} `additionalProperties:"true"`
-
-	At      Time `json:"at" doc:"from then on, Kafka's retention may delete the payload"`
-	Assumed bool `json:"assumed,omitempty" doc:"the server cannot read the topic's retention, and took it from topics.create"`
+	Copies int64 `json:"copies,omitempty" doc:"in GET /v1/review/feeds: the feed's open items that match, including this one"`
 }
 
 // ReviewPage is a response of GET /v1/review and GET /v1/partners/messages.

@@ -1,15 +1,12 @@
 package integration
 
 import (
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
@@ -99,6 +96,7 @@ func TestOtherDocumentIsComparedWithItsReleasedVersion(t *testing.T) {
 func TestReleaseWarnsOfTheAccountFirst(t *testing.T) {
 	t.Parallel()
 	o := startBilling(t)
+	o.saveNothing(t)
 	at := o.feed(t, bill(1, "R1", 100, usualAccount), bill(2, "R2", 100, usualAccount), bill(3, "R3", 100, usualAccount),
 		bill(1, "R1", 100, otherAccount), bill(2, "R2", 100, otherAccount), bill(3, "R3", 90, usualAccount))
 	o.expireRaw(t, 6)
@@ -141,35 +139,6 @@ func TestDeadLetterKnowsItsRepairedResend(t *testing.T) {
 }
 
 //suite:full
-func TestOpenItemsHaveDeadlines(t *testing.T) {
-	t.Parallel()
-	const day = 24 * time.Hour
-	o := startBilling(t, "DEDUP_DUPLICATES_PAYLOAD_COPIES=1")
-	const migrated = `update dedup_migration set tstamp = $1::text::timestamp where version_id = 76`
-	o.asOwner(t, migrated, "9999-01-01") // before it, the limit applied to items too
-	altered, err := o.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new(fmt.Sprint((10 * day).Milliseconds()))}}, o.duplicates)
-	require.NoError(t, errors.Join(err, altered[0].Err))
-	sent := []message{bill(1, "R1", 1, usualAccount), bill(2, "R2", 1, usualAccount), bill(1, "R1", 2, usualAccount), bill(1, "R1", 3, usualAccount), cutBill(3, "R3"), bill(2, "R2", 2, usualAccount)}
-	for i := range sent {
-		sent[i].Time = time.Now().Add(-time.Hour).Truncate(time.Second)
-	}
-	sent[5].Time = sent[5].Time.Add(-11 * day)
-	at := o.feed(t, sent...)
-	for i, kept := range map[int]time.Duration{2: 10 * day, 3: 3 * day, 4: 30 * day} { // only raw has the second change
-		require.WithinDuration(t, sent[i].Time.Add(kept), time.Time(o.adviceOn(t, at[i]).Deadline.At), 0, i)
-	}
-	require.Equal(t, 1, strings.Count(o.printed(t, "review"), "(passed)"))
-	const finding = `(?i)warn +review +4 open items, the oldest for \w+; 1 past the deadline.*next deadline .* in 2d2\dh`
-	require.Regexp(t, finding, o.printed(t, "status"))
-	require.Regexp(t, finding, o.try(t, []string{"DEDUP_DUPLICATES_PAYLOAD_COPIES=1"}, "doctor").stdout)
-	o.asOwner(t, migrated, "2000-01-01")
-	require.WithinDuration(t, sent[3].Time.Add(10*day), time.Time(o.adviceOn(t, at[3]).Deadline.At), 0)
-
-	o.f.term(t)
-	o.start(t, 0).awaitMetric(t, "dedup_open_items_deadline_seconds", []string{`tenant="acme"`, `kind="drift"`}, func(s float64) bool { return s < -day.Seconds() })
-}
-
-//suite:full
 func TestEvidenceHasFailuresFromBeforeARedrive(t *testing.T) {
 	t.Parallel()
 	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: readsX12}), true)
@@ -187,6 +156,7 @@ func TestEvidenceHasFailuresFromBeforeARedrive(t *testing.T) {
 func TestExpiredItemIsReleasedFromItsResend(t *testing.T) {
 	t.Parallel()
 	o := startBilling(t)
+	o.saveNothing(t)
 	item := o.feed(t, bill(1, "R1", 100, usualAccount), bill(1, "R2", 200, usualAccount))[1]
 	o.expireRaw(t, 2)
 	o.deleteRecords(t, o.duplicates, 0, 1)
@@ -207,6 +177,7 @@ func TestExpiredItemIsReleasedFromItsResend(t *testing.T) {
 func TestResendOfAnExpiredItemHidesNoAccount(t *testing.T) {
 	t.Parallel()
 	o := startBilling(t)
+	o.saveNothing(t)
 	forged := bill(1, "R1", 100, otherAccount)
 	item := o.feed(t, bill(1, "R1", 100, usualAccount), forged)[1]
 	o.expireRaw(t, 2)

@@ -87,7 +87,7 @@ func startRetryHub(b *testing.B) *retryHub {
 	b.Cleanup(kafka.Close)
 	operator := "operator." + string(id)
 	b.Cleanup(func() {
-		_, _ = kadm.NewClient(kafka).DeleteTopics(ctx, h.raw, id.Clean("orders"), id.Duplicates(), id.DeadLetter(), operator)
+		_, _ = kadm.NewClient(kafka).DeleteTopics(ctx, h.raw, id.Clean("orders"), id.Duplicates(), id.DeadLetter(), operator, operator+"-items")
 	})
 	h.kafka = kafka
 

@@ -32,6 +32,7 @@ func TestItemsThatAnActivationLeavesOpen(t *testing.T) {
 	t.Parallel()
 	const events = `- {match: "acme:events", extractors: [json], json_pointers: [/door], hash_ignore: []}`
 	o := operate(t, newBundle(t, ordersFlow(events)), true)
+	o.saveNothing(t)
 	o.f = o.start(t, 0)
 	invoice := func(id, iban string, sentAt int) message {
 		return keyed("acme:orders", id, fmt.Appendf(nil, `{"id":%q,"meta":{"iban":%q},"sentAt":%d}`, id, iban, sentAt))

@@ -23,6 +23,7 @@ func TestQueueAndEvidenceFollowADocument(t *testing.T) {
 	t.Parallel()
 	const strict, lenient = `- {match: "acme:x", aliases: [document], extractors: [x12]`, `- {match: "acme:x", aliases: [document], extractors: [edifact]`
 	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: strict + "}"}), true)
+	o.saveNothing(t)
 	o.f = o.start(t, 0)
 	numbered := func(quantity int) message {
 		m := order("acme:x", "77001", quantity)

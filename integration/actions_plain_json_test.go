@@ -10,6 +10,7 @@ import (
 func TestPlainJSONIsReleasedWithoutAWordOfAccounts(t *testing.T) {
 	t.Parallel()
 	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
+	o.saveNothing(t)
 	o.f = o.start(t, 0)
 	payment := func(iban string) message { return keyed("acme:orders", "paid", []byte(`{"iban":"`+iban+`"}`)) }
 	at := o.feed(t, stampedOrder("expired", 1, 1), stampedOrder("kept", 1, 1), payment("1"),

@@ -42,6 +42,7 @@ func TestReleaseComparesPayloadsAfterAChangeOfHash(t *testing.T) {
 		t.Run(before, func(t *testing.T) {
 			t.Parallel()
 			o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:orders", on_drift: pass, ` + before + `}`}), true)
+			o.saveNothing(t)
 			o.f = o.start(t, 0)
 			o.feed(t, stampedOrder("expired", 1, 1), stampedOrder("in-clean", 1, 1), stampedOrder("in-raw", 1, 1), stampedOrder("in-raw", 2, 1))
 			rehash := func(from, to string) {

@@ -35,7 +35,7 @@ func (h rejectingHub) clerk(code int, args ...string) string {
 	return h.as("maria", code, append(args, "--reason", "checked")...)
 }
 
-// waiting requires the addresses of the open items, each of which has a deadline.
+// waiting requires the addresses of the open items.
 func (h rejectingHub) waiting(want ...string) {
 	h.t.Helper()
 	page, err := h.api().Review(h.t.Context(), map[string][]string{"tenant": {"acme"}})
@@ -43,7 +43,6 @@ func (h rejectingHub) waiting(want ...string) {
 	var places []string
 	for i := range page.Items {
 		places = append(places, page.Items[i].Place)
-		require.NotNil(h.t, page.Items[i].Deadline)
 	}
 	require.ElementsMatch(h.t, want, places)
 }

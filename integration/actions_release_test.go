@@ -65,12 +65,11 @@ func TestActionsReleaseAndReopen(t *testing.T) {
 func TestActionsAfterRetention(t *testing.T) {
 	t.Parallel()
 	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:*", extractors: [header], window: 30d, payload: full}`}), true)
+	o.saveNothing(t)
 	o.edit(t, "flows:", "builtin_rules: false\nflows:")
 	o.f = o.start(t, 0, "DEDUP_DUPLICATES_PAYLOAD_COPIES=1")
 	at := o.feed(t, keyed("acme:x", "k", []byte("a")), keyed("acme:x", "k", []byte("b")))
-	o.f.term(t)
-	o.edit(t, "payload: full", "payload: none")
-	o.f = o.start(t, 0)
+	o.changeRules(t, "payload: full", "payload: none")
 	at = append(at, o.feed(t, keyed("acme:x", "k", []byte("c")), keyed("beta:x", "own-key", []byte("d")), keyed("acme:x", "last", []byte("e")))...)
 	o.changeRules(t, "builtin_rules: false", "builtin_rules: true")
 	var before kadm.Offsets

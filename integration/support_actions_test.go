@@ -49,12 +49,20 @@ func withOperatorTopic(t *testing.T, b *bundle) *operated {
 	o := &operated{bundle: b, topic: "operator." + b.id, redriven: map[place]want{}}
 	o.asked.Due, o.asked.Reopened = map[invariants.Copy]bool{}, map[place]bool{}
 	o.edit(t, "topics:\n", "topics:\n  operator: "+o.topic+"\n")
-	t.Cleanup(func() { _, _ = b.admin.DeleteTopics(context.WithoutCancel(t.Context()), o.topic) })
-	b.allow(t, devservices.UserMaker, acl.Ensure([]acl.Name{acl.Named(o.topic)})...)
+	t.Cleanup(func() { _, _ = b.admin.DeleteTopics(context.WithoutCancel(t.Context()), o.topic, o.items()) })
+	b.allow(t, devservices.UserMaker, acl.Ensure([]acl.Name{acl.Named(o.topic), acl.Named(o.items())})...)
 	return o
 }
 
+func (o *operated) items() string { return o.topic + "-items" }
+
 func (o *operated) grant(t *testing.T) {
+	t.Helper()
+	o.grantReceipts(t)
+	o.allow(t, devservices.UserFilter, acl.Items(acl.Named(o.items()))...)
+}
+
+func (o *operated) grantReceipts(t *testing.T) {
 	t.Helper()
 	o.allow(t, devservices.UserFilter,
 		acl.Entry{Resource: acl.Topic, Name: acl.Named(o.topic), Operation: acl.Read},

@@ -355,6 +355,8 @@ CREATE INDEX dedup_decision_payload ON dedup_decision USING btree ((doc #>> '{re
 CREATE INDEX dedup_decision_record ON dedup_decision USING btree (((doc #>> '{rejected,topic}'::text[])::uuid), ((doc #>> '{rejected,offset}'::text[])::bigint));
 CREATE INDEX dedup_decision_tenant ON dedup_decision USING btree (split_part(doc ->> 'scope'::text, ':'::text, 1)) WHERE item_state = 'open'::text;
 CREATE INDEX dedup_decision_written ON dedup_decision USING btree (written_to);
+CREATE TRIGGER dedup_rejection_changed AFTER UPDATE OF item_state ON dedup_decision FOR EACH ROW WHEN (old.item_state IS DISTINCT FROM new.item_state AND ('open'::text = old.item_state OR 'open'::text = new.item_state)) EXECUTE FUNCTION dedup_rejection_changed();
+CREATE TRIGGER dedup_rejection_opened AFTER INSERT ON dedup_decision FOR EACH ROW WHEN (new.item_state = 'open'::text) EXECUTE FUNCTION dedup_rejection_changed();
 
 CREATE TABLE dedup_destination (
     imported    boolean NOT NULL DEFAULT false,
@@ -621,6 +623,44 @@ CREATE INDEX dedup_resend_payload ON dedup_resend USING btree ((doc ->> 'sha256'
 CREATE INDEX dedup_resend_queued ON dedup_resend USING btree (queued_at) WHERE state::text = 'queued'::text;
 CREATE INDEX dedup_resend_unreviewed ON dedup_resend USING btree (id) WHERE state::text = 'sent'::text AND NOT reviewed;
 
+CREATE TABLE dedup_saved (
+    seen_at          timestamptz NOT NULL,
+    check_at         timestamptz NOT NULL,
+    closed_at        timestamptz,
+    item_topic       uuid NOT NULL,
+    source_topic     uuid NOT NULL,
+    item_offset      bigint NOT NULL,
+    source_offset    bigint NOT NULL,
+    "offset"         bigint NOT NULL,
+    item_partition   integer NOT NULL,
+    source_partition integer NOT NULL,
+    part             integer NOT NULL,
+    parts            integer NOT NULL,
+    key              text COLLATE "C" NOT NULL,
+    topic            text COLLATE "C" NOT NULL,
+    group_name       text COLLATE "C" NOT NULL,
+    tenant           text COLLATE "C" NOT NULL,
+    role             text COLLATE "C" NOT NULL,
+    source_name      text COLLATE "C" NOT NULL,
+    payload_sha256   bytea NOT NULL,
+    CONSTRAINT dedup_saved_pkey PRIMARY KEY (key)
+);
+CREATE INDEX dedup_saved_check ON dedup_saved USING btree (topic, group_name, check_at);
+CREATE INDEX dedup_saved_item ON dedup_saved USING btree (item_offset, item_topic, item_partition);
+CREATE INDEX dedup_saved_payload ON dedup_saved USING btree (payload_sha256);
+CREATE INDEX dedup_saved_source ON dedup_saved USING btree (source_offset, source_partition);
+CREATE INDEX dedup_saved_tenant ON dedup_saved USING btree (tenant, seen_at);
+
+CREATE TABLE dedup_saved_topic (
+    written_at   timestamptz,
+    topic_id     uuid NOT NULL,
+    first_offset bigint NOT NULL,
+    applied      bigint NOT NULL,
+    topic        text COLLATE "C" NOT NULL,
+    group_name   text COLLATE "C" NOT NULL,
+    CONSTRAINT dedup_saved_topic_pkey PRIMARY KEY (topic, group_name)
+);
+
 CREATE TABLE dedup_scope (
     max_window      integer NOT NULL DEFAULT 0,
     gate            smallint,
@@ -769,6 +809,17 @@ CREATE TABLE dedup_tenant (
     holds        text[] COLLATE "C" NOT NULL DEFAULT '{}'::text[],
     CONSTRAINT dedup_tenant_pkey PRIMARY KEY (tenant)
 );
+
+CREATE TABLE dedup_unsaved (
+    seen_at   timestamptz NOT NULL,
+    queued_at timestamptz NOT NULL DEFAULT now(),
+    due_at    timestamptz NOT NULL,
+    topic     uuid NOT NULL,
+    "offset"  bigint NOT NULL,
+    partition integer NOT NULL,
+    CONSTRAINT dedup_unsaved_pkey PRIMARY KEY (topic, partition, "offset", seen_at)
+);
+CREATE INDEX dedup_unsaved_due ON dedup_unsaved USING btree (due_at, "offset");
 
 CREATE TABLE dedup_waiting (
     seen_at timestamptz NOT NULL,

@@ -39,6 +39,9 @@ func Ensure(ctx context.Context, adm *kadm.Client, p Plan) (Report, error) {
 	report, err := p.ensure(ctx, adm)
 	if err == nil && p.Operator && len(report.Created)+len(report.Present) > 0 {
 		err = report.operator(ctx, adm, &p)
+		if err == nil && report.Operator == nil { // without that topic, nothing can be released anyway
+			err = report.items(ctx, adm, &p)
+		}
 	}
 	return report, err
 }

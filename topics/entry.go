@@ -187,10 +187,10 @@ func (r *Router) applyEntry(t *Route) (err error) {
 	return err
 }
 
-// isReserved reports whether a name is that of the operator topic, an intake topic, or an output of
+// isReserved reports whether a name is that of an internal topic, an intake topic, or an output of
 // the given kind or a later one.
 func (r *Router) isReserved(topic string, from Kind) bool {
-	return topic == r.names.Operator || r.RawOf(topic) != "" || r.templateKind(topic) >= from
+	return r.IsInternal(topic) || r.RawOf(topic) != "" || r.templateKind(topic) >= from
 }
 
 // TenantOf returns a record's tenant as it is written, or nothing. It serves a route with TenantFrom

@@ -40,7 +40,7 @@ func (r *Router) WithFixedScopes(all bool, listed map[string]string) (*Router, e
 			refuse(topic, "the key "+allowedName)
 		case err != nil:
 			refuse(topic, fmt.Sprintf("the value must be tenant:flow, as in %q", TopicScope(topic)))
-		case kind > KindRaw || topic == r.names.Operator:
+		case kind > KindRaw || r.IsInternal(topic):
 			refuse(topic, "can be an output topic, so the filter would read its own output; rename the outputs, as with topics.clean")
 		default:
 			with.fixed.listed[topic] = scope

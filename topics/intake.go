@@ -30,7 +30,7 @@ func (r *Router) WithIntake(template string) (*Router, error) {
 	if err != nil {
 		return nil, &NameError{field, template, err.Error()}
 	}
-	others := []*syntax.Prog{r.raw.prog, r.kinds.clean, r.kinds.duplicates, r.kinds.deadLetter, literal(r.names.Operator)}
+	others := []*syntax.Prog{r.raw.prog, r.kinds.clean, r.kinds.duplicates, r.kinds.deadLetter, literal(r.names.Operator), literal(r.Items())}
 	for clean, raw := range r.fixed.cleans {
 		others = append(others, literal(clean), literal(raw))
 	}

@@ -36,8 +36,9 @@ func TestOperatorTopicFitsTheCluster(t *testing.T) {
 			report, err := topics.Ensure(t.Context(), adm, plan)
 			require.NoError(t, err, c)
 			require.Nil(t, report.Operator, c)
-			require.Equal(t, []string{plan.Router.Operator()}, names(report.Created), c)
+			require.Equal(t, []string{plan.Router.Operator(), plan.Router.Items()}, names(report.Created), c)
 			require.Equal(t, c.want, report.Created[0].Replication, c)
+			require.Equal(t, c.want, report.Created[1].Replication, c)
 		}
 		require.Equal(t, c.minISR, settings(t, adm, plan.Router.Operator())["min.insync.replicas"], c)
 	}

@@ -28,11 +28,13 @@ const (
 	cfgBeforeMax = "message.timestamp.before.max.ms"
 	cfgUnclean   = "unclean.leader.election.enable"
 	cfgKeepBytes = "retention.bytes"
+	// Only the items topic sets this.
+	cfgCompactionLag = "max.compaction.lag.ms"
 	// Kafka 3.x applies this limit where the two other timestamp limits are unlimited.
 	cfgDifferenceMax = "message.timestamp.difference.max.ms"
 )
 
-var settingOrder = []string{cfgCleanup, cfgRetention, cfgMaxBytes, cfgMinISR, cfgTimeType, cfgAfterMax, cfgBeforeMax, cfgUnclean, cfgKeepBytes}
+var settingOrder = []string{cfgCleanup, cfgRetention, cfgMaxBytes, cfgMinISR, cfgTimeType, cfgAfterMax, cfgBeforeMax, cfgUnclean, cfgKeepBytes, cfgCompactionLag}
 
 // Create holds the settings for new topics (topics.create). Partitions applies to
 // raw topics, and to duplicates and dead-letter unless a raw topic has more. A
@@ -53,7 +55,7 @@ type Plan struct {
 	Scopes         []Scope  // scopes whose per-scope outputs are created
 	MaxRecordBytes int64
 	Create         Create
-	Operator       bool   // include the operator topic
+	Operator       bool   // include the operator topic and the items topic
 	CheckOnly      bool   // only report missing topics, with the commands that create them
 	Partial        bool   // with CheckOnly: list missing ACLs in Report.Unread instead of failing
 	DryRun         bool   // report what would be created, create nothing

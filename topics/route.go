@@ -119,6 +119,8 @@ func (r *Router) checkClean(t *Route) error {
 		return fmt.Errorf("topics.clean %q yields %q for topic %q, which would be filtered again: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
 	case t.Clean == r.names.Operator:
 		return fmt.Errorf("topics.clean %q yields %q for topic %q, which is topics.operator: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
+	case t.Clean == r.Items():
+		return fmt.Errorf("topics.clean %q yields %q for topic %q, which is the items topic: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
 	default:
 		return nil
 	}

@@ -95,6 +95,9 @@ func New(n Names) (*Router, error) {
 	}
 	errs = append(errs, checkNames(pattern, n, names)...)
 	errs = append(errs, n.checkClean(pattern, names)...)
+	if items := n.Operator + itemsSuffix; len(errs) == 0 && pattern.re.MatchString(items) {
+		errs = append(errs, &NameError{"topics.raw", n.Raw, fmt.Sprintf("must not match the items topic %q, which is named after topics.operator", items)})
+	}
 	clean, err := pattern.expansions(n.Clean)
 	if len(errs) == 0 && err != nil {
 		errs = append(errs, &NameError{"topics.clean", n.Clean, err.Error()}) // checkClean normally reports this

@@ -8,11 +8,7 @@ route:
   receiver: operations
   group_by: [alertname]
   routes:
-    # A clerk who has let a deadline come near may be away, so operations hears of it too.
-    - matchers: ['alertname="DedupReviewDeadline"']
-      repeat_interval: 24h
-      continue: true
-    - matchers: ['alertname=~"DedupOpenItems|DedupReviewDeadline"']
+    - matchers: ['alertname="DedupOpenItems"']
       receiver: clerk
       group_by: [tenant] # no mail names two tenants
       repeat_interval: 24h

@@ -135,14 +135,13 @@ groups:
           summary: "{{ $labels.tenant }}: {{ $value }} open {{ $labels.kind }} records need review"
           runbook: docs/operator/runbook.md#review
 
-      # A week outlasts a weekend with holidays.
-      - alert: DedupReviewDeadline
-        expr: min by (tenant, kind) (dedup_open_items_deadline_seconds) < 7 * 86400
+      - alert: DedupItemsUnsaved
+        expr: max(dedup_open_items_unsaved) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.tenant }}: an open {{ $labels.kind }} record {{ if gt $value 0.0 }}must be decided within {{ humanizeDuration $value }}, or its payload may be deleted{{ else }}is past its deadline, and its payload may be gone{{ end }}"
-          runbook: docs/operator/runbook.md#review
+          summary: "The records of {{ $value }} open review items are not saved, so retention can delete them"
+          runbook: docs/operator/runbook.md#unsaved
 
       - alert: DedupReviewUnnamed
         expr: max(dedup_open_items_unnamed_queues) > 0

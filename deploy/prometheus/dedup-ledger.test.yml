@@ -278,27 +278,20 @@ tests:
               runbook: docs/operator/runbook.md#review
       - {alertname: DedupOpenItems, eval_time: 8m, exp_alerts: []} # decided
 
-  - name: nobody reviews
+  - name: the filter may not write to the items topic, until it is granted
     interval: 1m
     input_series:
-      - {series: 'dedup_open_items_deadline_seconds{tenant="acme",kind="drift"}', values: '691200x9 518400x9 -60x4 stale'}
+      - {series: 'dedup_open_items_unsaved', values: '0x4 3x9 0x4'}
     alert_rule_test:
-      - {alertname: DedupReviewDeadline, eval_time: 9m, exp_alerts: []}
-      - alertname: DedupReviewDeadline
-        eval_time: 17m
+      - {alertname: DedupItemsUnsaved, eval_time: 4m, exp_alerts: []}
+      - alertname: DedupItemsUnsaved
+        eval_time: 12m
         exp_alerts:
-          - exp_labels: {severity: ticket, tenant: acme, kind: drift}
+          - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: "acme: an open drift record must be decided within 6d 0h 0m 0s, or its payload may be deleted"
-              runbook: docs/operator/runbook.md#review
-      - alertname: DedupReviewDeadline
-        eval_time: 22m
-        exp_alerts:
-          - exp_labels: {severity: ticket, tenant: acme, kind: drift}
-            exp_annotations:
-              summary: "acme: an open drift record is past its deadline, and its payload may be gone"
-              runbook: docs/operator/runbook.md#review
-      - {alertname: DedupReviewDeadline, eval_time: 26m, exp_alerts: []} # decided
+              summary: "The records of 3 open review items are not saved, so retention can delete them"
+              runbook: docs/operator/runbook.md#unsaved
+      - {alertname: DedupItemsUnsaved, eval_time: 17m, exp_alerts: []}
 
   - name: nothing passes on a topic, until its rule is corrected
     interval: 1m

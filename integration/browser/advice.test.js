@@ -37,7 +37,6 @@ test("the link of a mail shows a phone the first item, and the title counts", as
   const [change, bar] = [await page.locator("tr.current .change").boundingBox(), await page.locator(".actionbar").boundingBox()];
   assert.ok(change && bar && change.y + change.height <= bar.y);
   await page.waitForFunction(() => document.title.startsWith("(50) Review"));
-  assert.match(await page.locator("tr.current").innerText(), /29 days left/);
   assert.equal(await page.locator("main img").count(), 0);
   assert.deepEqual(await photograph(page, "mixed-queue"), []);
 });

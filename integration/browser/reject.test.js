@@ -59,7 +59,7 @@ async function confirm(verb, name) {
 
 test("the invoice's page sends it again", async () => {
   await page.goto(`/review?place=${fixture.first}`);
-  assert.match(await text("own-item"), /^Rejected delivery.*Waiting for a resend.*Release by/s);
+  assert.match(await text("own-item"), /^Rejected delivery.*Waiting for a resend/s);
   assert.deepEqual(await violations(page), []);
   await page.getByRole("link", { name: "Show the timeline" }).click();
   await page.locator(".standing button", { hasText: "Send again" }).click();

@@ -77,7 +77,8 @@ func (c *cluster) connect() error {
 
 func (c *cluster) close(ctx context.Context) error {
 	defer c.client.Close()
-	_, err := c.admin.DeleteTopics(ctx, c.names(slices.Collect(maps.Keys(c.topics))...)...)
+	roles := append(slices.Collect(maps.Keys(c.topics)), operator+"-items") // a filter may have created that
+	_, err := c.admin.DeleteTopics(ctx, c.names(roles...)...)
 	return err
 }
 

@@ -20,6 +20,7 @@ func TestDocumentedCommands(t *testing.T) {
 	raw := acl.Prefix("raw-ingest.")
 	outputs := []acl.Name{acl.Prefix("clean."), acl.Named("duplicates"), acl.Named("dead-letter")}
 	intake, operator := acl.Prefix("intake."), acl.Named("dedup-operator")
+	items := acl.Named("dedup-operator-items")
 	splitGroup := acl.Member("dedup-ledger-split")[:1] // the filter's prefix covers its transactional IDs
 	receipts := acl.Output(operator)[:2]               // Read and Write
 	samples := acl.Tail([]acl.Name{raw})
@@ -27,9 +28,9 @@ func TestDocumentedCommands(t *testing.T) {
 		who    string
 		rights acl.List
 	}{
-		{"User:dedup", slices.Concat(acl.Filter([]acl.Name{raw}, outputs, "dedup-ledger"), receipts)},
+		{"User:dedup", slices.Concat(acl.Filter([]acl.Name{raw}, outputs, "dedup-ledger"), receipts, acl.Items(items))},
 		{"User:dedup", slices.Concat(acl.Split(intake, raw), splitGroup)},
-		{"User:dedup-topics", slices.Concat(acl.Ensure([]acl.Name{raw}), samples, acl.Ensure(append(outputs, intake, operator)))},
+		{"User:dedup-topics", slices.Concat(acl.Ensure([]acl.Name{raw}), samples, acl.Ensure(append(outputs, intake, operator, items)))},
 	} {
 		block := "```sh\n"
 		for _, line := range (acl.Principal{Name: c.who, Bootstrap: "kafka:9092"}).Commands(c.rights) {
@@ -46,11 +47,11 @@ func TestDocumentedRows(t *testing.T) {
 	require.NoError(t, err)
 	one := []acl.Name{acl.Named("duplicates")}
 	for row, rights := range map[string]acl.List{
-		"| `dedup topics ensure`, `dedup config activate` | every topic it may make | %s |":      acl.Ensure(one),
-		"| `dedup topics check` | every topic it looks for, missing ones too | %s |":             acl.Check(one),
-		"| `dedup doctor` | those of the filter; topics `raw-ingest.*` | %s |":                   acl.Doctor(one),
-		"| `dedup serve` | topics `raw-ingest.*`, `clean.*`, `duplicates`, `dead-letter` | %s |": acl.Serve(one),
-		"| `dedup topics tail` | the topics it shows | %s |":                                     acl.Tail(one),
+		"| `dedup topics ensure`, `dedup config activate` | every topic it may make | %s |":                              acl.Ensure(one),
+		"| `dedup topics check` | every topic it looks for, missing ones too | %s |":                                     acl.Check(one),
+		"| `dedup doctor` | those of the filter; topics `raw-ingest.*` | %s |":                                           acl.Doctor(one),
+		"| `dedup serve` | topics `raw-ingest.*`, `clean.*`, `duplicates`, `dead-letter`, `dedup-operator-items` | %s |": acl.Serve(one),
+		"| `dedup topics tail` | the topics it shows | %s |":                                                             acl.Tail(one),
 	} {
 		var operations []string
 		for _, r := range rights {

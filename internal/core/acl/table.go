@@ -12,6 +12,11 @@ func Output(topic Name) List {
 	return List{{Topic, topic, Read}, {Topic, topic, Write}, {Topic, topic, DescribeConfigs}}
 }
 
+// Items returns the filter's ACLs on the items topic. An existing one does not need Create.
+func Items(topic Name) List {
+	return List{{Topic, topic, Read}, {Topic, topic, Write}, {Topic, topic, Create}}
+}
+
 // Member returns the filter's ACLs on its group and transactional IDs. A
 // transactional producer does not need IdempotentWrite.
 func Member(group string) List {

@@ -33,6 +33,7 @@ import (
 // Store is PostgreSQL. cold.ActionStore documents the methods.
 type Store interface {
 	ledger.Recorder
+	records.SavedIndex
 	Server(ctx context.Context) (string, error)
 	Erasures(ctx context.Context) (state.Erasures, error)
 	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
@@ -106,6 +107,7 @@ func New(cfg Config) (*Service, error) {
 	s.adm = kadm.NewClient(cl)
 	s.records = records.New(records.Config{
 		Client: cfg.Kafka, Router: cfg.Router, Principal: cfg.Principal, Timeout: kafkaTimeout, MaxBatchBytes: int(s.maxFetch()),
+		Saved: cfg.Store,
 	})
 	return s, nil
 }
@@ -150,6 +152,11 @@ func refuse(code, format string, args ...any) error {
 }
 
 func isRefused(err error) bool { return errors.As(err, new(*RefusedError)) }
+
+func hasCode(err error, code string) bool {
+	refused, is := errors.AsType[*RefusedError](err)
+	return is && refused.Code == code
+}
 
 func (s *Service) lacks(rights acl.List) error {
 	return refuse(client.CodeActionUnavailable, "%v", &acl.MissingError{Principal: s.cfg.Principal, Rights: rights})

@@ -123,22 +123,30 @@ func (s *Service) restoreFile(ctx context.Context, h *held, rec *kgo.Record) err
 	if _, isPart := topics.Last(rec.Headers, split.HeaderPart); isPart || isFile(rec.Value) {
 		return nil
 	}
-	gone := refuse(client.CodePayloadExpired, "the dead letter is a notice, and the dead-letter topic does not have its file; have the file sent again")
-	address, _ := topics.Last(rec.Headers, split.HeaderCopy)
-	at, err := topics.ParseRecordAddress(string(address))
-	if err != nil {
-		return gone
-	}
-	file, err := s.readHeld(ctx, at)
+	file, err := s.fileOf(ctx, h, rec.Headers)
 	if errors.Is(err, records.ErrUnavailable) {
 		return err
 	}
-	if err != nil || file.Kind != topics.KindDeadLetter || file.out.Scope != h.out.Scope || !isFile(file.Value) { // any producer can write a notice
-		return gone
+	if err != nil || !isFile(file.Value) {
+		return refuse(client.CodePayloadExpired, "the dead letter is a notice, and the dead-letter topic does not have its file; have the file sent again")
 	}
 	rec.Key, rec.Value, rec.Headers = file.Key, file.Value, topics.InputHeaders(file.Record.Record)
 	setHeader(rec, split.HeaderOrigin, file.out.Origin.String())
 	return nil
+}
+
+// fileOf returns the record that the headers of the notice h name as its file.
+func (s *Service) fileOf(ctx context.Context, h *held, headers []kgo.RecordHeader) (*held, error) {
+	address, _ := topics.Last(headers, split.HeaderCopy)
+	at, err := topics.ParseRecordAddress(string(address))
+	if err != nil {
+		return nil, records.ErrNotKept
+	}
+	file, err := s.readHeld(ctx, at)
+	if isRefused(err) || err == nil && (file.Kind != topics.KindDeadLetter || file.out.Scope != h.out.Scope) { // any producer can write a notice
+		return nil, records.ErrNotKept
+	}
+	return file, err
 }
 
 // partsOf yields what is sent for rec. In a splitting hub, a redriven file is split as by the stage.

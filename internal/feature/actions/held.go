@@ -45,6 +45,10 @@ func heldOf(rec *records.Record) (*held, error) {
 	return &held{rec, out}, nil
 }
 
+func (h *held) hasPayload() bool {
+	return !h.out.Reference && sha256.Sum256(h.Value) == h.out.PayloadSHA256
+}
+
 // id identifies the held copy by its headers, so it survives mirroring and a recreated raw
 // topic. It becomes the dedup-id of a released record.
 func (h *held) id() uuid.UUID {
@@ -100,7 +104,7 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend, erased 
 	if err != nil {
 		return nil, err
 	}
-	if raw == nil && (h.out.Reference || sha256.Sum256(h.Value) != h.out.PayloadSHA256) {
+	if raw == nil && !h.hasPayload() {
 		return nil, refuse(client.CodePayloadExpired, "the held copy has no payload and the raw record %s has expired; ask the partner to resend, and release that copy", h.out.Origin)
 	}
 	route, err := s.cfg.Router.Route(r.Raw.Topic)
@@ -130,11 +134,11 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend, erased 
 // rawOf returns the raw record of a held copy, or nil if it is gone. It also names the raw
 // topic in r, because the header may have had the topic ID.
 func (s *Service) rawOf(ctx context.Context, h *held, r *state.Resend) (*kgo.Record, error) {
-	raw, err := s.records.Read(ctx, h.out.Origin)
+	raw, err := s.readRawOf(ctx, h)
 	switch {
-	case err != nil && !errors.As(err, new(*records.AbsentError)):
+	case err != nil:
 		return nil, err
-	case raw != nil && raw.IsSourceOf(h.Record, &h.out) && (h.Key == nil || slices.Equal(h.Key, raw.Key)):
+	case raw != nil:
 		r.Raw.Topic = raw.Topic
 		return raw.Record, nil
 	case s.cfg.Router.IsRaw(r.Raw.Topic):
@@ -145,6 +149,24 @@ func (s *Service) rawOf(ctx context.Context, h *held, r *state.Resend) (*kgo.Rec
 		r.Raw.Topic = t.Name
 	}
 	return nil, err
+}
+
+// readRawOf returns nil and no error if the raw record of a held copy is gone.
+func (s *Service) readRawOf(ctx context.Context, h *held) (*records.Record, error) {
+	at := h.out.Origin
+	for {
+		raw, err := s.records.Read(ctx, at)
+		absent, isAbsent := errors.AsType[*records.AbsentError](err)
+		switch {
+		case err != nil && !isAbsent:
+			return nil, err
+		case raw != nil && raw.IsSourceOf(h.Record, &h.out) && (h.Key == nil || slices.Equal(h.Key, raw.Key)):
+			return raw, nil
+		case isAbsent && absent.Why == records.Gone && h.hasPayload(), h.out.TopicID == ledger.TopicID{}, at.Topic == h.out.TopicID.String():
+			return nil, nil //nolint:nilnil // the held copy may suffice
+		}
+		at.Topic = h.out.TopicID.String() // it may have been saved before another topic got the name
+	}
 }
 
 // redriven builds the copy of a dead letter that goes back to its raw topic. It gets the

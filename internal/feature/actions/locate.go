@@ -42,6 +42,12 @@ func (w *wanted) matches(out *topics.Output) bool {
 	return w.sha256 == hex.EncodeToString(out.PayloadSHA256[:])
 }
 
+func (w *wanted) foundAt(held topics.RecordAddress) {
+	w.found = true
+	w.item.at = held
+	w.item.RawTopicID = uuid.UUID(w.topic)
+}
+
 // locate replaces the raw addresses among items with those of their held copies.
 func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
 	if q.Kind == state.KindRelease {
@@ -65,19 +71,56 @@ func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
 		refuse(client.CodeSearchTimeout, "the held copy was not found within %s; name its address in %s", searchTimeout, holder))
 	defer cancel()
 	for topic, all := range byTopic {
-		err := s.search(ctx, topic, holder, all)
-		for _, w := range all {
-			switch {
-			case w.found:
-			case err != nil:
-				w.item.Err = err
-			case w.at.IsZero():
-				w.item.Err = refuse(client.CodePayloadExpired, "the raw record %s has expired, and %s has no copy of it", w.raw, holder)
-			default:
-				w.item.Err = refuse(client.CodeNotFound, "%s has no committed copy of %s: it has another verdict or none yet, or the copy has expired", holder, w.raw)
-			}
+		s.locateHeld(ctx, topic, holder, all)
+	}
+}
+
+// locateHeld gives the items of one raw topic the addresses of their held copies, or an error.
+func (s *Service) locateHeld(ctx context.Context, topic string, holder topics.Kind, all []*wanted) {
+	err := s.locateSaved(ctx, holder, all)
+	all = slices.DeleteFunc(slices.Clone(all), func(w *wanted) bool { return w.found })
+	if err == nil && len(all) > 0 {
+		err = s.search(ctx, topic, holder, all)
+	}
+
+	for _, w := range all {
+		switch {
+		case w.found:
+		case err != nil:
+			w.item.Err = err
+		case w.at.IsZero():
+			w.item.Err = refuse(client.CodePayloadExpired, "the raw record %s has expired, and %s has no copy of it", w.raw, holder)
+		default:
+			w.item.Err = refuse(client.CodeNotFound, "%s has no committed copy of %s: it has another verdict or none yet, or the copy has expired", holder, w.raw)
 		}
 	}
+}
+
+// locateSaved asks the index of the items topic, which saves the scan.
+func (s *Service) locateSaved(ctx context.Context, holder topics.Kind, all []*wanted) error {
+	queries := make([]state.SavedQuery, len(all))
+	for i, w := range all {
+		item := state.ItemID{TopicID: uuid.UUID(w.topic), Partition: w.raw.Partition, Offset: w.raw.Offset}
+		queries[i] = state.SavedQuery{Item: item, Role: state.RoleHeld}
+	}
+	sources, err := s.cfg.Store.SavedSources(ctx, queries)
+	if err != nil {
+		return err
+	}
+
+	for i, source := range sources {
+		if source == nil {
+			continue
+		}
+		w := all[i]
+		if h, err := s.readHeld(ctx, topics.RecordAddress(*source)); err == nil && h.Kind == holder && w.matches(&h.out) {
+			w.foundAt(topics.RecordAddress(*source))
+		} else if errors.Is(err, records.ErrUnavailable) || isDenied(err) {
+			return err
+		}
+		records.EndTurn(ctx)
+	}
+	return nil
 }
 
 // describe reads the raw record, if it still exists, to narrow the search.
@@ -145,11 +188,7 @@ func (s *Service) search(ctx context.Context, raw string, kind topics.Kind, all 
 		return err
 	}
 	defer release()
-	route, err := s.cfg.Router.Route(raw)
-	if err != nil {
-		return refuse(client.CodeActionConflict, "%v", err)
-	}
-	l, err := topics.FetchOutputs(ctx, s.adm, []*topics.Route{route})
+	l, outputs, err := s.outputsOf(ctx, raw, kind)
 	if err != nil {
 		return err
 	}
@@ -158,7 +197,6 @@ func (s *Service) search(ctx context.Context, raw string, kind topics.Kind, all 
 			w.topic, _ = l.ID(raw)
 		}
 	}
-	outputs := slices.DeleteFunc(l.Outputs(route), func(name string) bool { return s.cfg.Router.Kind(name) != kind })
 	earliest := slices.MinFunc(all, func(a, b *wanted) int { return a.at.Compare(b.at) }).at
 	for pass, since := range []time.Time{earliest, {}} {
 		for _, topic := range outputs {
@@ -179,6 +217,19 @@ func (s *Service) search(ctx context.Context, raw string, kind topics.Kind, all 
 	return nil
 }
 
+// outputsOf lists a raw topic's outputs of one kind.
+func (s *Service) outputsOf(ctx context.Context, raw string, kind topics.Kind) (*topics.Layout, []string, error) {
+	route, err := s.cfg.Router.Route(raw)
+	if err != nil {
+		return nil, nil, refuse(client.CodeActionConflict, "%v", err)
+	}
+	l, err := topics.FetchOutputs(ctx, s.adm, []*topics.Route{route})
+	if err != nil {
+		return nil, nil, err
+	}
+	return l, slices.DeleteFunc(l.Outputs(route), func(name string) bool { return s.cfg.Router.Kind(name) != kind }), nil
+}
+
 // match returns errStop once all records are found.
 func match(recs []*kgo.Record, all []*wanted) error {
 	for _, rec := range recs {
@@ -188,7 +239,7 @@ func match(recs []*kgo.Record, all []*wanted) error {
 		}
 		for _, w := range all {
 			if !w.found && w.matches(&out) {
-				w.found, w.item.at, w.item.RawTopicID = true, addressOf(rec), uuid.UUID(w.topic)
+				w.foundAt(addressOf(rec))
 			}
 		}
 	}

@@ -72,7 +72,7 @@ func parseSelection(in *client.ReplaySelection, router *topics.Router) (s *selec
 	if !isFactText(in.Partner) || !isFactText(in.Type) {
 		return nil, invalid("a partner or a type has at most 200 characters, and no control characters")
 	}
-	if kind := router.Kind(s.to); !topicName.MatchString(s.to) || s.to == router.Operator() || kind != topics.KindClean && kind != topics.KindNone {
+	if kind := router.Kind(s.to); !topicName.MatchString(s.to) || router.IsInternal(s.to) || kind != topics.KindClean && kind != topics.KindNone {
 		return nil, invalid("cannot replay to %.300q: choose a clean topic or one that the filter does not use", s.to)
 	}
 	if in.Tenant != "" || in.Flow != "" {

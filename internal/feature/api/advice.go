@@ -24,30 +24,16 @@ const (
 
 var errCopyGone = errors.New("the held copy's payload has expired")
 
-// deadlines returns those of the open items among events, by index.
-func (s *server) deadlines(ctx context.Context, events ...ledger.RecordEvent) (all map[int]*client.Deadline, err error) {
-	if s.cfg.Console.Deadlines != nil && len(events) > 0 {
-		all, err = s.cfg.Console.Deadlines(ctx, events)
-	}
-	return all, err
-}
-
-// advise adds what to do with an open item, and until when.
-func (s *server) advise(ctx context.Context, x *ledger.RecordEvent, out *client.RecordExplanation) error {
+// advise adds what to do with an open item.
+func (s *server) advise(ctx context.Context, x *ledger.RecordEvent, out *client.RecordExplanation) {
 	records.EndTurn(ctx)
-	deadlines, err := s.deadlines(ctx, *x)
-	if err != nil {
-		return err
-	}
 	out.AsIs = review.Unopened(x.Reason)
 	step := s.nextStep(ctx, x)
 	if intake := s.bypassedIntake(x); intake != "" {
 		step = explain.ByBatch(step, x, intake)
 	}
-	if out.Settled, out.Advice = step.Settled, step.Advice; !step.Gone {
-		out.Deadline = deadlines[0]
-	}
-	return nil
+	out.Settled = step.Settled
+	out.Advice = step.Advice
 }
 
 // bypassedIntake returns the topic that would have split a held batch, or "" for any other item.

@@ -26,8 +26,7 @@ type Console struct {
 	TopicLines    func(set *rules.Set, names ...string) []config.TopicLine // optional
 	Reviews       ConsoleLedger
 	Feeds         Feeds
-	Trail         func(context.Context, []ledger.Event) (*review.Trail, error)                  // optional
-	Deadlines     func(context.Context, []ledger.RecordEvent) (map[int]*client.Deadline, error) // optional
+	Trail         func(context.Context, []ledger.Event) (*review.Trail, error) // optional
 	LoopThreshold int64
 }
 

@@ -135,13 +135,9 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*output[cl
 		}
 	}
 	if r := explain.RejectionOf(&ledger.Event{Row: report.Row, Record: report.Sighting}); r != nil {
-		if err := s.adviseOnRejection(ctx, &report.Origin, r, &out.Body); err != nil {
-			return nil, s.queryProblem(ctx, err)
-		}
+		s.adviseOnRejection(ctx, &report.Origin, r, &out.Body)
 	} else if x := report.Sighting; x != nil && x.State == ledger.ActOpen && !x.Queued {
-		if err := s.advise(ctx, x, out.Body.Place); err != nil {
-			return nil, s.queryProblem(ctx, err)
-		}
+		s.advise(ctx, x, out.Body.Place)
 	}
 	out.Body.SkippedMonths, out.Body.PurgedUntil = ask.skipped(), s.purgedUntil(ctx, report.Scope)
 	if report.History != nil {

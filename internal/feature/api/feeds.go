@@ -77,10 +77,7 @@ func (s *server) waitingFeeds(ctx context.Context, in *waitingFeedsInput) (*outp
 		return nil, s.queryProblem(ctx, err)
 	}
 
-	page, err := s.itemsPage(ctx, &feeds.RecordEvents)
-	if err != nil {
-		return nil, err
-	}
+	page := s.itemsPage(&feeds.RecordEvents)
 	for i := range page.Body.Items {
 		item := &page.Body.Items[i]
 		item.Copies = feeds.Copies[item.Feed]
@@ -139,7 +136,7 @@ func (s *server) heldFiles(ctx context.Context, in *heldFilesInput) (*output[cli
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	return s.itemsPage(ctx, held)
+	return s.itemsPage(held), nil
 }
 
 func (s *server) feed(ctx context.Context, in *FeedInput) (*output[client.Feed], error) {

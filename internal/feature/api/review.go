@@ -106,21 +106,17 @@ func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*output[
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	return s.itemsPage(ctx, a)
+	return s.itemsPage(a), nil
 }
 
-func (s *server) itemsPage(ctx context.Context, a *ledger.RecordEvents) (*output[client.ReviewPage], error) {
-	deadlines, err := s.deadlines(ctx, a.Items...)
-	if err != nil {
-		return nil, s.queryProblem(ctx, err)
-	}
+func (s *server) itemsPage(a *ledger.RecordEvents) *output[client.ReviewPage] {
 	page := client.ReviewPage{Items: make([]client.ReviewItem, len(a.Items)), Next: next(a.Next)}
 	missing := s.missingIDs(a.Items...)
 	for i := range a.Items {
 		x := &a.Items[i]
-		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: cmp.Or(missing[i], s.summaryOf(x)), Deadline: deadlines[i]}
+		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: cmp.Or(missing[i], s.summaryOf(x))}
 	}
-	return &output[client.ReviewPage]{page}, nil
+	return &output[client.ReviewPage]{page}
 }
 
 func (s *server) summaryOf(x *ledger.RecordEvent) string {

@@ -82,10 +82,7 @@ func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[
 		}
 	}
 
-	listed, err := s.itemsPage(ctx, &ledger.RecordEvents{Items: found})
-	if err != nil {
-		return nil, err
-	}
+	listed := s.itemsPage(&ledger.RecordEvents{Items: found})
 	return &output[client.ChangedAccounts]{client.ChangedAccounts{Items: listed.Body.Items, Capped: q.Page.Cursor != ""}}, nil
 }
 

@@ -44,25 +44,21 @@ func (s *server) addStanding(ctx context.Context, ask explain.Ledger, first *led
 }
 
 // adviseOnRejection says where a rejected delivery stands, and what to do with its open item.
-func (s *server) adviseOnRejection(ctx context.Context, origin *ledger.Origin, r *ledger.Rejection, out *client.Explanation) error {
+func (s *server) adviseOnRejection(ctx context.Context, origin *ledger.Origin, r *ledger.Rejection, out *client.Explanation) {
 	out.Standing = &client.Standing{Words: explain.AfterRejection(r)}
 	if r.Item != ledger.ActOpen {
-		return nil
+		return
 	}
 	if origin.Ingress != ledger.IngressKafka {
 		out.Place.Advice = "It was imported, so the hub has no file to send. Ask the partner to send it again, or dismiss it if the receiver no longer needs it."
-		return nil
+		return
 	}
 
 	records.EndTurn(ctx)
-	deadlines, err := s.deadlines(ctx, ledger.RecordEvent{Origin: *origin, SeenAt: r.By.At})
-	out.Place.Deadline = deadlines[0]
-
 	const advice = "The partner has its receipt, and may never resend. Once the cause is fixed, send it again with a release. Dismiss it if the receiver no longer needs it."
 	ctx, cancel := context.WithTimeout(records.KeepBatches(ctx), adviceTime)
 	defer cancel()
 	raw := topics.RecordAddress{Topic: origin.Topic.String(), Partition: origin.Partition, Offset: origin.Offset}
 	changes, _ := s.compareWithOriginal(ctx, raw) // an error leaves it unchecked
 	out.Place.Advice = withAccount(advice, advice, changes.Bank)
-	return err
 }

@@ -56,6 +56,9 @@ func (a *app) openActions(ctx context.Context, set *rules.Set) (err error) {
 
 		comparer := &actions.Comparer{Service: a.actions, Store: a.activated.store, Activated: a.rulesToCompareBy, Avro: a.avroAsJSON}
 		a.background(ctx, "item comparer", comparer.Run)
+
+		saver := &actions.Saver{Service: a.actions, Store: a.activated.store}
+		a.background(ctx, "item saver", saver.Run)
 	}
 	return nil
 }

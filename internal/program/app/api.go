@@ -12,6 +12,7 @@ import (
 	"dedupledger/internal/feature/watch/monitor"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
 	"dedupledger/topics"
 )
 
@@ -94,6 +95,7 @@ func (a *app) records(r *topics.Router) api.Records {
 		Client: append(clients.KafkaOptions(c), a.ClientOptions...), Router: r, Principal: clients.Principal(a.Config.Kafka), Timeout: a.Config.HTTP.SearchTimeout,
 		MaxBatchBytes: int(min(2*a.Config.Topics.MaxRecordBytes, math.MaxInt32)), // the largest record plus the rest of its batch
 		Explain:       func(err error) error { return clients.ExplainKafka(c, err) },
+		Saved:         cold.ActionStore{Ledger: a.cold},
 	})
 	a.cleanup.onStop("records", func(context.Context) error { reader.Close(); return nil })
 	return reader

@@ -20,7 +20,7 @@ import (
 )
 
 func (a *app) consoleSources() api.Console {
-	in := &health.Installation{Positions: a.cold.PartitionStates, Invalid: a.mostlyInvalid, Group: a.Config.Kafka.Group, LedgerID: a.cold.ID()}
+	in := &health.Installation{Positions: a.cold.PartitionStates, Invalid: a.ledgerFindings, Group: a.Config.Kafka.Group, LedgerID: a.cold.ID()}
 	in.ItemsToCompare = a.activated.countItems
 	c := api.Console{
 		Totals: a.cold.Totals, Reviews: cold.ReviewStore{Ledger: a.cold}, LoopThreshold: int64(a.Config.Sightings.LoopThreshold), Archived: a.archivedMonths,
@@ -32,13 +32,13 @@ func (a *app) consoleSources() api.Console {
 		},
 	}
 	if len(a.Config.Kafka.Brokers) == 0 {
-		return a.withDeadlines(c, in)
+		return c
 	}
 	if err := a.connectStatus(in); err != nil {
 		a.Log.Warn("the status cannot include Kafka", "error", err)
 	}
 	c.Doctor = doctor.Shared(a.checkInstallation)
-	return a.withDeadlines(c, in)
+	return c
 }
 
 // checkInstallation reads the configuration again, as dedup doctor does. This process may have

@@ -86,7 +86,7 @@ func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.A
 		Limit: a.Config.Kafka.TransactionTimeout, Interval: transactionsInterval, Registry: a.reg, Log: a.Log,
 	}
 	a.background(ctx, "transaction monitor", open.Run)
-	a.watchDeadlines(ctx, kadm.NewClient(cl))
+	a.watchUnsavedItems(ctx)
 	a.background(ctx, "monitor of IDs on two topics", a.watchCrossings)
 }
 

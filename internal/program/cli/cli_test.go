@@ -191,8 +191,9 @@ func TestTopicsEnsure(t *testing.T) {
 	require.Equal(t, exitDone, o.code, o.stderr)
 	var report ensured
 	require.NoError(t, json.Unmarshal([]byte(o.stdout), &report))
-	require.Len(t, report.Created, 5)
+	require.Len(t, report.Created, 6)
 	require.Equal(t, "dedup-operator compact", report.Created[4].Name+" "+report.Created[4].Settings["cleanup.policy"])
+	require.Equal(t, "dedup-operator-items compact", report.Created[5].Name+" "+report.Created[5].Settings["cleanup.policy"])
 	require.Equal(t, "2592000000", report.Created[1].Settings["retention.ms"])
 
 	o = c.run(t, "topics", "ensure")

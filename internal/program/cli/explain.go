@@ -36,9 +36,6 @@ func (e *explanation) words() []string {
 	if e.Place.Advice != "" {
 		all = append(all, "Advice: "+strings.TrimSpace(e.Place.Settled+" "+e.Place.Advice))
 	}
-	if e.Place.Deadline != nil {
-		all = append(all, "Deadline: "+deadlineText(e.Place.Deadline)+". After that, Kafka may delete its payload.")
-	}
 	return all
 }
 

@@ -141,15 +141,15 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 	}
 	s := &summaries{server: server, changes: r.changes, left: lookupTime}
 	list := listing[client.ReviewItem]{
-		fetch: reviewRows, limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "DEADLINE", "SUMMARY", "NAME"},
+		fetch: reviewRows, limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "SUMMARY", "NAME"},
 		row: func(x *client.ReviewItem) []string {
 			state := x.State
 			if x.Outcome == client.OutcomeQueued || x.Outcome == client.OutcomeDelivered || x.Outcome == client.OutcomeObserved {
 				state = x.Outcome
 			}
-			return []string{x.SeenAt.String(), review.Channel(x.Scope, x.Flow), review.ShownPartner(x.Partner), review.Decoded(x.Document), strings.TrimSpace(x.Status + " " + state), x.Place, deadlineText(x.Deadline), s.of(c.Context(), x), x.SourceName}
+			return []string{x.SeenAt.String(), review.Channel(x.Scope, x.Flow), review.ShownPartner(x.Partner), review.Decoded(x.Document), strings.TrimSpace(x.Status + " " + state), x.Place, s.of(c.Context(), x), x.SourceName}
 		},
-		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary deadline.at afterRejection flow sourceName sender feed otherSender",
+		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary afterRejection flow sourceName sender feed otherSender",
 	}
 	if r.all {
 		list.fetch = pagesOf((*client.Client).PartnerMessages)

@@ -71,17 +71,3 @@ func (s *summaries) settled(ctx context.Context, x *client.ReviewItem) string {
 	}
 	return e.Place.Settled
 }
-
-func deadlineText(d *client.Deadline) string {
-	if d == nil {
-		return ""
-	}
-	text := time.Time(d.At).UTC().Format("2006-01-02T15:04Z")
-	if time.Time(d.At).Before(time.Now()) {
-		text += " (passed)"
-	}
-	if d.Assumed {
-		text += " (assumed)"
-	}
-	return text
-}

@@ -151,6 +151,7 @@ func kafkaRetentions(ctx context.Context, cfg *config.Config) string {
 func remainsOf(e *archive.Erasure, retentions string) []string {
 	all := []string{
 		"Kafka records until their retention ends (" + retentions + ")",
+		"the saved records of its review items, until a filter has deleted them and Kafka has compacted the items topic: about a day",
 		fmt.Sprintf("%d audit events with their keys and reasons, also those of rejections, the records of releases and replays, scope names and backups", e.Actions),
 	}
 	switch {

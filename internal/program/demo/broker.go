@@ -87,7 +87,7 @@ func (b *broker) ensure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	const retention = 30 * 24 * time.Hour // a shorter one would make every review item urgent
+	const retention = 30 * 24 * time.Hour
 	_, err = topics.Ensure(ctx, b.admin, topics.Plan{
 		Router: r, Raw: []string{rawTopic}, MaxRecordBytes: 32 << 20, Operator: true,
 		Create: topics.Create{

@@ -1,6 +1,6 @@
 -- Trigger function on dedup_sighting: keeps one row in dedup_waiting for each open review item. That small table
 -- tells dedup_close_items cheaply whether a payload waits for review. An item that is held only because its hash
--- differs also has a row in dedup_comparison. Runs with the owner's privileges.
+-- differs also has a row in dedup_comparison. Each starts in dedup_unsaved. Runs with the owner's privileges.
 -- Only the owner may call it.
 create or replace function dedup_item_changed() returns trigger
 language plpgsql volatile security definer
@@ -26,6 +26,12 @@ begin
     if (old.state, old.reason) is not distinct from (new.state, new.reason) then
         return null;
     end if;
+    if new.state = 'open' then
+        perform dedup_note_unsaved(new, true);
+    else
+        perform dedup_note_unsaved(old, false);
+    end if;
+
     if old.state = 'open' then
         delete from dedup_comparison c
         where (c.topic, c.partition, c."offset", c.seen_at)

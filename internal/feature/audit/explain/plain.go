@@ -145,7 +145,6 @@ func (p *Report) Summary() string {
 // NextStep is what a reviewer should do with an open item. Settled, if set, says why that is to dismiss it.
 type NextStep struct {
 	Settled, Advice string
-	Gone            bool // its payload, so it has no deadline
 }
 
 // ByReason advises from the reason code alone.
@@ -232,9 +231,9 @@ func ByBatch(step NextStep, x *ledger.RecordEvent, intake string) NextStep {
 // ByLoss advises on a duplicate whose payload Kafka has deleted. resend is the address of an equal copy, or "".
 func ByLoss(x *ledger.RecordEvent, resend string) NextStep {
 	if resend != "" {
-		return NextStep{Gone: true, Advice: "Its file is no longer stored, but the same content came again as " + resend + ". A release sends that copy instead. " + ByReason(x).Advice}
+		return NextStep{Advice: "Its file is no longer stored, but the same content came again as " + resend + ". A release sends that copy instead. " + ByReason(x).Advice}
 	}
-	return NextStep{Gone: true, Advice: "Ask the partner to send it again, because its file is no longer stored. Keep this item open, and release it once the resend has arrived."}
+	return NextStep{Advice: "Ask the partner to send it again, because its file is no longer stored. Keep this item open, and release it once the resend has arrived."}
 }
 
 // ByRepair advises on a dead letter whose repaired resend has the given row.

@@ -30,13 +30,16 @@ func (f *partitionInfo) copyOf(rec *kgo.Record) *Record {
 	return &Record{Record: detach(rec), TopicID: f.id, Kind: f.kind}
 }
 
+// kinds classifies topics. No topic of KindNone is read.
+type kinds func(topic string) topics.Kind
+
 // readFromLeader fetches one batch directly from the leader, without a consumer's sessions and
 // buffers.
-func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topics.RecordAddress) (*Record, error) {
+func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topics.RecordAddress, kindOf kinds) (*Record, error) {
 	var last error
 	for range maxAttempts {
 		// Without a turn, so that a Kafka outage forms no queue.
-		f, err := timed(ctx, r.cfg.Timeout, func(ctx context.Context) (partitionInfo, error) { return r.find(ctx, client, p) })
+		f, err := timed(ctx, r.cfg.Timeout, func(ctx context.Context) (partitionInfo, error) { return r.find(ctx, client, p, kindOf) })
 		if err != nil {
 			return nil, err
 		}
@@ -53,8 +56,8 @@ func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topic
 
 // find resolves a topic name or ID. It refuses topics that are not the filter's, so API
 // clients cannot browse the cluster.
-func (r *Reader) find(ctx context.Context, client *kgo.Client, p topics.RecordAddress) (f partitionInfo, err error) {
-	kind := r.cfg.Router.Kind(p.Topic)
+func (r *Reader) find(ctx context.Context, client *kgo.Client, p topics.RecordAddress, kindOf kinds) (f partitionInfo, err error) {
+	kind := kindOf(p.Topic)
 	id, err := uuid.Parse(p.Topic)
 	isID := err == nil && id.String() == p.Topic
 	if kind == topics.KindNone && !isID {
@@ -74,10 +77,10 @@ func (r *Reader) find(ctx context.Context, client *kgo.Client, p topics.RecordAd
 	if len(resp.Topics) != 1 {
 		return f, fmt.Errorf("metadata response has %d topics, expected 1", len(resp.Topics))
 	}
-	return r.parseMetadata(p, &resp.Topics[0])
+	return r.parseMetadata(p, &resp.Topics[0], kindOf)
 }
 
-func (r *Reader) parseMetadata(p topics.RecordAddress, t *kmsg.MetadataResponseTopic) (f partitionInfo, err error) {
+func (r *Reader) parseMetadata(p topics.RecordAddress, t *kmsg.MetadataResponseTopic, kindOf kinds) (f partitionInfo, err error) {
 	switch err := kerr.ErrorForCode(t.ErrorCode); {
 	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.UnknownTopicID), errors.Is(err, kerr.InvalidTopicException):
 		return f, &AbsentError{Place: p, Why: NoTopic}
@@ -90,7 +93,8 @@ func (r *Reader) parseMetadata(p topics.RecordAddress, t *kmsg.MetadataResponseT
 	if t.Topic != nil {
 		f.topic = *t.Topic
 	}
-	if f.kind = r.cfg.Router.Kind(f.topic); f.kind == topics.KindNone {
+	f.kind = kindOf(f.topic)
+	if f.kind == topics.KindNone {
 		return f, &AbsentError{Place: p, Why: NotOurs}
 	}
 	at := slices.IndexFunc(t.Partitions, func(x kmsg.MetadataResponseTopicPartition) bool { return x.Partition == p.Partition })

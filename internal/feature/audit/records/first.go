@@ -24,7 +24,7 @@ func (r *Reader) First(ctx context.Context, p topics.RecordAddress) (Head, error
 	if err != nil {
 		return Head{}, err
 	}
-	f, err := r.find(ctx, client, p)
+	f, err := r.find(ctx, client, p, r.cfg.Router.Kind)
 	if err != nil {
 		return Head{}, err
 	}

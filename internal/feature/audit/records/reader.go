@@ -2,6 +2,7 @@ package records
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -29,6 +30,8 @@ type Config struct {
 	Timeout time.Duration
 	// Explain optionally adds advice to a Kafka client error.
 	Explain func(error) error
+	// Saved, if set, lets the records of review items be read after their topics have deleted them.
+	Saved SavedIndex
 }
 
 // Record is a committed record, copied out of its batch.
@@ -36,7 +39,11 @@ type Record struct {
 	*kgo.Record                // with its leader epoch
 	TopicID     ledger.TopicID // the topic's current ID
 	Kind        topics.Kind
+
+	formerName string // of a saved record whose topic is gone, and is therefore named by its ID
 }
+
+func (r *Record) name() string { return cmp.Or(r.formerName, r.Topic) }
 
 // Origin returns a raw record's ledger origin.
 func (r *Record) Origin() ledger.Origin {
@@ -68,6 +75,9 @@ func New(cfg Config) *Reader {
 	if cfg.MaxBatchBytes <= 0 {
 		cfg.MaxBatchBytes = 64 << 20
 	}
+	if cfg.Saved != nil {
+		cfg.MaxBatchBytes = max(cfg.MaxBatchBytes, 2*SavedBatchBytes)
+	}
 	if cfg.Timeout <= 0 {
 		cfg.Timeout = 5 * time.Second
 	}
@@ -94,7 +104,10 @@ func (r *Reader) Read(ctx context.Context, p topics.RecordAddress) (*Record, err
 	if err != nil {
 		return nil, err
 	}
-	found, err := r.readFromLeader(ctx, client, p)
+	found, err := r.readFromLeader(ctx, client, p, r.cfg.Router.Kind)
+	if absent, is := errors.AsType[*AbsentError](err); is {
+		found, err = r.orSaved(ctx, client, absent)
+	}
 	if err == nil || errors.Is(err, ErrUnavailable) {
 		return found, err
 	}

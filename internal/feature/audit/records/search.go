@@ -36,6 +36,12 @@ type Arrival struct {
 	DecidedAt  time.Time
 	RecordTime time.Time // zero if unknown
 	OwnOutput  bool      // the headers matter too, so no other record with its payload will do
+	// AnyValue lets the arrival's own output do even if it was written without the payload.
+	AnyValue bool
+}
+
+func (a *Arrival) wentToClean() bool {
+	return a.Verdict == ledger.New || a.Reason == ledger.ReasonCorrection
 }
 
 // search is the state of one FindPayload.
@@ -48,9 +54,21 @@ type search struct {
 }
 
 // FindPayload returns an output of the arrivals' tenant whose value has this SHA-256. It looks
-// where the filter put each arrival, in order, within maxSearchBytes and Config.Timeout. The
-// error is ErrNotKept, ErrSearchLimit or a DeniedError, or wraps ErrUnavailable.
+// where the filter put each arrival, in order, within maxSearchBytes and Config.Timeout, and then
+// among the saved records, which may be raw ones. The error is ErrNotKept, ErrSearchLimit or a
+// DeniedError, or wraps ErrUnavailable.
 func (r *Reader) FindPayload(ctx context.Context, sum [32]byte, arrivals []Arrival) (*Record, error) {
+	rec, err := r.searchOutputs(ctx, sum, arrivals)
+	if err == nil || r.cfg.Saved == nil || errors.Is(err, ErrUnavailable) {
+		return rec, err
+	}
+	if saved, err := r.savedPayload(ctx, sum, arrivals); saved != nil || err != nil {
+		return saved, err
+	}
+	return nil, err
+}
+
+func (r *Reader) searchOutputs(ctx context.Context, sum [32]byte, arrivals []Arrival) (*Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.Timeout)
 	defer cancel()
 	client, err := r.open()
@@ -140,7 +158,7 @@ func (s *search) topicsOf(a *Arrival) []string {
 	}
 	own := route.Duplicates(a.Scope)
 	switch {
-	case a.Verdict == ledger.New, a.Reason == ledger.ReasonCorrection:
+	case a.wentToClean():
 		own = route.Clean
 	case a.Verdict == ledger.Invalid:
 		own = route.DeadLetter(a.Scope)

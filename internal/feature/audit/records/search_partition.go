@@ -48,7 +48,7 @@ type partitionSearch struct {
 // inPartition starts at the record's timestamp, which its output keeps. That fails if the
 // timestamp is unknown or the senders' clocks disagree, so a thorough search then bisects.
 func (s *search) inPartition(ctx context.Context, a *Arrival, t *kmsg.MetadataResponseTopic, n int32, thorough bool) (*Record, error) {
-	info, err := s.parseMetadata(topics.RecordAddress{Topic: *t.Topic, Partition: n}, t)
+	info, err := s.parseMetadata(topics.RecordAddress{Topic: *t.Topic, Partition: n}, t, s.cfg.Router.Kind)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func (p *partitionSearch) readBatches(ctx context.Context, from int64) (read fet
 			continue
 		}
 		same := p.isWanted(&out)
-		if same && !out.Reference && sha256.Sum256(rec.Value) == p.sum {
+		if same && (p.want.AnyValue || !out.Reference && sha256.Sum256(rec.Value) == p.sum) {
 			p.found = p.info.copyOf(rec)
 			keptIn(ctx).keep(keptBatch{p.info.topic, p.info, recs[i:]})
 			return read, nil

@@ -20,7 +20,7 @@ const (
 	leaseIntervals = 3      // polling intervals that a lease lasts
 	maxLoopLine    = 20     // loops logged individually per check
 	maxLoops       = 1000   // flows of dedup_retry_loop_keys
-	maxQueues      = 50_000 // series of dedup_open_items and of its deadlines
+	maxQueues      = 50_000 // series of dedup_open_items
 	otherLabel     = "other"
 )
 

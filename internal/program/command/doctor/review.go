@@ -5,52 +5,38 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
-	"dedupledger/internal/feature/actions/deadline"
+	"dedupledger/internal/core/review/opencache"
+	"dedupledger/internal/core/state"
 )
 
 const areaReview = "review"
 
+const openItemsSQL = `
+select count(*), coalesce(min(at), now()), (` + state.UnsavedItemsSQL + `)
+from (select s.seen_at from dedup_sighting s where s.state = 'open'
+      union all
+      select (d.doc->>'at')::timestamptz from dedup_decision d where d.item_state = 'open') i (at)`
+
 func (p *checker) checkReview(ctx context.Context) {
-	p.add(OpenItems(ctx, &deadline.Calculator{
-		Config: p.Config, Router: p.router, Kafka: p.adm,
-		ReadOnly: func(ctx context.Context, do func(context.Context, pgx.Tx) error) error {
-			return pgx.BeginTxFunc(ctx, p.conn, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error { return do(ctx, tx) })
-		},
-	}))
+	p.add(OpenItems(ctx, p.conn, p.router.Items()))
 }
 
-// OpenItems reports the review queue unless it is empty. Open items are routine, so it warns only
-// of a deadline that is near or has passed.
-func OpenItems(ctx context.Context, c *deadline.Calculator) (fs Findings) {
-	now := time.Now()
-	s, err := c.Summarize(ctx, now)
+// OpenItems reports the review queue unless it is empty. Open items are routine, so it warns only of those
+// that are overdue for the items topic.
+func OpenItems(ctx context.Context, db opencache.Querier, itemsTopic string) (fs Findings) {
+	var open, unsaved int
+	var oldest time.Time
+	err := db.QueryRow(ctx, openItemsSQL).Scan(&open, &oldest, &unsaved)
+	text := fmt.Sprintf("%s, the oldest for %s", counted(open, "open item"), days(max(0, time.Since(oldest))))
+
 	switch {
 	case err != nil:
 		fs.add(Warn, areaReview, "", "%s", oneLine(err))
-	case s.Overdue > 0:
-		fs.add(Warn, areaReview, "decide them now with dedup review or the console; if a payload is gone, ask the partner to resend it", "%s", describeQueue(s, now))
-	case !s.Next.IsZero() && s.Next.Sub(now) < deadline.Soon:
-		fs.add(Warn, areaReview, "decide them with dedup review or the console", "%s", describeQueue(s, now))
-	case s.Open > 0:
-		fs.add(OK, areaReview, "", "%s", describeQueue(s, now))
+	case unsaved > 0:
+		fs.add(Warn, areaReview, "dedup topics ensure, then start a filter that may read and write "+itemsTopic+"; its log says what fails",
+			"%s; %d not saved yet, so retention can delete the payload", text, unsaved)
+	case open > 0:
+		fs.add(OK, areaReview, "", "%s", text)
 	}
 	return fs
-}
-
-func describeQueue(s *deadline.Summary, now time.Time) string {
-	text := fmt.Sprintf("%s, the oldest for %s", counted(s.Open, "open item"), days(max(0, now.Sub(s.Oldest))))
-	if s.MoreOverdue {
-		text += fmt.Sprintf("; at least %d past the deadline, so Kafka may have deleted the payload", s.Overdue)
-	} else if s.Overdue > 0 {
-		text += fmt.Sprintf("; %d past the deadline, so Kafka may have deleted the payload", s.Overdue)
-	}
-	if !s.Next.IsZero() {
-		text += fmt.Sprintf("; the next deadline is %s, in %s", s.Next.UTC().Format("2006-01-02 15:04 UTC"), days(s.Next.Sub(now)))
-	}
-	if s.Assumed {
-		text += " (assuming the retention of topics.create, because a topic's own cannot be read)"
-	}
-	return text
 }

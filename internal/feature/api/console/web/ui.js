@@ -1,5 +1,5 @@
 import { fill, formValues, h, icon } from "./dom.js";
-import { counted, decoded, HOUR, idOf, senderOf, timestamp } from "./format.js";
+import { decoded, idOf, senderOf, timestamp } from "./format.js";
 import { go, here, openFile, url } from "./navigation.js";
 import { tenantPicker } from "./suggest.js";
 
@@ -62,17 +62,6 @@ export const evidenceLink = (message) => h("a", { href: url("/v1/evidence", mess
 
 /** @param {string} at */
 export const time = (at) => h("time", { dateTime: at, title: new Date(at).toString() }, timestamp(at));
-
-/** How long an item can still be sent. @param {Api["Deadline"]} d */
-export function timeLeft(d) {
-  const hours = (Date.parse(d.at) - Date.now()) / HOUR;
-  const left = hours < 48 ? counted(Math.floor(hours), "hour") : counted(Math.floor(hours / 24), "day");
-  const text = hours < 0 ? "deadline passed: the file may be gone" : `${left} left`;
-  return h("small", { className: hours < 7 * 24 ? "warn" : "", title: `Until ${timestamp(d.at)}` }, text, d.assumed && " (assumed)");
-}
-
-/** Until when an item can be sent. @param {Api["Deadline"] | undefined} d */
-export const deadline = (d) => d && [time(d.at), timeLeft(d)];
 
 /** The record's timestamp. Older rows, imports and API calls have none. @param {string | undefined} at */
 export const received = (at) => (at ? time(at) : h("span", "muted", "unknown"));

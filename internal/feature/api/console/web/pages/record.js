@@ -3,14 +3,14 @@ import { archiveNotices, purgeNotice } from "../archive.js";
 import { readsPayloads } from "../change.js";
 import { diff } from "../diff.js";
 import { fill, h } from "../dom.js";
-import { atLeast, isCutOff, isOtherDocument, isUnsent, messageName, number, repeatsRejected, scopeName } from "../format.js";
+import { atLeast, isOtherDocument, isUnsent, messageName, number, repeatsRejected, scopeName } from "../format.js";
 import { poll } from "../live.js";
 import { currentQuery, refresh, remember, replace, url } from "../navigation.js";
 import { operationButtons } from "../operations.js";
 import { contextOf, filterOf, itemUrl, loadQueue, positionOf, rowCount } from "../queue.js";
 import { itemOf, rejectButton } from "../rejections.js";
 import { hasOwnID, isChangedCopy, remedyLink } from "../retries.js";
-import { badge, button, card, code, deadline, empty, evidenceLink, facts, failure, heading, later, lead, link, notice, shortcut, sourceName, technical, timeFacts } from "../ui.js";
+import { badge, button, card, code, empty, evidenceLink, facts, failure, heading, later, lead, link, notice, shortcut, sourceName, technical, timeFacts } from "../ui.js";
 
 const SECONDS = 10;
 const titles = { NEW: "First copy", SEEN: "Identical resend", DRIFT: "Changed resend", INVALID: "Dead letter" };
@@ -84,12 +84,11 @@ function titleOf(r) {
 }
 
 /** @param {Api["PlaceExplained"]} r */
-function advice({ advice: text, settled, status, reason, deadline: until, sighting }) {
+function advice({ advice: text, settled, status, sighting }) {
   if (!text) return null;
   const mayBeRetry = status === "DRIFT" && !settled && sighting && isChangedCopy(sighting) && hasOwnID(sighting);
   const remedy = mayBeRetry && remedyLink(`${sighting.scope.split(":")[0]}:${sighting.flow}`);
-  const due = !settled && !isCutOff({ reason }) && !isUnsent({ reason }) && until && h("div", {}, status === "INVALID" ? "Redrive by " : "Release by ", deadline(until));
-  const box = notice(settled ? "ok" : "info", h("p", {}, h("strong", {}, "Advice: "), text, settled && ` ${settled}`, remedy), due);
+  const box = notice(settled ? "ok" : "info", h("p", {}, h("strong", {}, "Advice: "), text, settled && ` ${settled}`, remedy));
   box.classList.add("advice");
   return box;
 }

@@ -9,7 +9,7 @@ import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, operate, redriveAll, selectionOf } from "../operations.js";
 import { filterOf, itemUrl, loadAll, loadQueue, rowCount, rowsOf } from "../queue.js";
 import { listing } from "../table.js";
-import { button, card, code, copyLink, empty, failure, fileName, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time, timeLeft } from "../ui.js";
+import { button, card, code, copyLink, empty, failure, fileName, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time } from "../ui.js";
 import { worklist } from "../worklist.js";
 import { record } from "./record.js";
 
@@ -78,7 +78,7 @@ function items({ me, query }) {
     { name: "Document", head: hub.documents ? "Document" : "ID", value: (s) => decoded(s.document), cell: (s) => copyLink(itemUrl(query, s.place, rows.indexOf(s)), s) },
     { name: "Partner", head: hub.senders ? "Partner" : "Scope", value: (s) => partnerName(s.partner), cell: partnerCell },
     { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [suspect.has(s.place) && !readsPayloads(me) && h("span", "badge FAIL", "Bank account changed"), changeOf(me, s), feedTools(me, s), s.afterRejection && !s.rejection && h("small", "warn", `Rejected before: ${s.afterRejection}`), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && !s.copies && h("small", {}, code(s.reason))] },
-    { name: "Received", kind: "time", value: (s) => s.recordTime, cell: (s) => [time(s.recordTime ?? s.seenAt), s.deadline && timeLeft(s.deadline), s.deadline && (s.copies ?? 1) > 1 && h("small", {}, "for the newest file")] },
+    { name: "Received", kind: "time", value: (s) => s.recordTime, cell: (s) => time(s.recordTime ?? s.seenAt) },
     { name: "Processed", kind: "csv", value: (s) => s.seenAt },
     { name: "Tenant", kind: "csv", value: (s) => s.scope.split(":")[0] },
     { name: "Flow", kind: "csv", value: (s) => s.flow },
@@ -86,7 +86,6 @@ function items({ me, query }) {
     { name: "Reason", kind: "csv", value: (s) => s.reason },
     { name: "Record", kind: "csv", value: (s) => s.place },
     { name: "Source", kind: "csv", value: (s) => s.sourceService },
-    { name: "Deadline", kind: "csv", value: (s) => s.deadline?.at },
     { name: "Name", kind: "csv", value: (s) => s.sourceName },
     { name: "Feed", kind: "csv", value: (s) => s.feed },
     { name: "Files", kind: "csv", value: (s) => s.copies ?? 1 },

@@ -5,44 +5,36 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/jackc/pgx/v5"
 
 	"dedupledger/client"
 	"dedupledger/internal/core/review"
-	"dedupledger/internal/feature/actions/deadline"
-	"dedupledger/internal/feature/api"
-	"dedupledger/internal/feature/watch/health"
 	"dedupledger/internal/feature/watch/monitor"
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
 )
 
-const deadlinesInterval = 30 * time.Second
+const unsavedInterval = 30 * time.Second
 
-func (a *app) deadlines(kafka *kadm.Client) *deadline.Calculator {
-	return &deadline.Calculator{Config: a.Config, Router: a.evaluator.Router, Kafka: kafka, ReadOnly: a.cold.ReadOnly}
+func (a *app) watchUnsavedItems(ctx context.Context) {
+	count := cold.ActionStore{Ledger: a.cold}.CountUnsavedItems
+	a.background(ctx, "monitor of unsaved items", monitor.UnsavedItems(count, unsavedInterval, a.reg))
 }
 
-// watchDeadlines is for filters: the Kafka user of `dedup serve` need not be able to read retentions.
-func (a *app) watchDeadlines(ctx context.Context, kafka *kadm.Client) {
-	a.background(ctx, "deadline monitor", monitor.Deadlines(a.deadlines(kafka), deadlinesInterval, a.reg))
-}
-
-// withDeadlines adds the deadlines of review items to the API and to the status.
-func (a *app) withDeadlines(c api.Console, in *health.Installation) api.Console {
-	deadlines, invalid := a.deadlines(in.Kafka), in.Invalid
-	c.Deadlines = deadlines.Of
-	in.Invalid = func(ctx context.Context) ([]client.Finding, error) {
-		all, err := invalid(ctx)
-		if err != nil {
-			return nil, err
-		}
-		for _, f := range doctor.OpenItems(ctx, deadlines) {
+// ledgerFindings are the findings of the status about records and review items.
+func (a *app) ledgerFindings(ctx context.Context) ([]client.Finding, error) {
+	all, err := a.mostlyInvalid(ctx)
+	if err != nil {
+		return nil, err
+	}
+	err = a.cold.ReadOnly(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		for _, f := range doctor.OpenItems(ctx, tx, a.evaluator.Router.Items()) {
 			all = append(all, client.Finding{Level: string(f.Level), Area: "Review", Text: f.Text, Repair: f.Repair})
 		}
-		return append(all, a.recentOutcomes(ctx)...), nil
-	}
-	return c
+		return nil
+	})
+	return append(all, a.recentOutcomes(ctx)...), err
 }
 
 // recentOutcomes is empty without messages. Other findings report a PostgreSQL that does not answer.
