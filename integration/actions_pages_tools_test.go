@@ -27,7 +27,7 @@ func TestPagesSayWhatHappened(t *testing.T) {
 	checks, err := o.f.post(t.Context(), "/v1/doctor", "", nil)
 	require.NoError(t, err)
 	require.Contains(t, fmt.Sprint(checks.body), "is active")
-	require.NotContains(t, fmt.Sprint(checks.body), rollout.LackingRepair)
+	require.NotContains(t, fmt.Sprint(checks.body), rollout.UnusedRepair)
 
 	event := message{Key: "acme:events", Value: []byte(`{"specversion":"1.0","type":"placed","source":"shop","id":"evt-1"}`)}
 	event = withHeader(event, "content-type", []byte("application/cloudevents+json"))

@@ -153,8 +153,8 @@ func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
 	return nil
 }
 
-// LackingRepair is the remedy for what Unused reports.
-const LackingRepair = "if this is your newest configuration, run dedup config activate; otherwise replace it with the activated one"
+// UnusedRepair is the remedy for what Unused reports.
+const UnusedRepair = "if this is your newest configuration, run dedup config activate; otherwise replace it with the activated one"
 
 // Unused describes how the active rules, which apply, differ from the configuration, or returns "".
 func (m *KeyRules) Unused(active *ledger.Rules) string {

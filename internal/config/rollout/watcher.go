@@ -141,7 +141,7 @@ func (w *Watcher) switchTo(active *ledger.Rules) (mismatch string) {
 		unused = w.Rules.Unused(active)
 	}
 	if unused != "" {
-		w.Log.Warn(unused, "fix", LackingRepair, "fingerprint", is)
+		w.Log.Warn(unused, "fix", UnusedRepair, "fingerprint", is)
 	}
 
 	switch {

@@ -55,7 +55,7 @@ func UseActiveRules(ctx context.Context, cfg *config.Config, set *rules.Set) (wa
 	case ours.Adds(&active, usage):
 		warning = "the configured key rules are not the active ones yet; the first filter with them activates them, and so does dedup config activate"
 	case warning == "" && unused != "":
-		warning = unused + "; " + rollout.LackingRepair
+		warning = unused + "; " + rollout.UnusedRepair
 	}
 	return warning, ours.Preview(&active, usage)
 }

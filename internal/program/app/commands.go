@@ -162,7 +162,7 @@ func withImportGuard[T any](
 		return nil, ExplainPostgres(cfg.Postgres, err)
 	}
 	if unused := guard.Unused(); unused != "" {
-		log.Warn(unused, "fix", rollout.LackingRepair)
+		log.Warn(unused, "fix", rollout.UnusedRepair)
 	}
 	return do(l, set, guard)
 }

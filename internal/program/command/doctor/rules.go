@@ -42,7 +42,7 @@ func (r *Rules) Judge() (fs Findings) {
 	case r.Refused != "":
 		fs.add(Fail, areaRules, "dedup config activate --dry-run, or use the configuration of the active rules", "%s", r.Refused)
 	case r.Unused != "":
-		fs.add(Warn, areaRules, rollout.LackingRepair, "%s", r.Unused)
+		fs.add(Warn, areaRules, rollout.UnusedRepair, "%s", r.Unused)
 	default:
 		fs.add(OK, areaRules, "", "fingerprint %s is active", r.Active)
 	}

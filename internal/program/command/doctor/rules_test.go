@@ -32,7 +32,7 @@ func TestJudgeRules(t *testing.T) {
 		},
 		"not activated": {
 			Rules{Ours: "9c41", Active: "77aa", Unused: "they differ"},
-			Findings{{Warn, areaRules, "they differ", rollout.LackingRepair}},
+			Findings{{Warn, areaRules, "they differ", rollout.UnusedRepair}},
 		},
 		"observing": {
 			Rules{Ours: "9c41", Active: "9c41", Observing: []string{"newco:* (dedup.yaml:7)"}},

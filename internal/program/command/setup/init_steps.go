@@ -303,7 +303,7 @@ func (i *Init) finish(ctx context.Context) error {
 	extended := (i.unsaved == nil || i.Split) && i.addition.changesRules() || i.Split && (i.unsaved != nil || !i.addition.Empty())
 	extended = extended || len(i.starts.waiting)+len(i.starts.ids.Pending) > 0
 	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool {
-		return extended && f.Area == "rules" && (f.Level == doctor.Fail || f.Repair == rollout.LackingRepair)
+		return extended && f.Area == "rules" && (f.Level == doctor.Fail || f.Repair == rollout.UnusedRepair)
 	})
 	if inactive >= 0 {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"
