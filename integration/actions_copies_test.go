@@ -163,9 +163,7 @@ func TestCorrectionIsReviewedWhenHashesAreNotComparable(t *testing.T) {
 	require.Equal(t, "DRIFT hash.edi/1", judged(2))
 	require.Equal(t, "SEEN ", judged(3), "recovery restores the canonical hash")
 
-	o.f.term(t)
-	o.edit(t, "hash: edi", "hash: raw")
-	o.f = o.start(t, 0)
+	o.changeRules(t, "hash: edi", "hash: raw")
 	at := o.feed(t, order("acme:edifact", "kept", 5), order("acme:edifact", "kept", 6))
 	require.Equal(t, []string{"SEEN ", "DRIFT hash.not_comparable"}, []string{judged(4), judged(5)})
 	require.ElementsMatch(t, []string{corrected.String(), at[1].String()}, o.openItems(t))
