@@ -1,11 +1,8 @@
 package config
 
 import (
-	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"dedupledger/internal/base/connect"
@@ -266,25 +263,6 @@ func (c *Config) FastQueue() int {
 // SplitsAnyFlow reports whether a rule lets the split stage cut batches.
 func (c *Config) SplitsAnyFlow() bool {
 	return c.Preset == rules.PresetHub || slices.ContainsFunc(c.Flows, func(r rules.Rule) bool { return r.MessageLevel.Value == rules.LevelMessage })
-}
-
-// Contradictions warns of windows shorter than the raw retention. An outage longer than
-// such a window can let a message through twice.
-func (c *Config) Contradictions(set *rules.Set) (warnings []Warning) {
-	kept := c.Topics.Create.RawRetention
-	for _, r := range set.Rules() {
-		if r.Window.Set && r.Window.Value < kept {
-			warnings = append(warnings, Warning{r.Window.At, fmt.Sprintf("%s: %s is below topics.create.raw_retention (%s)",
-				strings.TrimPrefix(r.Path+".window", "."), setting.FormatDuration(r.Window.Value), setting.FormatDuration(kept))})
-		}
-	}
-	for _, topic := range slices.Sorted(maps.Keys(c.Topics.IDs)) {
-		if e, _ := c.Entry(topic); e.Window > 0 && e.Window < kept && e.WindowClock != rules.ClockRecord {
-			warnings = append(warnings, Warning{c.placeOfIDs(), fmt.Sprintf("%s: the window %s of %s is below topics.create.raw_retention (%s)",
-				idsPath, setting.FormatDuration(e.Window), topic, setting.FormatDuration(kept))})
-		}
-	}
-	return warnings
 }
 
 // Input compiles the settings for reading raw records.

@@ -1,8 +1,6 @@
 package rollout
 
 import (
-	"bytes"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -80,18 +78,6 @@ func TestActivationCountsWhatIsNotFound(t *testing.T) {
 }
 
 // The warning names the window, its line and the retention.
-func TestWindowBelowRawRetention(t *testing.T) {
-	t.Parallel()
-	said := func(text string) string {
-		var log bytes.Buffer
-		c, set, _ := configured(t, text)
-		WarnShortWindow(slog.New(slog.NewTextHandler(&log, nil)), c, set)
-		return log.String()
-	}
-	const flows = "flows:\n  - {match: 'acme:*', window: 5d}\n  - {match: 'acme:as2', key: 'as2:*', window: 36h}\n"
-	require.Regexp(t, `level=WARN msg="the shortest window is below raw retention" window=36h0m0s rule=\S+/dedup.yaml:3 raw_retention=168h0m0s\n$`, said(flows))
-	require.Empty(t, said("topics: {create: {raw_retention: 36h}}\n"+flows))
-}
 
 func TestAdviceDoesNotUndoAnActivation(t *testing.T) {
 	t.Parallel()

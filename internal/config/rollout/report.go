@@ -5,7 +5,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"dedupledger/internal/config"
 	"dedupledger/internal/keys/rules"
 )
 
@@ -52,14 +51,5 @@ func WarnObserving(log *slog.Logger, reg prometheus.Registerer, set *rules.Set) 
 	for _, r := range set.Observing() {
 		log.Warn("observing, not enforcing: duplicates and INVALID records also go to the clean topic, marked by dedup-status",
 			"match", r.Match.Value, "key", r.Key.Value, "rule", r.Mode.At.String())
-	}
-}
-
-// WarnShortWindow warns if a resend can be NEW again while its original is still in
-// the raw topic.
-func WarnShortWindow(log *slog.Logger, c *config.Config, set *rules.Set) {
-	shortest := set.ShortestOnLedgerClock()
-	if r := c.Topics.Create.RawRetention; shortest.Set && shortest.Value < r {
-		log.Warn("the shortest window is below raw retention", "window", shortest.Value, "rule", shortest.At, "raw_retention", r)
 	}
 }

@@ -2,9 +2,7 @@ package rules
 
 import (
 	"fmt"
-	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"dedupledger/internal/base/setting"
@@ -66,28 +64,6 @@ func (s *Set) Purges() bool {
 	return false
 }
 
-// ShortestOnLedgerClock returns the shortest window that may run on the ledger's clock. It is
-// unset if every flow has window_clock: record. Given raw topics, it leaves out the rules that reach none.
-func (s *Set) ShortestOnLedgerClock(raw ...string) (shortest Setting[time.Duration]) {
-	for i := range s.rules {
-		r := &s.rules[i]
-		if len(raw) > 0 && !slices.ContainsFunc(raw, func(topic string) bool { return !s.overrulesWindow(topic, r) }) {
-			continue
-		}
-		isShorter := !shortest.Set || r.Window.Value < shortest.Value
-		if r.Window.Set && isShorter && !s.onRecordClock(r) {
-			shortest = r.Window
-		}
-		if r.Window.Set && r.Match.Value == "*:*" && !r.keyed {
-			break // nothing gets past this rule
-		}
-	}
-	if own := s.shortestOfEntries(); own.Set && (!shortest.Set || own.Value < shortest.Value) {
-		return own
-	}
-	return shortest
-}
-
 // shortestOfEntries leaves out the entries of topics.ids that also set the records' clock.
 func (s *Set) shortestOfEntries() (shortest Setting[time.Duration]) {
 	for _, text := range s.ids {
@@ -98,28 +74,6 @@ func (s *Set) shortestOfEntries() (shortest Setting[time.Duration]) {
 		}
 	}
 	return shortest
-}
-
-// onRecordClock reports whether every flow that r matches surely has window_clock: record.
-func (s *Set) onRecordClock(r *compiled) bool {
-	exact := r.Match.Set && !strings.ContainsAny(r.Match.Value, "*?{")
-	coversAll := func(o *compiled) bool {
-		if o.Match.Value == r.Match.Value || o.Match.Value == "*:*" {
-			return true
-		}
-		return exact && o.match.match(r.Match.Value)
-	}
-
-	for i := range s.rules {
-		switch o := &s.rules[i]; {
-		case !o.WindowClock.Set:
-		case o.WindowClock.Value == ClockLedger && o.match.overlaps(r.match):
-			return false
-		case o.WindowClock.Value == ClockRecord && coversAll(o):
-			return true
-		}
-	}
-	return false
 }
 
 func asPurgeAfter(w setting.Written) (time.Duration, error) {

@@ -23,9 +23,6 @@ func TestWindowClockAndPurgeAfterFollowTheFlow(t *testing.T) {
 		require.Equal(t, want.RecordClock, NewKeyer(s).Key(scope, []byte(aliasedOrder), nil).RecordClock, scope)
 	}
 	require.True(t, s.Purges())
-	mixed := newSet(t, false, "match=acme:reports window=10m", "match=acme:* window_clock=record", "match=*:* window=2h")
-	require.Equal(t, 2*time.Hour, mixed.ShortestOnLedgerClock().Value)
-	require.False(t, newSet(t, true, "match=*:* window_clock=record").ShortestOnLedgerClock().Set)
 	require.False(t, newSet(t, true, "match=*:* purge_after=never").Purges())
 	_, err := New([]Rule{rule(t, 0, "match=*:* window_clock=event")}, true)
 	require.ErrorContains(t, err, "ledger or record")

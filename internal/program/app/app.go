@@ -203,7 +203,6 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 		return nil, err
 	}
 	a.startPurge(ctx, set)
-	rollout.WarnShortWindow(a.Log, a.Config, set)
 	rollout.RegisterWindows(a.reg, set)
 	rollout.WarnObserving(a.Log, a.reg, set)
 	for _, w := range set.Unreachable() {

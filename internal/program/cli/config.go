@@ -61,9 +61,6 @@ func newConfigCheck(p *program) *cobra.Command {
 			for _, w := range set.Unreachable() {
 				p.note("warning: %s", w.Error())
 			}
-			for _, w := range c.Contradictions(set) {
-				p.note("warning: %s", w)
-			}
 
 			found := checked{File: p.file(), Variables: []string{}, Rules: len(c.Flows), Builtin: c.BuiltinRules}
 			found.Topics = c.TopicLines(set)

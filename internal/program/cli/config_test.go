@@ -37,7 +37,7 @@ func TestConfigCheck(t *testing.T) {
 	o.stdout = ok
 	require.Equal(t, outcome{
 		0, "ok: " + file + "; from the environment: DEDUP_LOG_LEVEL; custom rules: 2",
-		"warning: DEDUP_KAFKA_BROKER: ignored: no setting has this name\nwarning: " + file + ":5: flows[0].window: 1d is below topics.create.raw_retention (7d)\n",
+		"warning: DEDUP_KAFKA_BROKER: ignored: no setting has this name\n",
 	}, o)
 
 	others, topicsJSON, _ := strings.Cut(c.run(t, "config", "check", "-o", "json").stdout, `"topics"`)

@@ -101,7 +101,7 @@ func TestJudgeRights(t *testing.T) {
 	requireOne(t, JudgeRights(acl.Member("g")[1:]), "FAIL acl WRITE on transactional id g-* missing", "dedup doctor --acls")
 }
 
-func TestJudgeWindows(t *testing.T) {
+func TestRawRetentions(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	r := topics.Report{Settings: map[string]map[string]string{
@@ -109,10 +109,6 @@ func TestJudgeWindows(t *testing.T) {
 	}}
 	raw := RawRetentions(&r, func(name string) bool { return name == "raw-ingest.as2" })
 	require.Equal(t, map[string]time.Duration{"raw-ingest.as2": 3 * day}, raw)
-	requireOne(t, JudgeWindows(Window{30 * day, "built in"}, raw, day), "ok rules shortest window 30d (built in), not below 3d of raw retention of raw-ingest.as2", "")
-	requireOne(t, JudgeWindows(Window{day, "dedup.yaml:89"}, raw, day),
-		"warn rules shortest window 1d (dedup.yaml:89) is below 3d of raw retention of raw-ingest.as2: a resend that comes after its window is NEW again while its original can still be read", "")
-	requireOne(t, JudgeWindows(Window{day, "dedup.yaml:89"}, nil, day), "ok rules shortest window 1d (dedup.yaml:89), not below 1d of topics.create.raw_retention", "")
 	require.Equal(t, "no limit", days(RawRetentions(&r, func(name string) bool { return name == "raw-ingest.as4" })["raw-ingest.as4"]))
 }
 

@@ -226,10 +226,6 @@ func (p *checker) checkTopics(ctx context.Context) {
 	}
 	p.describeTopics(set)
 	p.add(p.judgeChangelogs(set))
-	if shortest := set.ShortestOnLedgerClock(p.rawTopics()...); shortest.Set {
-		p.add(JudgeWindows(Window{Length: shortest.Value, At: shortest.At.String()},
-			RawRetentions(&report, p.router.IsRaw), c.Topics.Create.RawRetention))
-	}
 	p.add(judgeDiffs(p.needsOf(set), &report, p.router, p.who.Bootstrap))
 }
 

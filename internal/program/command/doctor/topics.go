@@ -65,28 +65,10 @@ func JudgeRights(missing acl.List) (fs Findings) {
 
 const areaRules = "rules"
 
-// Window is the shortest configured deduplication window.
+// Window is a configured deduplication window.
 type Window struct {
 	Length time.Duration
 	At     string // file and line
-}
-
-// JudgeWindows compares w with the longest raw retention, or with fallback if none is
-// known.
-func JudgeWindows(w Window, raw map[string]time.Duration, fallback time.Duration) (fs Findings) {
-	longest, of := fallback, "topics.create.raw_retention"
-	if len(raw) > 0 {
-		longest, of = 0, ""
-	}
-	for topic, r := range raw {
-		if r > longest || r == longest && topic < of {
-			longest, of = r, "raw retention of "+topic
-		}
-	}
-	if w.Length < longest {
-		fs.add(Warn, areaRules, "", "shortest window %s (%s) is below %s of %s: a resend that comes after its window is NEW again while its original can still be read", days(w.Length), w.At, days(longest), of)
-	}
-	return fs.orOK(areaRules, "shortest window %s (%s), not below %s of %s", days(w.Length), w.At, days(longest), of)
 }
 
 // RawRetentions returns the readable retentions of raw topics. Unlimited is the
