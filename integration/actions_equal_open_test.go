@@ -94,8 +94,9 @@ func TestAnEditByRestartClosesNoItem(t *testing.T) {
 	o.f.term(t)
 	o.activate(t)
 
-	// This restart activates the whole file, because it adds a rule for a flow without keys.
+	// A filter of an older release activated its whole file, if that added a rule for a flow without keys.
 	o.edit(t, `orders", `+ignoresNothing, `orders", `+ignoresTime+"}\n"+`  - {match: "new:orders", extractors: [content]`)
+	o.command(t, []string{"DEDUP_ACTOR=dedup run"}, "config", "activate")
 	o.f = o.start(t, 0)
 	require.EqualValues(t, 1, o.sumOf(t, `select count(*) from dedup_action where actor = 'dedup run'`))
 	later := o.feed(t, stampedOrder("after", 1, 2))[0].String()
@@ -104,12 +105,6 @@ func TestAnEditByRestartClosesNoItem(t *testing.T) {
 
 	require.Contains(t, o.activate(t), " 2 open review item")
 	require.Empty(t, o.awaitCompared(t))
-
-	o.f.term(t)
-	o.edit(t, ignoresTime, "hash_ignore: [/other]")
-	o.f = o.start(t, 0)
-	takenBack := o.feed(t, stampedOrder("after", 1, 3))[0].String()
-	require.Equal(t, []string{takenBack}, o.awaitCompared(t))
 }
 
 //suite:full

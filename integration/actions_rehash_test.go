@@ -48,6 +48,7 @@ func TestReleaseComparesPayloadsAfterAChangeOfHash(t *testing.T) {
 			rehash := func(from, to string) {
 				o.f.term(t)
 				o.edit(t, from, to)
+				o.command(t, []string{"DEDUP_ACTOR=dedup run"}, "config", "activate") // closes no item
 				o.f = o.start(t, 0)
 			}
 			rehash(before, "hash: body, hash_ignore: [/sentAt]")
