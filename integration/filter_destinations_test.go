@@ -127,6 +127,24 @@ func TestEachCleanTopicGetsAnIDOnce(t *testing.T) {
 	f.f.term(t)
 }
 
+// After an activation, a delivery also closes the items that earlier rules have given another key.
+//
+//suite:full
+func TestADeliveryClosesNoItemOfAnotherCleanTopic(t *testing.T) {
+	t.Parallel()
+	f := newFanOut(t, newBundle(t, fanOutSetup()), true)
+	f.f = f.start(t, 0)
+	require.Equal(t, "NEW DRIFT DRIFT", f.verdictsOfPlain(t, f.billing, orderOf(1, 5), orderOf(1, 6), orderOf(1, 7)))
+	require.Equal(t, "NEW DRIFT DRIFT", f.verdictsOfPlain(t, f.shipping, orderOf(1, 5), orderOf(1, 6), orderOf(1, 7)))
+	f.changeRules(t, unusedRule, "{match: 'other:other', namespace: other}")
+
+	actDone[client.Reopening](t, f.operated, "reopen", "acme:orders", "hdr:m-1")
+	require.Equal(t, "NEW", f.verdictsOfPlain(t, f.billing, orderOf(1, 6)))
+	require.Equal(t, "NEW", f.verdictsOfPlain(t, f.shipping, orderOf(1, 7)))
+	require.ElementsMatch(t, []string{f.billing + "/0/2", f.shipping + "/0/1"}, f.openItems(t))
+	f.f.term(t)
+}
+
 //suite:full
 func TestARestoreRemembersWhichCleanTopicWasFirst(t *testing.T) {
 	t.Parallel()

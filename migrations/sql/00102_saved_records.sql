@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: a43e168b9aba4a92
+-- functions: d4c1342ee8477d80
 
 -- The open items whose records are not in the items topic yet. Triggers add the rows.
 -- plan: nothing

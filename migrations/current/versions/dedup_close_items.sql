@@ -96,9 +96,10 @@ begin
                or coalesce(s.row_key, s.key) is distinct from coalesce(l.alias_of, l.key))
 
           -- The record must share a key with the item. After a change of key rules it need only be of the same
-          -- flow, unless both keys are the sender's own IDs.
+          -- flow and clean topic, unless both keys are the sender's own IDs.
           and (s.scope = l.scope and l.key = any(string_to_array(concat_ws(' ', s.key, s.row_key, s.aliases), ' '))
                or s.flow = split_part(l.account, ':', 2)
+                  and (s.scope = l.scope or strpos(s.scope || ' ' || l.scope, ':_to.') = 0)
                   and s.seen_at < (select m.rules_at from dedup_meta m)
                   and (s.key = l.key
                        or not array[split_part(s.key, ':', 1),
