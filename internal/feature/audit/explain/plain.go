@@ -135,6 +135,8 @@ func (p *Report) Summary() string {
 			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
 			ledger.ReasonLate:          "A newer version was passed on before this change.",
 			ledger.ReasonAfterWindow:   "This copy was written a whole window later, so it may be a new message.",
+			ledger.ReasonOtherFlow:     "This copy came over another flow, which may lead to another receiver.",
+			ledger.ReasonOtherYear:     "This copy is dated in another year.",
 			ledger.ReasonRepeated:      "This copy repeats an earlier one.",
 			ledger.ReasonSameBody:      "Only this copy's envelope or batch number differs.",
 		}[x.Reason], "This copy's "+contents+" differs.")
