@@ -23,5 +23,5 @@ func TestRunChecksFollowsInit(t *testing.T) {
 	checks, err := f.post(t.Context(), "/v1/doctor", "", nil)
 	require.NoError(t, err)
 	require.Contains(t, fmt.Sprint(checks.body), payments+": ID from /paymentId")
-	require.NotContains(t, fmt.Sprint(checks.body), rollout.LackingRepair)
+	require.NotContains(t, fmt.Sprint(checks.body), rollout.UnusedRepair)
 }
