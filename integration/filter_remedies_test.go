@@ -174,7 +174,7 @@ func remediesOfBuiltInFormats(t *testing.T) []remedy {
 
 func TestEachRemedyHasATest(t *testing.T) {
 	t.Parallel()
-	tested := []string{"Give it an `--id`"} // by killAndResumeAReplay
+	var tested []string
 	for _, r := range remediesOfLimits(t) {
 		tested = append(tested, r.says)
 	}
