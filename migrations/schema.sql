@@ -99,6 +99,7 @@ CREATE TYPE dedup_line AS (
     copy_key       text COLLATE "C",
     dated          text COLLATE "C",
     other_year     text COLLATE "C",
+    other_year_h   bigint,
     peers          text COLLATE "C",
     held_as        text COLLATE "C"
 );

@@ -87,7 +87,13 @@ func (k *chunk) addNeighborFields(c *composites, ref keyRef) {
 	isPrimary := ref.key == 0 && k.keyed(ref.of)
 
 	c.textIf(r.Document.Date != "" && k.keyed(ref.of), r.Document.Date)
-	c.textIf(r.Document.OtherYear != "" && isPrimary, r.Document.OtherYear)
+	hasOtherYear := r.Document.OtherYear != "" && isPrimary
+	var digest int64
+	if hasOtherYear {
+		digest = ledger.Key{Scope: r.Keys[0].Scope, Key: r.Document.OtherYear}.Digest()
+	}
+	c.textIf(hasOtherYear, r.Document.OtherYear)
+	c.int8If(hasOtherYear, digest)
 	c.textIf(r.HasPeers() && isPrimary, r.Document.Peers)
 
 	reason := k.neighbors[ref.of].reason

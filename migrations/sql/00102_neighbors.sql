@@ -23,10 +23,12 @@ from dedup_meta m
 where m.rules @> '[{"set": {"preset": ["hub"]}}]'
   and not jsonb_path_query_array(m.rules, '$[*].set.channels[*]') ? split_part(s.scope, ':', 2);
 
--- As Date, OtherYear and Peers of ledger.Document, and the reason code of a line that has been led to its neighbor.
+-- As Date, OtherYear and Peers of ledger.Document, with the digest of OtherYear in the line's scope.
+-- held_as is the reason code of a line that has been led to its neighbor.
 -- plan: nothing
 alter type dedup_line
     add attribute dated text collate "C",
     add attribute other_year text collate "C",
+    add attribute other_year_h bigint,
     add attribute peers text collate "C",
     add attribute held_as text collate "C";

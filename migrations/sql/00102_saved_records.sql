@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: d4c1342ee8477d80
+-- functions: 2b71704f44c5aac1
 
 -- The open items whose records are not in the items topic yet. Triggers add the rows.
 -- plan: nothing

@@ -27,17 +27,18 @@ declare
     this      dedup_line;
     n         integer;
 begin
-    select array_agg(l.line), array_agg(o.scope), array_agg(k.key), array_agg(dedup_digest(o.scope, k.key)),
+    select array_agg(l.line), array_agg(o.scope), array_agg(k.key),
+           array_agg(case when o.scope = l.scope then k.h else dedup_digest(o.scope, k.key) end),
            greatest(dedup_window_start(min(l.record_time), p_at), v_oldest)
                - make_interval(hours => 1, secs => p_window)
     into v_lines, v_scopes, v_keys, v_digests, v_from
-    from (select (z).line, (z).scope, (z).peers, (z).key, (z).other_year, (z).record_time
+    from (select (z).line, (z).scope, (z).peers, (z).key, (z).h, (z).other_year, (z).other_year_h, (z).record_time
           from (select unnest(p_lines) as z) a
           where coalesce((z).peers, (z).other_year) is not null and (z).held_as is null
             and p_heads[(z).line] is distinct from 0
           offset 0) l,
          unnest(p_own, p_peers, p_other) o (own, peers, scope),
-         lateral (values (l.key), (l.other_year)) k (key)
+         lateral (values (l.key, l.h), (l.other_year, l.other_year_h)) k (key, h)
     where o.own = l.scope and o.peers is not distinct from l.peers
       and k.key is not null and (o.scope, k.key) <> (l.scope, l.key);
     if v_lines is null then
