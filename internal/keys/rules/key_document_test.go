@@ -38,6 +38,8 @@ func overSFTP(s *Set, text, id string) ledger.Keyed {
 	})
 	keyed.Facts = ledger.Facts{}
 	keyed.KeyGlobs = nil
+	keyed.Document.OtherYear = "" // these two say where else to look, and change no key
+	keyed.Document.Peers = ""
 	return keyed
 }
 
