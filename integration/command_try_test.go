@@ -237,9 +237,7 @@ func TestTryAndInitRefuseAChangelogAndAWrongKey(t *testing.T) {
 	bare, kafka := b.withoutConfiguration(), "--kafka="+b.brokers[0]
 	require.NotContains(t, bare.command(t, nil, "try", topic, kafka, "--id=/event"), "refused")
 	for _, key := range []string{"record-key", "/id", "content"} {
-		tried := bare.try(t, nil, "try", topic, kafka, "--id="+key)
-		require.Equal(t, 1, tried.code, key)
-		require.Contains(t, tried.stdout, "is compacted", key)
+		require.Contains(t, bare.command(t, nil, "try", topic, kafka, "--id="+key), "is compacted", key)
 	}
 	said := b.try(t, nil, slices.Concat([]string{"init", topic, "--id=/id", b.ownPattern()}, flags)...)
 	require.Equal(t, 1, said.code, said.stderr)

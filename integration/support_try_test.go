@@ -63,11 +63,7 @@ type tried struct {
 // tryTopic runs `dedup try` with the bundle's configuration.
 func (b *bundle) tryTopic(t *testing.T, topic string, more ...string) (r tried) {
 	t.Helper()
-	said := b.try(t, nil, append([]string{"try", topic, "-o", "json"}, more...)...)
-	if said.code != 0 {
-		require.Contains(t, said.stderr, "would refuse this ID")
-	}
-	require.NoError(t, json.Unmarshal([]byte(said.stdout), &r))
+	require.NoError(t, json.Unmarshal([]byte(b.command(t, nil, append([]string{"try", topic, "-o", "json"}, more...)...)), &r))
 	return r
 }
 

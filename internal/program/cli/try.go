@@ -47,8 +47,7 @@ func newTry(p *program) *cobra.Command {
 		Long: "With files or folders, it lists each resend, each changed document and each unreadable file. That needs\n" +
 			"no service. It uses the rules of `dedup init`, or those of --config. With --id, each line of a\n" +
 			"JSON Lines file is a record. Windows are ignored. If Kafka is configured, write a folder as ./inbox.\n" +
-			"It exits with 1 if a file could not be opened, not if it finds duplicates. On a topic, it also does\n" +
-			"if `dedup init` would refuse the ID of --id.\n\n" +
+			"It exits with 1 if a file could not be opened, not if it finds duplicates.\n\n" +
 			"With a topic, it reads the committed records up to its present end, and counts the verdicts of a filter\n" +
 			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --id it\n" +
 			"uses the configured or built-in rules, and lists the fields and headers that look like IDs. It\n" +
@@ -230,9 +229,6 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 	}
 	if err != nil {
 		return fmt.Errorf("stopped after %d records: %w", report.Records, err)
-	}
-	if len(t.keys) > 0 && report.Check != nil && report.Check.Refusal != nil {
-		return errors.New("`dedup init` would refuse this ID")
 	}
 	return nil
 }
