@@ -79,12 +79,12 @@ func recordBytes(rec *kgo.Record) int {
 	return size
 }
 
+func compareAddresses(a, b topics.RecordAddress) int {
+	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
+}
+
 func (p *itemPage) compareCopies(ctx context.Context, copies []itemCopy) {
-	slices.SortFunc(copies, func(x, y itemCopy) int {
-		a := x.deliveredAt
-		b := y.deliveredAt
-		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
-	})
+	slices.SortFunc(copies, func(a, b itemCopy) int { return compareAddresses(a.deliveredAt, b.deliveredAt) })
 
 	for i := 0; i < len(copies) && ctx.Err() == nil; i++ {
 		equal, err := p.equalsDelivery(ctx, &copies[i])

@@ -24,10 +24,20 @@ type savePage struct {
 	*Saver
 	topic *itemsTopic
 
+	found      []foundItem // whose related records are not read yet
+	foundBytes int
+
 	parts   []*kgo.Record // not written yet
 	bytes   int
 	done    []state.ItemID // need no further try once the parts are written
 	failure error          // of an item that is worth another try
+}
+
+// foundItem is an item with its own record.
+type foundItem struct {
+	*state.UnsavedItem
+	own      *records.Record
+	original topics.RecordAddress // zero if it has none in Kafka
 }
 
 // save returns an error if nothing of the page may count as done.
@@ -49,7 +59,7 @@ func (p *savePage) save(ctx context.Context, items []state.UnsavedItem) error {
 		case notFound && !item.Rejected:
 			missed = append(missed, item)
 		default:
-			if err := p.saveItem(ctx, item, own, err); err != nil {
+			if err := p.collect(ctx, item, own, err); err != nil {
 				return err
 			}
 		}
@@ -58,7 +68,49 @@ func (p *savePage) save(ctx context.Context, items []state.UnsavedItem) error {
 	if err := p.saveMissed(ctx, missed); err != nil {
 		return err
 	}
+	if err := p.saveFound(ctx); err != nil {
+		return err
+	}
 	return p.flush(ctx)
+}
+
+// collect takes the outcome of the search for an item's own record. It returns only an error that ends the page.
+func (p *savePage) collect(ctx context.Context, item *state.UnsavedItem, own *records.Record, err error) error {
+	if err != nil {
+		return p.noteFailure(ctx, item, err)
+	}
+
+	found := foundItem{UnsavedItem: item, own: own}
+	if item.Original != nil {
+		found.original, _ = topics.ParseRecordAddress(item.Original.Raw) // it only decides the order
+	}
+	p.found = append(p.found, found)
+	p.foundBytes += recordBytes(own.Record)
+	if p.foundBytes < maxCopyBytes {
+		return nil
+	}
+	return p.saveFound(ctx)
+}
+
+// saveFound reads the originals in the order of their offsets. In that of the items, each would need a fetch of its own.
+func (p *savePage) saveFound(ctx context.Context) error {
+	found := p.found
+	p.found = nil
+	p.foundBytes = 0
+	slices.SortFunc(found, func(a, b foundItem) int { return compareAddresses(a.original, b.original) })
+
+	for _, item := range found {
+		related, err := p.readRelated(ctx, item.UnsavedItem, item.own)
+		if err == nil {
+			err = p.add(ctx, item.UnsavedItem, item.own, related)
+		} else {
+			err = p.noteFailure(ctx, item.UnsavedItem, err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return context.Cause(ctx)
 }
 
 // readOwn returns the record that a release or redrive of the item starts from.
@@ -115,7 +167,7 @@ func (p *savePage) saveMissed(ctx context.Context, missed []*state.UnsavedItem) 
 		if err == nil {
 			own, err = p.records.Read(ctx, all[i].item.at)
 		}
-		if err := p.saveItem(ctx, item, own, err); err != nil {
+		if err := p.collect(ctx, item, own, err); err != nil {
 			return err
 		}
 	}
@@ -165,19 +217,12 @@ func (p *savePage) awaitTransactions(ctx context.Context, raw string, kind topic
 	return nil
 }
 
-// saveItem takes the outcome of the search for an item's own record. It returns only an error that ends the page.
-func (p *savePage) saveItem(ctx context.Context, item *state.UnsavedItem, own *records.Record, err error) error {
-	var related []*records.Record
-	if err == nil {
-		related, err = p.readRelated(ctx, item, own)
-	}
-
+// noteFailure gives an item up if its record is gone, and otherwise leaves it for another try.
+func (p *savePage) noteFailure(ctx context.Context, item *state.UnsavedItem, err error) error {
 	address := topics.RecordAddress{Topic: item.Topic, Partition: item.Partition, Offset: item.Offset}
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case err == nil:
-		return p.add(ctx, item, own, related)
 	case !isGone(err):
 		p.failure = fmt.Errorf("%s: %w", address, err)
 	default:
