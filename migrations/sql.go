@@ -47,6 +47,9 @@ func sources() ([]Source, error) {
 		if err != nil {
 			return nil, fmt.Errorf("migration %s has no number: %w", e.Name(), err)
 		}
+		if want := int64(len(all) + 1); version != want {
+			return nil, fmt.Errorf("migration %s must have the number %d", e.Name(), want)
+		}
 		text, err := fs.ReadFile(files, path.Join("sql", e.Name()))
 		if err != nil {
 			return nil, fmt.Errorf("reading migration %s: %w", e.Name(), err)
