@@ -103,7 +103,7 @@ func TestAFilteredTopicKeepsItsScopesAndNeighbours(t *testing.T) {
 		{"a", "{id: /id, tenant: none, clean: both}", "join b"},
 		{"b", "{id: /id, tenant: record-key}", "no longer share both"},
 		{"unused", "", ""},
-		{"new", "{id: /id, tenant: none, clean: both}", ""},
+		{"new", "{id: /id, tenant: none, flow: c, clean: both}", ""},
 		{"old", "{id: /id, tenant: none}", ""},
 		{"old", "{id: /id, tenant: record-key}", "scope default:old"},
 		{"raw-ingest.x", "/id", ""},

@@ -110,15 +110,18 @@ func (g *Guard) checkAdded(ctx context.Context, c *config.Config, used *InUse, n
 	return g.decide(slices.Concat(moves, g.sample(ctx, c, changed)))
 }
 
-// changedEntries returns the topics whose entries the active rules lack, or have with other members.
+// changedEntries returns the topics whose entries the active rules lack, or have with another ID, tenant or flow.
 func changedEntries(c *config.Config, active ledger.Rules) []string {
 	stored, _ := rules.ParseKeyRules(active.Text) // the activation reports rules that cannot be read
 	entries := stored.Entries()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Topics.IDs)), func(topic string) bool {
 		ours, _ := c.Entry(topic)
-		return ours.Equal(entries[topic])
+		return sameKeys(ours, entries[topic], topic)
 	})
 }
+
+// sameKeys reports whether two entries give each record of a topic the same scope and key.
+func sameKeys(a, b rules.Entry, topic string) bool { return a.ID.Equal(b.ID) && a.SameScopes(b, topic) }
 
 // sample reads each topic only once in a command.
 func (g *Guard) sample(ctx context.Context, c *config.Config, names []string) (refusals []refusal) {

@@ -11,7 +11,8 @@ import (
 	"dedupledger/topics"
 )
 
-// movesOf finds the changes after which a filtered topic no longer meets its keys.
+// movesOf finds the changes after which a filtered topic no longer meets its keys, and the topics
+// that would continue one without them.
 func movesOf(c *config.Config, used *InUse) (refusals []refusal, err error) {
 	router, err := c.Router()
 	if err != nil {
@@ -40,7 +41,7 @@ func movesOf(c *config.Config, used *InUse) (refusals []refusal, err error) {
 	for _, m := range rollout.MovedOutputs(router, used.Positions) {
 		cleans[m.Topic] = move{was: m.Was, is: m.Is}
 	}
-	return append(refusals, regrouped(cleans)...), nil
+	return slices.Concat(refusals, regrouped(cleans), badRenames(c, stored, cleans)), nil
 }
 
 // scopesUnder says how an entry, or else the stored rules, give a topic's records their scopes.

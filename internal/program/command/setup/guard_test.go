@@ -1,0 +1,80 @@
+package setup
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/config"
+	"dedupledger/topics"
+)
+
+func withEntries(entries map[string]string) *config.Config {
+	c := config.Default()
+	c.Topics.IDs = entries
+	c.Topics.Scopes = map[string]string{"old": topics.TopicScope("old").String()}
+	return c
+}
+
+// guardOf returns a guard for which the records of every topic give the same result.
+func guardOf(t *testing.T, used *InUse, trial Trial, err error) *Guard {
+	t.Helper()
+	return &Guard{
+		ReadLatest: func(context.Context, *config.Config, string) (Trial, error) { return trial, err },
+		ReadInUse:  func(context.Context, *config.Config) (InUse, error) { return *used, nil },
+		Note:       t.Logf,
+	}
+}
+
+func TestARenamedTopicMustShareTheOldKeys(t *testing.T) {
+	t.Parallel()
+	active := map[string]string{
+		"ship": `{id: "/no,record-key", tenant: none}`, "idle": "{id: /id, tenant: none}", "raw-ingest.a": "/id",
+		"b": "{id: /id, tenant: /shop, clean: both}", "c": "{id: /id, tenant: none, clean: both}",
+	}
+	used := inUseBy(t, withEntries(active), "ship", "raw-ingest.a", "b", "c", "old")
+
+	for _, x := range []struct{ topic, entry, says string }{
+		{"v2", `{id: "/no,record-key", tenant: none, flow: ship, window: 1d, clean: clean.ship}`, ""},
+		{"v2", `{id: "/no,record-key", tenant: none, clean: clean.ship}`, "write flow: ship"},
+		{"v2", "{id: /no, tenant: none, flow: ship, clean: clean.ship}", `write id: "/no,record-key"`},
+		{"v2", `{id: "/no,record-key", tenant: /shop, flow: ship, clean: clean.ship}`, "write tenant: none"},
+		{"v2", "{id: /id, tenant: none, clean: clean.a}", "write no tenant and no flow"},
+		{"v2", "{id: /id, tenant: none, flow: c, clean: both}", ""},
+		{"v2", "{id: /no, tenant: none, clean: clean.idle}", ""},
+		{"v2", "{id: /no, tenant: none, flow: old, clean: clean.old}", ""},
+		{"v2", "{id: /no, tenant: none, clean: clean.old}", "write flow: old"},
+		{"idle", "{id: /id, tenant: none, clean: clean.ship}", "flow: ship"},
+	} {
+		c := withEntries(with(active, x.topic, x.entry))
+		guard := guardOf(t, used, Trial{}, nil)
+		err := guard.Check(t.Context(), c)
+		if x.says == "" {
+			require.NoError(t, err, x)
+			continue
+		}
+		require.ErrorIs(t, err, ErrRefused, x)
+		require.ErrorContains(t, err, x.says)
+
+		guard.Accept = []string{x.topic}
+		require.NoError(t, guard.Check(t.Context(), c), x)
+		activated := inUseBy(t, c, "ship", "raw-ingest.a", "b", "c", "old")
+		require.NoError(t, guardOf(t, activated, Trial{}, nil).Check(t.Context(), c), x)
+	}
+}
+
+func TestOnlyAChangeOfKeysIsCheckedAgainstRecords(t *testing.T) {
+	t.Parallel()
+	used := inUseBy(t, withEntries(map[string]string{"a": "{id: /id, tenant: none}"}))
+	for entry, isRead := range map[string]bool{
+		"{id: /id, tenant: none, window: 1d, window_clock: record}": false,
+		"{id: /id, tenant: none, flow: a, clean: other}":            false,
+		"{id: /no, tenant: none}":                                   true,
+		"{id: /id, tenant: /shop}":                                  true,
+		"{id: /id, tenant: none, flow: b}":                          true,
+	} {
+		err := guardOf(t, used, Trial{}, context.DeadlineExceeded).Check(t.Context(), withEntries(map[string]string{"a": entry}))
+		require.Equal(t, isRead, err != nil, entry)
+	}
+}
