@@ -43,6 +43,8 @@ type lifeHub struct {
 	program rig.Program
 	filter  *rig.Process
 	kafka   *kgo.Client
+
+	vanIsSeparate bool // until it joins the channels
 }
 
 // live takes a backup before one round, and restores it after another.
@@ -132,6 +134,8 @@ func (h *lifeHub) config() rig.Config {
 	}
 	if h.round >= h.vanJoins {
 		c.Settings["channels"] = "[as2, sftp, rest, van]"
+	} else if h.vanIsSeparate {
+		c.Settings["separate_flows"] = "['*:van']"
 	}
 	for _, n := range h.tenants {
 		c.Flows += n.rules(h.round)

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/base/wait"
+	"dedupledger/internal/config/rollout"
 )
 
 var days = flag.Int("days", 365, "how many activations BenchmarkAYearOfChanges makes")
@@ -121,7 +122,7 @@ func (y *year) apply(tenant string, c dailyChange, kill bool) {
 		require.NoError(y.tb, y.filters[slot].Kill())
 		y.startFilter(slot)
 		require.NoError(y.tb, y.filters[slot].Ready(y.tb.Context()))
-		require.Contains(y.tb, y.filters[slot].Log(), "outdated")
+		require.Contains(y.tb, y.filters[slot].Log(), rollout.UnusedRepair)
 	}
 
 	resend := expected{heldBack, c.before}
