@@ -28,6 +28,8 @@ func (f *Flow) NeverMade(key string) string {
 		return "under preset: hub an envelope's key holds no invoice, order or other numbered document"
 	case scheme == "hdr":
 		return unless(f.runs(msgkey.Header) || f.Entry == EntryBoth, "the flow has no extractor header")
+	case scheme == msgkey.Headers && f.with.AnyRecordKey && f.runs(msgkey.Header) && len(fields) == 2:
+		return "" // a record key and a dedup-key
 	}
 	extractor := scheme
 	if scheme == "inv" {
@@ -40,9 +42,6 @@ func (f *Flow) NeverMade(key string) string {
 	case strings.Contains(rest, "~"):
 		return "" // a hashed key hides its fields
 	}
-	if f.with.WithRecordKey && (scheme == msgkey.JSON || scheme == msgkey.Headers) {
-		fields = fields[1:]
-	}
 	switch scheme {
 	case msgkey.EDIFACT, msgkey.X12:
 		return f.wrongInterchange(key, scheme, fields[min(3, len(fields)):])
@@ -51,17 +50,36 @@ func (f *Flow) NeverMade(key string) string {
 	case msgkey.UBL, msgkey.CII, "inv", msgkey.FatturaPA, msgkey.KSeF:
 		return f.wrongInvoice(scheme, fields)
 	case msgkey.JSON:
-		return unless(len(fields) == len(f.with.JSONPointers), "the flow's json_pointers make another number of fields")
+		return unless(f.joins(len(fields), f.jsonParts()), "the flow's json_pointers make another number of fields")
 	case msgkey.XML:
 		return unless(len(fields) == 1+len(f.with.XMLPaths), "the flow's xml_paths make another number of fields")
 	case msgkey.Headers:
-		return unless(len(fields) == len(f.with.KeyHeaders), "the flow's key_headers make another number of fields")
+		return unless(f.joins(len(fields), len(f.with.KeyHeaders)), "the flow's key_headers make another number of fields")
 	case msgkey.CXML:
 		return unless(len(fields) >= 3 == f.with.CXMLOrder, "the flow's cxml_order makes other fields")
 	case msgkey.SFTP:
 		return unless(len(fields) > 2 || f.with.FilePattern != "", "the flow has no file_pattern, so its keys end with the content's hash")
 	}
 	return ""
+}
+
+// joins reports whether a key can have that many fields, if its ID has that many parts beside the record key.
+func (f *Flow) joins(fields, parts int) bool {
+	switch {
+	case f.with.AnyRecordKey: // a null record key adds nothing
+		return fields == parts || fields == parts+1
+	case f.with.WithRecordKey:
+		return fields == parts+1
+	default:
+		return fields == parts
+	}
+}
+
+func (f *Flow) jsonParts() int {
+	if f.with.JSONWithHeaders {
+		return len(f.with.JSONPointers) + len(f.with.KeyHeaders)
+	}
+	return len(f.with.JSONPointers)
 }
 
 func unless(fits bool, why string) string {

@@ -87,3 +87,25 @@ func TestAChangeIsKnownByItsGTID(t *testing.T) {
 	}
 	require.Equal(t, "NEW NEW NEW SEEN SEEN SEEN SEEN NEW SEEN NEW", strings.Join(verdicts, " "))
 }
+
+func TestTheKeysOfAMixedIDFitItsFlow(t *testing.T) {
+	t.Parallel()
+	for _, id := range []string{
+		"/id,record-key", "/id,header:a", "/id,/no,header:a,header:b,record-key", "header:a,record-key", "header:a,header:b,record-key",
+		"dedup-key,record-key", "dedup-key or /id,record-key", "dedup-key or header:a,header:b,record-key", "content,record-key",
+	} {
+		set := listedSet(t, fmt.Sprintf("{id: %q, tenant: none}", id))
+		flow, _ := set.FlowOn("orders", "default:orders")
+		headers := []kgo.RecordHeader{{Key: "a", Value: []byte("x")}, {Key: "b", Value: []byte("y")}, {Key: "dedup-key", Value: []byte("m-1")}}
+
+		for _, rec := range []*kgo.Record{{Headers: headers}, {Key: []byte("cust-4"), Headers: headers}} {
+			rec.Value = []byte(`{"id":"O-4","no":1}`)
+			key := keyRecord(set, rec).Key.Key
+			require.NotEmpty(t, key, id)
+			require.Empty(t, flow.NeverMade(key), "%s: %s", id, key)
+			require.True(t, strings.HasPrefix(key, "hdr:") || msgkey.Extractable(key), key)
+		}
+		require.NotEmpty(t, flow.NeverMade("json:1/2/3/4/5/6"), id)
+		require.NotEmpty(t, flow.NeverMade("headers:1/2/3/4"), id)
+	}
+}
