@@ -333,6 +333,12 @@ func (a *Activation) printSameKeys(w io.Writer) error {
 	return t.Flush()
 }
 
+// changesOnlyEntries reports whether the rules differ only in topics.ids, and every live key stays.
+func (a *Activation) changesOnlyEntries() bool {
+	isOther := func(difference string) bool { return !strings.HasPrefix(difference, "topics.ids: ") }
+	return len(a.Differences) > 0 && len(a.Groups) == 0 && !slices.ContainsFunc(a.Differences, isOther)
+}
+
 func (a *Activation) printLookup(w io.Writer) {
 	if a.KeyVersion != 0 {
 		_, _ = fmt.Fprintf(w, "Key version %d replaces version %d.\n", a.KeyVersion, a.WasKeyVersion)
@@ -348,7 +354,7 @@ func (a *Activation) printLookup(w io.Writer) {
 	if a.formats != "" {
 		_, _ = fmt.Fprintln(w, a.formats)
 	}
-	if a.onlyIDs {
+	if a.onlyIDs || a.changesOnlyEntries() {
 		a.printIDs(w)
 	} else if a.Replaced > 0 && a.movesPreset {
 		_, _ = fmt.Fprintf(w, "Until %s, old keys still count: resends are held, versions join their documents, and a reused control number goes to review.\n"+

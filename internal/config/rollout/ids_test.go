@@ -259,3 +259,14 @@ func TestARestoredLedgerKeepsReplacedRulesForTheLongestWindow(t *testing.T) {
 		require.WithinDuration(t, l.now.Add(longest+clockMargin), a.PreviousUntil, time.Second)
 	}
 }
+
+func TestAChangedWindowSaysNothingOfOldKeys(t *testing.T) {
+	t.Parallel()
+	l, _ := runningForA(t, withIDs("", "shop: /a"))
+	l.mustActivate(t, withIDs("", "shop: /b"))
+
+	a, err := l.activate(t, withIDs("", "shop: {id: /b, window: 9d}"), false)
+	require.NoError(t, err)
+	require.Positive(t, a.Replaced)
+	require.NotRegexp(t, "old keys|wrong-keys", printed(t, a))
+}
