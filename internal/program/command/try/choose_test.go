@@ -192,3 +192,21 @@ func TestAnAdvisedIDDeliversEachDrawnEventOnce(t *testing.T) {
 	t.Logf("advised %d of %d", advised, topics)
 	require.Greater(t, advised, topics/2)
 }
+
+func TestACountNamesTheTenantThatGivesIt(t *testing.T) {
+	t.Parallel()
+	inHeader := withRetries(func(event, attempt int) []placed {
+		return []placed{at("header:tenant-id", event%2), at("/bookingId", event/2), at("/delivery_id", attempt)}
+	})
+	said := text(t, suggested(t, inHeader))
+	require.Contains(t, said, "--id /bookingId --tenant header:tenant-id would deliver 30")
+	require.Regexp(t, "look like IDs.*--tenant header:tenant-id", said)
+
+	newKeys := withRetries(func(event, attempt int) []placed {
+		return []placed{at("/bookingId", event), at("/delivery_id", attempt)}
+	})
+	for n, rec := range newKeys {
+		rec.Key = fmt.Append(nil, n)
+	}
+	require.Contains(t, text(t, suggested(t, newKeys)), "--id /bookingId --tenant none would deliver 30")
+}

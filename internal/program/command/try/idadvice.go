@@ -9,6 +9,7 @@ import (
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // adviseOnID lists the fields that look like IDs, and says which of them the sample supports.
@@ -24,10 +25,14 @@ func (t *trial) adviseOnID(r *Report) {
 	if len(t.unread.records) > 0 && slices.ContainsFunc(t.unread.candidates(), t.unread.isWorthListing) {
 		s = t.unread
 	}
+	if allUnread && s.tenant == "" && !s.keyIsScope && s.countsDifferFrom(t.byKey) {
+		s.tenant = string(topics.TenantNone) // otherwise the record key would join the ID
+	}
 	mostlyInvalid := 2*t.judges[0].tally.verdicts[ledger.Invalid] > t.records
 	suggests := t.o.Against == nil && (t.o.Suggest || mostlyInvalid)
 	if suggests {
 		r.Sampled = len(s.records)
+		r.SampledTenant = s.tenant
 	}
 
 	if r.adviseOnChanges(t.sample, t.keyedByChange) {
@@ -39,6 +44,25 @@ func (t *trial) adviseOnID(r *Report) {
 	if suggests {
 		t.suggest(r, s)
 	}
+}
+
+// countsDifferFrom reports whether a likely ID has another number of values in another sample of the same records.
+func (s *sample) countsDifferFrom(other *sample) bool {
+	return slices.ContainsFunc(rivalsAmong(s.candidates()), func(c candidate) bool {
+		f := other.fields[c.id]
+		return f != nil && len(f.firsts) != len(c.firsts)
+	})
+}
+
+// flagsFor returns the flags under which `dedup try` counts a field's values as the sample does.
+func (s *sample) flagsFor(id string) string {
+	if s.tenant == "" {
+		return "--id " + setup.ShellWord(id)
+	}
+	if s.keyIsTenant {
+		id += "," + rules.IDRecordKey
+	}
+	return "--id " + setup.ShellWord(id) + " --tenant " + setup.ShellWord(s.tenant)
 }
 
 func (s *sample) decides() bool {
@@ -123,8 +147,8 @@ func (s *sample) whyUndecided(rivals []candidate) string {
 	case s.isSubject(best):
 		lines = append(lines, best.id+" seems to name what an event is about, so a later event may repeat it.")
 	case best.hasRepeats():
-		lines = append(lines, fmt.Sprintf("--id %s would deliver %d of %d records, and the others may be events of their own.",
-			setup.ShellWord(best.id), len(best.firsts), best.present))
+		lines = append(lines, fmt.Sprintf("%s would deliver %d of %d records, and the others may be events of their own.",
+			s.flagsFor(best.id), len(best.firsts), best.present))
 	default:
 		lines = append(lines, fmt.Sprintf("%s never repeats, so it may be new in each attempt.", best.id))
 	}
@@ -133,8 +157,8 @@ func (s *sample) whyUndecided(rivals []candidate) string {
 
 // contrast says what two candidates would deliver, and names a pair of records on which they disagree.
 func (s *sample) contrast(a, b *field) []string {
-	delivered := fmt.Sprintf("--id %s would deliver %d of %d records, and --id %s would deliver %d.",
-		setup.ShellWord(a.id), len(a.firsts), len(s.records), setup.ShellWord(b.id), len(b.firsts))
+	delivered := fmt.Sprintf("%s would deliver %d of %d records, and %s would deliver %d.",
+		s.flagsFor(a.id), len(a.firsts), len(s.records), s.flagsFor(b.id), len(b.firsts))
 	if len(a.firsts) > len(b.firsts) {
 		a, b = b, a
 	}

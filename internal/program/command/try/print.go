@@ -136,7 +136,11 @@ func secondsText(seconds float64) string {
 func (r *Report) printSuggestions(t table.Table) {
 	switch {
 	case len(r.Suggestions) > 0:
-		line(t, "\nFields that look like IDs, in %d records", r.Sampled)
+		under := ""
+		if r.SampledTenant != "" {
+			under = ", counted with --tenant " + setup.ShellWord(r.SampledTenant)
+		}
+		line(t, "\nFields that look like IDs, in %d records%s", r.Sampled, under)
 		t.Row("  option", "present", "distinct", "repeated with other bytes")
 	case r.Sampled > 0 && 2*r.Verdicts.Invalid > r.Records && r.Reasons[0].Code != topics.CodeAvroNoRegistry:
 		line(t, "\nNo field, header or record key looks like an ID. --id content finds exact copies.")

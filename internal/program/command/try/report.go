@@ -25,6 +25,8 @@ type Report struct {
 
 	Sampled     int          `json:"sampled,omitempty"` // records behind Suggestions
 	Suggestions []Suggestion `json:"suggestions,omitempty"`
+	// SampledTenant is the argument of --tenant that gives the counts of the Suggestions, if they need one.
+	SampledTenant string `json:"sampledTenant,omitempty"`
 	// Findings say in which fields the copies of a key, or the repeats of a suggestion, differ.
 	Findings []string `json:"findings,omitempty"`
 	// Undecided says in a few lines why none of the Suggestions is the UnreadID.

@@ -37,6 +37,7 @@ type sample struct {
 	keyIsTenant bool              // each record key is a scope of its own
 	namesScopes bool              // a record has a valid one, which record-key would replace by a fixed one
 	fields      map[string]*field // by the argument of --id
+	tenant      string            // the argument of --tenant that gives the counts of the fields, or ""
 	changes     changeStream
 	kinds       map[string]changed.Kind // of the paths in the values; nil until digest has run
 }
@@ -107,6 +108,7 @@ func (s *sample) add(rec *kgo.Record, scope string, document []byte) {
 	s.eachField(rec, document, func(id, value string) {
 		if idcheck.NamesTenant(id) {
 			this.scope += " " + value
+			s.noteTenant(id)
 		} else {
 			candidates = append(candidates, [2]string{id, value})
 		}
@@ -118,6 +120,13 @@ func (s *sample) add(rec *kgo.Record, scope string, document []byte) {
 	s.scopes[this.scope] = true
 	for _, c := range candidates {
 		s.note(c[0], c[1])
+	}
+}
+
+// noteTenant keeps the first of such fields by name, as the check of an entry does.
+func (s *sample) noteTenant(field string) {
+	if s.tenant == "" || field < s.tenant {
+		s.tenant = field
 	}
 }
 
