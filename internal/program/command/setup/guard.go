@@ -25,6 +25,7 @@ type Trial struct {
 	Findings  []string       // the fields in which copies differ
 	UnreadID  string         // the --id for records in which the rules find no ID
 	Undecided string         // describes the candidates, if the records do not decide between them
+	Missing   bool           // the topic does not exist
 	Unread    error          // why ReadAll has no result
 }
 
@@ -91,7 +92,11 @@ func (g *Guard) Check(ctx context.Context, c *config.Config) error {
 	if err != nil {
 		return err
 	}
-	return g.decide(slices.Concat(moves, g.sample(ctx, c, changedEntries(c, used.Rules))))
+	refusals, missing := g.sample(ctx, c, changedEntries(c, used.Rules))
+	for _, topic := range missing {
+		g.Note("warning: %s does not exist, so its ID was not checked; check its spelling", topic)
+	}
+	return g.decide(slices.Concat(moves, refusals))
 }
 
 // checkAdded is Check for a command that activates only added topics. Without active rules nothing
@@ -107,7 +112,8 @@ func (g *Guard) checkAdded(ctx context.Context, c *config.Config, used *InUse, n
 	if used.Rules.Text == nil {
 		changed = slices.DeleteFunc(changed, func(topic string) bool { return !slices.Contains(named, topic) })
 	}
-	return g.decide(slices.Concat(moves, g.sample(ctx, c, changed)))
+	refusals, _ := g.sample(ctx, c, changed) // these commands create a missing topic, or name it
+	return g.decide(slices.Concat(moves, refusals))
 }
 
 // changedEntries returns the topics whose entries the active rules lack, or have with another ID, tenant or flow.
@@ -124,7 +130,7 @@ func changedEntries(c *config.Config, active ledger.Rules) []string {
 func sameKeys(a, b rules.Entry, topic string) bool { return a.ID.Equal(b.ID) && a.SameScopes(b, topic) }
 
 // sample reads each topic only once in a command.
-func (g *Guard) sample(ctx context.Context, c *config.Config, names []string) (refusals []refusal) {
+func (g *Guard) sample(ctx context.Context, c *config.Config, names []string) (refusals []refusal, missing []string) {
 	names = slices.DeleteFunc(names, func(topic string) bool { return g.passed[topic] })
 	for n, trial := range g.ReadLatest.ReadAll(ctx, c, names) {
 		topic := names[n]
@@ -137,13 +143,15 @@ func (g *Guard) sample(ctx context.Context, c *config.Config, names []string) (r
 		case trial.Check.Refusal != nil:
 			why := fmt.Sprintf("under the ID %s, %s `dedup try %s` compares the candidates.", entry.ID, trial.Check.Refusal, topic)
 			refusals = append(refusals, refusal{topic, why})
+		case trial.Missing:
+			missing = append(missing, topic)
 		default:
 			for _, finding := range slices.Concat(trial.Check.Notes(), trial.Findings) {
 				g.Note("%s: %s", topic, finding)
 			}
 		}
 	}
-	return refusals
+	return refusals, missing
 }
 
 // acceptFlags returns what a later activation needs to pass too.

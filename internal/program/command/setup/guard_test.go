@@ -2,6 +2,7 @@ package setup
 
 import (
 	"context"
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -77,4 +78,26 @@ func TestOnlyAChangeOfKeysIsCheckedAgainstRecords(t *testing.T) {
 		err := guardOf(t, used, Trial{}, context.DeadlineExceeded).Check(t.Context(), withEntries(map[string]string{"a": entry}))
 		require.Equal(t, isRead, err != nil, entry)
 	}
+}
+
+func TestAnActivationNamesAMissingTopic(t *testing.T) {
+	t.Parallel()
+	guard := guardOf(t, &InUse{}, Trial{Missing: true}, nil)
+	var said string
+	guard.Note = func(format string, args ...any) { said += fmt.Sprintf(format, args...) }
+
+	require.NoError(t, guard.Check(t.Context(), withEntries(map[string]string{"ordres": "{id: /id, tenant: none}"})))
+	require.Contains(t, said, "ordres does not exist")
+}
+
+func TestInitAsksNoMessageIDOfEDIFiles(t *testing.T) {
+	t.Parallel()
+	var said []string
+	i := &Init{cfg: config.Default(), Progress: func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }}
+	router, err := i.cfg.Router()
+	require.NoError(t, err)
+
+	i.describeUse(router, "raw-ingest.edi")
+	require.NotContains(t, said[0], "dedup-key")
+	require.Regexp(t, "EDI files need no.*dedup-key", said[1])
 }

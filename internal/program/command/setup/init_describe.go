@@ -103,7 +103,11 @@ func (i *Init) describeUse(router *topics.Router, topic string) {
 	case !route.Fixed():
 		needs = append(needs, "the tenant in "+string(route.TenantFrom))
 	}
-	if place := i.placeOfID(topic); place != "" {
+	id := i.keying.wanted.ID
+	if e, listed := i.cfg.Entry(topic); listed {
+		id = e.ID
+	}
+	if place := i.placeOfID(id); place != "" {
 		needs = append(needs, "the message ID in "+place)
 	}
 	producers := "producers write to " + topic
@@ -111,25 +115,24 @@ func (i *Init) describeUse(router *topics.Router, topic string) {
 		producers += ", with " + strings.Join(needs, " and ")
 	}
 	i.Progress("%s", producers)
+	if id.Extractor == "" && !i.hasOwnKeys() {
+		i.Progress("EDI files need no message ID; other records have theirs in %s", i.placeOfID(rules.ID{Extractor: msgkey.Header}))
+	}
 	i.Progress("consumers read %s, with isolation.level=read_committed", route.Clean)
 	i.Progress("%s", DescribeScopes(i.cfg, topic))
 }
 
 // placeOfID returns "" if producers need not write an ID, or if its place is not known.
-func (i *Init) placeOfID(topic string) string {
+func (i *Init) placeOfID(id rules.ID) string {
 	explicit := "the header " + cmp.Or(i.cfg.Topics.HeaderNames[topics.HeaderKey], topics.HeaderKey)
-	id := i.keying.wanted.ID
-	if e, listed := i.cfg.Entry(topic); listed {
-		id = e.ID
-	}
 
 	var places []string
-	switch {
-	case id.Extractor == msgkey.Header, id.Extractor == "" && !i.hasOwnKeys():
+	switch id.Extractor {
+	case msgkey.Header:
 		places = []string{explicit}
-	case id.Extractor == msgkey.Headers:
+	case msgkey.Headers:
 		places = []string{"the header " + strings.Join(id.Fields, ", ")}
-	case id.Extractor == msgkey.JSON:
+	case msgkey.JSON:
 		places = []string{"the field " + strings.Join(id.Fields, ", ")}
 	default:
 		return ""

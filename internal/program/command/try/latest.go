@@ -20,14 +20,15 @@ func Latest(ctx context.Context, o *Options) (setup.Trial, error) {
 	}
 
 	r, err := Run(ctx, o)
-	if errors.As(err, new(*records.UnknownTopicError)) {
+	missing := errors.As(err, new(*records.UnknownTopicError))
+	if missing {
 		r, err = Records(ctx, o, nil)
 	}
 	if err != nil {
 		return setup.Trial{}, err
 	}
 
-	trial := setup.Trial{Findings: r.Findings, UnreadID: r.UnreadID, Undecided: r.Undecided}
+	trial := setup.Trial{Findings: r.Findings, UnreadID: r.UnreadID, Undecided: r.Undecided, Missing: missing}
 	if r.Check != nil {
 		trial.Check = *r.Check
 	}
