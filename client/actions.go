@@ -18,8 +18,12 @@ const CodeActionStale = "action.stale"
 // CodeActionUnavailable means 503: the action lacks a topic or an ACL.
 const CodeActionUnavailable = "action.unavailable"
 
-// CautionPayment is the ResendResult.CautionCode of a changed payment file.
-const CautionPayment = "payment"
+// Values of ResendResult.CautionCode for an item that only a request for it alone releases.
+const (
+	CautionPayment   = "payment"    // a changed payment file
+	CautionOtherFlow = "other_flow" // the document was delivered over another flow
+	CautionOtherYear = "other_year" // its number was delivered with a date in another year
+)
 
 // ReleaseRequest is the body of POST /v1/release.
 type ReleaseRequest struct {
@@ -67,7 +71,7 @@ type ResendResult struct {
 
 	BankAccount string `json:"bankAccount,omitempty" enum:"changed,unchanged,unchecked" doc:"in the dry run of a release: as in GET /v1/diff. Show it to the reviewer before you release"`
 	Caution     string `json:"caution,omitempty" doc:"in the dry run of a release: why this item needs a decision of its own. Leave it out when you release many"`
-	CautionCode string `json:"cautionCode,omitempty" enum:"sequence,changed,released,replaced,followed,equal_copy,payment" doc:"present with caution. payment: a changed payment file, which only a request for it alone sends. followed: the file's feed has delivered a later one. equal_copy: a later, equal copy is waiting too"`
+	CautionCode string `json:"cautionCode,omitempty" enum:"sequence,changed,released,replaced,followed,equal_copy,payment,other_flow,other_year" doc:"present with caution. payment: a changed payment file. other_flow, other_year: the document was delivered over another flow, or with a date in another year. Only a request for it alone sends one of these three. followed: the file's feed has delivered a later one. equal_copy: a later, equal copy is waiting too"`
 }
 
 // ResendResponse has one result per record, in request order.

@@ -36,6 +36,8 @@ func (d desk) requirePaymentsStayOpen(payments, other string) {
 func TestWhatAClerkConfirmsHappens(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
+	d.invoiceOver("as2", "INV-7", "20260601", 1)
+	overVAN := d.invoiceOver("van", "INV-7", "20260601", 1).Origin.String()
 	run := testwrap.Pain(1, "DE89370400440532013000")
 	payments := d.upload("bank/run-1.xml", run, "bank/run-2.xml", strings.Replace(run, "<CdtrAcct>", "<Amt>999</Amt><CdtrAcct>", 1))[1].Place
 	lists := d.upload(slices.Repeat([]string{"webshop/stock.csv", "item;stock\nA-100;5\n"}, 4)...)
@@ -48,6 +50,7 @@ func TestWhatAClerkConfirmsHappens(t *testing.T) {
 
 	browse(t, "confirm.test.js", map[string]string{
 		"server": d.f.url, "payments": payments, "older": plain[1].String(), "newer": plain[2].String(), "other": plain[4].String(), "beta": plain[6].String(),
+		"overVAN": overVAN,
 	})
 
 	require.Contains(t, d.decide(1, "release", lists[3].Place, "--always"), "They are repeats")

@@ -37,6 +37,22 @@ async function confirm(at = page) {
   return at.locator("dialog .result").innerText();
 }
 
+test("a document from another flow is not called changed, and is released only alone", async () => {
+  await page.goto("/review");
+  for (const place of [fixture.overVAN, fixture.payments]) await page.getByLabel(`Select ${place}`, { exact: true }).check();
+  await page.getByRole("button", { name: /^Release/ }).click();
+  await dialog.getByText(/INV-7.*another flow/).waitFor();
+  assert.match(await confirm(), /Left open.*2 items.*Done: 0 items/s);
+
+  await release(fixture.overVAN);
+  await dialog.getByText("may get it twice").waitFor();
+  await page.keyboard.press("Escape");
+  await page.getByRole("heading", { name: "over another flow" }).waitFor();
+  assert.doesNotMatch(await page.locator(".advice").innerText(), /this one reviews/);
+  await page.getByRole("link", { name: "Show the timeline" }).click();
+  await page.getByText(/The same document over another flow/).first().waitFor();
+});
+
 test("a bulk release leaves a changed payment file open, and its own needs a tick", async () => {
   await page.goto("/review");
   for (const place of [fixture.payments, fixture.other]) await page.getByLabel(`Select ${place}`, { exact: true }).check();

@@ -28,7 +28,7 @@ var advices = []struct {
 }{
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number or transport ID", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
-	{codes(ledger.ReasonOtherFlow), Advice{"The same document over another flow", "Dismiss it if both flows lead to one receiver, and release it otherwise. An engineer can end these reviews with the setting channels or separate_flows."}},
+	{codes(ledger.ReasonOtherFlow), Advice{"The same document over another flow", "Dismiss it if both flows lead to one receiver, and release it otherwise. An engineer can end such reviews with the setting channels or separate_flows."}},
 	{codes(ledger.ReasonOtherYear), Advice{"The same number, dated in another year", "Dismiss it if it is the same invoice with a new date. Release it if the partner has started its numbers anew."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
 	{codes(ledger.ReasonEqualFile), Advice{"The same file again", "Release it if the partner meant to send the same content again, as with a daily order or a stock list, and dismiss it if it is a resend. " + answerOnce + answerWide + afterLoop}},

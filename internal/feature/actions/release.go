@@ -104,6 +104,8 @@ var cautions = map[string]string{
 	"replaced": "the receiver has a later version",
 
 	client.CautionPayment:   "it is a changed payment file, and a release sends all its payments again",
+	client.CautionOtherFlow: "the same document was delivered over another flow, so its receiver may get it twice",
+	client.CautionOtherYear: "the same number was delivered with a date in another year, so the receiver may get it twice",
 	client.CautionFollowed:  "its feed has delivered a later file",
 	client.CautionEqualCopy: "a later, equal copy stands for it",
 }
@@ -139,7 +141,7 @@ func heed(r *state.Resend, held *state.Held) (deliveredAt time.Time, err error) 
 		"observed":   "this payload went to clean in observe mode at %s" + once,
 		"release":    "this payload went to clean by a release at %s" + once,
 		"unknown":    "this payload may have gone to clean at %s: that record was hashed under other rules and can no longer be read, so ask the receiver" + anyway,
-		"later":      "the partner sent a newer version of this document, or the delivered one again, at %s, which the consumer has and this copy would replace" + anyway,
+		"later":      "a newer version, or the delivered one again, arrived at %s, which the consumer has and this copy would replace" + anyway,
 		"document":   "another copy of this document was delivered at %s, through clean or the API, and may have the same content" + anyway,
 		"current":    "this payload went to clean at %s, and the consumer has rejected the change that followed" + once,
 		"reopened":   "the key was reopened at %s, so the partner's resend will pass too" + anyway,

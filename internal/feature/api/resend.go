@@ -13,6 +13,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
 	"dedupledger/internal/feature/actions"
 	"dedupledger/ledger"
@@ -179,7 +180,7 @@ func (s *server) resend(ctx context.Context, q *actions.Request, cursor string) 
 		} else {
 			r.Problem, r.DeliveredAt = s.actionProblem(ctx, it.Err), optional(it.DeliveredAt)
 		}
-		if it.Kind == state.KindRelease && (it.Err == nil || it.Caution == client.CautionPayment) {
+		if it.Kind == state.KindRelease && (it.Err == nil || review.OnlyAlone(it.Caution)) {
 			r.Caution = actions.Caution(it.Caution)
 			r.CautionCode = it.Caution
 		}

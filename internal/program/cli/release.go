@@ -230,7 +230,7 @@ func (r *releaseCommand) checked(c *cobra.Command, places []string) resendCall {
 
 // clear warns of a record's bank account, and reports whether to request its release.
 func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
-	if x.CautionCode == client.CautionPayment && !r.clearPayments(c, x) {
+	if review.OnlyAlone(x.CautionCode) && !r.clearAlone(c, x) {
 		return false
 	}
 	if x.Problem != nil {
@@ -262,12 +262,18 @@ func (r *releaseCommand) clear(c *cobra.Command, x *client.ResendResult) bool {
 	return false
 }
 
-// clearPayments lets a changed payment file go only alone. The server refuses it among others too,
+// clearAlone lets an item that may be paid twice go only alone. The server refuses it among others too,
 // but a request may be left with this one record.
-func (r *releaseCommand) clearPayments(c *cobra.Command, x *client.ResendResult) bool {
+func (r *releaseCommand) clearAlone(c *cobra.Command, x *client.ResendResult) bool {
+	warning := x.Caution
+	question := "Send it anyway?"
+	if x.CautionCode == client.CautionPayment {
+		warning = review.ChangedPayments
+		question = "Send all its payments again?"
+	}
 	if !r.bulk {
-		c.PrintErrf("warning: %s: %s\n", x.Place, review.ChangedPayments)
-		if !r.mayAsk() || agrees(c, "Send all its payments again?") {
+		c.PrintErrf("warning: %s: %s\n", x.Place, warning)
+		if !r.mayAsk() || agrees(c, question) {
 			return true
 		}
 	}

@@ -52,6 +52,10 @@ export function messageName({ document, sourceName = "", partner = "", scope }) 
 /** Whether a held copy shares only a control number with its original. @param {{reason?: string}} copy */
 export const isOtherDocument = ({ reason }) => reason === "drift.other_document";
 
+/** What to call a copy that may equal the delivered one, and is held for its flow or its date. @param {{reason?: string}} copy */
+export const neighborTitle = ({ reason }) =>
+  new Map([["drift.other_flow", "The same document over another flow"], ["drift.other_year", "The same number, dated in another year"]]).get(reason ?? "");
+
 /** A scope that channels share is shown as the copy's own, or as the tenant. @param {string | undefined} scope @param {string} [flow] */
 export const scopeName = (scope, flow) => (scope === "?:?" ? "No tenant or flow" : scope?.replace(/:_(documents|observed)$/, flow ? `:${flow}` : ""));
 

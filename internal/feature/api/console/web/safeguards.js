@@ -18,7 +18,7 @@ import { field, loading, notice } from "./ui.js";
  */
 
 const CHECKED_AT_ONCE = 25;
-const NEVER_IN_BULK = ["equal_copy", "followed", "payment"];
+const NEVER_IN_BULK = ["equal_copy", "followed", "payment", "other_flow", "other_year"];
 const PAYMENTS = "A release sends all its payments again, also the unchanged ones. If the bank has executed the earlier file, they are paid twice.";
 
 /** The server compares the accounts, so that it does not matter what the page has loaded or the reviewer may read. @param {Item[]} items @returns {Safeguard} */
@@ -45,6 +45,7 @@ export function changedAccounts(items) {
       if (NEVER_IN_BULK.includes(r.cautionCode ?? "")) excluded.add(r.place);
       else risky.add(r.place);
     }
+    for (const place of excluded) risky.delete(place);
     if (doubtful.length > 0) guard.why = "because each needs a decision of its own";
     const staying = doubtful.filter((r) => excluded.has(r.place));
     const payments = items.length === 1 && all[0]?.cautionCode === "payment";
@@ -52,16 +53,17 @@ export function changedAccounts(items) {
     fill(
       warning,
       payments && notice("warn", h("strong", {}, "This is a changed payment file. "), PAYMENTS),
-      bankWarning(named),
-      cautionWarning(`${counted(staying.length, "item")} will stay open.`, staying),
+      cautionWarning(`${counted(staying.length, "item")} can only be released alone, and will stay open.`, staying),
+      bankWarning(named.filter((r) => !excluded.has(r.place))),
       cautionWarning(`Check ${counted(toCheck.length, "item")} first.`, toCheck),
+      items.length > 1 && risky.size > 0 && h("p", {}, `Without a tick in the box, ${number(excluded.size + risky.size)} of ${counted(items.length, "item")} will stay open.`),
     );
-    const verified = toCheck.length > 0 ? "each of them, and its account" : "their accounts";
-    const label = items.length === 1 ? "The partner has confirmed the new account" : `Release those too: I have verified ${verified}`;
+    const ticked = toCheck.length > 0 ? "that I have checked, including the account" : "whose account I have verified";
+    const label = items.length === 1 ? "The partner has confirmed the new account" : `Also release the ${counted(risky.size, "item")} ${ticked}`;
     fill(
       box,
       payments && field("The bank or receiver has not executed the earlier file, and will not", { type: "checkbox", name: "unpaid", required: true }),
-      risky.size > 0 && field(label, { type: "checkbox", name: "confirmed", required: risky.size === items.length }),
+      risky.size > 0 && field(label, { type: "checkbox", name: "confirmed", required: risky.size + excluded.size === items.length }),
     );
     return warning.hasChildNodes();
   }

@@ -1,7 +1,7 @@
 import { get } from "../api.js";
 import { archiveNotices, purgeNotice } from "../archive.js";
 import { h } from "../dom.js";
-import { decoded, isOtherDocument, number, repeatsRejected, scopeName, senderOf } from "../format.js";
+import { decoded, isOtherDocument, neighborTitle, number, repeatsRejected, scopeName, senderOf } from "../format.js";
 import { hub, hubLearned } from "../hub.js";
 import { live } from "../live.js";
 import { url } from "../navigation.js";
@@ -101,7 +101,7 @@ function describe({ registration, sighting, action }) {
   const source = (registration ?? sighting)?.sourceService;
   const what = { SEEN: "Resent", DRIFT: sighting?.result === "new version" ? "Changed" : "Resent with a different payload", INVALID: "Unreadable" };
   const parts = [
-    sighting ? (isOtherDocument(sighting) ? "Another document under this number" : what[repeatsRejected(sighting) ? "SEEN" : sighting.status]) : "Accepted as the first copy",
+    sighting ? (isOtherDocument(sighting) ? "Another document under this number" : (neighborTitle(sighting) ?? what[repeatsRejected(sighting) ? "SEEN" : sighting.status])) : "Accepted as the first copy",
     source && `from ${source}`,
     sighting?.status === "INVALID" && sighting.reason,
     outcome(sighting ?? registration ?? {}).replace(/^./, (first) => first.toLowerCase()),

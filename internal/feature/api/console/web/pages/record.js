@@ -3,7 +3,7 @@ import { archiveNotices, purgeNotice } from "../archive.js";
 import { readsPayloads } from "../change.js";
 import { diff } from "../diff.js";
 import { fill, h } from "../dom.js";
-import { atLeast, isOtherDocument, isUnsent, messageName, number, repeatsRejected, scopeName } from "../format.js";
+import { atLeast, isOtherDocument, isUnsent, messageName, neighborTitle, number, repeatsRejected, scopeName } from "../format.js";
 import { poll } from "../live.js";
 import { currentQuery, refresh, remember, replace, url } from "../navigation.js";
 import { operationButtons } from "../operations.js";
@@ -80,7 +80,7 @@ function titleOf(r) {
   if (r.reason === "feed.counts") return "Delivered by an answer";
   if (r.reason === "feed.repeats") return "Held by an answer";
   if (isOtherDocument(r)) return "Another document";
-  return r.status ? titles[r.status] : "Record";
+  return neighborTitle(r) ?? (r.status ? titles[r.status] : "Record");
 }
 
 /** @param {Api["PlaceExplained"]} r */
