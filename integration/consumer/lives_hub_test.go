@@ -43,8 +43,6 @@ type lifeHub struct {
 	program rig.Program
 	filter  *rig.Process
 	kafka   *kgo.Client
-
-	vanIsSeparate bool // until it joins the channels
 }
 
 // live takes a backup before one round, and restores it after another.
@@ -134,7 +132,7 @@ func (h *lifeHub) config() rig.Config {
 	}
 	if h.round >= h.vanJoins {
 		c.Settings["channels"] = "[as2, sftp, rest, van]"
-	} else if h.vanIsSeparate {
+	} else if h.current { // until then, its documents are not those of the channels
 		c.Settings["separate_flows"] = "['*:van']"
 	}
 	for _, n := range h.tenants {

@@ -283,7 +283,7 @@ func TestARejectedVersionYieldsToAnotherRowOfItsChunk(t *testing.T) {
 	}
 
 	h.vanJoins = 1
-	h.vanIsSeparate = true
+	h.current = true
 	h.produceRecords(order("sftp", 9, 20), order("van", 5, 30))
 	h.startRound(0)
 	h.next(2)
