@@ -23,9 +23,10 @@ func TestFlowsLeadsWithTheTopics(t *testing.T) {
 	for _, key := range []string{"acme:orders", "gamma:orders", "no scope"} {
 		o.sendPlain(t, o.raw[0], o.record(&message{Key: key, Value: []byte(`{"id":1}`)}))
 	}
+	o.sendPlain(t, o.raw[0], o.record(&message{Key: "globex:shop", Value: []byte(`{"no ID":1}`)}))
 	o.sendPlain(t, o.raw[1], o.record(new(keyed("beta:orders", "1", []byte(`{}`)))))
-	o.awaitSQL(t, `select sum(count) = 4 from dedup_hour`)
-	o.awaitSQL(t, `select sum(w_offset) = 4 from dedup_position`)
+	o.awaitSQL(t, `select sum(count) = 5 from dedup_hour`)
+	o.awaitSQL(t, `select sum(w_offset) = 5 from dedup_position`)
 	o.command(t, nil, "replay", "--topic", o.raw[0], "--since", "1h", "--id", "for-gamma", "--reason", "gamma lost its data")
 	o.awaitSQL(t, `select exists (select from dedup_action where kind = 'replay')`)
 

@@ -66,6 +66,7 @@ test("a replay that matches nothing says so, and is in its tenant's audit log", 
   await page.goto("/actions?tenant=acme");
   await page.getByText("no record in the range matches").waitFor();
   await page.getByRole("region", { name: "Audit log" }).getByText("0 sent").waitFor();
+  assert.match(await csvOf("Audit log"), /"incomplete","of-odrers"/);
   assert.deepEqual(await photograph(page, "replay-list"), []);
   assert.match(await csvOf("Audit log"), /"replay".*"acme".*"of-odrers"/);
   assert.match(await csvOf("Replays"), /"of-odrers".*"acme"/);

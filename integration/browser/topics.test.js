@@ -52,6 +52,20 @@ test("a flow's rules and trials follow its topic's entry", async () => {
   assert.match(await tryMessage(byHeader, { Value: "{}", Headers: "dedup-key: Müller/7" }), /Its key is Müller\/7/);
 });
 
+test("a flow with only dead letters follows its topic's entry", async () => {
+  const list = await visit("operator", "/flows");
+  assert.match(await list.getByRole("row").filter({ hasText: "globex:shop" }).innerText(), /\s7d\s*$/);
+  const page = await visit("operator", "/flows?scope=globex:shop");
+  assert.match(await tryMessage(page, { Value: '{"id":"A-17"}' }), /Its key is A-17/);
+});
+
+test("a trial names a bad record key, and blames no header for an ID in the value", async () => {
+  const page = await visit("acme", "/flows?scope=acme:orders");
+  assert.match(await tryMessage(page, { Value: "{}" }), /It would be INVALID/);
+  assert.match(await tryMessage(page, { Value: '{"id":"A-17"}', "Record key": "nocolon" }), /It would be INVALID: scope.malformed/);
+  assert.match(await tryMessage(page, { "Record key": "acme:orders" }), /Its key is A-17/);
+});
+
 test("a tenant learns of no other tenant's topic", async () => {
   const text = await textOf(await visit("acme", "/flows"));
   assert.ok(text.includes(fixture.shop));

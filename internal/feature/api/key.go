@@ -18,7 +18,7 @@ import (
 type keyInput struct {
 	Scope     string `query:"scope" example:"acme:as2" doc:"use this flow's extractors and options, and show each result. Cannot be combined with format or lenient"`
 	Topic     string `query:"topic" example:"raw-ingest.shop" doc:"with scope: the message's raw topic, whose entry in topics.ids says where the ID is"`
-	RecordKey string `query:"recordKey" maxLength:"4096" doc:"the Kafka record key, if it is part of the ID"`
+	RecordKey string `query:"recordKey" maxLength:"4096" doc:"the Kafka record key, if it is part of the ID. If the topic expects tenant:flow there, any other text gives scope.malformed"`
 	Format    string `query:"format" example:"edifact" doc:"an extractor, or auto (default): the dedup-key header, then format detection"`
 	Lenient   bool   `query:"lenient" doc:"skip trailer checks, like a rule with lenient: true"`
 	RawBody   []byte `contentType:"application/octet-stream"`
@@ -69,6 +69,11 @@ func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
 	k := flows.Key(scope, in.RawBody, header)
 	if in.Topic == "" {
 		k.Note = flows.TopicNote(k.Key)
+	}
+	if in.Topic != "" && in.RecordKey != "" && flows.LacksScope(in.Topic, in.RecordKey, header) {
+		k.Key = ""
+		k.Code = client.CodeScopeMalformed
+		k.Flow.Window = ""
 	}
 	hideOtherTenants(c, scope, k.Flow.Settings)
 	return &keyOutput{Body: k}, nil

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"dedupledger/client"
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/core/msgkey"
@@ -93,6 +95,22 @@ type Flows struct {
 func (f Flows) On(topic string) (_ Flows, err error) {
 	f.topic, err = f.Set.TopicFor(f.Router, topic)
 	return f, err
+}
+
+// LacksScope reports whether a raw topic expects tenant:flow in each record, and this record has none.
+func (f Flows) LacksScope(topic, recordKey string, header Headers) bool {
+	route, err := f.Router.Route(topic)
+	if err != nil || !route.NamesScope() {
+		return false
+	}
+
+	rec := &kgo.Record{Key: []byte(recordKey)}
+	name := f.Input.Name(topics.HeaderScope)
+	if value, has := header(name, 0); has {
+		rec.Headers = []kgo.RecordHeader{{Key: name, Value: value}}
+	}
+	_, err = topics.ParseScope(string(f.Input.Scope(rec)))
+	return err != nil
 }
 
 // TopicNote warns that a listed topic would give a message another key than it has got without a topic.

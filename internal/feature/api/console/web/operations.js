@@ -15,11 +15,11 @@ import { button, field, later, loading, notice, shortcut, time } from "./ui.js";
 
 export const operations = {
   release: { verb: "Release", effect: "Delivers each copy once. The receiver gets it in addition to the original. This cannot be undone." },
-  redrive: { verb: "Redrive", effect: "Checks each file again under today's rules. Those that are new are delivered." },
+  redrive: { verb: "Redrive", effect: "Checks each dead letter again under today's rules. Those that are new are delivered." },
   dismiss: { verb: "Dismiss", effect: "Closes the review. Nothing is sent." },
 };
 
-const sendAgain = { verb: "Send again", effect: "Delivers each rejected document once more. Make sure that the cause of the rejection is fixed. This cannot be undone." };
+const sendAgain = { verb: "Send again", effect: "Repeats each rejected delivery. Make sure that the cause of the rejection is fixed. This cannot be undone." };
 
 /** A receiver may reject in any order, so rejected versions take the order in which they were delivered. @param {Item[]} items */
 function oldestFirst(items) {
@@ -73,15 +73,19 @@ export function operate(name, chosen, then, selection) {
 
 /** Delivers a dead letter that the hub cannot open. @param {Item} item @param {() => unknown} [then] */
 function releaseAsIs(item, then) {
+  const isFile = hub.documents || Boolean(item.sourceName);
+  const [fact, risk] = isFile
+    ? ["The documents inside are neither checked nor remembered. ", "If one of them also comes in another file, the receiver gets it twice. Nobody compares their bank accounts."]
+    : ["Its ID is neither checked nor remembered. ", "If the producer also sends it with its ID, the receiver gets it twice."];
   confirm({
     then,
-    title: "Release this file as-is",
+    title: `Release this ${isFile ? "file" : "message"} as-is`,
     verb: "Release as-is",
-    effect: "Delivers the file once, unopened. This cannot be undone.",
+    effect: "Delivers it once, unchanged. This cannot be undone.",
     irreversible: true,
     subject: [
       h("strong", "about", messageName(item)),
-      notice("warn", h("strong", {}, "The documents inside are neither checked nor remembered. "), "If one of them also comes in another file, the receiver gets it twice. Nobody compares their bank accounts."),
+      notice("warn", h("strong", {}, fact), risk),
     ],
     async send(asked) {
       const attempt = { ...asked, common: { ...asked.common, asIs: true } };

@@ -16,10 +16,20 @@ function replayed(action) {
   return selection && (selection.tenant ?? "All tenants");
 }
 
-/** A replay is also done if it has sent nothing. @param {Api["ActItem"]} action */
+/** A finished replay is incomplete if it has left records out, or has matched none. @param {Api["ActItem"]} action */
+function outcomeOf(action) {
+  const { outcome = "done", counts } = detail(action);
+  if (action.kind !== "replay" || outcome !== "done" || !counts) return outcome;
+  const leftOut = counts.unjudged || counts.outdated || counts.rejected;
+  return leftOut || !Object.values(counts).some(Boolean) ? "incomplete" : outcome;
+}
+
+/** @param {Api["ActItem"]} action */
 function sent(action) {
   const { counts } = detail(action);
-  return action.kind === "replay" && counts && h("small", counts.new ? "" : "warn", `${number(counts.new)} sent`);
+  if (action.kind !== "replay" || !counts) return null;
+  const total = counts.new + (counts.released ?? 0);
+  return h("small", total ? "" : "warn", `${number(total)} sent`);
 }
 
 /** @type {Column<Api["ActItem"]>[]} */
@@ -34,7 +44,7 @@ const columns = [
   ...partyColumns((/** @type {Api["ActItem"]} */ a) => ({ key: a.key, scope: a.scope || replayed(a) })),
   { name: "Record", kind: "csv", value: (a) => a.place },
   { name: "Reason", kind: "wide", value: (a) => a.reason, cell: (a) => [a.reason, h("small", {}, detail(a).error)] },
-  { name: "Outcome", value: (a) => detail(a).outcome ?? "done", cell: (a) => [badge(detail(a).outcome ?? "done"), sent(a)] },
+  { name: "Outcome", value: outcomeOf, cell: (a) => [badge(outcomeOf(a)), sent(a)] },
   { name: "Replay", kind: "csv", value: (a) => (a.kind === "replay" ? detail(a).id : "") },
 ];
 

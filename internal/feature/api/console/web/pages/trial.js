@@ -48,7 +48,8 @@ async function attempt(params, message, headers, isReal) {
     { name: "Extractor", value: (t) => t.extractor },
     { name: "Result", kind: "wide", cell: (t) => [code(t.key ?? t.code), t.fields?.map((f) => h("small", {}, `${f.name}: ${f.value}`))] },
   ];
-  const invalid = headers.trim() ? "It would be INVALID: " : "Without headers it would be INVALID: ";
+  const lacksHeaders = !headers.trim() && reason !== "scope.malformed" && flow?.tried?.some((t) => t.code?.startsWith("header"));
+  const invalid = lacksHeaders ? "Without headers it would be INVALID: " : "It would be INVALID: ";
   return [
     key ? notice("ok", "Its key is ", isReal ? messageLink({ scope: params.scope, key }) : code(idOf(key) || key)) : notice("warn", invalid, code(reason)),
     facts({ Window: flow?.window, Size: bytes(size), Aliases: code(flow?.aliases.join(" ")), "SHA-256": code(sha256) }),
