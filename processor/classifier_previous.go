@@ -23,7 +23,8 @@ func ledgerScopeOf(keyer topics.Keyer, o *topics.Output) string {
 // none, unless the rules have changed, which can mislead ledgerScopeOf.
 func (e *env) namespaceOf(it *item) string {
 	scope := cmp.Or(it.res.Entry.Scope, it.reg.Keys[0].Scope) // a neighbor's row can be in another
-	if scope == it.reg.TenantFlow && scope == it.reg.Keys[0].Scope && !it.rekeyed && !it.rulesChanged {
+	inOwnScope := scope == it.reg.TenantFlow && it.reg.Keys[0].Scope == it.reg.TenantFlow
+	if inOwnScope && !it.rekeyed && !it.rulesChanged {
 		return ""
 	}
 	_, namespace, _ := strings.Cut(scope, ":")

@@ -61,7 +61,7 @@ func (s *Saver) round(ctx context.Context, due bool) error {
 	name := s.cfg.Router.Items()
 	l, err := s.layout(ctx, name, acl.Read, acl.Write)
 	if err != nil && !due {
-		return nil //nolint:nilerr // the filter reports Kafka outages
+		return nil // the filter reports Kafka outages
 	}
 	if hasCode(err, client.CodeNotFound) {
 		if err = topics.CreateItems(ctx, s.adm, s.cfg.Router, s.cfg.Principal); err == nil {

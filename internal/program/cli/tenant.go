@@ -136,12 +136,14 @@ func kafkaRetentions(ctx context.Context, cfg *config.Config) string {
 	}
 	var all []string
 	for _, kind := range slices.Sorted(maps.Keys(longest)) {
-		kept := setting.FormatDuration(longest[kind])
+		var kept string
 		switch longest[kind] {
 		case app.KeptForever:
 			kept = "for ever"
 		case app.RetentionUnknown:
 			kept = "unknown (it needs DescribeConfigs)"
+		default:
+			kept = setting.FormatDuration(longest[kind])
 		}
 		all = append(all, kind.String()+" "+kept)
 	}
