@@ -15,7 +15,7 @@ EXPOSE 8080
 ENTRYPOINT ["/dedup"]
 CMD ["run"]
 
-FROM golang:1.26.8 AS build
+FROM golang:1.27.5 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

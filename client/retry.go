@@ -31,7 +31,7 @@ func (c *Client) retry(ctx context.Context, request func() error) error {
 		if !ok || requested > longestWait || try >= cmp.Or(c.opts.Tries, defaultTries) {
 			return err
 		}
-		wait, _ := backoff.Next()
+		wait, _ := backoff(uint64(try - 1))
 		select {
 		case <-ctx.Done():
 			return errors.Join(err, ctx.Err())

@@ -243,8 +243,8 @@ func (r *DuplicateBuffer) Close(ctx context.Context) error {
 	}
 	<-r.done
 	backoff := retry.WithCappedDuration(min(r.cfg.Every, 1600*time.Millisecond), retry.NewExponential(100*time.Millisecond))
-	for {
-		delay, _ := backoff.Next()
+	for attempt := uint64(0); ; attempt++ {
+		delay, _ := backoff(attempt)
 		err := r.flushWithin(ctx, nil)
 		if err == nil && r.Stats().Lines == 0 {
 			return nil

@@ -138,20 +138,21 @@ const (
 // awaitEnded waits until no earlier transaction is open on outs. It returns false
 // if one stays open too long.
 func (pl *pipeline) awaitEnded(ctx context.Context, outs []topicPartition) (bool, error) {
-	backoff := retry.WithMaxDuration(markerWait, retry.WithCappedDuration(markerPoll, retry.NewExponential(time.Millisecond)))
-	for {
+	deadline := time.Now().Add(markerWait)
+	backoff := retry.WithCappedDuration(markerPoll, retry.NewExponential(time.Millisecond))
+	for attempt := uint64(0); ; attempt++ {
 		open, err := pl.kafka.openTransactions(ctx, pl.cfg.Group, outs)
 		if err != nil || len(open) == 0 {
 			return err == nil, err
 		}
-		wait, expired := backoff.Next()
-		if expired {
+		if time.Now().After(deadline) {
 			return false, nil
 		}
+		pause, _ := backoff(attempt)
 		select {
 		case <-ctx.Done():
 			return false, nil
-		case <-time.After(wait):
+		case <-time.After(pause):
 		}
 	}
 }

@@ -18,7 +18,7 @@ type retries struct {
 	*env
 	assigned *assignment
 
-	backoff      retry.Backoff   // nil until a failure; reset by a commit
+	failures     uint64          // since the last commit
 	answered     <-chan struct{} // closed when any session reaches PostgreSQL again; nil if nothing is postponed
 	denied       bool            // the last attempt lacked a PostgreSQL privilege
 	registeredAt time.Time       // of the last batch
@@ -106,7 +106,7 @@ func (r *retries) batchRegistered(at time.Time) {
 	r.ledgerAnswered()
 }
 
-func (r *retries) resetBackoff() { r.backoff = nil }
+func (r *retries) resetBackoff() { r.failures = 0 }
 
 func (r *retries) endOutage(proven bool) {
 	if after, ended := r.state.endOutage(proven); ended {
@@ -127,10 +127,8 @@ func (r *retries) backOff(ctx context.Context) {
 
 // nextWait returns the delay before the next retry.
 func (r *retries) nextWait() time.Duration {
-	if r.backoff == nil {
-		r.backoff = newBackoff(retryMin, retryMax)
-	}
-	wait, _ := r.backoff.Next()
+	wait, _ := newBackoff(retryMin, retryMax)(r.failures)
+	r.failures++
 	return wait
 }
 
@@ -138,8 +136,8 @@ func (r *retries) nextWait() time.Duration {
 // usually a rebalance and is retried at once. Repeated aborts must not become a
 // busy loop against Kafka and PostgreSQL.
 func (r *retries) waitAfterAbort(ctx context.Context, err error) {
-	if err == nil && r.backoff == nil {
-		r.backoff = newBackoff(2*retryMin, retryMax)
+	if err == nil && r.failures == 0 {
+		r.failures++
 		return
 	}
 	why := "the transaction was aborted"

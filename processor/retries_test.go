@@ -31,7 +31,7 @@ func TestAnAnswerWakesTheSessionsThatWait(t *testing.T) {
 		sessionOf := func(i int) *session {
 			s := newSession(&env{proc: proc, cfg: &proc.cfg, m: proc.m, state: proc.states[i], log: slog.New(slog.DiscardHandler)})
 			s.assigned.parts = map[topicPartition]*part{{"raw", 0}: {phase: pending}}
-			s.retries.backoff = newBackoff(retryMax, retryMax)
+			s.retries.failures = 100
 			return s
 		}
 		first, postponed, busy := sessionOf(0), sessionOf(1), sessionOf(2)

@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/base/wait"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/rig"
 )
@@ -106,7 +107,7 @@ func (s *stage) awaitCoordinator(ctx context.Context) error {
 		return fmt.Errorf("opening Kafka: %w", err)
 	}
 	defer cl.Close()
-	err = retry.Do(ctx, retry.WithMaxDuration(readyWithin, retry.NewConstant(time.Second)), func(ctx context.Context) error {
+	err = retry.Do(ctx, wait.AtMost(readyWithin, retry.NewConstant(time.Second)), func(ctx context.Context) error {
 		_, err := kadm.NewClient(cl).FetchOffsets(ctx, string(s.id))
 		if errors.Is(err, kerr.GroupIDNotFound) {
 			return nil

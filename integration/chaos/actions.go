@@ -14,6 +14,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/base/wait"
 )
 
 const (
@@ -127,7 +128,7 @@ func (c *campaign) feed(ctx context.Context, batch ...invariants.Message) (at []
 
 // insist repeats an action until it succeeds, as an operator would.
 func insist(ctx context.Context, do func() error) error {
-	return retry.Do(ctx, retry.WithMaxDuration(2*time.Minute, retry.NewConstant(300*time.Millisecond)),
+	return retry.Do(ctx, wait.AtMost(2*time.Minute, retry.NewConstant(300*time.Millisecond)),
 		func(context.Context) error { return retry.RetryableError(do()) })
 }
 

@@ -106,9 +106,9 @@ func (r *row) scan(dst ...any) {
 
 // call runs f, retrying on lock contention, and passes the result to read.
 func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row)) error {
-	// Not retry.Do: on cancellation it drops the last error, which callers must classify.
+	// Not retry.Do: on cancellation it adds the context's error, and callers classify PostgreSQL's.
 	backoff := retry.WithMaxRetries(maxTries, retry.NewExponential(10*time.Millisecond))
-	for try := 1; ; try++ {
+	for try := uint64(1); ; try++ {
 		err := l.callOnce(ctx, f, p, read)
 		if err == nil {
 			return nil
@@ -116,7 +116,7 @@ func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row
 		if sqlstate(err) == codeLockNotAvailable || sqlstate(err) == codeCanceled {
 			l.endSilentBackends(ctx)
 		}
-		delay, exhausted := backoff.Next()
+		delay, exhausted := backoff(try - 1)
 		if exhausted || !wroteNothing(err) {
 			return l.failed(ctx, "calling "+f.name, err)
 		}

@@ -15,6 +15,8 @@ import (
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
 	"github.com/sethvargo/go-retry"
+
+	"dedupledger/internal/base/wait"
 )
 
 const deadlockDetected = "40P01" // SQLSTATE
@@ -67,7 +69,7 @@ func up(ctx context.Context, pool *pgxpool.Pool, provider *goose.Provider) error
 // PgBouncer in transaction mode, a session lock would stay on a server connection that the
 // unlock may never reach. It polls, because waiters could fill PgBouncer's pool.
 func lockMigrations(ctx context.Context, conn *pgx.Conn) error {
-	return retry.Do(ctx, retry.WithMaxDuration(5*time.Minute, retry.NewConstant(100*time.Millisecond)), func(ctx context.Context) error {
+	return retry.Do(ctx, wait.AtMost(5*time.Minute, retry.NewConstant(100*time.Millisecond)), func(ctx context.Context) error {
 		if _, err := conn.Exec(ctx, "begin isolation level read committed; set local idle_in_transaction_session_timeout = 0"); err != nil {
 			return err
 		}

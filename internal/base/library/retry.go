@@ -11,12 +11,12 @@ import (
 // Backoff returns the wait after the nth failure. It doubles from first up to limit, and
 // jitter shortens it by up to half.
 func Backoff(n int, first, limit time.Duration) time.Duration {
-	steps := retry.WithCappedDuration(limit, retry.NewExponential(first))
-	var wait time.Duration
-	for i := 0; i < n && wait < limit; i++ {
-		wait, _ = steps.Next()
+	if n < 1 {
+		return 0
 	}
-	return wait - rand.N(wait/2+1) //nolint:gosec // jitter
+	steps := retry.WithCappedDuration(limit, retry.NewExponential(first))
+	pause, _ := steps(uint64(n - 1))
+	return pause - rand.N(pause/2+1) //nolint:gosec // jitter
 }
 
 var codePattern = regexp.MustCompile(`^[a-z0-9_.-]{1,64}$`)

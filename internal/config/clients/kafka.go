@@ -40,11 +40,8 @@ const (
 // holds.
 func retryAfter(n int) time.Duration {
 	backoff := retry.WithCappedDuration(retryMax, retry.NewExponential(retryMin))
-	wait, _ := backoff.Next()
-	for ; n > 1 && wait < retryMax; n-- {
-		wait, _ = backoff.Next()
-	}
-	return wait - rand.N(wait/5) //nolint:gosec // jitter
+	pause, _ := backoff(uint64(max(n-1, 0)))
+	return pause - rand.N(pause/5) //nolint:gosec // jitter
 }
 
 // KafkaOptions sets brokers, TLS and SASL. Secret files are read for each connection.

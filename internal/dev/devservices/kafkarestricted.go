@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/base/wait"
 	"dedupledger/internal/core/acl"
 )
 
@@ -98,7 +99,7 @@ func Revoke(ctx context.Context, client kmsg.Requestor, user string, entries ...
 // awaitACLs waits until the broker has caught up with the controller, which takes
 // seconds while it creates topics.
 func awaitACLs(ctx context.Context, client kmsg.Requestor, user string, entries []acl.Entry, present bool) error {
-	return retry.Do(ctx, retry.WithMaxDuration(time.Minute, retry.NewConstant(50*time.Millisecond)), func(ctx context.Context) error {
+	return retry.Do(ctx, wait.AtMost(time.Minute, retry.NewConstant(50*time.Millisecond)), func(ctx context.Context) error {
 		for _, e := range entries {
 			b := binding(user, e)
 			resp, err := (&kmsg.DescribeACLsRequest{

@@ -113,5 +113,5 @@ func (m *manual) nowhere(t *testing.T, flag string) string {
 
 func hasFlag(page, flag string) bool {
 	flag, _, _ = strings.Cut(flag, "=")
-	return regexp.MustCompile(`(?:^|[\s,])` + regexp.QuoteMeta(flag) + `(?:[\s,=]|$)`).MatchString(page)
+	return regexp.MustCompile(`(?:^|[\s,])` + regexp.QuoteMeta(flag) + `(?:[\s,=\[]|$)`).MatchString(page)
 }

@@ -2,9 +2,8 @@ package api
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"iter"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // isJSON checks only the syntax. Names and Unicode are checked for each object that is read, so that

@@ -13,6 +13,7 @@ import (
 	"github.com/sethvargo/go-retry"
 
 	"dedupledger/client"
+	"dedupledger/internal/base/wait"
 	"dedupledger/internal/config/auth"
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/state"
@@ -58,7 +59,7 @@ func (s *server) reject(ctx context.Context, in *actionBody) (*output[client.Rej
 
 // onceCommitted repeats an action while the filter has yet to store that it has committed the record.
 func onceCommitted[T any](ctx context.Context, act func(context.Context) (T, error)) (T, error) {
-	return retry.DoValue(ctx, retry.WithMaxDuration(commitWait, retry.NewConstant(200*time.Millisecond)), func(ctx context.Context) (T, error) {
+	return retry.DoValue(ctx, wait.AtMost(commitWait, retry.NewConstant(200*time.Millisecond)), func(ctx context.Context) (T, error) {
 		done, err := act(ctx)
 		if errors.Is(err, ledger.ErrUncommitted) {
 			err = retry.RetryableError(err)

@@ -10,6 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/sethvargo/go-retry"
+
+	"dedupledger/internal/base/wait"
 )
 
 // $1, $2: the month's start and end. An older row's window can reach the month's
@@ -108,7 +110,7 @@ const lockPatience = 2 * time.Minute
 
 // withLock runs do in a transaction that holds a table lock.
 func (a *Archive) withLock(ctx context.Context, m Month, lock string, do func() error) error {
-	return retry.Do(ctx, retry.WithMaxDuration(lockPatience, retry.NewConstant(time.Second)), func(ctx context.Context) error {
+	return retry.Do(ctx, wait.AtMost(lockPatience, retry.NewConstant(time.Second)), func(ctx context.Context) error {
 		err := a.transaction(ctx, pgx.ReadCommitted, func() error {
 			if err := a.exec(ctx, fmt.Sprintf(lockSQL, m.partitions(), lock)); err != nil {
 				return err

@@ -250,7 +250,7 @@ func writeHelp(w io.Writer, root *cobra.Command, commands []*cobra.Command) erro
 		}
 	}
 	fmt.Fprintf(&b, "\nGlobal flags\n%s", root.PersistentFlags().FlagUsages())
-	fmt.Fprintf(&b, "      --help-all          describe every command\n      --version           print the version\n%s", helpTail)
+	fmt.Fprintf(&b, "      --help-all               describe every command\n      --version                print the version\n%s", helpTail)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

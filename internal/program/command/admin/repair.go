@@ -8,6 +8,7 @@ import (
 	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"dedupledger/internal/base/wait"
 	"dedupledger/internal/core/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -28,7 +29,7 @@ type Terms struct {
 // all. It stores where recovery starts and what is assumed committed. The filter resumes
 // within 10 seconds, or at its next start.
 func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition int32, t Terms) (*Report, error) {
-	return retry.DoValue(ctx, retry.WithMaxDuration(recheckWait, retry.NewConstant(recheckWait/200)), func(ctx context.Context) (*Report, error) {
+	return retry.DoValue(ctx, wait.AtMost(recheckWait, retry.NewConstant(recheckWait/200)), func(ctx context.Context) (*Report, error) {
 		return s.repairHeld(ctx, o, topic, partition, t)
 	})
 }
