@@ -227,7 +227,7 @@ bin/peers/bento: bench/peers/go.sum bench/peers/bento/main.go
 bin/peers/streams/FirstOnly.class: bench/peers/streams/FirstOnly.java bench/peers/streams/pom.xml
 	rm -rf $(@D)
 	mvn -q -B -f bench/peers/streams/pom.xml dependency:copy-dependencies -DoutputDirectory='$(abspath $(@D))'
-	javac -cp '$(@D)/*' -d $(@D) $<
+	javac --release 25 -cp '$(@D)/*' -d $(@D) $<
 
 # The benchmark reports a peer that did not build, and measures the others.
 .PHONY: bench-peers
@@ -241,7 +241,7 @@ bench-service: services-if-needed ## measure dedup serve against bare round trip
 	$(GO) run ./bench/service $(ARGS)
 
 # No service is needed, but a machine that does nothing else.
-BENCHSTAT := golang.org/x/perf/cmd/benchstat@v0.0.0-20260908200009-22c9c6c9d4da
+BENCHSTAT := golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68
 COUNT ?= 6
 .PHONY: bench-keys
 bench-keys: ## measure keys and hashes per core, and the look-up of a rule, COUNT (6) times
@@ -296,7 +296,7 @@ crash: services-if-needed ## break the filter at every step, VISITS times, from 
 controls: services ## apply each mutant and require that its test fails
 	@$(WITH_SERVICES) $(GO) run ./integration/mutation $(ARGS)
 
-# Takes Python 3.11 or later with venv. make schemathesis ARGS='--seed 8 --max-examples 500'
+# Takes Python 3.15 or later with venv. make schemathesis ARGS='--seed 8 --max-examples 500'
 $(VENV)/installed: integration/testdata/schemathesis.txt
 	python3 -m venv --clear $(VENV)
 	$(VENV)/bin/pip install --quiet --disable-pip-version-check -r $<

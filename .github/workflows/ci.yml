@@ -36,7 +36,14 @@ jobs:
           go-version-file: .go-version
       - uses: actions/setup-node@v5 # Debian's is too old
         with:
-          node-version: 22
+          node-version: 26
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

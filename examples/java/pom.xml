@@ -4,9 +4,12 @@
   <artifactId>consumer-example</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
+  <prerequisites><maven>3.10</maven></prerequisites>
+  <properties><maven.compiler.release>25</maven.compiler.release></properties>
   <dependencies>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>4.3.1</version></dependency>
+    <!-- First, so that its slf4j-api wins over the older one of kafka-clients. -->
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>4.4.0</version></dependency>
     <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>42.7.15</version></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
   </dependencies>
 </project>

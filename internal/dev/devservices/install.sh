@@ -39,10 +39,9 @@ have() { command -v "$1" >/dev/null 2>&1; }
 check_node() {
 	[ -n "$tools" ] && have node || return 0
 	version=$(node --version)
-	minor=${version#*.}
 	major=${version%%.*}
-	if [ $((${major#v} * 1000 + ${minor%%.*})) -lt 20019 ]; then
-		echo "The tests need Node 20.19 or later, but PATH has $version. Upgrade it, or pass --servers to leave the tools out." >&2
+	if [ "${major#v}" -lt 26 ]; then
+		echo "The tests need Node 26 or later, but PATH has $version. Upgrade it, or pass --servers to leave the tools out." >&2
 		exit 1
 	fi
 }
