@@ -2,6 +2,9 @@ module dedupledger
 
 go 1.27.0
 
+// Together with a batch that internal/core/fetchbudget defers, it drops the batches before it.
+exclude github.com/twmb/franz-go v1.22.6
+
 require (
 	github.com/Shopify/toxiproxy/v2 v2.13.0
 	github.com/alicebob/miniredis/v2 v2.41.0
@@ -44,7 +47,7 @@ require (
 	github.com/stretchr/testify v1.12.1
 	github.com/testcontainers/testcontainers-go v0.45.0
 	github.com/twmb/avro v1.12.0
-	github.com/twmb/franz-go v1.22.6
+	github.com/twmb/franz-go v1.22.5
 	github.com/twmb/franz-go/pkg/kadm v1.20.1
 	github.com/twmb/franz-go/pkg/kfake v0.0.0-20260918054303-01f206a7e32c
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3

@@ -22,6 +22,8 @@ const (
 
 // errDeferred makes franz-go keep the partition's earlier batches and fetch the rest
 // again. It hides this Kafka error from polls and forces no metadata refresh for it.
+// franz-go does not promise this: TestBacklogArrivesWholeInBoundedPolls must pass with each
+// new version, or records are lost.
 var errDeferred = fmt.Errorf("the fetch budget is used up: %w", kerr.UnknownTopicOrPartition)
 
 // response is a broker's fetch response that is being decoded or is buffered.
