@@ -15,14 +15,15 @@ type CachedOrigin struct {
 // CacheLookup lets the filter detect commits that PostgreSQL has lost.
 type CacheLookup interface {
 	// Lookup returns the keys that have an entry, within a bounded time. With an error
-	// the result may be incomplete.
-	Lookup(ctx context.Context, keys []Key) ([]CachedOrigin, error)
+	// the result may be incomplete. Set anyFormat if a key is shared with the API, or its
+	// window is on the records' clock: only such entries can be too large for the short format.
+	Lookup(ctx context.Context, keys []Key, anyFormat bool) ([]CachedOrigin, error)
 }
 
 // Lookup implements CacheLookup. It finds nothing without a cache.
-func (t *Tiers) Lookup(ctx context.Context, keys []Key) ([]CachedOrigin, error) {
+func (t *Tiers) Lookup(ctx context.Context, keys []Key, anyFormat bool) ([]CachedOrigin, error) {
 	if t.cfg.Hot == nil {
 		return nil, nil
 	}
-	return t.cfg.Hot.Lookup(ctx, keys)
+	return t.cfg.Hot.Lookup(ctx, keys, anyFormat)
 }

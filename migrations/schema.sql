@@ -541,6 +541,7 @@ CREATE TABLE dedup_meta (
     schema_version    bigint NOT NULL DEFAULT 0,
     functions         text[] NOT NULL DEFAULT '{}'::text[],
     app_functions     text[] NOT NULL DEFAULT '{}'::text[],
+    format1_until     timestamptz,
     CONSTRAINT dedup_meta_one CHECK (one),
     CONSTRAINT dedup_meta_pkey PRIMARY KEY (one)
 );

@@ -45,16 +45,14 @@ func (cl *classifier) judge(owned context.Context, b, ahead, committing *batch) 
 	if err := cl.place(owned, b); err != nil {
 		return err
 	}
-	cached := cl.losses.startLookup(owned, b)
-	defer cached()
-	if err := cl.checkAliases(owned, b, cached); err != nil {
+	if err := cl.checkAliases(owned, b); err != nil {
 		return err
 	}
 	if err := cl.register(owned, b); err != nil {
 		return err
 	}
 	cl.decide(b.items)
-	if err := cl.checkCache(owned, b, cached); err != nil {
+	if err := cl.checkCache(owned, b); err != nil {
 		return err
 	}
 	if err := cl.checkOriginals(owned, b, committing); err != nil {

@@ -13,21 +13,26 @@ import (
 // Such a record stays NEW while it owns any of its keys, so registering it again would
 // correct nothing. The same goes for window_clock: record, where a record without a lost
 // original starts a window at another time, and where the cached row is often not the original.
-func (cl *classifier) checkAliases(ctx context.Context, b *batch, cached func() []cacheHit) error {
+func (cl *classifier) checkAliases(ctx context.Context, b *batch) error {
 	if !b.checkFirst {
 		return nil
 	}
-	_, err := cl.losses.verifyOrigins(ctx, cached())
-	return err
+	return cl.losses.verifyKeys(ctx, b)
 }
 
 // checkCache compares the verdicts of any other batch with the cache, which may know rows
 // that PostgreSQL lost (ARCHITECTURE §9).
-func (cl *classifier) checkCache(ctx context.Context, b *batch, cached func() []cacheHit) error {
+func (cl *classifier) checkCache(ctx context.Context, b *batch) error {
 	if b.checkFirst {
 		return nil
 	}
-	conflicts := slices.DeleteFunc(cached(), cacheHit.agrees)
+	var query cacheQuery
+	for i := range b.items {
+		if it := &b.items[i]; it.dependsOnLostRows() {
+			query.add(it, it.reg.Keys...)
+		}
+	}
+	conflicts := slices.DeleteFunc(cl.losses.lookUp(ctx, &query), cacheHit.agrees)
 	if len(conflicts) == 0 {
 		return nil
 	}
@@ -132,14 +137,13 @@ func correctionKey(it *item) ledger.Key {
 
 // checkCorrections compares the batch's corrections with those in the cache.
 func (cl *classifier) checkCorrections(ctx context.Context, b *batch) error {
-	var keys []ledger.Key
-	var owners []*item
+	var query cacheQuery
 	for i := range b.items {
 		if it := &b.items[i]; it.correction() {
-			keys, owners = append(keys, correctionKey(it)), append(owners, it)
+			query.add(it, correctionKey(it))
 		}
 	}
-	hits := cl.losses.lookUpKeys(ctx, keys, owners)()
+	hits := cl.losses.lookUp(ctx, &query)
 	if len(hits) == 0 {
 		return nil
 	}

@@ -55,11 +55,7 @@ func (cl *classifier) findKeys(ctx context.Context, p *part, b *batch) error {
 
 // chooseKeys decides between the current and the previous keys of decoded records.
 func (cl *classifier) chooseKeys(ctx context.Context, b *batch) error {
-	verify := func(ctx context.Context, lookups *batch) error {
-		_, err := cl.losses.verifyOrigins(ctx, cl.losses.startLookup(ctx, lookups)())
-		return err
-	}
-	return keyChooser{&newDecoders(cl.cfg)[0], cl.router.routes, cl.cfg.Ledger.Previous, verify, cl.placers}.choose(ctx, b.items)
+	return keyChooser{&newDecoders(cl.cfg)[0], cl.router.routes, cl.cfg.Ledger.Previous, cl.losses.verifyKeys, cl.placers}.choose(ctx, b.items)
 }
 
 // registerChunk registers a chunk. If PostgreSQL rejects its data, it bisects the

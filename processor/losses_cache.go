@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"dedupledger/ledger"
@@ -25,48 +24,65 @@ type cacheHit struct {
 
 // agrees reports whether the registration is consistent with the cache entry.
 func (h cacheHit) agrees() bool {
-	res := h.item.res
-	return res.Entry.Origin == h.origin || res.Orphan || h.item.verdict == ledger.Invalid || !h.expires.After(res.Entry.FirstSeenAt)
+	row := &h.item.res.Entry
+	return row.Origin == h.origin || !h.expires.After(row.FirstSeenAt)
 }
 
-// startLookup reads the batch's keys from the cache in the background. The returned
-// function waits for the hits. A failed lookup has none.
-func (ld *lossDetector) startLookup(ctx context.Context, b *batch) func() []cacheHit {
-	n := 0
-	for i := range b.items {
-		n += len(b.items[i].reg.Keys)
+// dependsOnLostRows reports whether a row that PostgreSQL has lost could change a registered item's
+// output. The resend of a committed record is held whatever was lost, because the consumer has it.
+// A session knows that only for the item's own partition.
+func (it *item) dependsOnLostRows() bool {
+	if it.verdict == ledger.Invalid || it.res.Orphan {
+		return false
 	}
-	keys, owners := make([]ledger.Key, 0, n), make([]*item, 0, n)
-	for i := range b.items {
-		for _, key := range b.items[i].reg.Keys {
-			keys, owners = append(keys, key), append(owners, &b.items[i])
-		}
-	}
-	return ld.lookUpKeys(ctx, keys, owners)
+	first := &it.res.Entry.Origin
+	inOwnPartition := first.Ingress == ledger.IngressKafka && partitionOfOrigin(*first) == it.part.id
+	isCommitted := inOwnPartition && it.part.IsCommitted(first.At())
+	return it.verdict != ledger.Seen || !isCommitted
 }
 
-// lookUpKeys is startLookup for the given keys, each with its item.
-func (ld *lossDetector) lookUpKeys(ctx context.Context, keys []ledger.Key, owners []*item) func() []cacheHit {
-	if len(keys) == 0 {
-		return func() []cacheHit { return nil }
+// cacheQuery collects keys to look up in the cache, each with its item.
+type cacheQuery struct {
+	keys      []ledger.Key
+	owners    []*item
+	anyFormat bool // see ledger.CacheLookup
+}
+
+func (q *cacheQuery) add(it *item, keys ...ledger.Key) {
+	for _, key := range keys {
+		q.keys = append(q.keys, key)
+		q.owners = append(q.owners, it)
 	}
-	done := make(chan []ledger.CachedOrigin, 1)
-	go func() {
-		found, err := ld.cfg.Ledger.Cache.Lookup(ctx, keys)
-		if err != nil {
-			ld.log.Debug("a batch was not compared with the cache", "error", err)
+	q.anyFormat = q.anyFormat || it.reg.Both || it.reg.RecordClock
+}
+
+// lookUp returns the hits of a query. A failed lookup has none.
+func (ld *lossDetector) lookUp(ctx context.Context, q *cacheQuery) []cacheHit {
+	if len(q.keys) == 0 {
+		return nil
+	}
+	found, err := ld.cfg.Ledger.Cache.Lookup(ctx, q.keys, q.anyFormat)
+	if err != nil {
+		ld.log.Debug("a batch was not compared with the cache", "error", err)
+	}
+	var hits []cacheHit
+	for _, c := range found {
+		// API registrations and imports have no outputs to recover from.
+		if it := q.owners[c.Index]; c.Origin.Ingress == ledger.IngressKafka && partitionOfOrigin(c.Origin) != it.part.id {
+			hits = append(hits, cacheHit{it, c.Origin, c.ExpiresAt})
 		}
-		done <- found
-	}()
-	return sync.OnceValue(func() (hits []cacheHit) {
-		for _, c := range <-done {
-			// API registrations and imports have no outputs to recover from.
-			if it := owners[c.Index]; c.Origin.Ingress == ledger.IngressKafka && partitionOfOrigin(c.Origin) != it.part.id {
-				hits = append(hits, cacheHit{it, c.Origin, c.ExpiresAt})
-			}
-		}
-		return hits
-	})
+	}
+	return hits
+}
+
+// verifyKeys fails if the cache has a key of the batch whose row PostgreSQL has lost.
+func (ld *lossDetector) verifyKeys(ctx context.Context, b *batch) error {
+	var query cacheQuery
+	for i := range b.items {
+		query.add(&b.items[i], b.items[i].reg.Keys...)
+	}
+	_, err := ld.verifyOrigins(ctx, ld.lookUp(ctx, &query))
+	return err
 }
 
 // verifyOrigins checks that PostgreSQL has decided the origins of the hits. If not, it

@@ -36,3 +36,17 @@ func TestWaitForRecoveryIsBounded(t *testing.T) {
 	row.Retired = true
 	require.False(t, waitsAfter(0), "nobody recovers a retired topic")
 }
+
+func TestTheCacheIsAskedOnlyWhereALostRowCouldMatter(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.produce(0, "resent", "changed=1", "moved")
+	b.start()
+	b.read(3)
+	require.ElementsMatch(t, []string{"hdr:resent", "hdr:changed", "hdr:moved"}, b.ledger.takeLookups())
+
+	b.produce(0, "resent", "changed=2", "new")
+	b.produce(1, "moved")
+	b.read(7)
+	require.ElementsMatch(t, []string{"hdr:changed", "hdr:new", "hdr:moved"}, b.ledger.takeLookups())
+}

@@ -22,6 +22,7 @@ type memLedger struct {
 	counts      map[ledger.Verdict]int
 	closed      map[ledger.Origin]bool
 	entries     []ledger.CacheEntry
+	lookedUp    []string // the keys that the cache was asked for
 	recoveryCtx int
 	gaps        []ledger.Gap
 	fail        func(*ledger.Chunk) error // before a registration, or nil
@@ -332,6 +333,21 @@ func (*memLedger) LockedScopes(context.Context, []string) (map[string]string, er
 	return map[string]string{}, nil
 }
 
-func (*memLedger) Lookup(context.Context, []ledger.Key) ([]ledger.CachedOrigin, error) {
+func (m *memLedger) Lookup(_ context.Context, keys []ledger.Key, _ bool) ([]ledger.CachedOrigin, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, key := range keys {
+		m.lookedUp = append(m.lookedUp, key.Key)
+	}
 	return nil, nil
+}
+
+// takeLookups returns the keys that the cache was asked for since the last call.
+func (m *memLedger) takeLookups() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	keys := m.lookedUp
+	m.lookedUp = nil
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }

@@ -200,8 +200,8 @@ func query[T any](ctx context.Context, p *process, name string, do func(context.
 	return got, nil
 }
 
-func (c *cache) Lookup(ctx context.Context, keys []ledger.Key) ([]ledger.CachedOrigin, error) {
-	return query(ctx, c.p, "Lookup", func(ctx context.Context) ([]ledger.CachedOrigin, error) { return c.Hot.Lookup(ctx, keys) })
+func (c *cache) Lookup(ctx context.Context, keys []ledger.Key, anyFormat bool) ([]ledger.CachedOrigin, error) {
+	return query(ctx, c.p, "Lookup", func(ctx context.Context) ([]ledger.CachedOrigin, error) { return c.Hot.Lookup(ctx, keys, anyFormat) })
 }
 
 func (c *callee) PartitionStates(ctx context.Context) ([]ledger.PartitionState, error) {

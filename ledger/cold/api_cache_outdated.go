@@ -40,3 +40,14 @@ func (l *Ledger) OutdatedCache(ctx context.Context) (*ledger.OutdatedCache, erro
 	}
 	return o, nil
 }
+
+// CacheMayHaveFormat1 reports whether rows from before the upgrade can still be live. Release 0.1.0
+// has cached them in format 1.
+func (l *Ledger) CacheMayHaveFormat1(ctx context.Context) (bool, error) {
+	var may bool
+	err := l.pool.QueryRow(ctx, `select (format1_until > now()) is true from dedup_meta`).Scan(&may)
+	if err != nil {
+		return false, classify("reading the cache's format", err)
+	}
+	return may, nil
+}

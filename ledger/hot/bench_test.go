@@ -28,7 +28,7 @@ func benchmarkRemember(b *testing.B, change func(*Config)) {
 			entries[i] = entry
 			n++
 		}
-		_, err := h.Lookup(b.Context(), keysOf(entries...))
+		_, err := h.Lookup(b.Context(), keysOf(entries...), false)
 		require.NoError(b, err)
 		_, err = h.PutEntries(b.Context(), now, entries)
 		require.NoError(b, err)

@@ -72,6 +72,16 @@ func (h *Hot) compactName(t *texts, digest [16]byte) string {
 	return t.name(h.prefix, digest)
 }
 
+// compactNames returns each key's name in format 2.
+func (h *Hot) compactNames(keys []ledger.Key) []string {
+	names := make([]string, len(keys))
+	t := newTexts(len(keys) * (len(h.prefix) + digestSize))
+	for i, k := range keys {
+		names[i] = h.compactName(t, digestOf(k.Scope, k.Key))
+	}
+	return names
+}
+
 // bothNames returns each key's name in format 1 and then in format 2.
 func (h *Hot) bothNames(keys []ledger.Key) []string {
 	names := make([]string, 0, 2*len(keys))

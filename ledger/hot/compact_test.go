@@ -18,7 +18,7 @@ func requireRow(t *testing.T, h *Hot, want ledger.CacheEntry) {
 	got, _, err := h.Get(t.Context(), want.Scope, want.Key)
 	require.NoError(t, err)
 	require.Equal(t, []any{want.Origin, want.FirstSeenAt, want.ExpiresAt, want.Closed}, []any{got.Origin, got.FirstSeenAt, got.ExpiresAt, got.Closed})
-	found, err := h.Lookup(t.Context(), keysOf(want))
+	found, err := h.Lookup(t.Context(), keysOf(want), true)
 	require.NoError(t, err)
 	require.Equal(t, want.Closed, len(found) == 0)
 }

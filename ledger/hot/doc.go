@@ -39,7 +39,7 @@
 // # Format 2
 //
 // With Config.Compact, a Kafka record outside entry: both gets a smaller entry. No API
-// verdict depends on such an entry, so processes that know only format 1 can run alongside.
+// verdict depends on such an entry.
 // The key is <prefix><22 characters>, from the same 16 bytes XOR the ledger id, without a
 // hash tag. The value has 44 bytes:
 //

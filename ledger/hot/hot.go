@@ -48,6 +48,8 @@ type Config struct {
 	FastQueue int
 	// Compact writes entries of Kafka records in format 2, which has no hash or duplicate count.
 	Compact bool
+	// StoredFormat1 says that Redis may still hold format 1 entries of any Kafka record.
+	StoredFormat1 bool
 	// Explain, if set, returns advice for a connection error, or "".
 	Explain func(error) string
 	Log     *slog.Logger // nil: nothing is logged
@@ -73,6 +75,8 @@ type Hot struct {
 	noMGet  atomic.Bool // the server has refused MGET
 	prefix  string
 	compact bool
+	// onlyCompact says that an entry which fits format 2 cannot exist in format 1.
+	onlyCompact bool
 
 	requests  chan struct{} // one element for each call between enter and leave
 	queueWait time.Duration
@@ -113,6 +117,8 @@ func Open(cfg Config) (*Hot, error) {
 		now:     time.Now,
 		prefix:  cfg.Prefix,
 		compact: cfg.Compact,
+		// With a fast queue, dedup warm writes format 1.
+		onlyCompact: cfg.Compact && cfg.FastQueue == 0 && !cfg.StoredFormat1,
 
 		requests: make(chan struct{}, requestConns), queueWait: queueWait,
 

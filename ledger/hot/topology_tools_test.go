@@ -61,7 +61,7 @@ func TestRealCluster(t *testing.T) {
 	for i := range facts {
 		require.Equal(t, stored(facts[i]), got[i])
 	}
-	found, err := h.Lookup(t.Context(), keysOf(facts...))
+	found, err := h.Lookup(t.Context(), keysOf(facts...), true)
 	require.NoError(t, err)
 	require.Len(t, found, len(facts))
 	onA, onB := a.DBSize(t.Context()).Val(), b.DBSize(t.Context()).Val()

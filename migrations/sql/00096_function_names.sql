@@ -5,7 +5,12 @@
 alter table dedup_meta
     add column schema_version bigint not null default 0,
     add column functions      text[] not null default '{}',
-    add column app_functions  text[] not null default '{}';
+    add column app_functions  text[] not null default '{}',
+    add column format1_until  timestamptz;
+
+-- Release 0.1.0 has cached every row in format 1, and such an entry lasts as long as its row.
+-- plan: scans dedup_meta, dedup_scope
+update dedup_meta set format1_until = (select now() + max(max_window) * interval '1 s' from dedup_scope);
 
 -- Programs up to 0.11.0 read these two columns, and now refuse to start.
 -- plan: scans dedup_meta

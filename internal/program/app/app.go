@@ -185,7 +185,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err := a.takeSlot(ctx); err != nil {
 		return nil, err
 	}
-	if err := a.openHot(); err != nil {
+	if err := a.openHot(ctx); err != nil {
 		return nil, err
 	}
 	a.openTiers()

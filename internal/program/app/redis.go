@@ -27,13 +27,19 @@ func hotConfig(cfg *config.Config, ledgerID string, log *slog.Logger) hot.Config
 
 // openHot does not connect, so the filter starts while Redis is down. Without redis.addrs
 // a.hot stays nil.
-func (a *app) openHot() error {
+func (a *app) openHot(ctx context.Context) error {
 	if len(a.Config.Redis.Addrs) == 0 {
 		a.Log.Info("redis.addrs is not set: running on PostgreSQL alone")
 		a.metrics = monitor.NewTierMetrics(a.reg, func() bool { return false })
 		return nil
 	}
-	h, err := hot.Open(hotConfig(a.Config, a.home.Cache.String(), a.Log))
+	storedFormat1, err := a.cold.CacheMayHaveFormat1(ctx)
+	if err != nil {
+		return err
+	}
+	cfg := hotConfig(a.Config, a.home.Cache.String(), a.Log)
+	cfg.StoredFormat1 = storedFormat1
+	h, err := hot.Open(cfg)
 	if err != nil {
 		return fmt.Errorf("preparing redis: %w", err)
 	}

@@ -60,7 +60,7 @@ func (a *app) startServe(ctx context.Context) error {
 	if err := a.awaitRules(ctx); err != nil {
 		return err
 	}
-	if err := a.openHot(); err != nil {
+	if err := a.openHot(ctx); err != nil {
 		return err
 	}
 	a.watchRedis(ctx)
