@@ -27,7 +27,7 @@ type client struct {
 	adm      *kadm.Client
 	abort    func()        // fails the requests in flight
 	instance *string       // nil unless membership is static
-	deliver  time.Duration // timeout for producing a batch
+	deliver  time.Duration // timeout for producing a batch, and again for its commit
 	late     laterequest.Guard
 	budget   *fetchbudget.Budget
 	codec    kgo.Compressor // nil without compression
@@ -233,8 +233,8 @@ const flushGrace = 3 * time.Second
 
 // transact produces outs and commits them with the offsets in marks. dataErr is
 // set if a record was rejected. Cancelling work stops producing, so shutdown does
-// not wait for an unreachable broker, but it never interrupts the end of the
-// transaction. The commit waits for polled, unless that is nil.
+// not wait for an unreachable broker, but only the transaction timeout interrupts the
+// end of the transaction. The commit waits for polled, unless that is nil.
 func (c *client) transact(work context.Context, outs []*kgo.Record, marks []resume.Mark, polled <-chan struct{}) (o outcome, dataErr, err error) {
 	c.produced = time.Now() // in case Begin fails
 	if err := c.late.Check(); err != nil {
@@ -244,7 +244,7 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks []resu
 		return broken, nil, fmt.Errorf("beginning a transaction: %w", err)
 	}
 	c.at("transaction begun")
-	bg := context.Background() // a transaction is never left half ended
+	bg := context.Background() // a stop does not leave a transaction half ended
 	// franz-go's delivery timeout counts from the record timestamp, and outputs keep
 	// the raw timestamp. With it, a backlog older than the timeout could never be
 	// produced.
@@ -277,6 +277,9 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks []resu
 	if polled != nil {
 		<-polled
 	}
+	// franz-go repeats EndTxn until a broker answers. The next client fences this one and learns the outcome.
+	ctx, abandon := context.WithTimeout(ctx, c.deliver)
+	defer abandon()
 	ok, err := c.gts.End(ctx, produced == nil)
 	c.commitTime = time.Since(c.produced)
 	c.at("transaction ended")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -38,5 +39,24 @@ func TestAStalledWriteEndsItsSession(t *testing.T) {
 	stalled := b.stallWrites()
 	b.start(func(c *Config) { c.Transaction = 3 * time.Second })
 	<-stalled
+	require.Equal(t, map[string]int{"clean.as2 a": 1}, b.read(1))
+}
+
+//suite:full
+func TestACommitWithoutAnAnswerEndsItsSession(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.produce(0, "a")
+	b.cluster.ControlKey(kmsg.EndTxn.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		b.cluster.KeepControl()
+		req := r.(*kmsg.EndTxnRequest)
+		resp := req.ResponseKind().(*kmsg.EndTxnResponse)
+		resp.ErrorCode = kerr.CoordinatorNotAvailable.Code
+		return resp, nil, req.ProducerEpoch == 0
+	})
+	b.start(func(c *Config) {
+		c.Transaction = 3 * time.Second
+		c.ClientOptions = append(c.ClientOptions, kgo.RequestRetries(1))
+	})
 	require.Equal(t, map[string]int{"clean.as2 a": 1}, b.read(1))
 }
