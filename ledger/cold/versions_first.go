@@ -13,39 +13,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// firstVersionSQL finds the row of each of rowNames, and returns what ledger.Entry.FirstID needs.
-//
-// The last column is null unless a release made the row. Such a row is stored like an import (origin_gate 3),
-// with the released record's raw address as its attempt. That address leads to the release, and so to the
-// dedup-id that the consumer knows: that of the version which it followed, or else its own. Among several
-// releases of one record, it prefers one that inserted rows, then one without --again, then the oldest.
-//
-// The three branches of the lateral query find:
-//
-//  1. With a time: the key's row that was first seen then.
-//  2. Without a time: the key's live row. The index of windows (h + 0) has only the rows on the records' clock.
-//     The slower hash index is read only if the scope may have others, which dedup_untimed says.
-//  3. With a time, for a document's alias: the row that has that alias with or without the issuer.
 const firstVersionSQL = `
-select x.i - 1, d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, d.origin_gate, d.origin_topic,
-       coalesce(d.origin_partition, 0), coalesce(d.origin_epoch, 0), coalesce(d.origin_offset, 0),
-       (select coalesce((r.doc->>'versionOf')::uuid, r.id) from dedup_resend r
-        where d.origin_gate = 3 and r.doc->>'sha256' = encode(d.payload_sha256, 'hex') and r.doc->>'kind' = 'release' and r.state <> 'failed'
-          and right(concat_ws('/', r.doc#>>'{raw,topic}', r.doc#>>'{raw,partition}', r.doc#>>'{raw,offset}'), 200) = d.origin_attempt
-        order by r.doc ? 'registeredAt' desc, r.doc ? 'again', r.queued_at limit 1)
-from unnest($1::text[], $2::text[], $3::timestamptz[]) with ordinality x (scope, key, first, i), lateral (
-    select d.* from dedup_ledger d
-    where x.first is not null and d.ctid = any(dedup_places(x.scope, x.key, x.first, null)) and d.first_seen_at = x.first
-    union all
-    select d.* from (select d.* from dedup_ledger d where d.h + 0 = dedup_digest(x.scope, x.key) and d.window_end > now()
-                     union all
-                     select d.* from dedup_ledger d where d.h = dedup_digest(x.scope, x.key) and dedup_untimed(x.scope, now()) offset 0) d
-    where x.first is null and d.scope = x.scope and d.key = x.key and d.closed_at is null and d.expires_at > now()
-    union all
-    select d.* from dedup_ledger d
-    where x.key like '` + docalias.Prefix + `%' and d.h = dedup_digest(x.scope, x.key) and d.first_seen_at = x.first and d.scope = x.scope
-      and dedup_same_document(d.key, x.key)
-    limit 1) d`
+select nth - 1, scope, key, first_seen_at, gate, topic, partition, epoch, "offset", fact_id from dedup_first_versions($1, $2, $3)`
 
 // rowNames lists rows by one of their keys and first_seen_at. Without a time, it is the live row.
 type rowNames struct {

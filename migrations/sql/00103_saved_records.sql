@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 2b71704f44c5aac1
+-- functions: 1f78cfa90d2a5535
 
 -- The open items whose records are not in the items topic yet. Triggers add the rows.
 -- plan: nothing

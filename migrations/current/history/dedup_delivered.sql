@@ -20,7 +20,7 @@ as $$
     where d.ctid = any(public.dedup_places(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first
       and (d.payload_sha256 = p_payload or (d.hash_mode = p_mode and d.canonical_sha256 = p_canonical))
       -- An API request sends nothing to clean. A row imported from a list of keys has no attempt, and no record
-      -- either. So it is left out when dedup_advance_resend looks for records to hash again, which it does without a mode.
+      -- either. So it is left out when dedup_rehashed_deliveries asks, which it does without a mode.
       and (d.origin_gate = public.dedup_gate_kafka()
            or (d.origin_gate = public.dedup_gate_import() and coalesce(d.origin_attempt, p_mode) is not null))
       and coalesce(d.closed_by, 'reopened') = 'reopened' -- not closed, or only by a reopen

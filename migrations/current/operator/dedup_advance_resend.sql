@@ -25,7 +25,7 @@ declare
     v_matched constant text := coalesce(p_doc->>'matched', p_doc->>'key');
     v_release constant boolean := p_doc->>'kind' = 'release';
     v_queued  constant timestamptz := (
-        select r.queued_at from dedup_resend r where r.id = (p_doc->>'id')::uuid and r.state = 'queued');
+        select r.queued_at from dedup_resend r where r.id = (p_doc->>'id')::uuid and (r.state = 'queued') is true);
     v_row_key text;
     v_own_row timestamptz; -- of a copy that is held with its neighbor: when its own key got a row
     v_held    jsonb;
@@ -136,10 +136,7 @@ begin
     from messages m,
          lateral (select distinct on (y.how, y.raw, y.id) y.*
                   from (-- The deliveries whose stored hash may be outdated,
-                        select z.*, v.*
-                        from dedup_rehashed(m.scope, m.key, m.first, p_doc) v,
-                             lateral (select * from dedup_delivered(m.scope, m.key, m.first, v.payload, null, null)
-                                      offset 0) z
+                        select * from dedup_rehashed_deliveries(m.scope, m.key, m.first, p_doc)
                         union all
                         -- and those with an equal hash, for which equal is true and unread is false.
                         select z.*, null, null, true, false
@@ -195,7 +192,7 @@ begin
     end if;
 
     -- 5. Would it undo a later version?
-    select x.* into v_against from dedup_superseded(p_doc, v_row_key, v_event.seen_at) x;
+    select x.* into v_against from dedup_superseded(p_doc, v_row_key, v_event.seen_at, v_event.reason, v_queued) x;
     if found and not p_doc ?| '{again,asIs}' then -- an unopened file has no versions
         return v_held || jsonb_build_object('how', v_against.how, 'deliveredAt', v_against.at);
     end if;
@@ -207,7 +204,8 @@ begin
     if p_step = 'send' and coalesce(p_doc->>'expectState' = coalesce(v_event.state, 'none'), true) then
         v_held := v_held || jsonb_build_object(
             'registeredAt', coalesce(v_own_row, dedup_release_keys(p_doc, clock_timestamp())));
-        v_held := v_held || jsonb_build_object('follows', dedup_last_corrections(v_scope, v_row_key, v_first));
+        v_held := v_held || jsonb_build_object(
+            'follows', dedup_last_corrections(v_scope, v_row_key, v_first, (p_doc->>'id')::uuid));
     end if;
     return v_held;
 end

@@ -51,7 +51,7 @@ begin
         else dedup_caution(p_doc, p_doc->>'rowKey') end);
     if p_step = 'send' and v_only_delivery is not true then
         v_held := v_held || jsonb_build_object(
-            'follows', dedup_last_corrections(p_doc->>'scope', p_doc->>'rowKey', v_first));
+            'follows', dedup_last_corrections(p_doc->>'scope', p_doc->>'rowKey', v_first, (p_doc->>'id')::uuid));
     end if;
     if item.item_state in ('open', 'dismissed') then
         v_held := v_held || jsonb_build_object('state', item.item_state, 'by', (

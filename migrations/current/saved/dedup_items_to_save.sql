@@ -35,8 +35,9 @@ begin
                    'open', true, 'account', split_part(s.scope, ':', 1) || ':' || s.flow,
                    'invalid', s.status = 'INVALID', 'sha256', encode(s.payload_sha256, 'hex'),
                    'recordTime', s.record_time, 'original', dedup_compared_with(s),
-                   'rejected', exists (select from dedup_rejections_at(array[u.topic], u.partition, u."offset", '', '') r
-                                       where (r.item_state = 'open') is true)) as facts
+                   'rejected', exists (
+                       select from dedup_rejections_at(array[u.topic], u.partition, u."offset", '', '') r
+                       where (r.item_state = 'open') is true)) as facts
         from dedup_open_at(u.topic, u.partition, u."offset") s
         where (s.seen_at = u.seen_at) is true
         limit 1) e on true;
