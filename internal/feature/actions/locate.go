@@ -24,9 +24,10 @@ type wanted struct {
 	item   *Item
 	raw    topics.RecordAddress // by topic name
 	topic  ledger.TopicID
-	reused bool      // another topic has had that name
-	at     time.Time // zero if the record has expired
-	sha256 string    // "" if it is unknown
+	reused bool                 // another topic has had that name
+	at     time.Time            // zero if the record has expired
+	sha256 string               // "" if it is unknown
+	reg    *ledger.Registration // nil if the record has expired
 	found  bool
 }
 
@@ -54,7 +55,7 @@ func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
 		s.locateRejected(ctx, q, items)
 	}
 
-	byTopic := map[string][]*wanted{}
+	var described []*wanted
 	for i := range items {
 		it := &items[i]
 		if kind := s.cfg.Router.Kind(it.at.Topic); it.Err != nil || kind != topics.KindRaw && kind != topics.KindNone {
@@ -62,11 +63,19 @@ func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
 		}
 		w := &wanted{item: it, raw: it.at}
 		if it.Err = s.describe(ctx, q, w); it.Err == nil && !w.found {
-			byTopic[w.raw.Topic] = append(byTopic[w.raw.Topic], w)
+			described = append(described, w)
 		}
 		records.EndTurn(ctx)
 	}
 	holder := heldIn(q.Kind, q.AsIs)
+	s.refuseByVerdict(ctx, holder, described)
+
+	byTopic := map[string][]*wanted{}
+	for _, w := range described {
+		if w.item.Err == nil {
+			byTopic[w.raw.Topic] = append(byTopic[w.raw.Topic], w)
+		}
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, searchTimeout,
 		refuse(client.CodeSearchTimeout, "the held copy was not found within %s; name its address in %s", searchTimeout, holder))
 	defer cancel()
@@ -140,17 +149,46 @@ func (s *Service) describe(ctx context.Context, q *Request, w *wanted) error {
 	w.raw.Topic = rec.Topic
 	w.topic = rec.TopicID
 	w.at, w.sha256 = rec.Timestamp, hex.EncodeToString(reg.PayloadSHA256[:])
-	verdicts, err := s.cfg.Store.Verdicts(ctx, []ledger.Registration{reg}, time.Unix(0, 0))
-	if err == nil && verdicts[0].Verdict == ledger.New {
-		return refuse(client.CodeActionConflict, "%s was NEW and went to clean; if the consumer did not process it, use dedup reject first. If clean has lost it, dedup replay sends it again", w.raw)
+	w.reg = &reg
+	return nil
+}
+
+// refuseByVerdict refuses the records that have no held copy of the wanted kind, which spares them the search.
+func (s *Service) refuseByVerdict(ctx context.Context, holder topics.Kind, all []*wanted) {
+	byTopic := map[ledger.TopicID][]*wanted{}
+	for _, w := range all {
+		if w.reg != nil {
+			byTopic[w.topic] = append(byTopic[w.topic], w)
+		}
 	}
-	if err == nil && verdicts[0].Verdict == ledger.Invalid && heldIn(q.Kind, q.AsIs) != topics.KindDeadLetter {
-		return refuse(client.CodeNotFound, "%s is a dead letter, and no duplicate: redrive checks it again, and release --as-is delivers it unchecked", w.raw)
+
+	for _, some := range byTopic {
+		regs := make([]ledger.Registration, len(some))
+		for i, w := range some {
+			regs[i] = *w.reg
+		}
+		verdicts, err := s.cfg.Store.Verdicts(ctx, regs, time.Unix(0, 0))
+		for i, w := range some {
+			if err != nil {
+				w.item.Err = err
+			} else {
+				w.item.Err = refusalOf(&verdicts[i], w.raw, holder)
+			}
+		}
 	}
-	if err == nil && verdicts[0].Correction {
-		return refuse(client.CodeActionConflict, "%s went to clean as a correction; if the consumer did not process it, use dedup reject first. If clean has lost it, dedup replay sends it again", w.raw)
+}
+
+func refusalOf(v *state.Verdict, raw topics.RecordAddress, holder topics.Kind) error {
+	const remedy = "if the consumer did not process it, use dedup reject first. If clean has lost it, dedup replay sends it again"
+	switch {
+	case v.Verdict == ledger.New:
+		return refuse(client.CodeActionConflict, "%s was NEW and went to clean; %s", raw, remedy)
+	case v.Verdict == ledger.Invalid && holder != topics.KindDeadLetter:
+		return refuse(client.CodeNotFound, "%s is a dead letter, and no duplicate: redrive checks it again, and release --as-is delivers it unchecked", raw)
+	case v.Correction:
+		return refuse(client.CodeActionConflict, "%s went to clean as a correction; %s", raw, remedy)
 	}
-	return err
+	return nil
 }
 
 // readRaw returns the record that the ledger knows at w's address, or nil if retention or the
