@@ -80,7 +80,7 @@ var actionsControls = []control{
 	{
 		name:    "an item closes although the running rules call it different",
 		file:    "internal/feature/actions/equal_page.go",
-		changes: []change{{`{p.activated.Decoder, p.cfg.Decoder}`, `{p.activated.Decoder}`}},
+		changes: []change{{`{p.rules.Decoder, p.cfg.Decoder}`, `{p.rules.Decoder}`}},
 		in:      integration, test: "TestAnEditByRestartClosesNoItem", says: `Not equal`,
 	},
 	{

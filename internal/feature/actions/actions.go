@@ -62,6 +62,15 @@ type Store interface {
 // Decoder builds the registration of a raw record.
 type Decoder = func(*kgo.Record, ledger.Origin) ledger.Registration
 
+// Rules key a record as the filter does.
+type Rules struct {
+	Decoder func(rawTopic string) Decoder
+	// DecoderAt is for the copies of a row. It may be nil.
+	DecoderAt func(rawTopic string, firstSeen time.Time) Decoder
+	// Choose may be nil.
+	Choose func(ctx context.Context, previous ledger.PayloadFinder, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error)
+}
+
 // Config holds a Service's dependencies.
 type Config struct {
 	Store     Store
@@ -75,10 +84,9 @@ type Config struct {
 	Budget    *fetchbudget.Budget
 	// Transaction is the transaction timeout. A killed sender delays consumers at most this long.
 	Transaction time.Duration
-	// Decoder and LedgerScope apply the rules as the filter does.
-	Decoder     func(rawTopic string) Decoder
-	DecoderAt   func(rawTopic string, firstSeen time.Time) Decoder                                                                      // for the copies of a row; may be nil
-	Choose      func(ctx context.Context, previous ledger.PayloadFinder, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) // may be nil
+	Rules
+	// PageRules returns Rules that ask the ledger once for each flow's destination; see forPage.
+	PageRules   func() Rules
 	LedgerScope func(s topics.Scope, key string, firstSeen time.Time) string
 	Log         *slog.Logger
 }
@@ -91,7 +99,7 @@ type Service struct {
 	queued  chan struct{} // wakes this process's worker
 	scans   chan struct{} // limits the topic scans of API requests
 
-	restoredOn atomic.Pointer[string] // the PostgreSQL server for which Restore has succeeded
+	restoredOn *atomic.Pointer[string] // the PostgreSQL server for which Restore has succeeded
 }
 
 // kafkaTimeout limits one exchange with Kafka.
@@ -99,7 +107,7 @@ const kafkaTimeout = 30 * time.Second
 
 // New returns a Service that connects on first use.
 func New(cfg Config) (*Service, error) {
-	s := &Service{cfg: cfg, queued: make(chan struct{}, 1), scans: make(chan struct{}, 2)}
+	s := &Service{cfg: cfg, queued: make(chan struct{}, 1), scans: make(chan struct{}, 2), restoredOn: new(atomic.Pointer[string])}
 	cl, err := s.connect()
 	if err != nil {
 		return nil, err
@@ -110,6 +118,14 @@ func New(cfg Config) (*Service, error) {
 		Saved: cfg.Store,
 	})
 	return s, nil
+}
+
+// forPage returns the Service for one request, transaction or page of items. It must not serve a second,
+// because `dedup topics separate` or a restore can change a flow's destination.
+func (s *Service) forPage() *Service {
+	page := *s
+	page.cfg.Rules = s.cfg.PageRules()
+	return &page
 }
 
 // Close closes the Kafka connections.

@@ -31,7 +31,8 @@ type ItemStore interface {
 type Activated struct {
 	RulesAt time.Time // of the ledger's active rules when these were read
 	Set     *rules.Set
-	Decoder func(rawTopic string) Decoder
+	// PageRules is as in Config.
+	PageRules func() Rules
 }
 
 // Comparer closes the open review items that the activated rules call equal to their message's last delivery,
@@ -91,7 +92,7 @@ func (c *Comparer) comparePages(ctx context.Context, activated *Activated, group
 			return failure
 		}
 
-		page := &itemPage{Comparer: c, activated: activated}
+		page := c.newPage(activated)
 		page.compare(reading, items)
 		if err := page.comparePairs(reading); err != nil {
 			return err

@@ -24,11 +24,18 @@ const maxCopyBytes = 4 << 20
 type itemPage struct {
 	*Comparer
 	activated *Activated
+	rules     Rules // the activated ones
 
 	results []state.ItemResult
 	hashes  []state.ItemHash // of the items that differ from their delivery
 	pairs   []state.ItemPair
 	failure error // of an item that has no result, and is worth another try
+}
+
+func (c *Comparer) newPage(activated *Activated) *itemPage {
+	own := *c
+	own.Service = c.forPage()
+	return &itemPage{Comparer: &own, activated: activated, rules: activated.PageRules()}
 }
 
 // itemCopy is an open item with its held copy.
@@ -173,7 +180,7 @@ func (p *itemPage) equalsDelivery(ctx context.Context, held *itemCopy) (bool, er
 // hashesAlike reports whether the activated rules and those of this process call the copy a resend of a record.
 func (p *itemPage) hashesAlike(held *itemCopy, delivered *kgo.Record) (bool, error) {
 	// This process may run with a later edit that nobody has activated, such as one that takes a hash_ignore back.
-	for _, decoder := range []func(string) Decoder{p.activated.Decoder, p.cfg.Decoder} {
+	for _, decoder := range []func(string) Decoder{p.rules.Decoder, p.cfg.Decoder} {
 		if equal, err := isResend(decoder, held, delivered); !equal {
 			return false, err
 		}

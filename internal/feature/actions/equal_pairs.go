@@ -14,7 +14,7 @@ import (
 
 // rehash notes the item's new hash, unless the rules give it another key or this process disagrees with them.
 func (p *itemPage) rehash(held *itemCopy) {
-	activated := p.activated.Decoder(held.Topic)(held.record, ledger.Origin{})
+	activated := p.rules.Decoder(held.Topic)(held.record, ledger.Origin{})
 	running := p.cfg.Decoder(held.Topic)(held.record, ledger.Origin{})
 	keepsKey := len(activated.Keys) > 0 && activated.Keys[0].Key == held.Key
 	agrees := activated.HashMode == running.HashMode && activated.CanonicalSHA256 == running.CanonicalSHA256

@@ -72,7 +72,7 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 	if err != nil {
 		return nil, err
 	}
-	items := s.plan(confirmed, q, erased)
+	items := s.forPage().plan(confirmed, q, erased)
 	// A record that was sent stays sent, even if it could not be sent now.
 	if err := s.refresh(confirmed, items, state.Queued, state.Sent); err != nil {
 		return nil, err

@@ -80,7 +80,7 @@ func (s *Service) sendQueued(ctx context.Context, queued []state.ResendStatus) e
 	for i := range queued {
 		related(&q, &queued[i].Resend)
 	}
-	p, snap, err := s.takeOver(ctx, workerName, s.maxBatch(), q)
+	p, snap, err := s.forPage().takeOver(ctx, workerName, s.maxBatch(), q)
 	if err != nil {
 		return s.fail(ctx, err, queued...)
 	}

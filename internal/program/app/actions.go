@@ -27,15 +27,10 @@ func newActions(cfg *config.Config, set *rules.Set, l *cold.Ledger, home *instal
 		return nil, err
 	}
 	evaluator.Destinations = l
-	decoderAt := func(topic string, firstSeen time.Time) actions.Decoder {
-		then := *evaluator
-		then.Keyer = rules.NewKeyer(set).At(firstSeen)
-		return then.Decoder(topic)
-	}
 	return actions.New(actions.Config{
 		Store: cold.ActionStore{Ledger: l}, Kafka: append(clients.KafkaOptions(cfg.Kafka), opts...), Principal: clients.Principal(cfg.Kafka),
 		Group: cfg.Kafka.Group, Signature: home.Signature(cfg.Kafka.Group), Router: evaluator.Router, MaxRecord: cfg.Topics.MaxRecordBytes, Transaction: cfg.Kafka.TransactionTimeout,
-		Planner: newPlanner(evaluator, set, l), Budget: budget, Decoder: evaluator.Decoder, DecoderAt: decoderAt, Choose: evaluator.Choose,
+		Planner: newPlanner(evaluator, set, l), Budget: budget, Rules: actionRules(evaluator, set), PageRules: pageRules(evaluator, set),
 		LedgerScope: rules.NewKeyer(set).LedgerScopeAt, Log: log.With("component", "actions"),
 	})
 }

@@ -68,7 +68,7 @@ func (r *activatedRules) compile(ctx context.Context, rulesAt time.Time) (*actio
 		return nil, err
 	}
 	evaluator.Destinations = r.store.Ledger
-	return &actions.Activated{RulesAt: rulesAt, Set: set, Decoder: evaluator.Decoder}, nil
+	return &actions.Activated{RulesAt: rulesAt, Set: set, PageRules: pageRules(evaluator, set)}, nil
 }
 
 // rulesToCompareBy also makes the process follow the activation, because an item closes only if its own rules agree.

@@ -1,0 +1,63 @@
+package app
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"dedupledger/internal/feature/actions"
+	"dedupledger/internal/keys/rules"
+	"dedupledger/ledger"
+	"dedupledger/processor"
+)
+
+// actionRules returns how operator actions key a record.
+func actionRules(evaluator *processor.Evaluator, set *rules.Set) actions.Rules {
+	decoderAt := func(topic string, firstSeen time.Time) actions.Decoder {
+		then := *evaluator
+		then.Keyer = rules.NewKeyer(set).At(firstSeen)
+		return then.Decoder(topic)
+	}
+	return actions.Rules{Decoder: evaluator.Decoder, DecoderAt: decoderAt, Choose: evaluator.Choose}
+}
+
+// pageRules is actionRules for many records. Each of its decoders would ask the ledger for the same destinations.
+func pageRules(evaluator *processor.Evaluator, set *rules.Set) func() actions.Rules {
+	return func() actions.Rules {
+		own := *evaluator
+		own.Destinations = &keptDestinations{destinations: evaluator.Destinations, scopes: map[flowOnTopic][]string{}}
+		return actionRules(&own, set)
+	}
+}
+
+type (
+	destinations = processor.Destinations // embedded, a field of this name would clash with its method
+	flowOnTopic  struct{ topic, tenantFlow, ifTaken string }
+)
+
+// keptDestinations remembers the answers to queries for one flow, which is what an evaluator asks.
+type keptDestinations struct {
+	destinations
+
+	mu     sync.Mutex
+	scopes map[flowOnTopic][]string
+}
+
+func (k *keptDestinations) Destinations(ctx context.Context, q *ledger.DestinationQuery) ([]string, error) {
+	if len(q.TenantFlows) != 1 || q.Store {
+		return k.destinations.Destinations(ctx, q)
+	}
+
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	asked := flowOnTopic{q.Topic, q.TenantFlows[0], q.IfTaken[0]}
+	if scopes, known := k.scopes[asked]; known {
+		return scopes, nil
+	}
+
+	scopes, err := k.destinations.Destinations(ctx, q)
+	if err == nil {
+		k.scopes[asked] = scopes
+	}
+	return scopes, err
+}
