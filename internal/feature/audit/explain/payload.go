@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -24,6 +25,8 @@ type Payload struct {
 	// How to find the record in the ledger: its entry, or else its raw address.
 	arrival *Arrival
 	raw     ledger.RecordAddress
+
+	originalAt time.Time // of a held copy, as in Arrival
 
 	record *kgo.Record // from Retrieve, without its value
 }
@@ -52,6 +55,9 @@ func (in *Inspector) outputPayload(ctx context.Context, tenants ledger.Tenants, 
 		return nil, err
 	}
 	b := &Payload{Key: in.auditKey(out.Scope, out.Key), Scope: out.Scope.String(), SHA256: out.PayloadSHA256, raw: rawPlace(&out)}
+	if rec.Kind == topics.KindDuplicates && out.Matched == "" { // otherwise its row has another key
+		b.originalAt = out.FirstSeenAt
+	}
 	if !out.Reference && sha256.Sum256(rec.Value) == out.PayloadSHA256 {
 		b.Value, b.From = rec.Value, placeOfRecord(rec)
 		return b, nil

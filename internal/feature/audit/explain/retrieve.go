@@ -185,14 +185,10 @@ func isAcceptedVersion(x *ledger.RecordEvent) bool {
 
 // Original returns the payload of a duplicate's Predecessor, or of a released version of its own document.
 func (in *Inspector) Original(ctx context.Context, tenants ledger.Tenants, duplicate *Payload) (*Payload, error) {
-	a := duplicate.arrival
-	if a == nil {
-		var err error
-		if a, err = in.arrivalAt(ctx, tenants, duplicate.raw, duplicate.Key); err != nil {
-			return nil, err
-		}
-	}
+	a, history, err := in.arrivalOf(ctx, tenants, duplicate)
 	switch {
+	case err != nil:
+		return nil, err
 	case a == nil || a.SHA256 != duplicate.SHA256:
 		return nil, NotFoundError("The ledger has no entry for this record: it is not decided yet, or was only counted (sightings.keep_per_key).")
 	case a.rejectedFirst: // it is its own first version
@@ -209,13 +205,51 @@ func (in *Inspector) Original(ctx context.Context, tenants ledger.Tenants, dupli
 			return in.Retrieve(ctx, ArrivalOf(&events[i]), events)
 		}
 	}
-	if events, err = in.eventsSince(ctx, tenants, a.Key, a.OriginalAt); err != nil {
-		return nil, err
+	if history == nil {
+		if history, err = in.eventsSince(ctx, tenants, a.Key, a.OriginalAt); err != nil {
+			return nil, err
+		}
 	}
-	if e := Predecessor(a, events); e != nil {
-		return in.retrieveOriginal(ctx, e, events)
+	if e := Predecessor(a, history); e != nil {
+		return in.retrieveOriginal(ctx, e, history)
 	}
 	return nil, NotFoundError("Its ledger row was archived or removed.")
+}
+
+// arrivalOf returns a payload's entry in the ledger, or nil. A held copy names its row, whose history usually
+// has that entry. It then returns the history too.
+func (in *Inspector) arrivalOf(ctx context.Context, tenants ledger.Tenants, b *Payload) (*Arrival, []ledger.Event, error) {
+	if b.arrival != nil {
+		return b.arrival, nil, nil
+	}
+
+	if !b.originalAt.IsZero() {
+		history, err := in.eventsSince(ctx, tenants, b.Key, b.originalAt)
+		if err != nil {
+			return nil, nil, err
+		}
+		if a := onlyEventAt(history, b.raw); a != nil && a.Key == b.Key && a.OriginalAt.Equal(b.originalAt) {
+			return a, history, nil
+		}
+	}
+
+	a, err := in.arrivalAt(ctx, tenants, b.raw, b.Key)
+	return a, nil, err
+}
+
+// onlyEventAt returns nil unless exactly one of the events is at an address, whose topic is an ID.
+func onlyEventAt(events []ledger.Event, place ledger.RecordAddress) (found *Arrival) {
+	for i := range events {
+		x := events[i].Record
+		if x == nil || x.Origin.Offset != place.Offset || x.Origin.Partition != place.Partition || x.Origin.Topic.String() != place.Topic {
+			continue
+		}
+		if found != nil {
+			return nil
+		}
+		found = ArrivalOf(&events[i])
+	}
+	return found
 }
 
 // fromLedger retrieves the payload of a raw record that is gone. It returns nil and no error if
