@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 1f78cfa90d2a5535
+-- functions: 4ddf0ad2a1281fef
 
 -- The open items whose records are not in the items topic yet. Triggers add the rows.
 -- plan: nothing

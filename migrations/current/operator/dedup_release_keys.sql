@@ -23,10 +23,12 @@ declare
     v_made      timestamptz; -- when an earlier call made the rows
     v_ended     timestamptz;
 begin
-    -- The copy of a document that its API client has withdrawn needs rows too.
-    perform dedup_replace_withdrawn(
-        v_scope, p_doc#>>'{document,keys,0}',
-        decode(coalesce(p_doc#>>'{document,canonical}', p_doc->>'sha256'), 'hex'), p_doc->>'id', p_at);
+    -- The copy of a document that its API client has withdrawn needs rows too. An API row is on the ledger's clock.
+    if dedup_untimed(v_scope, p_at) then
+        perform dedup_replace_withdrawn(
+            v_scope, p_doc#>>'{document,keys,0}',
+            decode(coalesce(p_doc#>>'{document,canonical}', p_doc->>'sha256'), 'hex'), p_doc->>'id', p_at);
+    end if;
     v_withdrawn := exists (
         select from dedup_rows_since(p_doc->>'scope', coalesce(p_doc->>'matched', p_doc->>'key'), p_doc) d
         where d.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz and d.closed_by = 'withdrawn'
