@@ -77,8 +77,13 @@ from dedup_sighting d where $12::text[] is null and ` + sightingsWhere + sightin
 var openSightingsSQL = sightingColumns + `
 from ` + Queue("$12") + ` d where d.state = 'open' and ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ` + sightingsWhere + sightingsOrder
 
-// Of tenants, by the index on scope and key.
+// Of one tenant. The planner sees its name, so it takes the index on scope and key for a quiet
+// tenant, and the one on the time for a busy one.
 const tenantSightingsSQL = sightingColumns + `
+from dedup_sighting d where d.scope >= ($12::text[])[1] || ':' and d.scope < $12[1] || ';' and ` + sightingsWhere + sightingsOrder
+
+// Of several tenants.
+const tenantsSightingsSQL = sightingColumns + `
 from unnest($12::text[]) t
 cross join lateral (select d.* from dedup_sighting d where d.scope >= t || ':' and d.scope < t || ';' and ` + sightingsWhere + sightingsOrder + `) d` + sightingsOrder
 
@@ -132,8 +137,10 @@ func sightingRows(ctx context.Context, s snapshot, q *ledger.RecordEventsQuery, 
 		sql = openSightingsSQL
 	case q.Scope != "":
 		sql, names = tenantSightingsSQL, []string{ledger.Tenant(q.Scope)}
-	case names != nil:
+	case len(names) == 1:
 		sql = tenantSightingsSQL
+	case names != nil:
+		sql = tenantsSightingsSQL
 	}
 	return collect(ctx, s, readSeen, sql, append(sightingArgs(q, g), names)...)
 }
