@@ -77,44 +77,66 @@ func (w *rowWriter) records(rows []any) error {
 		if err != nil {
 			return err
 		}
+		cells := csvRow{raw: raw, objects: map[string]map[string]json.RawMessage{}}
 		record := make([]string, len(w.columns))
 		for i, column := range w.columns {
-			record[i] = noFormula(cell(raw, column))
+			record[i] = noFormula(cells.cell(column))
 		}
 		records = append(records, record)
 	}
 	return csv.NewWriter(w.p.stdout).WriteAll(records)
 }
 
-// cell is member, but derives tenant and partner from the scope and key of a row that lacks them.
-func cell(raw json.RawMessage, column string) string {
-	text := member(raw, column)
+// csvRow finds the cells of one row. It parses each object once, however many columns lie in it.
+type csvRow struct {
+	raw     json.RawMessage
+	objects map[string]map[string]json.RawMessage // by dotted path; "" is the row
+}
+
+// cell is text, but derives tenant and partner from the scope and key of a row that lacks them.
+func (r *csvRow) cell(column string) string {
+	text := r.text(column)
 	switch {
 	case column == "document":
 		return review.Decoded(text)
 	case text != "":
 	case column == "tenant":
-		return ledger.Tenant(member(raw, "scope"))
+		return ledger.Tenant(r.text("scope"))
 	case column == "partner":
-		return cmp.Or(review.Sender(member(raw, "key")), member(raw, "sender"))
+		return cmp.Or(review.Sender(r.text("key")), r.text("sender"))
 	}
 	return text
 }
 
-// member returns the field at a dotted path as text, or "" if it is missing.
-func member(raw json.RawMessage, path string) string {
-	for name := range strings.SplitSeq(path, ".") {
-		var members map[string]json.RawMessage
-		if json.Unmarshal(raw, &members) != nil {
-			return ""
-		}
-		raw = members[name]
+// text returns the field at a dotted path as text, or "" if it is missing.
+func (r *csvRow) text(path string) string {
+	raw := r.field(path)
+	if len(raw) == 0 || string(raw) == "null" {
+		return ""
 	}
 	var text string
-	if json.Unmarshal(raw, &text) != nil {
+	if raw[0] != '"' || json.Unmarshal(raw, &text) != nil {
 		return string(raw)
 	}
 	return text
+}
+
+func (r *csvRow) field(path string) json.RawMessage {
+	if path == "" {
+		return r.raw
+	}
+	parent, name, nested := strings.CutLast(path, ".")
+	if !nested {
+		parent = ""
+		name = path
+	}
+
+	members, parsed := r.objects[parent]
+	if !parsed {
+		_ = json.Unmarshal(r.field(parent), &members) // what is no object has no members
+		r.objects[parent] = members
+	}
+	return members[name]
 }
 
 // formulaStart also matches after a semicolon: a spreadsheet that splits on semicolons
