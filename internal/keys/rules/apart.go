@@ -24,6 +24,13 @@ func (t Traffic) Add(set *Set, scope topics.Scope, value []byte) {
 	}
 }
 
+// MayKeepApart reports whether any flow can be without aliases. If not, KeptApart finds nothing in any traffic.
+func (s *Set) MayKeepApart() bool {
+	s = s.inUse()
+	withoutAliases := func(r compiled) bool { return r.Aliases.Set && len(r.Aliases.Value) == 0 }
+	return !s.preset.Hub || slices.ContainsFunc(s.rules, withoutAliases)
+}
+
 // KeptApart returns the sorted scopes whose documents can pass twice, because their rules have no aliases.
 func (s *Set) KeptApart(traffic Traffic, intended func(scope string) bool) (scopes []string) {
 	var flows []*Flow

@@ -20,7 +20,7 @@ func KeptApart(ctx context.Context, cfg *config.Config, set *rules.Set, scope st
 	defer cancel()
 	if _, err := UseActiveRules(ctx, cfg, set); err == nil && !cfg.Postgres.URL.Empty() {
 		if known, err := askLedger(ctx, cfg, func(ctx context.Context, conn *pgx.Conn) (rules.Traffic, error) {
-			return doctor.AskTraffic(ctx, conn, false, func(tenant string) bool { return tenant == ledger.Tenant(scope) })
+			return doctor.AskTraffic(ctx, conn, set, false, func(tenant string) bool { return tenant == ledger.Tenant(scope) })
 		}); err == nil {
 			traffic = known
 		}
@@ -45,7 +45,7 @@ func apartWarnings(cfg *config.Config, set *rules.Set, traffic rules.Traffic) (w
 // keptApart is the same check for the console.
 func (a *app) keptApart(ctx context.Context, set *rules.Set, tenants ledger.Tenants) (all []client.Finding, err error) {
 	err = a.cold.ReadOnly(ctx, func(ctx context.Context, tx pgx.Tx) error {
-		traffic, err := doctor.AskTraffic(ctx, tx, false, tenants.MayTenant)
+		traffic, err := doctor.AskTraffic(ctx, tx, set, false, tenants.MayTenant)
 		for _, f := range doctor.JudgeTraffic(a.Config, set, traffic) {
 			all = append(all, client.Finding{Level: string(f.Level), Area: "Channels", Text: f.Text, Repair: f.Repair})
 		}

@@ -30,7 +30,12 @@ union all
 select scope, true from dedup_scope where split_part(scope, ':', 2) = '_documents' and max_window > 0`
 
 // AskTraffic finds the flows of some tenants that have had documents in the last 31 days.
-func AskTraffic(ctx context.Context, q Querier, deep bool, wanted func(tenant string) bool) (rules.Traffic, error) {
+// It finds none if the rules keep no flow apart, because then no traffic leads to a warning.
+func AskTraffic(ctx context.Context, q Querier, set *rules.Set, deep bool, wanted func(tenant string) bool) (rules.Traffic, error) {
+	if !set.MayKeepApart() {
+		return rules.Traffic{}, nil
+	}
+
 	rows, _ := q.Query(ctx, trafficSQL, deep) // ForEachRow returns the error
 	traffic, scope, numbered := rules.Traffic{}, "", false
 	if _, err := pgx.ForEachRow(rows, []any{&scope, &numbered}, func() error {
@@ -72,7 +77,7 @@ func (p *checker) checkChannels(ctx context.Context) {
 	}
 	check := func(ctx context.Context) {
 		if err := pgx.BeginTxFunc(ctx, p.conn, pgx.TxOptions{BeginQuery: "begin read only; " + pgtimeout.LiftForTransaction}, func(tx pgx.Tx) error {
-			traffic, err := AskTraffic(ctx, tx, p.Deep, func(string) bool { return true })
+			traffic, err := AskTraffic(ctx, tx, p.inUse, p.Deep, func(string) bool { return true })
 			p.add(JudgeTraffic(p.Config, p.inUse, traffic))
 			return err
 		}); err != nil {

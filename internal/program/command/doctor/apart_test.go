@@ -1,19 +1,22 @@
 package doctor
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/keys/rules"
 )
 
-func judgedTraffic(t *testing.T, settings string, traffic rules.Traffic) Findings {
+func hubWith(t *testing.T, settings string) (*config.Config, *rules.Set) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "dedup.yaml")
 	require.NoError(t, os.WriteFile(path, []byte("preset: hub\n"+settings), 0o600))
@@ -21,7 +24,47 @@ func judgedTraffic(t *testing.T, settings string, traffic rules.Traffic) Finding
 	require.NoError(t, err)
 	set, err := c.Rules()
 	require.NoError(t, err)
+	return c, set
+}
+
+func judgedTraffic(t *testing.T, settings string, traffic rules.Traffic) Findings {
+	t.Helper()
+	c, set := hubWith(t, settings)
 	return JudgeTraffic(c, set, traffic)
+}
+
+// emptyLedger counts the statements that read it.
+type emptyLedger struct {
+	Querier
+	reads int
+}
+
+func (l *emptyLedger) Query(context.Context, string, ...any) (pgx.Rows, error) {
+	l.reads++
+	return noRows{}, nil
+}
+
+type noRows struct{ pgx.Rows }
+
+func (noRows) Next() bool                    { return false }
+func (noRows) Err() error                    { return nil }
+func (noRows) Close()                        {}
+func (noRows) CommandTag() pgconn.CommandTag { return pgconn.CommandTag{} }
+
+func TestTheLedgerIsSampledOnlyIfARuleKeepsAFlowApart(t *testing.T) {
+	t.Parallel()
+	for settings, reads := range map[string]int{
+		"": 0,
+		"builtin_rules: false\nflows: [{match: 'a:as2', window: 30d}]": 0,
+		"flows: [{match: 'a:as2', aliases: [document]}]":               0,
+		"flows: [{match: 'a:as2', aliases: []}]":                       1,
+	} {
+		_, set := hubWith(t, settings)
+		var l emptyLedger
+		_, err := AskTraffic(t.Context(), &l, set, false, func(string) bool { return true })
+		require.NoError(t, err)
+		require.Equal(t, reads, l.reads, settings)
+	}
 }
 
 func TestWhichFlowsAreKeptApart(t *testing.T) {
