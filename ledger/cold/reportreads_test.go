@@ -59,6 +59,30 @@ func TestAllPagesOfAReportReadEachCountAFewTimes(t *testing.T) {
 	}
 }
 
+func TestAPageOfAReportListsOnlyItsOwnTenants(t *testing.T) {
+	t.Parallel()
+	const all = 600
+	b := setup(t)
+	b.exec(`insert into dedup_hour (scope, hour, status, count, bytes)
+		select 't' || i || ':as2', '2026-01-01Z', 'NEW', 5, 5 from generate_series(1, $1::integer) i`, all)
+	b.exec(`analyze dedup_hour`)
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+	q := ledger.HoursQuery{Tenants: tenants{"*"}, By: ledger.ByDay, Span: ledger.Span{Since: start, Until: start.AddDate(0, 0, 1)}, Page: ledger.Page{Limit: 20}}
+	lines := 0
+	read := b.fetchedFrom("dedup_hour", func() {
+		for more := true; more; more = q.Cursor != "" {
+			page, err := b.l.Hours(t.Context(), &q)
+			require.NoError(t, err)
+			lines += len(page.Items)
+			q.Cursor = page.Next
+		}
+	})
+	t.Logf("%d rows read for %d tenants", read, all)
+	require.Equal(t, all, lines)
+	require.Less(t, read, 8*all)
+}
+
 func TestPartnersAreRankedOnceForAllPages(t *testing.T) {
 	t.Parallel()
 	const partners = 200

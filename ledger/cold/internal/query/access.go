@@ -39,18 +39,20 @@ func CheckText(texts ...string) error {
 }
 
 // Lists tenants by skip-scanning two small indexes. A tenant's scopes sort between
-// "tenant:" and "tenant;".
+// "tenant:" and "tenant;", and the list has their order. $1: the first scope; $2: the limit, null is none.
 const tenantsSQL = `
 with recursive
 s(tenant) as (
-    (select split_part(scope, ':', 1) from dedup_scope order by scope limit 1)
+    (select split_part(scope, ':', 1) from dedup_scope where scope >= $1 order by scope limit 1)
     union all
     select (select split_part(d.scope, ':', 1) from dedup_scope d where d.scope >= s.tenant || ';' order by d.scope limit 1) from s where s.tenant is not null),
 h(tenant) as (
-    (select split_part(scope, ':', 1) from dedup_hour order by scope limit 1)
+    (select split_part(scope, ':', 1) from dedup_hour where scope >= $1 order by scope limit 1)
     union all
     select (select split_part(d.scope, ':', 1) from dedup_hour d where d.scope >= h.tenant || ';' order by d.scope limit 1) from h where h.tenant is not null)
-select tenant from s where tenant is not null union select tenant from h where tenant is not null`
+select tenant from (
+    (select tenant from s where tenant is not null limit $2) union (select tenant from h where tenant is not null limit $2)) t
+order by tenant || ':' limit $2`
 
 // tenantNames returns the caller's known tenants, or nil for unrestricted access.
 func tenantNames(ctx context.Context, q snapshot, tenants ledger.Tenants) ([]string, error) {
@@ -60,7 +62,7 @@ func tenantNames(ctx context.Context, q snapshot, tenants ledger.Tenants) ([]str
 	if only, ok := tenants.OnlyTenant(); ok {
 		return []string{only}, nil
 	}
-	known, err := collect(ctx, q, pgx.RowTo[string], tenantsSQL)
+	known, err := collect(ctx, q, pgx.RowTo[string], tenantsSQL, "", nil)
 	if err != nil {
 		return nil, err
 	}

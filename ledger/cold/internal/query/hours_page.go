@@ -49,26 +49,29 @@ func (p *hoursPage) fill(ctx context.Context) error {
 }
 
 // finishPeriod reads the period in which the last page has ended, from that page's last tenant on.
-func (p *hoursPage) finishPeriod(ctx context.Context) (err error) {
-	names := slices.Clone(p.names)
-	if names == nil {
-		if names, err = collect(ctx, p.snapshot, pgx.RowTo[string], tenantsSQL); err != nil {
+func (p *hoursPage) finishPeriod(ctx context.Context) error {
+	first := ledger.Tenant(p.key(0)) + ":"
+	for size := p.limit + 2; !p.isFull(); size *= 2 {
+		names, err := p.tenantsFrom(ctx, first, size)
+		if err != nil || len(names) == 0 {
 			return err
 		}
-	}
-	// As their scopes sort, in which a-b comes before a.
-	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a+":", b+":") })
-	last := ledger.Tenant(p.key(0))
-	names = slices.DeleteFunc(names, func(name string) bool { return name+":" < last+":" })
-
-	for size := p.limit + 2; len(names) > 0 && !p.isFull(); size *= 2 {
-		some := names[:min(size, len(names))]
-		names = names[len(some):]
-		if err := p.read(ctx, some, micro(p.At), following(micro(p.At), p.by)); err != nil {
+		if err := p.read(ctx, names, micro(p.At), following(micro(p.At), p.by)); err != nil || len(names) < size {
 			return err
 		}
+		first = names[size-1] + ";"
 	}
 	return nil
+}
+
+// tenantsFrom lists the caller's tenants from a scope on. They sort as their scopes do, in which a-b comes before a.
+func (p *hoursPage) tenantsFrom(ctx context.Context, scope string, limit int) ([]string, error) {
+	if p.names == nil {
+		return collect(ctx, p.snapshot, pgx.RowTo[string], tenantsSQL, scope, limit)
+	}
+	names := slices.DeleteFunc(slices.Clone(p.names), func(name string) bool { return name+":" < scope })
+	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a+":", b+":") })
+	return names[:min(limit, len(names))], nil
 }
 
 func (p *hoursPage) read(ctx context.Context, names []string, from, till time.Time) error {
