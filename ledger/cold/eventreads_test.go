@@ -31,7 +31,7 @@ func eventReads(t *testing.T, others int) map[string]int {
 		reads[name] = b.blocksRead(func() { require.Equal(t, "1", b.copies(q), name) })
 	}
 	reads["a busy tenant's first page"] = b.blocksRead(func() {
-		page, err := b.l.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: tenants{"u1"}, Page: ledger.Page{Limit: 10}})
+		page, err := b.l.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: tenants{"u1"}, Limit: 10})
 		require.NoError(t, err)
 		require.Len(t, page.Items, 10)
 	})
