@@ -240,6 +240,12 @@ bench-peers: services-if-needed ## compare the filter with Bento and Kafka Strea
 bench-service: services-if-needed ## measure dedup serve against bare round trips behind the same HTTP stack
 	$(GO) run ./bench/service $(ARGS)
 
+# make bench-commands ARGS='-only search -v'
+.PHONY: bench-commands
+bench-commands: export DEDUP_TEST_SERVICES ?= native
+bench-commands: services-if-needed ## time every command, route and console page on a hub and on one of ten times its size
+	$(GO) run ./bench/commands $(ARGS)
+
 # No service is needed, but a machine that does nothing else.
 BENCHSTAT := golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68
 COUNT ?= 6
