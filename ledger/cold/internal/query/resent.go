@@ -11,10 +11,11 @@ import (
 )
 
 // The releases and redrives r of the event d. A receipt of release 0.2.0 has no topic ID.
+// "offset 0" keeps the planner from reading all of a partial index, such as that of the releases.
 const resendsOfEvent = `
-    select coalesce((r.doc->>'sentAt')::timestamptz, r.queued_at) from dedup_resend r
-    where r.doc->>'sha256' = encode(d.payload_sha256, 'hex')
-      and (r.doc#>>'{raw,partition}')::integer = d.origin_partition and (r.doc#>>'{raw,offset}')::bigint = d.origin_offset
+    select coalesce((r.doc->>'sentAt')::timestamptz, r.queued_at)
+    from (select * from dedup_resend r where r.doc->>'sha256' = encode(d.payload_sha256, 'hex') offset 0) r
+    where (r.doc#>>'{raw,partition}')::integer = d.origin_partition and (r.doc#>>'{raw,offset}')::bigint = d.origin_offset
       and (r.doc->>'rawTopicId')::uuid is not distinct from case when r.doc ? 'rawTopicId' then d.origin_topic end`
 
 // Queued is true if a release or redrive will close the event d, and cannot be taken back.
