@@ -14,7 +14,7 @@ begin
     for no key update; -- the scope lock
 
     update dedup_resend q set state = 'failed', doc = q.doc || p_failure
-    where q.id = (p_failure->>'id')::uuid and q.state = 'queued'
+    where q.id = (p_failure->>'id')::uuid and (q.state = 'queued') is true
     returning q.* into failed;
     if not found then
         return;
