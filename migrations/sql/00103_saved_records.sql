@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 4ddf0ad2a1281fef
+-- functions: de8c7a89f219b9e9
 
 -- The open items whose records are not in the items topic yet. Triggers add the rows.
 -- plan: nothing

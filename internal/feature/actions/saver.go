@@ -84,12 +84,13 @@ func (s *Saver) work(ctx context.Context, t *itemsTopic) error {
 	}
 
 	var failure error
+	outputs := lastOutputs{}
 	for more := true; more; {
 		items, err := s.Store.ItemsToSave(ctx, itemsPerPage)
 		if err != nil {
 			return err
 		}
-		page := &savePage{Saver: s, topic: t}
+		page := &savePage{Saver: s, topic: t, outputs: outputs}
 		if err := page.save(records.KeepBatches(ctx), items); err != nil {
 			return err
 		}

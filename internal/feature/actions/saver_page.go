@@ -22,7 +22,8 @@ const transactionWait = 5 * time.Second
 // savePage saves the records of one page of items.
 type savePage struct {
 	*Saver
-	topic *itemsTopic
+	topic   *itemsTopic
+	outputs lastOutputs // of earlier pages too
 
 	found      []foundItem // whose related records are not read yet
 	foundBytes int
@@ -137,7 +138,7 @@ func (p *savePage) readOwn(ctx context.Context, item *state.UnsavedItem) (*recor
 	if item.Invalid {
 		arrival.Verdict = ledger.Invalid
 	}
-	return p.records.FindPayload(ctx, sum, []records.Arrival{arrival})
+	return p.outputs.find(ctx, p.records, sum, &arrival)
 }
 
 // saveMissed looks for outputs as a release does, by a scan, before their items are given up.
