@@ -2,7 +2,6 @@ package archive
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/parquet-go/parquet-go"
@@ -31,9 +30,15 @@ func (r *record) text(name string) string  { return string(r.bytes(name)) }
 // is reports whether a column equals want. An empty want matches anything.
 func (r *record) is(name, want string) bool { return want == "" || string(r.bytes(name)) == want }
 
-// inScope reports whether the record is in a ledger scope, or is a document that its flow keeps in the shared one.
+// inScope reports whether the record is in a ledger scope, or in one where its flow keeps documents or the keys of a
+// further clean topic.
 func (r *record) inScope(scope string) bool {
-	return r.is("scope", scope) || strings.HasSuffix(scope, ":"+r.text("flow")) && (r.is("scope", ledger.SharedScope(scope)) || r.is("scope", ledger.ObservedScope(scope)))
+	if r.is("scope", scope) {
+		return true
+	}
+	stored := r.text("scope")
+	ofFlow := ledger.Tenant(stored)+":"+r.text("flow") == scope
+	return ofFlow && (ledger.IsShared(stored) || ledger.IsFurtherScope(stored))
 }
 
 func (r *record) time(name string) time.Time {

@@ -103,6 +103,20 @@ func TestArchiveAnswersLikePostgreSQL(t *testing.T) {
 	require.Empty(t, skipped())
 }
 
+func TestAFlowIncludesWhatItKeepsInOtherScopes(t *testing.T) {
+	t.Parallel()
+	for scope, want := range map[string]int{"acme:_documents": 1, "acme:_to.billing.as2": 1, "acme:other": 0, "birch:_to.billing.as2": 0} {
+		f := newFixture(t).fill(march, 12)
+		f.sql(fmt.Sprintf("update dedup_ledger set scope = '%s', flow = 'as2' where key = 'hdr:6'", scope))
+		f.sql(fmt.Sprintf("insert into dedup_scope (scope) values ('%s') on conflict do nothing", scope))
+		f.run(RunOptions{})
+		q, _ := f.searcher().Querier(true)
+		rows, err := q.Registrations(t.Context(), &ledger.RegistrationsQuery{Tenants: everyone, Scope: "acme:as2", Key: "hdr:6"})
+		require.NoError(t, err)
+		require.Len(t, rows.Items, want, scope)
+	}
+}
+
 func TestQueriesHaveNoCriterionThatTheArchiveIgnores(t *testing.T) {
 	t.Parallel()
 	for query, fields := range map[reflect.Type]int{
