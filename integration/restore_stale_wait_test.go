@@ -110,7 +110,7 @@ func TestDoctorFindsKeysThatRecoveryFoundDelivered(t *testing.T) {
 	require.Contains(t, said.stdout, "and 2 more that were accepted twice")
 }
 
-// Partition 0 is blocked after a restore. Only the scope of its lost records waits.
+// Partition 0 is blocked after a restore. Only the scope of its lost records waits, and its tenant's documents.
 //
 //suite:full
 func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
@@ -124,7 +124,7 @@ func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
 	b.putBack(t, pg, backup)
 	b.deleteRecords(t, b.clean[0], 0, 1)
 	b.resendRaw(t, in(1, distinctOrders("a", 10)[1:]...)...)
-	b.resendRaw(t, in(2, order("beta:edifact", "a1", 5), order("acme:other", "a1", 5))...)
+	b.resendRaw(t, in(2, order("beta:edifact", "a1", 5), keyed("acme:other", "a1", []byte("plain")))...)
 
 	f = b.launch(t, 0, withoutRedis()...)
 	b.awaitSQL(t, `select w_offset = 2 from dedup_position where not intake and partition = 2`)
