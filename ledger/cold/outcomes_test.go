@@ -67,6 +67,26 @@ func TestOutcomesOutlastARedeliveryAndTheirEvents(t *testing.T) {
 	require.Equal(t, map[string]int64{"in": 7, "drift": 6, "versions": 2, "repeats": 1, "open": 1, "released": 1, "dismissed": 1, "sent": 1, "replayed": 4}, b.reported())
 }
 
+// The sender stores a receipt, and a worker reads it from the operator topic again later.
+func TestAReceiptDoesNotBringBackErasedCounts(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	store := func(id string, at time.Time) {
+		replayed := state.Replayed{ID: id, At: at, TenantFlows: map[string]int64{"t1:as2": 4}}
+		_, err := cold.ActionStore{Ledger: b.l}.Apply(t.Context(), &state.Receipts{Replayed: []state.Replayed{replayed}})
+		require.NoError(t, err)
+	}
+	before := b.now()
+	store("r/1", before)
+	b.exec(`insert into dedup_action (actor, kind, place, reason, detail) values ('ops', 'tenant.erase', 't1', '', '{"state": "begun"}')`)
+	b.exec(`delete from dedup_handled`)
+
+	store("r/1", before)
+	require.Empty(t, b.reported())
+	store("r/2", b.now())
+	require.Equal(t, map[string]int64{"replayed": 4}, b.reported())
+}
+
 func TestOnlyOldAndWideDaysAreMerged(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: de8c7a89f219b9e9
+-- functions: fb828cb96c3b7738
 
 -- The open items whose records are not in the items topic yet. Triggers add the rows.
 -- plan: nothing

@@ -64,10 +64,14 @@ begin
                 date_trunc('hour', (v_doc->>'sentAt')::timestamptz, 'UTC'), v_doc->>'kind', 1);
     end loop;
 
-    -- 3. The counts of replayed records.
+    -- 3. The counts of replayed records. Only its row shows that a receipt is stored, and an erasure deletes that.
     insert into dedup_handled (scope, hour, kind, count, receipt)
     select a.key, date_trunc('hour', (r->>'at')::timestamptz, 'UTC'), 'replay', a.value::bigint, r->>'id'
     from jsonb_array_elements(p_batch->'replayed') r, jsonb_each(r->'accounts') a
+    where not exists (
+        select from dedup_action e
+        where e.scope is null and e.kind = 'tenant.erase' and e.place = split_part(a.key, ':', 1)
+          and e.at > (r->>'at')::timestamptz and not dedup_reinstated(e.place, e.at))
     on conflict do nothing;
 
     -- 4. The progress of replays. A finished one is audited.
