@@ -74,7 +74,7 @@ func TestTallyFindsEachDefect(t *testing.T) {
 
 func TestFailedLaneIsReportedWithoutARate(t *testing.T) {
 	t.Parallel()
-	at := func(rate float64) trialResult { return trialResult{figures: figures{PerSecond: rate}} }
+	at := func(rate float64) trialResult { return trialResult{PerSecond: rate} }
 	lanes, load := allLanes(), allWorkloads(1, 1, 1)[0]
 	results := []laneResult{
 		{lane: lanes[0], trials: []trialResult{at(9000), at(1000), at(3000)}},
@@ -117,7 +117,7 @@ func TestPeerOptions(t *testing.T) {
 func TestOnlyTheFiltersMemoryIsLimited(t *testing.T) {
 	t.Parallel()
 	results := func(name string, peak float64) []laneResult {
-		return []laneResult{{lane: lane{name: name}, trials: []trialResult{{}, {figures: figures{Peak: peak}}}}}
+		return []laneResult{{name: name, trials: []trialResult{{}, {Peak: peak}}}}
 	}
 	w := workload{name: "large"}
 	require.NoError(t, w.checkMemory(results(filterLane, 255)))

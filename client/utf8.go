@@ -22,10 +22,10 @@ func checkUTF8(location string, value any) error {
 		code = CodeJSONMalformed
 	}
 	field := FieldError{Location: location + path, Message: "is not valid UTF-8"}
-	return &Error{Problem: Problem{
+	return &Error{
 		Type: "urn:dedup-ledger:problem:" + code, Title: "The request was not sent", Status: http.StatusBadRequest, Code: code,
 		Detail: field.Location + ": " + field.Message, Errors: []FieldError{field},
-	}}
+	}
 }
 
 // findInvalid returns the JSON path of an invalid string in v, such as .items[3].key.

@@ -24,7 +24,7 @@ func TestInvalidUTF8IsNotSent(t *testing.T) {
 		"body.scope":         errorOf(c.Withdraw(ctx, &WithdrawRequest{Scope: latin1})),
 		"body.keys[1]":       errorOf(c.Lookup(ctx, &LookupRequest{Keys: []string{"1", latin1}})),
 		"body.reason":        errorOf(c.Reopen(ctx, &ReopenRequest{Reason: latin1})),
-		"body.flow":          errorOf(c.StartReplay(ctx, &ReplayRequest{ReplaySelection: ReplaySelection{Flow: latin1}})),
+		"body.flow":          errorOf(c.StartReplay(ctx, &ReplayRequest{Flow: latin1})),
 		"body.a[0].b":        c.Post(ctx, "/", map[string]any{"a": []any{map[string]string{"b": latin1}}}, nil),
 		`body["\xfc"]`:       c.Post(ctx, "/", map[string]int{"\xfc": 1}, nil),
 		"body":               c.Post(ctx, "/", json.RawMessage(`"`+latin1+`"`), nil),

@@ -33,11 +33,12 @@ type stream struct {
 
 func newStream(t *testing.T) *stream {
 	t.Helper()
-	return &stream{t: t, kafka: bed.Kafka(t), RunnerConfig: inbox.RunnerConfig{
+	return &stream{
+		t: t, kafka: bed.Kafka(t),
 		Consumer: testbed.Name(), Topics: []string{bed.Topic(t, nil)}, DeadLetterTopic: bed.Topic(t, map[string]*string{"max.message.bytes": new("2000")}),
 		Kafka:       []kgo.Opt{kgo.SeedBrokers(bed.KafkaBrokers...), kgo.FetchMaxWait(100 * time.Millisecond), kgo.MetadataMinAge(100 * time.Millisecond)},
 		MaxAttempts: 2, MinBackoff: time.Millisecond, Logger: slog.New(slog.DiscardHandler),
-	}}
+	}
 }
 
 func (s *stream) produce(key, id, value string) {

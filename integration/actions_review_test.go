@@ -52,7 +52,7 @@ func TestReviewByCommand(t *testing.T) {
 	api, err := client.New(server.url, client.Options{})
 	require.NoError(t, err)
 	dismissalYieldsToAQueuedRedrive(t, o, api, server.url)
-	_, err = api.StartReplay(t.Context(), &client.ReplayRequest{ID: "inc", Reason: "r", Rate: 900, ReplaySelection: client.ReplaySelection{Topic: o.raw[0], Offsets: []string{"0:0-5"}}})
+	_, err = api.StartReplay(t.Context(), &client.ReplayRequest{ID: "inc", Reason: "r", Rate: 900, Topic: o.raw[0], Offsets: []string{"0:0-5"}})
 	require.NoError(t, err)
 	actDone[client.Replay](t, o, "replay", "--cancel", "--id", "inc")
 	require.Regexp(t, `inc .* cancelled +`+o.raw[0], say("replay", "--list"))

@@ -43,9 +43,10 @@ func TestActionsAfterARuleChange(t *testing.T) {
 	side := "side." + o.id
 	o.createTopic(t, side, nil)
 	o.allow(t, devservices.UserFilter, acl.Output(acl.Named(side))...)
-	a, err := o.f.post(t.Context(), "/v1/replays", "", client.ReplayRequest{ID: "api", Reason: "INC-88", ReplaySelection: client.ReplaySelection{
+	a, err := o.f.post(t.Context(), "/v1/replays", "", client.ReplayRequest{
+		ID: "api", Reason: "INC-88",
 		Topic: o.raw[0], Offsets: []string{"0:0-50"}, Tenant: "b*", Key: "k", ToTopic: side, NewID: true,
-	}})
+	})
 	require.NoError(t, err)
 	require.Equal(t, "api", a.body["id"], a.body)
 

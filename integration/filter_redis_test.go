@@ -43,12 +43,12 @@ func redisClient(t *testing.T, addr string) *redis.Client {
 func (b *bundle) facts(ctx context.Context, c *redis.Client) (map[string]time.Duration, error) {
 	left := map[string]time.Duration{}
 	keys := c.Scan(ctx, 0, b.redisPrefix+"*", 1000).Iterator()
-	for keys.Next(ctx) {
-		d, err := c.PTTL(ctx, keys.Val()).Result()
+	for key := range keys.Vals(ctx) {
+		d, err := c.PTTL(ctx, key).Result()
 		if err != nil {
 			return nil, err
 		}
-		left[keys.Val()] = d
+		left[key] = d
 	}
 	return left, keys.Err()
 }

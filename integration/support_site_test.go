@@ -27,7 +27,7 @@ type site struct {
 func newSite(t *testing.T, kafka string) *site {
 	t.Helper()
 	o := operate(t, newBundle(t, setup{Hub: true, Partitions: 1, NoTopics: true, Kafka: kafka}), true)
-	s := &site{desk: desk{rejectingHub: rejectingHub{o, t}}, intake: "intake." + o.raw[0]}
+	s := &site{rejectingHub: rejectingHub{o, t}, intake: "intake." + o.raw[0]}
 	s.tokens = writeTokens(t, "", tokenEntry("maria", "maria", `["*"]`, allRoles))
 	s.run()
 	return s

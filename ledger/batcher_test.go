@@ -35,7 +35,7 @@ func (g *gate) RegisterRequests(_ context.Context, calls []ledger.Request) (*led
 }
 
 func call(scope, key string) ledger.Request {
-	return ledger.Request{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: scope, Key: key}}}}
+	return ledger.Request{Keys: []ledger.Key{{Scope: scope, Key: key}}}
 }
 
 func keysOf(calls []ledger.Request) (keys []string) {

@@ -232,7 +232,7 @@ func seenBy(f *CacheEntry, number int64) RequestResult {
 		Scope: f.Scope, Key: f.Key, Origin: f.Origin, PayloadSHA256: f.PayloadSHA256, HashMode: f.HashMode,
 		FirstSeenAt: f.FirstSeenAt, ExpiresAt: f.ExpiresAt, RetryCount: number, FactID: f.ID,
 	}
-	return RequestResult{Result: Result{Entry: e, DuplicateNumber: number}, Verdict: Seen, Hot: true}
+	return RequestResult{Entry: e, DuplicateNumber: number, Verdict: Seen, Hot: true}
 }
 
 // forward sends requests to PostgreSQL after flushing pending writes for their keys. A

@@ -96,10 +96,10 @@ func apiFact(key string) ledger.CacheEntry {
 }
 
 func apiCall(key string) ledger.Request {
-	return ledger.Request{Registration: ledger.Registration{
+	return ledger.Request{
 		Origin: ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: "1"}, TenantFlow: "t1:api", Bytes: 10,
 		Keys: []ledger.Key{{Scope: "t1:api", Key: key}}, PayloadSHA256: sha256.Sum256([]byte("a")), HashMode: ledger.HashRaw,
-	}}
+	}
 }
 
 // take holds one repeat, as its number, 0 where there was no room.

@@ -109,10 +109,8 @@ func queuedOf(c *Request, now time.Time) Queued {
 	k := &c.Keys[0]
 	return Queued{
 		TenantFlow: c.TenantFlow, Source: c.SourceService,
-		CacheEntry: CacheEntry{
-			Scope: k.Scope, Key: k.Key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: HashRaw,
-			FirstSeenAt: now, ExpiresAt: now.Add(k.Window),
-		},
+		Scope: k.Scope, Key: k.Key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: HashRaw,
+		FirstSeenAt: now, ExpiresAt: now.Add(k.Window),
 	}
 }
 

@@ -87,7 +87,7 @@ const (
 // key applies the flow's rules to a record. A value that cannot be decoded is taken as it
 // is, because the key may come from the record key or a header.
 func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (keyed ledger.Keyed, err error) {
-	err = d.keyInto(ctx, &keyed, rec, &reading{scoped: scoped{Scope: scope}}, fixed)
+	err = d.keyInto(ctx, &keyed, rec, &reading{Scope: scope}, fixed)
 	return keyed, err
 }
 

@@ -40,7 +40,7 @@ func staleLedger(t *testing.T) (*lossDetector, *restarted) {
 	require.NoError(t, err)
 	cfg := b.config()
 	l := &restarted{server: "first", inSync: map[ledger.Partition]bool{}, rows: []ledger.PartitionState{{
-		Partition: ledger.Partition{Topic: ledger.TopicID(listed[rawTopic].ID)}, Topic: rawTopic, PositionRow: ledger.PositionRow{Group: cfg.Group},
+		Partition: ledger.Partition{Topic: ledger.TopicID(listed[rawTopic].ID)}, Topic: rawTopic, Group: cfg.Group,
 	}}}
 	cfg.Ledger.Positions = l
 	return newSession(&env{cfg: &cfg, proc: &Processor{}, kafka: &client{adm: b.adm}, log: slog.New(slog.DiscardHandler)}).losses, l

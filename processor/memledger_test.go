@@ -163,7 +163,7 @@ func (m *memLedger) OpenPosition(_ context.Context, k ledger.PositionKey, c ledg
 		return false, nil
 	}
 	m.positions[k.Partition] = &memPosition{
-		PositionRow: ledger.PositionRow{Group: k.Group, Decided: start, Committed: start, Outputs: cloneOutputs(out)}, token: c,
+		Group: k.Group, Decided: start, Committed: start, Outputs: cloneOutputs(out), token: c,
 	}
 	return true, nil
 }

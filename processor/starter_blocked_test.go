@@ -28,7 +28,7 @@ func TestPredecessor(t *testing.T) {
 	} {
 		s := newSession(&env{cfg: &Config{}, proc: &Processor{names: newNames()}})
 		p := &part{topicPartition: topicPartition{c.topic, 0}, id: ledger.Partition{Topic: ledger.TopicID{2}}}
-		old := &ledger.PartitionState{Topic: "raw.as2", Retired: c.retired, PositionRow: ledger.PositionRow{Group: c.group, Decided: at(0, 5)}}
+		old := &ledger.PartitionState{Topic: "raw.as2", Retired: c.retired, Group: c.group, Decided: at(0, 5)}
 		all := positions{{Topic: ledger.TopicID{1}, Partition: 3}: old}
 		if c.drained {
 			old.Committed = old.Decided

@@ -120,11 +120,11 @@ func (s *stage) warmSeries(ctx context.Context, o options, hubs []*hub) ([]*seri
 		calls += int(o.lasts.Seconds() * float64(rate))
 	}
 
-	all := []*series{{callCase: callCase{title: "A bare SET NX", slower: 1}, side: side{send: s.askBare(bareSet)}}}
+	all := []*series{{title: "A bare SET NX", slower: 1, send: s.askBare(bareSet)}}
 	for _, c := range o.calls.cases {
 		for _, h := range hubs {
 			send := func(ctx context.Context, n int) error { return s.call(ctx, h, c.subject(n), c.status) }
-			all = append(all, &series{callCase: c, side: side{send: send}, hub: h})
+			all = append(all, &series{callCase: c, send: send, hub: h})
 		}
 	}
 

@@ -48,9 +48,9 @@ func initBatchHubOf(t *testing.T, path string, flags ...string) *batchHub {
 	db, err := bed.CreateDatabase(ctx, string(id))
 	require.NoError(t, err)
 	h := &batchHub{
-		hub: hub{id: id, documents: id.Raw("hub"), database: db.AppURL}, intake: "intake." + id.Raw("hub"), owner: db.OwnerURL,
-		Program: rig.Program{Path: path, Config: filepath.Join(t.TempDir(), "dedup.yaml")},
-		kafka:   bed.Kafka(t, kgo.ProducerBatchMaxBytes(32<<20)),
+		id: id, documents: id.Raw("hub"), database: db.AppURL, intake: "intake." + id.Raw("hub"), owner: db.OwnerURL,
+		Path: path, Config: filepath.Join(t.TempDir(), "dedup.yaml"),
+		kafka: bed.Kafka(t, kgo.ProducerBatchMaxBytes(32<<20)),
 	}
 	t.Cleanup(func() {
 		admin := kadm.NewClient(h.kafka)

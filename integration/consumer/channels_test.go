@@ -35,7 +35,7 @@ func newChannelHub(t *testing.T, path string) *channelHub {
 	id, ctx := rig.ID(testbed.Name()), context.WithoutCancel(t.Context())
 	db, err := bed.CreateDatabase(ctx, string(id))
 	require.NoError(t, err)
-	h := &channelHub{hub: hub{id: id, documents: id.Raw("edi"), database: db.AppURL}, owner: db.OwnerURL, config: filepath.Join(t.TempDir(), "dedup.yaml")}
+	h := &channelHub{id: id, documents: id.Raw("edi"), database: db.AppURL, owner: db.OwnerURL, config: filepath.Join(t.TempDir(), "dedup.yaml")}
 	h.rows = string(id) + ".edi" // it has no topic of rows
 	admin := kadm.NewClient(bed.Kafka(t))
 	t.Cleanup(func() {

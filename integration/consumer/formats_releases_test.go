@@ -30,7 +30,7 @@ func splittingHubOf(t *testing.T, release released.Release, more rig.Settings) (
 	require.NoError(t, c.Write(life.program.Config))
 	life.command("topics", "ensure")
 
-	h = &batchHub{hub: hub{id: life.id}, Program: life.program, intake: "intake." + life.id.Raw("edi"), kafka: life.kafka, reader: life.kafka}
+	h = &batchHub{id: life.id, Program: life.program, intake: "intake." + life.id.Raw("edi"), kafka: life.kafka, reader: life.kafka}
 	t.Cleanup(func() {
 		_, err := kadm.NewClient(h.kafka).DeleteTopics(context.WithoutCancel(t.Context()), h.intake)
 		require.NoError(t, err)

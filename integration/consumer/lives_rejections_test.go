@@ -245,7 +245,7 @@ func rejectionsGoneWrong(t *testing.T, path string, replays bool) map[string][]s
 		t.Run(fmt.Sprint("from seed ", first), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(first, 8))
 			h := &clerkedHub{
-				lifeHub: &lifeHub{t: t, current: true, items: map[int64]bool{}, laws: laws{vanJoins: 1 + random.IntN(rounds-3), found: found}},
+				lifeHub: &lifeHub{t: t, current: true, items: map[int64]bool{}, vanJoins: 1 + random.IntN(rounds-3), found: found},
 				replays: replays, order: map[string]int{}, dismissed: map[string]bool{}, done: done,
 			}
 			for seed := first; seed < min(first+tenantsPerHub, end); seed++ {

@@ -64,7 +64,7 @@ type arrival struct {
 
 func drawTenant(seed uint64) *tenant {
 	random := rand.New(rand.NewPCG(seed, 6))
-	n := &tenant{partner: partner{random: random}, seed: seed, name: fmt.Sprint("t", seed), imports: random.IntN(3) > 0, dropsYear: 1 + random.IntN(rounds)}
+	n := &tenant{random: random, seed: seed, name: fmt.Sprint("t", seed), imports: random.IntN(3) > 0, dropsYear: 1 + random.IntN(rounds)}
 	if n.takesYearBack = n.dropsYear + 1 + random.IntN(rounds); random.IntN(4) > 0 {
 		n.as2Enforces = 1 + random.IntN(3)
 		n.allEnforce = n.as2Enforces + random.IntN(3)
@@ -170,7 +170,7 @@ func livesGoneWrong(t *testing.T, path string, olderRounds int, prepare ...func(
 	for first, end := *firstSeed, *firstSeed+*seeds; first < end; first += tenantsPerHub {
 		t.Run(fmt.Sprint("from seed ", first), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(first, 7))
-			h := &lifeHub{t: t, laws: laws{olderRounds: olderRounds, vanJoins: 1 + random.IntN(rounds-3), found: found}}
+			h := &lifeHub{t: t, olderRounds: olderRounds, vanJoins: 1 + random.IntN(rounds-3), found: found}
 			for seed := first; seed < min(first+tenantsPerHub, end); seed++ {
 				h.tenants = append(h.tenants, drawTenant(seed))
 			}

@@ -41,7 +41,7 @@ func (l *lane) reports() (ms []message) {
 // purgeReports deletes as much as the purge would if the lane had last been without lag at
 // l.settled. That lag goes into purge_after.
 func (l *lane) purgeReports() error {
-	store := cold.PurgeStore{ActionStore: cold.ActionStore{Ledger: l.cold}}
+	store := cold.PurgeStore{Ledger: l.cold}
 	if err := store.CaughtUp(l.ctx, group, time.Now()); err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func TestCorrectionsOnce(t *testing.T) {
 			if kind == Clean {
 				reason = "correction"
 			}
-			o.Sent[at] = &Sent{Message: Message{Key: "a:b", Value: []byte("changed"), Want: Want{Key: "k", Pass: true}}}
+			o.Sent[at] = &Sent{Key: "a:b", Value: []byte("changed"), Want: Want{Key: "k", Pass: true}}
 			o.Outputs = append(o.Outputs, &Output{Kind: kind, Origin: at, Record: &kgo.Record{Headers: []kgo.RecordHeader{
 				{Key: "dedup-status", Value: []byte("DRIFT")}, {Key: "dedup-reason", Value: []byte(reason)},
 			}}})
@@ -41,7 +41,7 @@ func TestVersionsNamed(t *testing.T) {
 			for name, value := range headers {
 				r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
 			}
-			o.Sent[at] = &Sent{Message: Message{Key: "a:b", Want: Want{Key: "hdr:k"}}}
+			o.Sent[at] = &Sent{Key: "a:b", Want: Want{Key: "hdr:k"}}
 			o.Outputs = append(o.Outputs, &Output{Kind: Clean, Origin: at, Record: r})
 		}
 		return errors.Join(VersionsNamed(o)...)

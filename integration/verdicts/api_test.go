@@ -166,11 +166,12 @@ func TestOfOneCallOnlyDocumentsAreCorrections(t *testing.T) {
 	t.Parallel()
 	scope, calls := uuid.NewString()+":in", make([]ledger.Request, 4)
 	for i := range calls {
-		calls[i] = ledger.Request{AllowedIngress: "api", ByDocument: i%2 == 1, Registration: ledger.Registration{
+		calls[i] = ledger.Request{
+			AllowedIngress: "api", ByDocument: i%2 == 1,
 			Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: strconv.Itoa(i)},
 			TenantFlow: scope, Keys: []ledger.Key{{Scope: scope, Key: "hdr:1", Window: time.Hour}},
 			PayloadSHA256: [32]byte{byte(i)}, HashMode: ledger.HashRaw, OnDrift: ledger.DriftPass,
-		}}
+		}
 	}
 	answer, err := postgres.RegisterRequests(t.Context(), calls)
 	require.NoError(t, err)

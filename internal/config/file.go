@@ -26,7 +26,7 @@ type file struct {
 
 // readFile parses the file into known keys.
 func readFile(name string, known []key) file {
-	f := file{File: yamlfile.File{Name: name}, values: map[string]setting.Written{}}
+	f := file{Name: name, values: map[string]setting.Written{}}
 	text, err := yamlfile.Read(name, maxFile)
 	if err != nil {
 		f.Fail(err.Error())

@@ -17,10 +17,11 @@ func (b *bundle) queued(key, attempt string, ago time.Duration) ledger.Queued {
 	now, err := b.l.Clock(b.Context())
 	require.NoError(b, err)
 	c, first := ask{key: key, payload: "a", attempt: attempt}.call(), now.Postgres.Add(-ago)
-	return ledger.Queued{TenantFlow: c.TenantFlow, Source: c.SourceService, CacheEntry: ledger.CacheEntry{
+	return ledger.Queued{
+		TenantFlow: c.TenantFlow, Source: c.SourceService,
 		Scope: c.TenantFlow, Key: key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: c.HashMode,
 		FirstSeenAt: first, ExpiresAt: first.Add(time.Hour),
-	}}
+	}
 }
 
 // drains requires a state, and that the row changes nothing when it comes again.

@@ -64,7 +64,7 @@ func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Resp
 	if err := l.callBeforeDeadline(ctx, []ledger.Request{*c}, plainFunction, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {
 		return nil, err
 	}
-	called := ledger.RequestResult{Verdict: ledger.New, Result: ledger.Result{Inserted: true}, Sole: c.Named}
+	called := ledger.RequestResult{Verdict: ledger.New, Inserted: true, Sole: c.Named}
 	inserted(&called.Entry, &c.Registration, at.UTC())
 	return &ledger.Response{Now: at.UTC(), Results: []ledger.RequestResult{called}}, nil
 }

@@ -31,11 +31,9 @@ func (a ask) call() ledger.Request {
 		a.window = time.Hour
 	}
 	return ledger.Request{
-		Registration: ledger.Registration{
-			Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: a.attempt},
-			TenantFlow: a.scope, Keys: []ledger.Key{{Scope: a.scope, Key: a.key, Window: a.window}},
-			PayloadSHA256: sha256.Sum256([]byte(a.payload)), HashMode: ledger.HashRaw, SourceService: "as4-gw",
-		},
+		Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: a.attempt},
+		TenantFlow: a.scope, Keys: []ledger.Key{{Scope: a.scope, Key: a.key, Window: a.window}},
+		PayloadSHA256: sha256.Sum256([]byte(a.payload)), HashMode: ledger.HashRaw, SourceService: "as4-gw",
 		Named: !strings.HasPrefix(a.attempt, "-"), AllowedIngress: a.entry, Shared: a.shared,
 	}
 }

@@ -42,11 +42,11 @@ func (b summedLedger) answers() (all []any) {
 	for _, hours := range []int{11, 30, 120} {
 		span := ledger.Span{Since: b.end.Add(-time.Duration(hours) * time.Hour), Until: b.end}
 		for _, q := range []review.PartnersQuery{
-			{By: ledger.ByHour, Filter: review.Filter{Tenants: tenants{"*"}}},
-			{By: ledger.ByDay, Filter: review.Filter{Tenants: tenants{"*"}}, Page: ledger.Page{Limit: 2}},
-			{By: ledger.ByMonth, Filter: review.Filter{Tenants: tenants{"beta"}}},
-			{By: ledger.ByDay, Filter: review.Filter{Tenants: tenants{"*"}, Flow: "edi", Partner: "P1"}},
-			{By: ledger.ByDay, Filter: review.Filter{Tenants: tenants{"*"}, Verdict: ledger.Drift}},
+			{By: ledger.ByHour, Tenants: tenants{"*"}},
+			{By: ledger.ByDay, Tenants: tenants{"*"}, Limit: 2},
+			{By: ledger.ByMonth, Tenants: tenants{"beta"}},
+			{By: ledger.ByDay, Tenants: tenants{"*"}, Flow: "edi", Partner: "P1"},
+			{By: ledger.ByDay, Tenants: tenants{"*"}, Verdict: ledger.Drift},
 		} {
 			q.Span, q.Threshold = span, 20
 			page, err := cold.ReviewStore{Ledger: b.l}.Partners(b.Context(), &q)

@@ -116,7 +116,7 @@ func TestALoopIsOneRowAndReadsLinearlyManyPages(t *testing.T) {
 		t.Logf("%s: %d pages for 200 copies, and %d for 2,000 among 10,000 answers", answer, few, many)
 		require.Less(t, many, tenTimesLinear*few, answer)
 
-		rows, err := cold.FeedStore{Ledger: b.l}.Waiting(t.Context(), &review.ItemsQuery{Filter: review.Filter{Tenants: tenants{"t1"}}})
+		rows, err := cold.FeedStore{Ledger: b.l}.Waiting(t.Context(), &review.ItemsQuery{Tenants: tenants{"t1"}})
 		require.NoError(t, err)
 		require.Len(t, rows.Items, 1)
 		require.EqualValues(t, map[bool]int{true: 2500, false: 300}[answer == review.NoAnswer], rows.Copies[loopFeed])
@@ -164,7 +164,7 @@ func TestAFeedIsHiddenFromOtherTenants(t *testing.T) {
 		require.NoError(t, err)
 		files, err := store.Files(t.Context(), tenants{tenant}, loopFeed)
 		require.NoError(t, err)
-		rows, err := store.Waiting(t.Context(), &review.ItemsQuery{Filter: review.Filter{Tenants: tenants{tenant}, Feed: loopFeed}})
+		rows, err := store.Waiting(t.Context(), &review.ItemsQuery{Tenants: tenants{tenant}, Feed: loopFeed})
 		require.NoError(t, err)
 		require.Equal(t, []int{want, want, want, want}, []int{len(answers.Items), len(files.Delivered), len(files.Others), len(rows.Items)})
 	}

@@ -115,7 +115,7 @@ func TestDuplicatesOfManyScopesShareTransactions(t *testing.T) {
 	r := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{Cold: b.l, Every: time.Hour, Early: scopes})
 	for i := range scopes {
 		scope := fmt.Sprintf("other%d:as2", i+1)
-		r.Take(&ledger.CacheEntry{Scope: scope, Key: "k", FirstSeenAt: time.Now()}, &ledger.Request{Registration: ledger.Registration{TenantFlow: scope}}, time.Now())
+		r.Take(&ledger.CacheEntry{Scope: scope, Key: "k", FirstSeenAt: time.Now()}, &ledger.Request{TenantFlow: scope}, time.Now())
 	}
 	require.Eventually(t, func() bool { return r.Stats().Flushed == scopes }, hung.Limit, 5*time.Millisecond)
 	require.NoError(t, r.Close(t.Context()))
@@ -127,7 +127,7 @@ func TestAFewKeysAreFlushedEarlyButALoopIsSummedUp(t *testing.T) {
 	b, now := setup(t), time.Now()
 	r := ledger.NewDuplicateBuffer(ledger.DuplicateBufferConfig{Cold: b.l, Every: time.Hour, EarlyKeys: 2})
 	for _, key := range append(slices.Repeat([]string{"loop"}, 500), "other") {
-		r.Take(&ledger.CacheEntry{Scope: "t1:as2", Key: key, FirstSeenAt: now}, &ledger.Request{Registration: ledger.Registration{TenantFlow: "t1:as2"}}, now)
+		r.Take(&ledger.CacheEntry{Scope: "t1:as2", Key: key, FirstSeenAt: now}, &ledger.Request{TenantFlow: "t1:as2"}, now)
 	}
 	require.Eventually(t, func() bool { return r.Stats().Flushed == 501 }, hung.Limit, 5*time.Millisecond)
 	require.NoError(t, r.Close(t.Context()))

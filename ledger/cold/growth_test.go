@@ -138,7 +138,7 @@ func (r *recurring) recoverNext() {
 
 // purgeFirstPages takes one step in each table, and returns how much it has deleted.
 func (r *recurring) purgeFirstPages(ctx context.Context) (deleted int64) {
-	store := cold.PurgeStore{ActionStore: cold.ActionStore{Ledger: r.b.l}}
+	store := cold.PurgeStore{Ledger: r.b.l}
 	require.NoError(r.b, store.CaughtUp(ctx, "dedup", time.Now()))
 	tables, err := store.Tables(ctx)
 	require.NoError(r.b, err)

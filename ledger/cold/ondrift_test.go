@@ -251,10 +251,11 @@ func TestRequestsAreDroppedButNeverPassed(t *testing.T) {
 		reason string
 	}{{}, {ledger.DriftDrop, ledger.ReasonDropped}, {ledger.DriftPass, ""}} {
 		name := string(rune('a' + i))
-		r := ledger.Request{Named: true, Registration: ledger.Registration{
+		r := ledger.Request{
+			Named:  true,
 			Origin: ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: name}, TenantFlow: "t1:api", OnDrift: want.on,
 			Keys: []ledger.Key{{Scope: "t1:api", Key: "k", Window: time.Hour}}, PayloadSHA256: [32]byte{name[0]}, HashMode: ledger.HashRaw,
-		}}
+		}
 		for range 2 {
 			a, err := b.l.RegisterRequests(t.Context(), []ledger.Request{r})
 			require.NoError(t, err)

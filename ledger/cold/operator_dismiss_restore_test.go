@@ -54,7 +54,7 @@ func (b *bundle) rejectAll() {
 
 func (b *bundle) dismissAll() {
 	b.Helper()
-	filter := review.Filter{Tenants: tenants{"*"}, Span: ledger.Span{Until: time.Now().Add(time.Hour)}}
+	filter := review.Filter{Tenants: tenants{"*"}, Until: time.Now().Add(time.Hour)}
 	for more := true; more; {
 		done, err := cold.ReviewStore{Ledger: b.l}.Dismiss(b.Context(), &review.Dismissal{Actor: "maria", Why: "checked", Filter: filter})
 		require.NoError(b, err)
@@ -161,7 +161,7 @@ func TestAQueueReadsNoRejectionsOfOtherTenants(t *testing.T) {
 
 	look := func() {
 		require.Equal(t, []int64{0, 0, 0}, b.waiting(other))
-		_, err := cold.ReviewStore{Ledger: b.l}.Items(t.Context(), &review.ItemsQuery{Filter: review.Filter{Tenants: other}})
+		_, err := cold.ReviewStore{Ledger: b.l}.Items(t.Context(), &review.ItemsQuery{Tenants: other})
 		require.NoError(t, err)
 		_, err = b.l.RecordEvents(t.Context(), &ledger.RecordEventsQuery{Tenants: other, State: ledger.ActOpen})
 		require.NoError(t, err)

@@ -40,7 +40,7 @@ func TestARowThatIsOlderThanItsLedgerHasTodaysHash(t *testing.T) {
 		all := review.Filter{Tenants: tenants{"*"}}
 		counts, err := s.Counts(ctx, &all, true)
 		require.NoError(t, err)
-		page, err := s.Items(ctx, &review.ItemsQuery{Filter: all, Page: ledger.Page{Limit: 1}})
+		page, err := s.Items(ctx, &review.ItemsQuery{Filter: all, Limit: 1})
 		require.NoError(t, err)
 		return []string{counts.Reasons[0].Reason, page.Items[0].Reason}
 	}
@@ -76,7 +76,7 @@ func TestReviewCountsListsAndDismisses(t *testing.T) {
 	require.Equal(t, []review.Group{{Tenant: "beta", Partner: "A:14", Reason: "changed", Count: 3, Kinds: documents}}, beta.Partners)
 
 	for _, newest := range []bool{false, true} {
-		q := &review.ItemsQuery{Filter: review.Filter{Tenants: tenants{"*"}, Span: ledger.Span{Until: reviewDay().Add(5 * time.Minute)}}, Page: ledger.Page{Limit: 3}, Newest: newest}
+		q := &review.ItemsQuery{Tenants: tenants{"*"}, Until: reviewDay().Add(5 * time.Minute), Limit: 3, Newest: newest}
 		offsets, last := map[int64]bool{}, time.Time{}
 		for more := true; more; more = q.Cursor != "" {
 			page, err := s.Items(ctx, q)
@@ -108,7 +108,7 @@ func TestReviewCountsListsAndDismisses(t *testing.T) {
 		where s.state = 'dismissed' and (a.scope, a.key, a.kind, a.actor) = (s.scope, s.key, 'dismiss', 'maria') and a.place like '%/0/' || s.origin_offset`))
 	require.Equal(t, "115", b.one(`select count(*) from dedup_sighting where state = 'open'`))
 
-	d.Filter = review.Filter{Tenants: tenants{"*"}, Verdict: ledger.Invalid, Span: ledger.Span{Until: all.Until}}
+	d.Filter = review.Filter{Tenants: tenants{"*"}, Verdict: ledger.Invalid, Until: all.Until}
 	dead, err := s.Dismiss(ctx, d)
 	require.NoError(t, err)
 	require.Equal(t, &review.Dismissed{Count: 5}, dead, "items without a key")
@@ -149,9 +149,10 @@ func TestPartnersAreRankedWithTheirLoops(t *testing.T) {
 		values ($1, $2, $2::timestamptz + interval '699 minutes', $2::timestamptz + interval '30 days', 1, gen_random_uuid(), 0, 0, 0, 'acme:edi', $3, sha256(''), 'raw', 'edi', 6100)`,
 		ledger.Key{Scope: "acme:edi", Key: looping}.Digest(), reviewDay(), looping)
 	rank := func(who tenants, fromHour int, sort string) (lines []string, first *review.PartnerStats) {
-		q := &review.PartnersQuery{By: ledger.ByHour, Sort: sort, Threshold: 20, Page: ledger.Page{Limit: 3}, Filter: review.Filter{
-			Tenants: who, Span: ledger.Span{Since: reviewDay().Add(time.Duration(fromHour) * time.Hour), Until: reviewDay().Add(24 * time.Hour)},
-		}}
+		q := &review.PartnersQuery{
+			By: ledger.ByHour, Sort: sort, Threshold: 20, Limit: 3,
+			Tenants: who, Since: reviewDay().Add(time.Duration(fromHour) * time.Hour), Until: reviewDay().Add(24 * time.Hour),
+		}
 		for more := true; more; more = q.Cursor != "" {
 			page, err := cold.ReviewStore{Ledger: b.l}.Partners(t.Context(), q)
 			require.NoError(t, err)
@@ -181,7 +182,7 @@ func TestPartnersAreRankedWithTheirLoops(t *testing.T) {
 	require.Equal(t, []string{"beta LOOP {0 9 0 0 0 0}"}, lines)
 
 	_, err := cold.ReviewStore{Ledger: b.l}.Partners(t.Context(), &review.PartnersQuery{
-		By: ledger.ByHour, Filter: review.Filter{Tenants: tenants{"*"}, Span: ledger.Span{Since: time.Unix(1, 0)}},
+		By: ledger.ByHour, Tenants: tenants{"*"}, Since: time.Unix(1, 0),
 	})
 	require.ErrorIs(t, err, review.ErrTooManyPeriods)
 }

@@ -16,7 +16,7 @@ import (
 // reported adds up the report's months, and leaves out what is zero.
 func (b *bundle) reported() map[string]int64 {
 	b.Helper()
-	a, err := b.l.Hours(b.Context(), &ledger.HoursQuery{Tenants: tenants{"t1"}, By: ledger.ByMonth, Span: ledger.Span{Since: ago(100 * 24 * time.Hour)}})
+	a, err := b.l.Hours(b.Context(), &ledger.HoursQuery{Tenants: tenants{"t1"}, By: ledger.ByMonth, Since: ago(100 * 24 * time.Hour)})
 	require.NoError(b, err)
 	all := map[string]int64{}
 	for _, h := range a.Items {
@@ -97,7 +97,7 @@ func TestOnlyOldAndWideDaysAreMerged(t *testing.T) {
 	require.Equal(t, want, b.reported())
 	require.NoError(t, b.l.SumDays(t.Context()))
 	require.Equal(t, want, b.reported())
-	a, err := b.l.Hours(t.Context(), &ledger.HoursQuery{Tenants: tenants{"t1"}, Span: ledger.Span{Since: ago(100 * 24 * time.Hour)}})
+	a, err := b.l.Hours(t.Context(), &ledger.HoursQuery{Tenants: tenants{"t1"}, Since: ago(100 * 24 * time.Hour)})
 	require.NoError(t, err)
 	require.Len(t, a.Items, 23+1+23)
 	for i, h := range a.Items {
@@ -130,7 +130,7 @@ func TestNewVersionsAreNoLoop(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, listed.Items, 1)
 		require.EqualValues(t, 20, listed.Items[0].Duplicates)
-		ranked, err := cold.ReviewStore{Ledger: b.l}.Partners(ctx, &review.PartnersQuery{Filter: review.Filter{Tenants: tenants{"t1"}}, By: ledger.ByDay, Threshold: 20})
+		ranked, err := cold.ReviewStore{Ledger: b.l}.Partners(ctx, &review.PartnersQuery{Tenants: tenants{"t1"}, By: ledger.ByDay, Threshold: 20})
 		require.NoError(t, err)
 		require.Equal(t, review.Tally{Drifts: 21, Versions: 1, Repeats: 20, Loops: 1}, ranked.Items[0].Tally)
 		require.Equal(t, review.Tally{Drifts: 209, Versions: 209}, ranked.Items[1].Tally)

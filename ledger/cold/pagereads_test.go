@@ -70,9 +70,9 @@ func pageReads(t *testing.T, scopes, months int) (own, all map[string]int) {
 			"overview of a month": func() { must(b.l.Totals(ctx, &ledger.HoursQuery{Tenants: of, Span: month, By: ledger.ByDay})) },
 			"report":              func() { must(b.l.Hours(ctx, &ledger.HoursQuery{Tenants: of, Span: month, By: ledger.ByMonth})) },
 			"review":              func() { must(store().Counts(ctx, &review.Filter{Tenants: of}, true)); must(store().Names(ctx, of)) },
-			"review list":         func() { must(store().Items(ctx, &review.ItemsQuery{Filter: review.Filter{Tenants: of}})) },
+			"review list":         func() { must(store().Items(ctx, &review.ItemsQuery{Tenants: of})) },
 			"partners": func() {
-				must(store().Partners(ctx, &review.PartnersQuery{Filter: review.Filter{Tenants: of, Span: month}, By: ledger.ByDay, Threshold: 20}))
+				must(store().Partners(ctx, &review.PartnersQuery{Tenants: of, Span: month, By: ledger.ByDay, Threshold: 20}))
 			},
 			"search": func() {
 				found, err := b.l.Registrations(ctx, &ledger.RegistrationsQuery{Tenants: of, Key: "hdr:t7:as2"})

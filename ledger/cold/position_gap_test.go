@@ -17,7 +17,7 @@ func (s *session) gap(kind ledger.GapKind, from, to int64) bool {
 	s.b.Helper()
 	fresh, err := s.b.l.RecordGap(s.b.Context(), s.known(), &ledger.Gap{
 		Partition: s.key.Partition, Kind: kind,
-		Range: ledger.Range{From: ledger.Position{Offset: from}, To: ledger.Position{Offset: to}},
+		From: ledger.Position{Offset: from}, To: ledger.Position{Offset: to},
 	})
 	require.NoError(s.b, err)
 	return fresh
@@ -85,9 +85,10 @@ func TestNoOrphanElsewhere(t *testing.T) {
 	s.run(rec{offset: 5, key: "k", payload: "a"})
 	beside.gap(ledger.GapEpoch, 0, 9)
 	other.gap(ledger.GapEpoch, 0, 9)
-	_, err := b.l.RecordGap(t.Context(), s.known(), &ledger.Gap{Partition: s.key.Partition, Kind: ledger.GapEpoch, Range: ledger.Range{
+	_, err := b.l.RecordGap(t.Context(), s.known(), &ledger.Gap{
+		Partition: s.key.Partition, Kind: ledger.GapEpoch,
 		From: ledger.Position{Epoch: 1}, To: ledger.Position{Epoch: 1, Offset: 9},
-	}})
+	})
 	require.NoError(t, err)
 	require.Equal(t, []string{"SEEN"}, s.run(rec{offset: 6, key: "k", payload: "a"}))
 }

@@ -35,7 +35,7 @@ func TestSettle(t *testing.T) {
 	to := ledger.Position{Epoch: 1, Offset: 5}
 	change := ledger.Change{
 		Partition: s.key.Partition, Token: was.Token, To: &to, Outputs: ledger.Outputs{"clean": {0: 7}},
-		Gap: &ledger.Gap{Partition: s.key.Partition, Kind: ledger.GapSkip, Range: ledger.Range{To: to}},
+		Gap: &ledger.Gap{Partition: s.key.Partition, Kind: ledger.GapSkip, To: to},
 	}
 	beside := ledger.Change{Partition: other.key.Partition, Token: ledger.NewFencingToken()}
 	require.ErrorIs(t, b.l.Repair(t.Context(), act, []ledger.Change{change, beside}), ledger.ErrFenced)

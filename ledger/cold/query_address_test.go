@@ -117,7 +117,7 @@ func TestPlansAt(t *testing.T) {
 	now := time.Now().UTC()
 	month := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
 	reviews, keys, scans, err := b.l.ExplainAt(t.Context(), &ledger.AtQuery{
-		Tenants: tenants{"acme"}, Address: raw(0, 0), Keys: []ledger.Key{{Scope: "acme:as2", Key: "k"}}, Span: ledger.Span{Since: month, Until: month.AddDate(0, 0, 27)},
+		Tenants: tenants{"acme"}, Address: raw(0, 0), Keys: []ledger.Key{{Scope: "acme:as2", Key: "k"}}, Since: month, Until: month.AddDate(0, 0, 27),
 	})
 	require.NoError(t, err)
 	for _, plan := range []string{reviews, keys} {

@@ -142,7 +142,7 @@ func TestHistory(t *testing.T) {
 
 	want := []string{"row 0 orphan never", "row 1  pending", "SEEN 2", "DRIFT 3", "SEEN 4 other", "act maria"}
 	for _, limit := range []int{1, 2, 4, 500} {
-		q := ledger.HistoryQuery{Tenants: tenants{"t1"}, Scope: "t1:as2", Key: "k", Page: ledger.Page{Limit: limit}}
+		q := ledger.HistoryQuery{Tenants: tenants{"t1"}, Scope: "t1:as2", Key: "k", Limit: limit}
 		var got []string
 		for {
 			a, err := b.l.History(t.Context(), &q)
@@ -242,7 +242,7 @@ func TestSightings(t *testing.T) {
 	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.RecordEventsQuery{Scope: "t1:as4"}))
 	require.Equal(t, []int64{9, 12, 3, 6}, list(ledger.RecordEventsQuery{Reason: "key.not_found", State: "open"}))
 	require.Empty(t, list(ledger.RecordEventsQuery{State: "released"}))
-	require.Empty(t, list(ledger.RecordEventsQuery{Span: ledger.Span{Until: time.Now().Add(-time.Hour)}}))
+	require.Empty(t, list(ledger.RecordEventsQuery{Until: time.Now().Add(-time.Hour)}))
 	require.Empty(t, list(ledger.RecordEventsQuery{Tenants: tenants{"t2"}}))
 }
 
@@ -374,7 +374,7 @@ func TestActions(t *testing.T) {
 	require.Equal(t, "9 6 3", ask(ledger.ActionsQuery{Kind: "skip"}))
 	require.Equal(t, "8 7 5 4 2 1", ask(ledger.ActionsQuery{Except: "skip"}))
 	require.Equal(t, "8 7 5 4 2 1", ask(ledger.ActionsQuery{Except: "payload,skip"}))
-	require.Equal(t, "9 8 7", ask(ledger.ActionsQuery{Span: ledger.Span{Since: time.Now().Add(-3*time.Hour - time.Minute)}}))
+	require.Equal(t, "9 8 7", ask(ledger.ActionsQuery{Since: time.Now().Add(-3*time.Hour - time.Minute)}))
 }
 
 func TestLoopIntervalAfterABacklog(t *testing.T) {

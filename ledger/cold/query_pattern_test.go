@@ -25,7 +25,7 @@ func TestPatternPages(t *testing.T) {
 		b.ensure(cold.Upkeep{IndexAll: indexed})
 		for _, prefixes := range [][]string{nil, {"x:A/", "x:A%2F"}} {
 			q := ledger.RegistrationsQuery{
-				Tenants: tenants{"t1"}, Thorough: true, Page: ledger.Page{Limit: 1},
+				Tenants: tenants{"t1"}, Thorough: true, Limit: 1,
 				Pattern: &ledger.KeyPattern{Regexp: regexp.MustCompile(`(?i)a(?:/|%2F)[12]`), Contains: "a", Prefixes: prefixes},
 			}
 			var keys []string
@@ -68,7 +68,7 @@ func TestScanYieldsToAFilterWithABacklog(t *testing.T) {
 	b.l.SetScanBudget(8)
 	search := func(thorough bool) (found int, notCovered []string) {
 		a := b.registrations(ledger.RegistrationsQuery{
-			Thorough: thorough, Span: ledger.Span{Since: march, Until: march.AddDate(0, 0, 9)},
+			Thorough: thorough, Since: march, Until: march.AddDate(0, 0, 9),
 			Pattern: &ledger.KeyPattern{Keys: []string{"x:5"}, Regexp: regexp.MustCompile(`:999$`), Contains: "999"},
 		})
 		return len(a.Items), a.NotCovered
@@ -97,7 +97,7 @@ func TestUnfinishedScanFindsTheLatestRowsOfItsRange(t *testing.T) {
 	march := b.fillMarch()
 	search := func(minutes int, whole ...string) (keys, notCovered []string) {
 		a := b.registrations(ledger.RegistrationsQuery{
-			Thorough: true, Span: ledger.Span{Since: march, Until: march.Add(time.Duration(minutes) * time.Minute)},
+			Thorough: true, Since: march, Until: march.Add(time.Duration(minutes) * time.Minute),
 			Pattern: &ledger.KeyPattern{Keys: whole, Regexp: regexp.MustCompile(`999$`), Contains: "999"},
 		})
 		for i := range a.Items {

@@ -143,11 +143,11 @@ func TestPages(t *testing.T) {
 		require.Len(t, slices.Compact(slices.Clone(keys)), 25, name)
 		require.Len(t, keys, 25, name)
 	}
-	a := b.registrations(ledger.RegistrationsQuery{Prefix: "k", Page: ledger.Page{Limit: 1}})
+	a := b.registrations(ledger.RegistrationsQuery{Prefix: "k", Limit: 1})
 	for _, q := range []ledger.RegistrationsQuery{
-		{Prefix: "k0", Page: ledger.Page{Cursor: a.Next}},
-		{Key: "k", Page: ledger.Page{Cursor: a.Next}},
-		{Prefix: "k", Page: ledger.Page{Cursor: "x"}},
+		{Prefix: "k0", Cursor: a.Next},
+		{Key: "k", Cursor: a.Next},
+		{Prefix: "k", Cursor: "x"},
 		{},
 		{Key: "k", Prefix: "k"},
 		{Key: "k", PayloadSHA256: sha("a")},
@@ -269,7 +269,7 @@ func TestNotCovered(t *testing.T) {
 	now := time.Now().UTC()
 	last := time.Date(now.Year(), now.Month(), 0, 0, 0, 0, 0, time.UTC)
 	b.exec(fmt.Sprintf(`create index on dedup_ledger_%s (scope, key)`, last.Format("2006_01")))
-	q := ledger.RegistrationsQuery{Prefix: "k", Span: ledger.Span{Since: now.AddDate(0, -3, 0)}}
+	q := ledger.RegistrationsQuery{Prefix: "k", Since: now.AddDate(0, -3, 0)}
 	require.Len(t, b.registrations(q).Items, 2)
 
 	lock, err := b.admin.Begin(t.Context())

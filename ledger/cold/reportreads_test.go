@@ -40,7 +40,7 @@ func TestAllPagesOfAReportReadEachCountAFewTimes(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 	for by, c := range map[ledger.By]struct{ limit, lines int }{ledger.ByHour: {450, scopes * hours}, ledger.ByMonth: {10, scopes}} {
-		q := ledger.HoursQuery{Tenants: tenants{"*"}, By: by, Span: ledger.Span{Since: start, Until: start.AddDate(0, 1, 0)}, Page: ledger.Page{Limit: c.limit}}
+		q := ledger.HoursQuery{Tenants: tenants{"*"}, By: by, Since: start, Until: start.AddDate(0, 1, 0), Limit: c.limit}
 		var lines []string
 		read := b.fetchedFrom("dedup_hour", func() {
 			for more := true; more; more = q.Cursor != "" {
@@ -68,7 +68,7 @@ func TestAPageOfAReportListsOnlyItsOwnTenants(t *testing.T) {
 	b.exec(`analyze dedup_hour`)
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-	q := ledger.HoursQuery{Tenants: tenants{"*"}, By: ledger.ByDay, Span: ledger.Span{Since: start, Until: start.AddDate(0, 0, 1)}, Page: ledger.Page{Limit: 20}}
+	q := ledger.HoursQuery{Tenants: tenants{"*"}, By: ledger.ByDay, Since: start, Until: start.AddDate(0, 0, 1), Limit: 20}
 	lines := 0
 	read := b.fetchedFrom("dedup_hour", func() {
 		for more := true; more; more = q.Cursor != "" {
@@ -88,7 +88,7 @@ func TestPartnersAreRankedOnceForAllPages(t *testing.T) {
 	const partners = 200
 	b := setup(t)
 	b.fillTenants(partners, 0)
-	q := review.PartnersQuery{Filter: review.Filter{Tenants: tenants{"*"}, Span: ledger.Span{Since: time.Now().AddDate(0, 0, -30)}}, By: ledger.ByDay, Threshold: 20}
+	q := review.PartnersQuery{Tenants: tenants{"*"}, Since: time.Now().AddDate(0, 0, -30), By: ledger.ByDay, Threshold: 20}
 	export := func(limit int) (all []*review.PartnerStats, read int) {
 		q.Limit = limit
 		read = b.fetchedFrom("dedup_s%", func() {

@@ -20,12 +20,13 @@ func TestNoVerdictIsGivenOnAnotherSchema(t *testing.T) {
 	require.ErrorIs(t, err, ledger.ErrSchema)
 
 	for _, named := range []bool{false, true} {
-		request := ledger.Request{Named: named, AllowedIngress: "api", Registration: ledger.Registration{
+		request := ledger.Request{
+			Named: named, AllowedIngress: "api",
 			Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gateway", Attempt: "1"},
 			TenantFlow: "t1:api",
 			Keys:       []ledger.Key{{Scope: "t1:api", Key: "third", Window: time.Hour}},
 			HashMode:   ledger.HashRaw,
-		}}
+		}
 		_, err = b.l.RegisterRequests(t.Context(), []ledger.Request{request})
 		require.ErrorIs(t, err, ledger.ErrSchema)
 	}

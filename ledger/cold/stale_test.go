@@ -25,7 +25,7 @@ func (s *session) writes() map[string]func() error {
 		},
 		"RecordGap": func() error {
 			_, err := b.l.RecordGap(ctx, s.known(), &ledger.Gap{
-				Partition: s.key.Partition, Kind: ledger.GapEpoch, Range: ledger.Range{To: ledger.Position{Offset: 1}},
+				Partition: s.key.Partition, Kind: ledger.GapEpoch, To: ledger.Position{Offset: 1},
 			})
 			return err
 		},

@@ -14,7 +14,7 @@ import (
 // purge sweeps t1:as2 once with the given purge_after, as if the group had no lag at caughtUp.
 func (b *bundle) purge(after time.Duration, caughtUp time.Time) {
 	b.Helper()
-	store := cold.PurgeStore{ActionStore: cold.ActionStore{Ledger: b.l}}
+	store := cold.PurgeStore{Ledger: b.l}
 	require.NoError(b, store.CaughtUp(b.Context(), "dedup", caughtUp))
 	require.NoError(b, store.PrepareMonths(b.Context()))
 	tables, err := store.Tables(b.Context())

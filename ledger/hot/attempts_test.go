@@ -18,10 +18,11 @@ func apiFact(now ledger.Clock, key string) ledger.CacheEntry {
 }
 
 func copyOf(f ledger.CacheEntry, attempt string) *ledger.Request {
-	return &ledger.Request{Named: true, Registration: ledger.Registration{
+	return &ledger.Request{
+		Named:  true,
 		Origin: ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt},
 		Keys:   keysOf(f), PayloadSHA256: f.PayloadSHA256,
-	}}
+	}
 }
 
 // recallAttempt requires the entry, and returns the ordinal in a list of at most three.

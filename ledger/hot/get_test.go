@@ -124,7 +124,7 @@ func TestTheWaitForAConnectionIsNoTimeout(t *testing.T) {
 			if n%2 == 0 {
 				_, err = h.GetEntries(t.Context(), keysOf(f))
 			} else {
-				_, _, err = h.GetAttempt(t.Context(), now, 100, 0, &ledger.Request{Registration: ledger.Registration{Keys: keysOf(f)}})
+				_, _, err = h.GetAttempt(t.Context(), now, 100, 0, &ledger.Request{Keys: keysOf(f)})
 			}
 			return err
 		})

@@ -222,7 +222,7 @@ func (r *run) mustSucceed(ctx context.Context, args []string, fallbacks ...strin
 	case len(fallbacks) == 0:
 		return said, violated("refused", "dedup %s: %s", strings.Join(args, " "), said.text)
 	}
-	return r.mustSucceed(ctx, append(args, fallbacks[0]), fallbacks[1:]...)
+	return r.mustSucceed(ctx, append(args, fallbacks[0]), fallbacks[1:]...) //nolint:gosec // the switch has checked the length
 }
 
 // finish resends each payload of each message, which shows what the ledger knows.

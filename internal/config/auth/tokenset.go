@@ -48,7 +48,7 @@ func read(name string) (text []byte, tokenSet *TokenSet, err error) {
 
 // parse parses text; name appears in errors.
 func parse(name string, text []byte) (*TokenSet, error) {
-	f := reader{File: yamlfile.File{Name: name}}
+	f := reader{Name: name}
 	if top := f.Top(text); top != nil {
 		f.top(top)
 	}

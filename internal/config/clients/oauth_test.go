@@ -42,8 +42,8 @@ func TestTokenRenewal(t *testing.T) {
 	defer endpoint.Close()
 	now := time.Now()
 	b := &bearer{
-		SASL: config.SASL{Username: "dedup", OAuth: config.OAuth{TokenURL: setting.NewSecret(endpoint.URL), Parameters: map[string]string{"scope": "a b"}}},
-		now:  func() time.Time { return now },
+		Username: "dedup", OAuth: config.OAuth{TokenURL: setting.NewSecret(endpoint.URL), Parameters: map[string]string{"scope": "a b"}},
+		now: func() time.Time { return now },
 	}
 	after := func(minutes int, token string) sasl.Session {
 		now = now.Add(time.Duration(minutes) * time.Minute)

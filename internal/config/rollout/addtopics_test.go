@@ -43,11 +43,12 @@ type process struct {
 func (l *memory) process(t *testing.T, config string) *process {
 	t.Helper()
 	_, set, m := configured(t, config)
-	return &process{set: set, Watcher: Watcher{
+	return &process{
+		set:   set,
 		Store: l, Adder: l, Rules: &m, Log: slog.New(slog.DiscardHandler), Restore: func(context.Context) error { return nil },
 		Guard: func(context.Context) error { return nil },
 		Retry: func(ctx context.Context, query func(context.Context) error) error { return query(ctx) },
-	}}
+	}
 }
 
 // filters reports whether the process gets past Await.

@@ -186,7 +186,7 @@ func TestThePreviewNamesAMovedOutput(t *testing.T) {
 	t.Parallel()
 	l, _ := runningForA(t, "topics: {raw: '^(raw-ingest\\.shop)$'}")
 	outputs := ledger.Outputs{"clean.raw-ingest.shop": nil, "duplicates": nil, "dead-letter": nil}
-	l.positions = []ledger.PartitionState{{Topic: "raw-ingest.shop", PositionRow: ledger.PositionRow{Outputs: outputs}}}
+	l.positions = []ledger.PartitionState{{Topic: "raw-ingest.shop", Outputs: outputs}}
 
 	a, err := l.activate(t, "topics: {raw: '^(raw-ingest\\.(?:shop|web))$', duplicates: copies}", false)
 	require.NoError(t, err)

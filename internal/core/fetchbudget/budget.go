@@ -72,4 +72,4 @@ func shuffled(_ map[string]map[int32]int64, topics []string, partitions map[stri
 	return topics, partitions
 }
 
-func shuffle[T any](s []T) { rand.Shuffle(len(s), func(i, j int) { s[i], s[j] = s[j], s[i] }) } //nolint:gosec // for fairness, not secrecy
+func shuffle[T any](s []T) { rand.Shuffle(len(s), func(i, j int) { s[i], s[j] = s[j], s[i] }) }

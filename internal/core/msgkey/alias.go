@@ -135,7 +135,7 @@ func (f Found) FormerAlias() string {
 	if len(c.all) == 1 && former.add(&c.first) {
 		return Version3.Shorten(c.key(former))
 	}
-	with := &settings{Options: Options{Version: Version3, Lenient: true}, alias: true}
+	with := &settings{Version: Version3, Lenient: true, alias: true}
 	old, _, _ := fromDocument(nil, with.prepare(c.data), with)
 	return Version3.Shorten(old.full)
 }

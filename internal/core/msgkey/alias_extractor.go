@@ -72,7 +72,7 @@ func fromDocument(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	read, readTyped, typed := edifactDocuments, (*contents).readEDIFACT, with.alias && with.v4()
 	var interchange Found
 	var code Code
-	envelope := settings{Options: Options{Version: with.Version, Lenient: with.Lenient}}
+	envelope := settings{Version: with.Version, Lenient: with.Lenient}
 	switch {
 	case p.format == Empty:
 		return Found{}, EmptyPayload, true

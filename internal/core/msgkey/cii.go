@@ -85,12 +85,12 @@ func fromCII(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if !p.mayBe("CrossIndustryInvoice", sbdhRoot) && (!with.v3() || !p.mayBe(zugferd1Root)) {
 		return Found{}, CIIUnknownRoot, false
 	}
-	c := cii{invoice: invoice{with: with}}
+	c := cii{with: with}
 	if code, found := c.read(p.data, ciiDialect(p.root, with.ciiSteps())); code != "" {
 		return Found{}, code, found
 	}
 	if c.selfBilled { // rare enough for a second pass
-		buyer := cii{invoice: invoice{with: with}}
+		buyer := cii{with: with}
 		if code, found := buyer.read(p.data, ciiDialect(p.root, ciiBuyerSteps)); code != "" {
 			return Found{}, code, found
 		}

@@ -106,7 +106,7 @@ func edifactForm(b *bufio.Writer, data []byte) bool {
 	if rest, code = s.openUNB(rest); code != "" {
 		return false
 	}
-	f := edifactWriter{formWriter: formWriter{Writer: b}, service: s, decimal: decimal, repetition: repetition, inUNB: true, element: unbSyntax}
+	f := edifactWriter{Writer: b, service: s, decimal: decimal, repetition: repetition, inUNB: true, element: unbSyntax}
 	_, _ = b.WriteString("edifact\x00UNB")
 	_ = b.WriteByte(formElement)
 	return f.write(rest)
@@ -213,7 +213,7 @@ func x12Form(b *bufio.Writer, data []byte) bool {
 	if code != "" {
 		return false
 	}
-	f := x12Writer{formWriter: formWriter{Writer: b}, isa: &h, component: whole[isaComponent], wrapped: len(whole) != len(data)}
+	f := x12Writer{Writer: b, isa: &h, component: whole[isaComponent], wrapped: len(whole) != len(data)}
 	f.repetition = whole[isaRepetition]
 	version := whole[isaVersion : isaVersion+len(firstRepeating)]
 	f.repeats = string(version) >= firstRepeating && !alphanumeric(f.repetition) && f.repetition != ' '

@@ -32,7 +32,7 @@ func (m Mode) bodySum(msg *Message) ([sha256.Size]byte, bool) {
 
 // bodyPayload detects formats as key version 3 does. The version is part of the form.
 func bodyPayload(value []byte) payload {
-	return (&settings{Options: Options{Version: Version3}}).prepare(value)
+	return (&settings{Version: Version3}).prepare(value)
 }
 
 // bodyHasher holds the limits that the nested parts of one message share.

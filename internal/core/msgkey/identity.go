@@ -89,7 +89,7 @@ func identifyInterchange(data []byte, own *Found, with *settings) Identity {
 	}
 	isTimedCallOff := lone.timed && slices.Contains(callOffs, lone.kind)
 	if class == classMoney || slices.Contains(postings, lone.kind) || isTimedCallOff {
-		message, _ := envelope(data, &settings{Options: Options{Version: with.Version, Lenient: with.Lenient, EDIFACTMessages: true, X12Level: X12Transactions}})
+		message, _ := envelope(data, &settings{Version: with.Version, Lenient: with.Lenient, EDIFACTMessages: true, X12Level: X12Transactions})
 		id.Body, id.message = docalias.BodyPrefix+parties[len(":"):]+encodeField(lone.kind)+"/"+lone.body+c.test, message.full
 	}
 	return id

@@ -52,7 +52,7 @@ func fromIDoc(m *Message, p payload, with *settings) (Found, Code, bool) {
 // UnnumberedIDoc returns the fields of a sound IDoc whose DOCNUM is blank or zero, in the form of a
 // full key. They do not identify it. For any other value it returns "".
 func UnnumberedIDoc(value []byte) string {
-	with := &settings{Options: Options{Version: Version7}, unnumbered: true}
+	with := &settings{Version: Version7, unnumbered: true}
 	found, _, _ := byScheme[IDoc].extract(&Message{Value: value}, with.prepare(value), with)
 	return found.full
 }

@@ -36,7 +36,7 @@ func writeJSON(w *bufio.Writer, data []byte, memo *jsonMemo, skip ignored, float
 		return false
 	}
 	memo.order = slices.Grow(memo.order, len(memo.members))
-	f := jsonWriter{Writer: w, jsonIndex: jsonIndex{data: data, members: memo.members}, ignored: skip, floats: floats, order: memo.order}
+	f := jsonWriter{Writer: w, data: data, members: memo.members, ignored: skip, floats: floats, order: memo.order}
 	return f.write(skip.all(), 0)
 }
 

@@ -106,12 +106,12 @@ func fromUBLInvoice(p *payload, with *settings) (Found, Code, bool) {
 	if !p.mayBe("Invoice", "CreditNote", sbdhRoot) && (!with.v2() || !hasPrefix(p.root, "SelfBilled")) {
 		return Found{}, UBLUnknownRoot, false
 	}
-	u := ubl{invoice: invoice{with: with}}
+	u := ubl{with: with}
 	if code, found := newWalker(p.data, with.ublSteps(), UBLUnknownRoot).read(&u); code != "" {
 		return Found{}, code, found
 	}
 	if u.selfBilled { // rare enough for a second pass
-		buyer := ubl{invoice: invoice{with: with}}
+		buyer := ubl{with: with}
 		if code, found := newWalker(p.data, ublBuyerSteps, UBLUnknownRoot).read(&buyer); code != "" {
 			return Found{}, code, found
 		}

@@ -165,7 +165,7 @@ func innerRole(parent role, local []byte) role {
 
 // isBareEnvelope reports a well-formed envelope without a document, as AS4 sends one.
 func isBareEnvelope(data []byte) bool {
-	c := canonicalXML{Writer: bufio.NewWriterSize(io.Discard, 512), xmlSelection: xmlSelection{envelopes: true}}
+	c := canonicalXML{Writer: bufio.NewWriterSize(io.Discard, 512), envelopes: true}
 	return c.read(data) && !c.content
 }
 

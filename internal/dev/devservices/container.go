@@ -212,7 +212,7 @@ func kafkaContainer(advertised, sessionMillis string) ContainerSpec {
 }
 
 func containKafka(ctx context.Context, engine Engine, folder string, o KafkaOptions) (*Kafka, error) {
-	k := &Kafka{Server: Server{name: "kafka", folder: folder, host: engine.Host()}}
+	k := &Kafka{name: "kafka", folder: folder, host: engine.Host()}
 	_, k.version, _ = strings.Cut(KafkaImage, ":")
 	k.arrange = func([]int) (unit, error) {
 		return k.contain(ctx, engine, kafkaContainer(cmp.Or(o.Advertised, k.Addr()), o.sessionMillis()))
@@ -241,7 +241,7 @@ func containRedis(ctx context.Context, engine Engine, folder string) (*Redis, er
 const containedData = "/var/lib/postgresql/data"
 
 func containPostgres(ctx context.Context, engine Engine, folder string, settings []string) (*Postgres, error) {
-	p := &Postgres{Server: Server{name: "postgres", folder: folder, host: engine.Host()}}
+	p := &Postgres{name: "postgres", folder: folder, host: engine.Host()}
 	args := []string{"postgres"}
 	for _, s := range append(postgresSettings(), settings...) {
 		args = append(args, "-c", s)

@@ -65,7 +65,7 @@ func newKafka(folder, root string, jvmOptions ...string) (*Kafka, error) {
 		return nil, err
 	}
 	k := &Kafka{
-		Server:  Server{name: "kafka", folder: folder, dispose: syscall.SIGKILL},
+		name: "kafka", folder: folder, dispose: syscall.SIGKILL,
 		version: jarVersion(libs), classes: filepath.Join(libs, "*"), jvmOptions: jvmOptions,
 	}
 	if k.java, err = exec.LookPath("java"); err != nil {

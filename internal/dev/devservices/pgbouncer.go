@@ -60,7 +60,7 @@ func startPgBouncer(ctx context.Context, path, folder string, behind url.URL, o 
 	if err := os.Chmod(folder, 0o755); err != nil {
 		return nil, fmt.Errorf("opening PgBouncer's folder to its user: %w", err)
 	}
-	b := &PgBouncer{Server: Server{name: "pgbouncer", folder: folder, dispose: syscall.SIGKILL}, behind: behind}
+	b := &PgBouncer{name: "pgbouncer", folder: folder, dispose: syscall.SIGKILL, behind: behind}
 	users := "\"" + strings.Join([]string{RoleOwner, RoleApp, RoleRead, "postgres"}, "\" \"\"\n\"") + "\" \"\"\n"
 	if err := os.WriteFile(filepath.Join(folder, "users.txt"), []byte(users), 0o644); err != nil {
 		return nil, fmt.Errorf("writing PgBouncer's users: %w", err)

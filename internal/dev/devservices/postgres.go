@@ -60,7 +60,7 @@ func newPostgres(folder, binaries string, settings []string) (*Postgres, error) 
 	if err != nil {
 		return nil, err
 	}
-	p := &Postgres{Server: Server{name: "postgres", folder: folder, dispose: syscall.SIGQUIT}, user: user}
+	p := &Postgres{name: "postgres", folder: folder, dispose: syscall.SIGQUIT, user: user}
 	p.data = filepath.Join(folder, "data")
 	p.arrange = func(ports []int) (unit, error) {
 		args := []string{

@@ -38,7 +38,7 @@ type SecureRedis struct {
 func (r *SecureRedis) SecureAddr() string { return address(r.ports[1]) }
 
 func startSecureRedis(ctx context.Context, folder string, o RedisSecurity) (_ *SecureRedis, err error) {
-	r := &SecureRedis{Server: Server{name: "redis", folder: folder, dispose: syscall.SIGKILL}, adminPassword: uuid.NewString()}
+	r := &SecureRedis{name: "redis", folder: folder, dispose: syscall.SIGKILL, adminPassword: uuid.NewString()}
 	if r.files, err = writeTLS(filepath.Join(folder, "tls"), nil, o.Certificate, o.ClientCA); err != nil {
 		return nil, err
 	}

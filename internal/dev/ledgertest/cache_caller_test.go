@@ -136,11 +136,9 @@ var attempts atomic.Int64
 // question is a call; without an attempt one is made for it.
 func question(key, payload, attempt string) ledger.Request {
 	c := ledger.Request{
-		Registration: ledger.Registration{
-			Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt},
-			TenantFlow: "t1:api", Keys: []ledger.Key{{Scope: "t1:api", Key: key, Window: time.Hour}},
-			PayloadSHA256: sha256.Sum256([]byte(payload)), HashMode: ledger.HashRaw, SourceService: "as4-gw", Bytes: 10,
-		},
+		Origin:     ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: attempt},
+		TenantFlow: "t1:api", Keys: []ledger.Key{{Scope: "t1:api", Key: key, Window: time.Hour}},
+		PayloadSHA256: sha256.Sum256([]byte(payload)), HashMode: ledger.HashRaw, SourceService: "as4-gw", Bytes: 10,
 		Named: attempt != "",
 	}
 	if attempt == "" {

@@ -338,8 +338,8 @@ func (r *Reference) OpenPosition(_ context.Context, key ledger.PositionKey, clai
 		return false, nil
 	}
 	r.positions[key.Partition] = &refPosition{
-		PositionRow: ledger.PositionRow{Group: key.Group, Decided: start, Committed: start, Outputs: out},
-		claim:       claim,
+		Group: key.Group, Decided: start, Committed: start, Outputs: out,
+		claim: claim,
 	}
 	return true, nil
 }

@@ -63,7 +63,7 @@ func (p *itemPage) isEqualPair(ctx context.Context, pair *state.ItemPair) (bool,
 	}
 
 	later := pair.Later
-	later.Last = &state.LastDelivery{Delivery: state.Delivery{Topic: pair.First.Topic}}
+	later.Last = &state.LastDelivery{Topic: pair.First.Topic}
 	held := &itemCopy{OpenItem: &later, record: record}
 	equal, err := p.hashesAlike(held, first)
 	return equal && p.keepsAccounts(ctx, held, first), err

@@ -67,9 +67,9 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 	if err != nil {
 		return nil, err
 	}
-	r := &state.ReplayStatus{Replay: state.Replay{
+	r := &state.ReplayStatus{
 		ID: id, Fingerprint: q.Fingerprint, Actor: q.Actor, Reason: q.Reason, StartedAt: time.Now().UTC(),
-	}}
+	}
 	r.Selection = q.Selection
 	if len(snap.Replays) > 0 {
 		if r, err = sameReplay(snap, &r.Replay); err == nil {

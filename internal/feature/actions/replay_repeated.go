@@ -60,7 +60,7 @@ func (s *Service) RefuseNewer(ctx context.Context, done *state.ReplayStatus, typ
 	if err != nil {
 		return err
 	}
-	rest := &state.ReplayStatus{Replay: state.Replay{ID: done.ID, TopicID: done.TopicID, Selection: typed, StartedAt: time.Now().UTC()}}
+	rest := &state.ReplayStatus{ID: done.ID, TopicID: done.TopicID, Selection: typed, StartedAt: time.Now().UTC()}
 	rest.Ranges, err = s.committed(ctx, typed.Topic, sel.since)
 	if err != nil {
 		return err

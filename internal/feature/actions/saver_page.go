@@ -132,7 +132,7 @@ func (p *savePage) readOwn(ctx context.Context, item *state.UnsavedItem) (*recor
 		return nil, err
 	}
 	arrival := arrivalOfItem(&state.OpenItem{
-		ItemID: item.ItemID, ItemGroup: state.ItemGroup{TenantFlow: item.TenantFlow}, Topic: item.Topic, RecordTime: item.RecordTime,
+		ItemID: item.ItemID, TenantFlow: item.TenantFlow, Topic: item.Topic, RecordTime: item.RecordTime,
 	})
 	arrival.AnyValue = true
 	if item.Invalid {
@@ -276,7 +276,7 @@ func (p *savePage) needsRaw(h *held, rawTopic string) bool {
 }
 
 func (p *savePage) add(ctx context.Context, item *state.UnsavedItem, own *records.Record, related []*records.Record) error {
-	label := records.Label{Signature: p.cfg.Signature, SavedPart: state.SavedPart{Item: item.ItemID, Tenant: ledger.Tenant(item.TenantFlow)}}
+	label := records.Label{Signature: p.cfg.Signature, Item: item.ItemID, Tenant: ledger.Tenant(item.TenantFlow)}
 	for _, rec := range slices.Concat(related, []*records.Record{own}) {
 		switch {
 		case rec != own:

@@ -147,7 +147,7 @@ func TestKafkaDoesNotAnswer(t *testing.T) {
 	t.Parallel()
 	kafka := &fakeRecords{fail: map[string]error{
 		"duplicates/0/1": records.ErrUnavailable,
-		"duplicates/0/2": &records.DeniedError{MissingError: acl.MissingError{Rights: acl.Serve([]acl.Name{acl.Named("duplicates")})}},
+		"duplicates/0/2": &records.DeniedError{Rights: acl.Serve([]acl.Name{acl.Named("duplicates")})},
 	}}
 	b := setup(t, func(c *Config) { c.Records = kafka })
 	for at, want := range map[string]string{"duplicates/0/1": "Kafka is unavailable", "duplicates/0/2": "may not read this topic"} {

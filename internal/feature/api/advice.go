@@ -155,7 +155,7 @@ type comparison struct {
 }
 
 func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddress) (comparison, error) {
-	unchecked := comparison{Result: diff.Result{Bank: client.BankUnchecked}}
+	unchecked := comparison{Bank: client.BankUnchecked}
 	defer records.EndTurn(ctx)
 	resent, err := s.inspector.Payload(ctx, clientOf(ctx), at, ledger.Key{})
 	if errors.As(err, new(explain.ExpiredError)) {
@@ -175,10 +175,10 @@ func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddres
 		if busy := records.TakeTurn(ctx); busy != nil {
 			return unchecked, errors.Join(err, busy)
 		}
-		return comparison{Result: diff.Result{Bank: second.CheckAccounts("")}}, err
+		return comparison{Bank: second.CheckAccounts("")}, err
 	}
 	if original.SHA256 == resent.SHA256 {
-		return comparison{Result: diff.Result{Bank: client.BankUnchanged}}, nil
+		return comparison{Bank: client.BankUnchanged}, nil
 	}
 	first := s.open(ctx, original)
 	if err := records.TakeTurn(ctx); err != nil {

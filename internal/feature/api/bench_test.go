@@ -21,10 +21,10 @@ type atOnce struct{}
 func (atOnce) RegisterRequests(_ context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	answer := &ledger.Response{Now: testNow(), Results: make([]ledger.RequestResult, len(calls))}
 	for i := range calls {
-		answer.Results[i] = ledger.RequestResult{Verdict: ledger.Seen, Result: ledger.Result{DuplicateNumber: 1, Entry: ledger.Entry{
+		answer.Results[i] = ledger.RequestResult{Verdict: ledger.Seen, DuplicateNumber: 1, Entry: ledger.Entry{
 			Scope: calls[i].Keys[0].Scope, Key: calls[i].Keys[0].Key, Origin: calls[i].Origin, PayloadSHA256: calls[i].PayloadSHA256,
 			FirstSeenAt: testNow(), ExpiresAt: testNow(),
-		}}}
+		}}
 	}
 	return answer, nil
 }

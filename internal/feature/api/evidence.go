@@ -165,7 +165,7 @@ func (s *server) loadTrail(ctx context.Context, source *evidence.Source) error {
 }
 
 func loadHistory(ctx context.Context, ask ledger.Querier, source *evidence.Source) error {
-	q := &ledger.HistoryQuery{Tenants: clientOf(ctx), Scope: source.Scope, Key: source.Key, Page: ledger.Page{Limit: ledger.MaxPage}}
+	q := &ledger.HistoryQuery{Tenants: clientOf(ctx), Scope: source.Scope, Key: source.Key, Limit: ledger.MaxPage}
 	for more := source.Key != ""; more && len(source.Events) < maxEvidenceEvents; more = source.Truncated {
 		page, err := ask.History(ctx, q)
 		if err != nil {

@@ -67,7 +67,7 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*output[client.
 	if problem != nil {
 		return nil, problem
 	}
-	a, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Page: ledger.Page{Limit: ledger.MaxPage}})
+	a, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Limit: ledger.MaxPage})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}

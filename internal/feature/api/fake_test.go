@@ -62,7 +62,7 @@ func (f *fakeLedger) known(calls []ledger.Request) *ledger.Response {
 	answer := &ledger.Response{Results: make([]ledger.RequestResult, len(calls))}
 	for i := range calls {
 		if k := calls[i].Keys[0]; k.Key == f.hot {
-			answer.Results[i] = ledger.RequestResult{Hot: true, Verdict: ledger.Seen, Result: ledger.Result{Entry: ledger.Entry{Scope: k.Scope, Key: k.Key, PayloadSHA256: calls[i].PayloadSHA256}, DuplicateNumber: 1}}
+			answer.Results[i] = ledger.RequestResult{Hot: true, Verdict: ledger.Seen, Entry: ledger.Entry{Scope: k.Scope, Key: k.Key, PayloadSHA256: calls[i].PayloadSHA256}, DuplicateNumber: 1}
 		}
 	}
 	return answer
@@ -70,7 +70,7 @@ func (f *fakeLedger) known(calls []ledger.Request) *ledger.Response {
 
 func (f *fakeLedger) one(c *ledger.Request) ledger.RequestResult {
 	if f.refuse != "" {
-		return ledger.RequestResult{Result: ledger.Result{Refused: f.refuse}}
+		return ledger.RequestResult{Refused: f.refuse}
 	}
 	k := c.Keys[0]
 	row := f.rows[[2]string{k.Scope, k.Key}]
@@ -89,7 +89,7 @@ func (f *fakeLedger) one(c *ledger.Request) ledger.RequestResult {
 	if verdict != ledger.New {
 		row.entry.RetryCount++
 	}
-	called := ledger.RequestResult{Result: ledger.Result{Entry: row.entry, DuplicateNumber: row.entry.RetryCount}, Verdict: verdict, Reason: reason}
+	called := ledger.RequestResult{Entry: row.entry, DuplicateNumber: row.entry.RetryCount, Verdict: verdict, Reason: reason}
 	row.answers[c.Origin] = called
 	return called
 }

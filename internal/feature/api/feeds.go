@@ -108,7 +108,7 @@ func feedAnswerOf(a *review.Answer) client.FeedAnswer {
 
 // answersOf returns the answers in force for a feed of the caller's, the wide one first.
 func (s *server) answersOf(ctx context.Context, feed string) (all []review.Answer, err error) {
-	q := &review.AnswersQuery{Tenants: clientOf(ctx), Feed: feed, Page: ledger.Page{Limit: ledger.MaxPage}}
+	q := &review.AnswersQuery{Tenants: clientOf(ctx), Feed: feed, Limit: ledger.MaxPage}
 	for {
 		page, err := s.cfg.Console.Feeds.Answers(ctx, q)
 		if err != nil {

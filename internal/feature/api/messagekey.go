@@ -49,7 +49,7 @@ func (s *server) keyOfID(ctx context.Context, ask ledger.Querier, scope, text st
 			key = ledger.Key{Scope: s.ledgerScope(parsed, candidate), Key: candidate}
 		}
 
-		history, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Page: ledger.Page{Limit: 1}})
+		history, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Limit: 1})
 		if err != nil {
 			return explicit, s.queryProblem(ctx, err)
 		}

@@ -36,10 +36,8 @@ func fakeOrigin() ledger.Origin {
 
 func fakeFound() ledger.Found {
 	return ledger.Found{
-		Entry: ledger.Entry{
-			Scope: "acme:shared", Key: "hdr:1@x", Origin: fakeOrigin(), HashMode: ledger.HashRaw,
-			FirstSeenAt: testNow(), ExpiresAt: testNow().Add(time.Hour), RetryCount: 2, DriftCount: 1,
-		},
+		Scope: "acme:shared", Key: "hdr:1@x", Origin: fakeOrigin(), HashMode: ledger.HashRaw,
+		FirstSeenAt: testNow(), ExpiresAt: testNow().Add(time.Hour), RetryCount: 2, DriftCount: 1,
 		LastSeenAt: testNow().Add(time.Minute), Flow: "as2", Topic: "raw-ingest.as2", Forwarded: ledger.ForwardedCommitted,
 	}
 }
@@ -54,7 +52,7 @@ func fakeSighting() ledger.RecordEvent {
 func fakeAct() ledger.AuditEvent {
 	return ledger.AuditEvent{
 		ID: math.MaxInt64, At: testNow(), Scope: "beta:as4", Key: "k", Detail: []byte(`{"what":"drift"}`),
-		Action: ledger.Action{Actor: "maria", Kind: "dismiss", Target: "raw/0/1", Reason: "why"},
+		Actor: "maria", Kind: "dismiss", Target: "raw/0/1", Reason: "why",
 	}
 }
 
@@ -88,10 +86,8 @@ func (f *fakeQuerier) Loops(_ context.Context, q *ledger.LoopsQuery) (*ledger.Lo
 
 func fakeGap() ledger.FoundGap {
 	return ledger.FoundGap{
-		Gap: ledger.Gap{
-			Partition: ledger.Partition{Topic: ledger.TopicID{1}, Partition: 3}, Kind: ledger.GapLogStart,
-			Range: ledger.Range{From: ledger.Position{Offset: math.MaxInt64 - 8}, To: ledger.Position{Offset: math.MaxInt64 - 1}},
-		},
+		Partition: ledger.Partition{Topic: ledger.TopicID{1}, Partition: 3}, Kind: ledger.GapLogStart,
+		From: ledger.Position{Offset: math.MaxInt64 - 8}, To: ledger.Position{Offset: math.MaxInt64 - 1},
 		ID: 7, Topic: "raw-ingest.as2", FoundAt: testNow(),
 	}
 }

@@ -104,7 +104,7 @@ func (s *server) cancelReplay(ctx context.Context, in *replayActionInput) (*outp
 func (s *server) resumeReplay(ctx context.Context, in *replayActionInput) (*output[*client.Replay], error) {
 	o := readObject(in.RawBody, "body")
 	o.allowOnly("reason", "rate")
-	q := &actions.ReplayRequest{Operator: actions.Operator{Actor: actor(clientOf(ctx)), Reason: o.reason()}, ID: in.ID, Rate: o.rate(), Background: true}
+	q := &actions.ReplayRequest{Actor: actor(clientOf(ctx)), Reason: o.reason(), ID: in.ID, Rate: o.rate(), Background: true}
 	if p := o.problem(); p != nil {
 		return nil, p
 	}

@@ -102,7 +102,7 @@ func (s *server) redrive(ctx context.Context, in *actionBody) (*resendOutput, er
 	q.WriteToSource, q.ExpectState = o.boolean("writeToSource"), o.expectState()
 	open := &ledger.RecordEventsQuery{
 		Verdict: ledger.Invalid, State: ledger.ActOpen, Reason: o.optional("reasonCode", 64),
-		Page: ledger.Page{Limit: maxPlaces, Cursor: o.optional("cursor", 6000)},
+		Limit: maxPlaces, Cursor: o.optional("cursor", 6000),
 	}
 	tenant, span := TenantInput{Tenant: o.optional("tenant", 40)}, SpanInput{Since: o.optional("since", 64), Until: o.optional("until", 64)}
 	_, byPlace := o.given("places")

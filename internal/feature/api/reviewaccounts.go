@@ -62,7 +62,7 @@ func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[
 	defer cancel()
 
 	var found []ledger.RecordEvent
-	q := &review.ItemsQuery{Filter: f, Page: ledger.Page{Limit: ledger.MaxPage}}
+	q := &review.ItemsQuery{Filter: f, Limit: ledger.MaxPage}
 	for range maxAccountChecks / ledger.MaxPage {
 		page, err := s.cfg.Console.Reviews.Items(ctx, q)
 		if err != nil {

@@ -111,12 +111,12 @@ func (f *fixture) adopt() *Adoption {
 }
 
 func (f *fixture) erase(keepArchive bool) (*Erasure, error) {
-	return f.EraseTenant(f.t.Context(), &EraseOptions{TenantOptions: TenantOptions{Tenant: "acme"}, KeepArchive: keepArchive})
+	return f.EraseTenant(f.t.Context(), &EraseOptions{Tenant: "acme", KeepArchive: keepArchive})
 }
 
 func (f *fixture) hold(release bool) *Hold {
 	f.t.Helper()
-	h, err := f.HoldTenant(f.t.Context(), &HoldOptions{TenantOptions: TenantOptions{Tenant: "acme"}, Release: release})
+	h, err := f.HoldTenant(f.t.Context(), &HoldOptions{Tenant: "acme", Release: release})
 	require.NoError(f.t, err)
 	return h
 }
@@ -279,7 +279,7 @@ func (a access) MayTenant(name string) bool {
 func lookUp(t testing.TB, s *Searcher, include bool, who access, key string) (rows int, skipped string) {
 	t.Helper()
 	q, months := s.Querier(include)
-	page, err := q.Registrations(t.Context(), &ledger.RegistrationsQuery{Tenants: who, Key: key, Span: ledger.Span{Since: time.Unix(0, 0)}})
+	page, err := q.Registrations(t.Context(), &ledger.RegistrationsQuery{Tenants: who, Key: key, Since: time.Unix(0, 0)})
 	require.NoError(t, err)
 	for _, m := range months() {
 		skipped += " " + m.Month + " " + m.Reason

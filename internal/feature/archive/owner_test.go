@@ -91,7 +91,7 @@ func TestCopiedDatabaseMayNotWrite(t *testing.T) {
 	_, expire := staging.Expire(t.Context(), &Change{})
 	_, repair := staging.Repair(t.Context(), &Change{})
 	_, forget := staging.Forget(t.Context(), &Change{Force: true})
-	_, hold := staging.HoldTenant(t.Context(), &HoldOptions{TenantOptions: TenantOptions{Tenant: "acme-eu"}})
+	_, hold := staging.HoldTenant(t.Context(), &HoldOptions{Tenant: "acme-eu"})
 	for _, err := range []error{expire, repair, forget, hold} {
 		require.ErrorIs(t, err, ErrNotOwner)
 	}
@@ -293,7 +293,7 @@ func TestRepeatedErasureArchivesOnlyNewRows(t *testing.T) {
 	restored.adopt()
 	restored.fill(monthOf(monthOf(time.Now()).end()), 12)
 	e, err := restored.EraseTenant(t.Context(), &EraseOptions{
-		TenantOptions: TenantOptions{Tenant: "acme"}, KeepArchive: true, Live: true,
+		Tenant: "acme", KeepArchive: true, Live: true,
 		Evict: func(context.Context, []ledger.Key) error { return nil },
 	})
 	require.NoError(t, err)

@@ -19,7 +19,7 @@ func TestHoldPreventsErasure(t *testing.T) {
 	f := newFixture(t).fill(april, 12)
 	f.run(RunOptions{})
 	restored := f.fill(march, 12).copy()
-	_, err := f.HoldTenant(t.Context(), &HoldOptions{TenantOptions: TenantOptions{Tenant: "Acme"}})
+	_, err := f.HoldTenant(t.Context(), &HoldOptions{Tenant: "Acme"})
 	require.ErrorContains(t, err, "nothing is stored")
 	f.hold(false)
 	restored.adopt() // the hold outlives a restore
@@ -34,7 +34,7 @@ func TestHoldPreventsErasure(t *testing.T) {
 
 	f.hold(true)
 	require.Equal(t, "{begun,done}", f.audits("tenant.release"))
-	_, err = f.HoldTenant(t.Context(), &HoldOptions{TenantOptions: TenantOptions{Tenant: "acme"}, Release: true})
+	_, err = f.HoldTenant(t.Context(), &HoldOptions{Tenant: "acme", Release: true})
 	require.ErrorContains(t, err, "has not put acme on hold")
 	_, err = f.erase(false)
 	require.NoError(t, err)
@@ -71,7 +71,7 @@ func TestKeepArchiveArchivesOnlineRowsFirst(t *testing.T) {
 
 	f.Retention = setting.Day
 	f.fill(may, 12).fill(monthOf(time.Now()), 12).sql("update dedup_ledger set expires_at = first_seen_at + '1ms'")
-	e, err := f.EraseTenant(t.Context(), &EraseOptions{TenantOptions: TenantOptions{Tenant: "acme", DryRun: true}})
+	e, err := f.EraseTenant(t.Context(), &EraseOptions{Tenant: "acme", DryRun: true})
 	require.NoError(t, err)
 	require.EqualValues(t, 12, e.RetainedRows, "March and April by their manifests, and this month; not May")
 }

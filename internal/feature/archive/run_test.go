@@ -221,7 +221,7 @@ func TestPublishedRestoredMonthCanBeErased(t *testing.T) {
 	f := newFixture(t).fill(march, 12)
 	f.archivesWhole()
 	f.sql("create publication p for table dedup_restored_2019_03, dedup_restored_2019_03_sighting, dedup_restored_2019_03_action")
-	_, err := f.EraseTenant(t.Context(), &EraseOptions{TenantOptions: TenantOptions{Tenant: "acme"}})
+	_, err := f.EraseTenant(t.Context(), &EraseOptions{Tenant: "acme"})
 	require.NoError(t, err)
 	require.Equal(t, "8", f.value("select count(*) from dedup_restored_2019_03"))
 }

@@ -173,7 +173,7 @@ func s3ObjectLock(t *testing.T, b *bucket) {
 	require.Contains(t, b.problems(), "10 files of 2019-04 are not protected")
 	b.direct()
 	require.Empty(t, b.problems(), "April was never promised a lock")
-	e, err := b.EraseTenant(t.Context(), &EraseOptions{TenantOptions: TenantOptions{Tenant: "acme"}})
+	e, err := b.EraseTenant(t.Context(), &EraseOptions{Tenant: "acme"})
 	require.NoError(t, err)
 	require.Equal(t, []any{3, 3, time.Date(2120, 1, 1, 0, 0, 0, 0, time.UTC)}, []any{e.ArchiveFiles, e.LockedFiles, e.LockedUntil})
 	left, err := s.Versions(t.Context(), "tenant=acme/")

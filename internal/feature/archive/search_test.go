@@ -37,7 +37,7 @@ func listings(t *testing.T, q ledger.Querier, who access) (all []any) {
 		{Key: "hdr:6"},
 		{Key: "hdr:7"},
 		{Prefix: "hdr:1"},
-		{Prefix: "hdr:", Scope: "acme:as2", Span: ledger.Span{Since: march.start().Add(7 * time.Second), Until: april.start().Add(7 * time.Second)}},
+		{Prefix: "hdr:", Scope: "acme:as2", Since: march.start().Add(7 * time.Second), Until: april.start().Add(7 * time.Second)},
 		{PayloadSHA256: new(sha256.Sum256([]byte("2019-03 5")))},
 	} {
 		r.Tenants = who
@@ -158,7 +158,7 @@ func TestSearchNamesWhatItLeavesOut(t *testing.T) {
 	}
 
 	q, _ := s.Querier(true)
-	r := &ledger.RegistrationsQuery{Tenants: everyone, Scope: "acme:as2", Prefix: "hdr:", Page: ledger.Page{Limit: 1}}
+	r := &ledger.RegistrationsQuery{Tenants: everyone, Scope: "acme:as2", Prefix: "hdr:", Limit: 1}
 	page, err := q.Registrations(t.Context(), r)
 	require.NoError(t, err)
 	r.Tenants, r.Cursor = access("acme-eu"), page.Next

@@ -42,7 +42,7 @@ func TestHoldsFollowTheFlag(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).fill(march, 12)
 	f.sql("insert into dedup_tenant (tenant, held) values ('acme', true)")
-	add := &HoldOptions{TenantOptions: TenantOptions{Tenant: "acme"}, Name: "4711"}
+	add := &HoldOptions{Tenant: "acme", Name: "4711"}
 	h, err := f.HoldTenant(t.Context(), add)
 	require.NoError(t, err)
 	require.Equal(t, []string{"4711", "unnamed"}, h.Holds)

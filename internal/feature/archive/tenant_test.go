@@ -55,7 +55,7 @@ func TestEraseRefusesAnUnknownTenant(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).fill(march, 12)
 	erase := func(tenant string, live bool) error {
-		_, err := f.EraseTenant(t.Context(), &EraseOptions{TenantOptions: TenantOptions{Tenant: tenant}, Live: live})
+		_, err := f.EraseTenant(t.Context(), &EraseOptions{Tenant: tenant, Live: live})
 		return err
 	}
 	require.ErrorContains(t, erase("Acme", false), "there is a tenant acme")
@@ -88,7 +88,7 @@ func TestEraseTenant(t *testing.T) {
 		return rows
 	}
 	ours, others := stored("="), stored("<>")
-	o := &EraseOptions{TenantOptions: TenantOptions{Tenant: "acme", DryRun: true}}
+	o := &EraseOptions{Tenant: "acme", DryRun: true}
 	e, err := f.EraseTenant(t.Context(), o)
 	require.NoError(t, err)
 	require.Equal(t, []int64{4, 2, 3}, []int64{e.Rows, e.LiveKeys, int64(e.ArchiveFiles)})

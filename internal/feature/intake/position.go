@@ -146,7 +146,7 @@ func (x *session) fitLog(ctx context.Context, p *position, start, end kadm.Liste
 	case err != nil, p.next.Offset >= start.Offset:
 		return err
 	}
-	gap := &ledger.Gap{Partition: p.Partition, Range: ledger.Range{From: p.next}, Kind: ledger.GapLogStart}
+	gap := &ledger.Gap{Partition: p.Partition, From: p.next, Kind: ledger.GapLogStart}
 	if gap.To, err = resume.Resolve(ctx, x.adm, start.Offset, start, end); err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func TestLagWatchReportsOnlyWhatIsCommitted(t *testing.T) {
 	require.NoError(t, w.Check(t.Context()))
 	require.EqualValues(t, 2, p.caughtUp)
 
-	p.states = append(p.states, ledger.PartitionState{Topic: "hidden", PositionRow: ledger.PositionRow{Group: "dedup"}})
+	p.states = append(p.states, ledger.PartitionState{Topic: "hidden", Group: "dedup"})
 	require.ErrorContains(t, w.Check(t.Context()), "dedup topics retire")
 	require.EqualValues(t, 2, p.caughtUp)
 	p.states[1].Unfiltered = true

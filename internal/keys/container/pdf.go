@@ -66,11 +66,11 @@ func IsCutPDF(file []byte) bool { return !isComplete(file) }
 func isComplete(data []byte) bool {
 	data = bytes.TrimRight(data, blanks)
 	end := data[max(0, len(data)-endLook):]
-	i := bytes.LastIndex(end, []byte("%%EOF"))
-	if i < 0 {
+	_, after, ok := bytes.CutLast(end, []byte("%%EOF"))
+	if !ok {
 		return false
 	}
-	rest := bytes.TrimLeft(end[i+len("%%EOF"):], blanks)
+	rest := bytes.TrimLeft(after, blanks)
 	return len(rest) == 0 || (rest[0] < '0' || rest[0] > '9') && !bytes.Contains(rest, []byte("obj"))
 }
 

@@ -207,14 +207,14 @@ func (f *Flow) entryAsRule() *compiled {
 	at := f.set.idsAt
 	list := func(items []string) Setting[[]string] { return Setting[[]string]{items, true, at} }
 
-	return &compiled{&checkedRule{Rule: Rule{
+	return &compiled{&checkedRule{
 		Path: idsPath, At: at, Match: Setting[string]{AllScopes, true, at},
 		Extractors:   list(f.Extractors),
 		Aliases:      list(nil),
 		JSONPointers: list(f.with.JSONPointers),
 		KeyHeaders:   list(f.with.KeyHeaders),
 		RecordKey:    Setting[bool]{f.with.AnyRecordKey, true, at},
-	}}}
+	}}
 }
 
 // documentWindows describes documentWindow as rules, which precede the built-in ones. No glob can tell a document's class.

@@ -25,8 +25,9 @@ func (f *Flow) Imported(full string) ledger.Key {
 		c.own.Extractor = msgkey.UBL
 	}
 	if name, _, _ := strings.Cut(a.Type, ":"); f.types != nil && f.types.Named(name) != nil {
-		c = content{}
-		c.Money = movedClass(f.types.Named(name), d.Classes) == doctype.Money
+		c = content{
+			Money: movedClass(f.types.Named(name), d.Classes) == doctype.Money,
+		}
 	}
 	key.Scope, key.Window = f.LedgerScopeOf(key.Key), documentWindow(&c, d.WindowRule, f.Decide(envelopeLike(full)).WindowRule)
 	if ledger.IsShared(key.Scope) { // see Keyer.Enforcing

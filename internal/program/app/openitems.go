@@ -39,7 +39,7 @@ func (a *app) ledgerFindings(ctx context.Context) ([]client.Finding, error) {
 
 // recentOutcomes is empty without messages. Other findings report a PostgreSQL that does not answer.
 func (a *app) recentOutcomes(ctx context.Context) []client.Finding {
-	t, err := a.cold.Totals(ctx, &ledger.HoursQuery{Tenants: everyTenant{}, Span: ledger.Span{Since: time.Now().Add(-time.Hour)}})
+	t, err := a.cold.Totals(ctx, &ledger.HoursQuery{Tenants: everyTenant{}, Since: time.Now().Add(-time.Hour)})
 	if err != nil || len(t.Items) == 0 {
 		return nil
 	}

@@ -16,7 +16,8 @@ import (
 
 // startPurge runs the purge from when a flow in use sets purge_after. A filter also reports its group's lag.
 func (a *app) startPurge(ctx context.Context, set *rules.Set) {
-	store, log := cold.PurgeStore{ActionStore: cold.ActionStore{Ledger: a.cold}}, a.Log.With("component", "purge")
+	store := cold.PurgeStore{Ledger: a.cold}
+	log := a.Log.With("component", "purge")
 	job := purge.NewJob(store, set, a.reg, log) // its metrics exist in any case
 	a.background(ctx, "purge", func(ctx context.Context) {
 		if awaitPurgeRule(ctx, set) {

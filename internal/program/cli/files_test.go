@@ -110,7 +110,7 @@ func TestTryComparesWithTheLastDeliveredVersion(t *testing.T) {
 func TestTryFilesSaysWhatItLeftUndone(t *testing.T) {
 	t.Parallel()
 	dir := folderOf(t, map[string]string{"1": `{"id":1}`, "2": `{"id":1,"n":2}`, "3": `{"id":3}`})
-	o, err := (&tryCommand{program: &program{stderr: io.Discard}, topicFlags: topicFlags{keys: []string{"/id"}}}).configureFiles()
+	o, err := (&tryCommand{program: &program{stderr: io.Discard}, keys: []string{"/id"}}).configureFiles()
 	require.NoError(t, err)
 	o.Listing = &files.Listing{Paths: []string{dir + "/1", dir + "/2", dir + "/gone", dir + "/3"}}
 	o.Progress = func(string, int64, int64) { require.NoError(t, os.WriteFile(dir+"/1", []byte(`{"id":9}`), 0o600)) }

@@ -23,7 +23,7 @@ type redriveCommand struct {
 }
 
 func newRedrive(p *program) *cobra.Command {
-	r := &redriveCommand{resendCommand: resendCommand{p: p}}
+	r := &redriveCommand{p: p}
 	r.byPlace = func(places []string) resendCall {
 		return redriveCall(&client.RedriveRequest{Places: places, Reason: r.why(), DryRun: r.dry, WriteToSource: r.toSource, ExpectState: r.expect})
 	}

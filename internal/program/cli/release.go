@@ -30,7 +30,7 @@ type releaseCommand struct {
 }
 
 func newRelease(p *program) *cobra.Command {
-	r := &releaseCommand{resendCommand: resendCommand{p: p}}
+	r := &releaseCommand{p: p}
 	r.byPlace = func(places []string) resendCall { return r.request(places, r.dry) }
 	c := &cobra.Command{
 		Use:   "release (PLACE... | --reason-code CODE [FILTER...]) --reason WHY",

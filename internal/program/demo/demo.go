@@ -68,7 +68,7 @@ type demo struct {
 // Run runs all parts and cleans up. It returns ErrNotMet if a part failed its
 // checks. Other errors include the end of the filter's log.
 func Run(ctx context.Context, o Options) (err error) {
-	d := &demo{Options: o, transcript: transcript{out: o.Out}}
+	d := &demo{Options: o, out: o.Out}
 	defer func() {
 		// Errors caused by the interrupt would only mislead.
 		if ctx.Err() != nil && !d.shown {

@@ -29,7 +29,7 @@ func TestTimely(t *testing.T) {
 			<-goOn
 			return &ledger.Response{Results: make([]ledger.RequestResult, 1)}, nil
 		})})
-		requests := []ledger.Request{{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "a:b"}}}}}
+		requests := []ledger.Request{{Keys: []ledger.Key{{Scope: "a:b"}}}}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := b.RegisterRequests(ctx, requests)

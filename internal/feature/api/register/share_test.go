@@ -76,9 +76,9 @@ func (s *lockingStore) RegisterRequests(_ context.Context, requests []ledger.Req
 
 func inEveryScope(client, key string) (requests []ledger.Request) {
 	for n := range sharedScopes {
-		requests = append(requests, ledger.Request{Registration: ledger.Registration{
+		requests = append(requests, ledger.Request{
 			Keys: []ledger.Key{{Scope: scopeNumber(n), Key: key}}, Origin: ledger.Origin{Client: client},
-		}})
+		})
 	}
 	return requests
 }

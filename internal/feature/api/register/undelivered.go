@@ -86,8 +86,8 @@ func (u *Undelivered) addKey(ctx context.Context, r *ledger.Request, key ledger.
 		u.workers.Go(func() { u.work(context.WithoutCancel(ctx), key.Scope) })
 	}
 	u.scopes[key.Scope][id] = &suspect{
-		Withdrawal: ledger.Withdrawal{Key: key, Client: r.Origin.Client, Attempt: r.Origin.Attempt, AllowedIngress: r.AllowedIngress, Shared: r.Shared, Reserved: r.Reserved},
-		commitsBy:  time.Now().Add(u.timeout + withdrawInterval),
+		Key: key, Client: r.Origin.Client, Attempt: r.Origin.Attempt, AllowedIngress: r.AllowedIngress, Shared: r.Shared, Reserved: r.Reserved,
+		commitsBy: time.Now().Add(u.timeout + withdrawInterval),
 	}
 }
 

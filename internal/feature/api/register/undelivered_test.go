@@ -32,7 +32,7 @@ func (l *oneKey) RegisterRequests(_ context.Context, requests []ledger.Request) 
 	}
 	row := l.row.Load()
 	verdict, _ := ledger.Judge(&r.Registration, row)
-	return &ledger.Response{Results: []ledger.RequestResult{{Result: ledger.Result{Entry: *row}, Verdict: verdict}}}, nil
+	return &ledger.Response{Results: []ledger.RequestResult{{Entry: *row, Verdict: verdict}}}, nil
 }
 
 func (l *oneKey) Withdraw(_ context.Context, w ledger.Withdrawal) (*ledger.Entry, error) {
@@ -56,9 +56,11 @@ func TestRetryOvertakesTheWithdrawal(t *testing.T) {
 			l := &oneKey{}
 			u := newUndelivered(l, uuid.Nil, time.Second, slog.New(slog.DiscardHandler))
 			register := func(attempt string) Outcome {
-				r := ledger.Request{Named: named}
-				r.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Attempt: attempt}
-				r.Keys = []ledger.Key{{Scope: "a:b", Key: "k"}}
+				r := ledger.Request{
+					Named:  named,
+					Origin: ledger.Origin{Ingress: ledger.IngressAPI, Attempt: attempt},
+					Keys:   []ledger.Key{{Scope: "a:b", Key: "k"}},
+				}
 				return Batch{Ledger: l, Undelivered: u, Timeout: time.Second, OnError: func(error) {}}.Register(t.Context(), []ledger.Request{r})[0]
 			}
 			l.down.Store(true)

@@ -24,7 +24,7 @@ type history struct {
 }
 
 func accepted(key, payload string) *history {
-	h := &history{Source: Source{Scope: "acme:as2", Key: key, Reader: "auditor"}, payloads: map[[32]byte]string{}}
+	h := &history{Scope: "acme:as2", Key: key, Reader: "auditor", payloads: map[[32]byte]string{}}
 	h.Content = func(a *explain.Arrival) ([]byte, string) {
 		h.reads++
 		if payload, kept := h.payloads[a.SHA256]; kept {
@@ -76,9 +76,9 @@ func TestCopiesDifferencesAndDecisions(t *testing.T) {
 	x := h.resend(ledger.Drift, "UNB+A'BGM+380+R1'NAD+SU+A'NAD+BY+B'QTY+6'")
 	h.resend(ledger.Drift, "UNB+A'BGM+380+R1'NAD+SU+A'NAD+BY+B'QTY+6'")
 	x.State, x.Action = "released", 7
-	h.act(&ledger.AuditEvent{ID: 7, Action: ledger.Action{Actor: "maria", Kind: "release", Reason: "INC-88"}})
-	h.act(&ledger.AuditEvent{ID: 8, Action: ledger.Action{Actor: "onlooker", Kind: "payload"}})
-	h.act(&ledger.AuditEvent{ID: 9, Action: ledger.Action{Actor: "maria", Kind: "release", Target: "raw/0/1"}, Detail: []byte(`{"outcome":"failed"}`)})
+	h.act(&ledger.AuditEvent{ID: 7, Actor: "maria", Kind: "release", Reason: "INC-88"})
+	h.act(&ledger.AuditEvent{ID: 8, Actor: "onlooker", Kind: "payload"})
+	h.act(&ledger.AuditEvent{ID: 9, Actor: "maria", Kind: "release", Target: "raw/0/1", Detail: []byte(`{"outcome":"failed"}`)})
 	page := h.write(t, true, "Pass on the copy at raw/0/1 (failed)", "Document R1", "arrived 4 times: 2 delivered, 1 resent and held, 1 held for review",
 		"2026-11-02 08:00:00", "2026-11-02 09:00:00", fmt.Sprintf("%x", x.PayloadSHA256), "<del>5</del>", "<ins>6</ins>", "Pass on copy 3", "maria", "INC-88")
 	require.Equal(t, 2, h.reads, "one for each version")
@@ -139,7 +139,7 @@ func TestPartnerTextStaysText(t *testing.T) {
 	h.Reader, h.row.SourceService = markup, markup
 	x := h.resend(ledger.Drift, markup)
 	x.Key = markup
-	h.act(&ledger.AuditEvent{Action: ledger.Action{Actor: markup, Kind: markup, Reason: markup}})
+	h.act(&ledger.AuditEvent{Actor: markup, Kind: markup, Reason: markup})
 	page := h.write(t, true, "&lt;script&gt;⟨U&#43;202E⟩", `http-equiv="Content-Security-Policy"`)
 	require.NotRegexp(t, "<script|\u202e|src=|href=|url\\(", page)
 	require.Equal(t, 1, strings.Count(page, "</title>"))

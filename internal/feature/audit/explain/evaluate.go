@@ -38,7 +38,7 @@ func (in *Inspector) loadHistory(ctx context.Context, q *inspection) (err error)
 	if q.Scope, q.Key = q.keyOf(); q.Key == "" {
 		return nil
 	}
-	query := &ledger.HistoryQuery{Tenants: q.tenants, Scope: q.Scope, Key: q.Key, Page: ledger.Page{Limit: ledger.MaxPage}}
+	query := &ledger.HistoryQuery{Tenants: q.tenants, Scope: q.Scope, Key: q.Key, Limit: ledger.MaxPage}
 	if q.Sighting != nil {
 		query.Near.FirstSeenAt, query.Near.RecordTime = q.Sighting.RowFirstSeenAt, q.Sighting.RecordTime
 	} else if q.Row != nil {

@@ -19,10 +19,8 @@ func kafka(offset int64) ledger.Origin {
 // row was registered on a day of November, for ten days.
 func row(n int, change func(*ledger.Found)) ledger.Event {
 	f := ledger.Found{
-		Entry: ledger.Entry{
-			Scope: "acme:edifact", Key: "k", Origin: kafka(int64(n)), PayloadSHA256: [32]byte{0x9f, 0x2c}, HashMode: ledger.HashRaw,
-			FirstSeenAt: day(n), ExpiresAt: day(n + 10),
-		},
+		Scope: "acme:edifact", Key: "k", Origin: kafka(int64(n)), PayloadSHA256: [32]byte{0x9f, 0x2c}, HashMode: ledger.HashRaw,
+		FirstSeenAt: day(n), ExpiresAt: day(n + 10),
 		Flow: "edifact", Topic: "raw-ingest.as2",
 	}
 	if change != nil {
@@ -93,10 +91,10 @@ func TestHistory(t *testing.T) {
 		}},
 		{"expired", day(20), []ledger.Event{row(1, nil)}, "The next copy is NEW: the window ended at 2026-11-11T12:00:00.000Z.", []string{first + "ended at 2026-11-11T12:00:00.000Z."}},
 		{"an orphan", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.Forwarded = ledger.ForwardedNever })}, "The next copy is NEW: the record registered at 2026-11-01T12:00:00.000Z will never reach the clean topic.", []string{open[len("Delivered, "):]}},
-		{"an act", day(5), []ledger.Event{{At: day(1), Audit: &ledger.AuditEvent{Action: ledger.Action{Actor: "maria", Kind: "dismiss", Target: "raw/0/1", Reason: "why"}}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"an act", day(5), []ledger.Event{{At: day(1), Audit: &ledger.AuditEvent{Actor: "maria", Kind: "dismiss", Target: "raw/0/1", Reason: "why"}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"maria ran dismiss at raw/0/1: why",
 		}},
-		{"a failed action", day(5), []ledger.Event{{At: day(1), Audit: &ledger.AuditEvent{Action: ledger.Action{Actor: "maria", Kind: "reopen", Reason: "why"}, Detail: []byte(`{"outcome":"failed"}`)}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"a failed action", day(5), []ledger.Event{{At: day(1), Audit: &ledger.AuditEvent{Actor: "maria", Kind: "reopen", Reason: "why", Detail: []byte(`{"outcome":"failed"}`)}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"maria failed to run reopen: why",
 		}},
 	} {
@@ -124,7 +122,7 @@ func TestDoubled(t *testing.T) {
 
 func TestHistoryNamesTimestampAndOutcome(t *testing.T) {
 	t.Parallel()
-	row := &ledger.Found{Entry: ledger.Entry{Origin: kafka(1)}}
+	row := &ledger.Found{Origin: kafka(1)}
 	passed := &ledger.RecordEvent{Origin: kafka(2), Verdict: ledger.Drift, Reason: ledger.ReasonCorrection, RecordTime: day(2)}
 	all := History([]ledger.Event{{At: day(1), Row: row}, {At: day(3), Record: passed}}, day(5), func(*ledger.Found) string { return "" })
 	require.Contains(t, all[0].Words, "timestamp is unknown")

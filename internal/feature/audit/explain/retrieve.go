@@ -302,7 +302,7 @@ func (in *Inspector) eventsSince(ctx context.Context, tenants ledger.Tenants, ke
 	if key.Key == "" {
 		return nil, nil
 	}
-	events, _, err := WholeHistory(ctx, in.Ledger, ledger.HistoryQuery{Tenants: tenants, Scope: key.Scope, Key: key.Key, Span: ledger.Span{Since: since}})
+	events, _, err := WholeHistory(ctx, in.Ledger, ledger.HistoryQuery{Tenants: tenants, Scope: key.Scope, Key: key.Key, Since: since})
 	return events, err
 }
 

@@ -41,7 +41,7 @@ func Parse(text string) (*Pattern, error) {
 	case wildcards > maxWildcards:
 		return nil, fmt.Errorf("has more than %d wildcards", maxWildcards)
 	}
-	p := &Pattern{KeyPattern: ledger.KeyPattern{Keys: []string{key}}, text: text}
+	p := &Pattern{Keys: []string{key}, text: text}
 	scheme, rest, anchored := strings.Cut(text, ":")
 	scheme += ":"
 	anchored = anchored && isScheme(scheme, rest)

@@ -34,7 +34,7 @@ func TestTheTimeLeftFollowsTheLatestPace(t *testing.T) {
 func TestLostOffsets(t *testing.T) {
 	t.Parallel()
 	decidedUpTo := func(offset int64, retired bool) *ledger.PartitionState {
-		return &ledger.PartitionState{PositionRow: ledger.PositionRow{Decided: ledger.Position{Offset: offset}}, Retired: retired}
+		return &ledger.PartitionState{Decided: ledger.Position{Offset: offset}, Retired: retired}
 	}
 	behind, ahead := ledger.Partition{Partition: 0}, ledger.Partition{Partition: 1}
 	retired, withoutRow := ledger.Partition{Partition: 2}, ledger.Partition{Partition: 3}

@@ -18,7 +18,7 @@ import (
 func TestLoopSeries(t *testing.T) {
 	t.Parallel()
 	loop := func(scope, flow string) ledger.Looping {
-		return ledger.Looping{Watched: ledger.Watched{Scope: scope, Flow: flow}}
+		return ledger.Looping{Scope: scope, Flow: flow}
 	}
 	require.Equal(t, map[[2]string]int64{{"acme", "as2"}: 2, {"acme", "as4"}: 1, {"beta", "peppol"}: 1},
 		loopSeries([]ledger.Looping{loop("acme:as2", "as2"), loop("acme:b2b", "as4"), loop("acme:as2", "as2")},

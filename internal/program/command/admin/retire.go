@@ -175,7 +175,7 @@ func (s *Stores) retireIntake(ctx context.Context, p *plan, states []ledger.Part
 		}
 		change := ledger.Change{Partition: state.Partition, Token: state.Token, To: &to, Retire: true}
 		if to.Offset > state.Committed.Offset {
-			change.Gap = &ledger.Gap{Partition: state.Partition, Range: ledger.Range{From: state.Committed, To: to}, Kind: ledger.GapRetired}
+			change.Gap = &ledger.Gap{Partition: state.Partition, From: state.Committed, To: to, Kind: ledger.GapRetired}
 			p.report(state, "retired: any files from offset %d on get no output; a gap is recorded", state.Committed.Offset)
 		} else {
 			p.report(state, "retired: every file, up to %d, is split", state.Committed.Offset)

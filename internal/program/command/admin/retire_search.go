@@ -126,8 +126,10 @@ func (s *Stores) newOutcomes(ctx context.Context, own []ledger.PartitionState, i
 	}
 	for n := range m.partitions() {
 		if outcomes[n] == nil {
-			state := ledger.PartitionState{Topic: own[0].Topic, Partition: ledger.Partition{Topic: own[0].Partition.Topic, Partition: n}}
-			state.Group = own[0].Group
+			state := ledger.PartitionState{
+				Topic: own[0].Topic, Partition: ledger.Partition{Topic: own[0].Partition.Topic, Partition: n},
+				Group: own[0].Group,
+			}
 			add(state).hasNoRow = true
 		}
 	}

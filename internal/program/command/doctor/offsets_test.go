@@ -18,7 +18,7 @@ func TestOnlyAHangingTransactionHoldsAnOffset(t *testing.T) {
 			asked++
 			all := map[int32]kadm.OffsetResponse{}
 			for p := range int32(3) {
-				o := kadm.OffsetResponse{Offset: kadm.Offset{Topic: "raw", Partition: p, At: 7}}
+				o := kadm.OffsetResponse{Topic: "raw", Partition: p, At: 7}
 				if p == 2 || p == asked%2 {
 					o.At, o.Err = -1, kerr.UnstableOffsetCommit
 				}

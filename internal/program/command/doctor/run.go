@@ -257,7 +257,7 @@ func (p *checker) missingRights(ctx context.Context) (acl.List, error) {
 
 // MissingRights returns the commands that grant the filter's missing Kafka ACLs.
 func MissingRights(ctx context.Context, c *config.Config) ([]string, error) {
-	p := &checker{Options: Options{Config: c}}
+	p := &checker{Config: c}
 	if err := p.open(); err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ func TestDrainedNamesAnUnreachableKafka(t *testing.T) {
 		cluster.KeepControl()
 		return nil, io.EOF, true // closes the connection
 	})
-	p := &checker{Options: Options{Config: config.Default()}}
+	p := &checker{Config: config.Default()}
 	p.Config.Kafka.Brokers = cluster.ListenAddrs()
 	require.NoError(t, p.open())
 	t.Cleanup(p.kafka.Close)

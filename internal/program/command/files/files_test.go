@@ -102,5 +102,5 @@ func TestRecords(t *testing.T) {
 		}
 		require.Equal(t, c.want, got, name)
 	}
-	require.Equal(t, []Record{{Source: Source{File: "plain.txt"}, Value: []byte(lines)}}, slices.Collect(NewReader(100, nil).Records("plain.txt")))
+	require.Equal(t, []Record{{File: "plain.txt", Value: []byte(lines)}}, slices.Collect(NewReader(100, nil).Records("plain.txt")))
 }

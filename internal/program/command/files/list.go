@@ -76,8 +76,10 @@ func (l *Listing) ShortName(path string) string {
 // List expands folders. A named file is always listed, even if it is hidden or named twice.
 // Inside folders, links are followed and nothing is listed twice, which would look like a resend.
 func List(ctx context.Context, names []string, order Order, progress Progress) (*Listing, error) {
-	w := walker{listed: map[[16]byte]bool{}, progress: progress}
-	w.Order = order.describe(len(names))
+	w := walker{
+		listed: map[[16]byte]bool{}, progress: progress,
+		Order: order.describe(len(names)),
+	}
 	for _, name := range names {
 		if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("%q: %w", name, cause(err))

@@ -142,7 +142,8 @@ func descend(n *yaml.Node, path ...string) *yaml.Node {
 	if len(path) == 0 {
 		return n
 	}
-	name, rest := path[0], path[1:]
+	name := path[0]  //nolint:gosec // the length is checked above
+	rest := path[1:] //nolint:gosec // likewise
 	n = as(n, yaml.MappingNode)
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		if yamlfile.Resolved(n.Content[i]).Value == name {
