@@ -238,7 +238,7 @@ const bodyTimeout = 30 * time.Second
 // beyond the common 401, 403, 408, 429, 500 and 503.
 func handle[I, O any](s *server, op *huma.Operation, role auth.Role, answer func(context.Context, *I) (*O, error), failures ...int) {
 	op.Security = []map[string][]string{{bearer: {}}}
-	op.MaxBodyBytes = s.cfg.MaxBody + 1 // huma's limit is exclusive
+	op.MaxBodyBytes = s.cfg.MaxBody
 	op.BodyReadTimeout = bodyTimeout
 	op.SkipValidateBody = true // readObject validates, with problem codes
 	op.Responses = problemResponses(s.api.OpenAPI().Components.Schemas, failures)
