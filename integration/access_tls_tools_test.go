@@ -3,9 +3,15 @@
 package integration
 
 import (
+	"net/url"
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/core/installation"
+	"dedupledger/internal/dev/devservices"
 )
 
 // TestSecretsRotated: under load every secret is replaced, on the servers and in
@@ -40,4 +46,21 @@ func TestSecretsRotated(t *testing.T) {
 	f.term(t)
 	b.checkStopped(t)
 	s.requireNoSecret(t, f)
+}
+
+func TestATakeoverAsksWithTheClientCertificate(t *testing.T) {
+	t.Parallel()
+	s := startSecured(t)
+	b := s.bundle(t)
+	text := strings.TrimPrefix(s.postgresEnv(t, b, devservices.RoleApp)[0], "DEDUP_POSTGRES_URL=")
+	address, err := url.Parse(text)
+	require.NoError(t, err)
+	password, err := os.ReadFile(s.file("postgres"))
+	require.NoError(t, err)
+	address.User = url.UserPassword(devservices.RoleApp, strings.TrimSpace(string(password)))
+
+	login := installation.Login(func() (string, error) { return address.String(), nil })
+	home, err := login.Home(t.Context(), address.Host+address.Path)
+	require.NoError(t, err)
+	require.NotNil(t, home)
 }

@@ -96,7 +96,7 @@ var processControls = []control{
 	{
 		name:    "PostgreSQL's certificates read once",
 		file:    "ledger/cold/connect.go",
-		changes: []change{{`	conn.TLSConfig, conn.Fallbacks = now.TLSConfig, now.Fallbacks`, `	_ = now`}},
+		changes: []change{{`	conn.Config = now.Config`, `	_ = now`}},
 		in:      integration, test: "TestSecretsRotated", says: `outputs still missing|/readyz is not 200`,
 	},
 	{

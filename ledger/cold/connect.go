@@ -195,7 +195,12 @@ func (c Config) renew(_ context.Context, conn *pgx.ConnConfig) error {
 	if err != nil {
 		return c.unreadable(err)
 	}
-	conn.TLSConfig, conn.Fallbacks = now.TLSConfig, now.Fallbacks
+	// pgx would lose the client certificate if only the TLS settings were copied.
+	now.ConnectTimeout = conn.ConnectTimeout
+	now.DialFunc = conn.DialFunc
+	now.RuntimeParams = conn.RuntimeParams
+	conn.Config = now.Config
+
 	if c.Password != nil {
 		if conn.Password, err = c.Password(); err != nil {
 			return fmt.Errorf("getting the password from postgres.password_file or postgres.aws_iam: %w", err)

@@ -95,8 +95,9 @@ func (l Login) at(address string) (*pgx.ConnConfig, error) {
 	return c, nil
 }
 
+// forHost changes c, because pgx gives a clone no client certificate.
 func forHost(c *tls.Config, host string) *tls.Config {
-	if c = c.Clone(); c != nil {
+	if c != nil {
 		c.ServerName = host
 	}
 	return c
