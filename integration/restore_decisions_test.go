@@ -111,7 +111,7 @@ func TestRestoreKeepsAnActivation(t *testing.T) {
 		require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
 		require.Equal(t, active, ask[string](t, o.bundle, `select fingerprint from dedup_meta`))
 		require.EqualValues(t, 1, o.sumOf(t, `select count(*) from dedup_action where kind = 'config.activate' and reason = 'test'`))
-		require.Equal(t, 1, ask[int](t, o.bundle, `select jsonb_array_length(rules#>'{0,file,replaced}') from dedup_meta`))
+		require.True(t, ask[bool](t, o.bundle, `select (rules#>'{0,file,binding}')::boolean from dedup_meta`), "no restart may undo it")
 	})
 }
 
