@@ -121,7 +121,8 @@ func (r *run) await(ctx context.Context) error {
 		} else if time.Since(rulesMatched) > rulesPatience {
 			r.model.counts[rulesInactive]++
 			rulesMatched = time.Now()
-			_, err := r.mustSucceed(ctx, []string{"config", "activate"})
+			// The only record of orders may be the one without an ID, which the first start's check refuses.
+			_, err := r.mustSucceed(ctx, []string{"config", "activate"}, "--accept="+r.kafka.names(orders)[0])
 			return false, err
 		}
 		if len(state.Held) > 0 {
