@@ -121,8 +121,11 @@ func (r *run) await(ctx context.Context) error {
 		} else if time.Since(rulesMatched) > rulesPatience {
 			r.model.counts[rulesInactive]++
 			rulesMatched = time.Now()
-			// The only record of orders may be the one without an ID, which the first start's check refuses.
-			_, err := r.mustSucceed(ctx, []string{"config", "activate"}, "--accept="+r.kafka.names(orders)[0])
+			var accept []string // the check may refuse an entry only for a record without its ID
+			if r.model.last(func(x *record) bool { return x.message.flow == orders && !r.model.hasKey(x) }) != nil {
+				accept = []string{"--accept=" + r.kafka.names(orders)[0]}
+			}
+			_, err := r.mustSucceed(ctx, []string{"config", "activate"}, accept...)
 			return false, err
 		}
 		if len(state.Held) > 0 {

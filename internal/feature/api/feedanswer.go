@@ -244,8 +244,8 @@ func (s *server) settleWaiting(ctx context.Context, chosen *review.Subject, who 
 func dismissalIn(ctx context.Context, feed string, who actions.Operator) *review.Dismissal {
 	filter := review.Filter{
 		Tenants: clientOf(ctx), Feed: feed,
-		Until: time.Now().Add(time.Hour),
-	} // PostgreSQL's clock may be ahead
+		Until: time.Now().Add(time.Hour), // PostgreSQL's clock may be ahead
+	}
 	return &review.Dismissal{Filter: filter, Actor: who.Actor, Why: who.Reason}
 }
 
