@@ -26,7 +26,10 @@ type compareOptions struct {
 	rounds    int
 }
 
-func compareWorkloads(records int64) []workload {
+// defaultTenants is the number of tenants on a listed topic.
+const defaultTenants = 200
+
+func compareWorkloads(records, tenants int64) []workload {
 	return []workload{
 		{name: "header", records: records, size: valueSize, resends: 1, scopes: scopes},
 		{name: "hub", records: records, size: 2048, resends: 1, scopes: scopes, extract: true},
@@ -39,7 +42,9 @@ func compareWorkloads(records int64) []workload {
 		{name: "aliases", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, alias: true},
 		{name: "resends", records: records, size: valueSize, resends: 9, scopes: scopes},
 		{name: "clock", records: records, size: valueSize, resends: 1, scopes: 1, format: formatJSON, recordClock: true},
-		{name: "listed", records: records, size: valueSize, resends: 1, scopes: scopes, format: formatJSON, listed: true},
+		{name: "listed", records: records, size: valueSize, resends: 1, scopes: tenants, format: formatJSON, listed: true},
+		{name: "tenant-header", records: records, size: valueSize, resends: 1, scopes: tenants, format: formatJSON, listed: true, tenant: "header:tenant-id"},
+		{name: "tenant-field", records: records, size: valueSize, resends: 1, scopes: tenants, format: formatJSON, listed: true, tenant: "/customer"},
 		{name: "unlisted", records: records, size: valueSize, resends: 1, scopes: scopes, unlisted: true},
 	}
 }
@@ -47,7 +52,7 @@ func compareWorkloads(records int64) []workload {
 func parseCompare(args []string, w io.Writer) (*compareOptions, error) {
 	o := &compareOptions{}
 	var all []string
-	for _, load := range compareWorkloads(0) {
+	for _, load := range compareWorkloads(0, defaultTenants) {
 		all = append(all, load.name)
 	}
 	chosen := []string{"header", "hub", "json"}
@@ -55,6 +60,7 @@ func parseCompare(args []string, w io.Writer) (*compareOptions, error) {
 	f.SetOutput(w)
 	bases := f.String("base", "", "`builds` to compare the working tree with, separated by commas; each is "+buildNames)
 	records := f.Int64("records", 150_000, "`number` of records in each backlog")
+	tenants := f.Int64("tenants", defaultTenants, "`number` of tenants on a listed topic")
 	f.IntVar(&o.rounds, "rounds", 6, "how many `times` each backlog is drained")
 	subset(f, "workloads", all, &chosen)
 	if err := f.Parse(args); err != nil {
@@ -70,8 +76,10 @@ func parseCompare(args []string, w io.Writer) (*compareOptions, error) {
 		return nil, fmt.Errorf("-rounds %d: a standard error needs at least 2", o.rounds)
 	case *records < batch:
 		return nil, fmt.Errorf("-records %d: at least %d", *records, batch)
+	case *tenants < 1:
+		return nil, fmt.Errorf("-tenants %d: at least 1", *tenants)
 	}
-	o.workloads = slices.DeleteFunc(compareWorkloads(*records), func(w workload) bool { return !slices.Contains(chosen, w.name) })
+	o.workloads = slices.DeleteFunc(compareWorkloads(*records, *tenants), func(w workload) bool { return !slices.Contains(chosen, w.name) })
 	return o, nil
 }
 

@@ -116,10 +116,10 @@ func (in *instance) writtenRules(w workload) string {
 		return `flows: [{match: "*:*", aliases: [document]}]`
 	case w.recordClock:
 		return `flows: [{match: "*:*", ` + byField + `, window_clock: record}]`
-	case w.listed && in.workingTree:
-		return fmt.Sprintf(`topics: {ids: {%s: /id}}`, in.stage.raw)
+	case w.tenant != "" && in.workingTree:
+		return fmt.Sprintf(`topics: {ids: {%s: {id: /id, tenant: %q, flow: orders}}}`, in.stage.raw, w.tenant)
 	case w.listed:
-		return `flows: [{match: "*:*", ` + byField + `}]`
+		return fmt.Sprintf(`topics: {ids: {%s: /id}}`, in.stage.raw)
 	case w.unlisted && in.workingTree:
 		return fmt.Sprintf(`topics: {ids: {%[1]s-a: /id, %[1]s-b: dedup-key, %[1]s-c: content}}`, in.stage.raw)
 	}

@@ -91,13 +91,14 @@ func TestCompareOptions(t *testing.T) {
 	t.Parallel()
 	o, err := parseCompare(strings.Fields("-base .,main"), io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, &compareOptions{[]string{".", "main"}, compareWorkloads(150_000)[:3], 6}, o)
-	o, err = parseCompare(strings.Fields("-base . -workloads ubl -rounds 2 -records 5000"), io.Discard)
+	require.Equal(t, &compareOptions{[]string{".", "main"}, compareWorkloads(150_000, defaultTenants)[:3], 6}, o)
+	o, err = parseCompare(strings.Fields("-base . -workloads listed -rounds 2 -records 5000 -tenants 7"), io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, &compareOptions{[]string{"."}, compareWorkloads(5000)[4:5], 2}, o)
+	require.Equal(t, &compareOptions{[]string{"."}, compareWorkloads(5000, 7)[11:12], 2}, o)
 	for args, cause := range map[string]string{
 		"": "BASE", "-base=": "BASE", "-base a,": "BASE", "-base a more": "more",
 		"-base a -rounds 1": "-rounds", "-base a -records 0": "-records", "-base a -workloads csv": "csv",
+		"-base a -tenants 0": "-tenants",
 	} {
 		_, err := parseCompare(strings.Fields(args), io.Discard)
 		require.ErrorContains(t, err, cause, args)
@@ -123,7 +124,7 @@ func TestDocumentsHaveTheirSizeAndSegmentCount(t *testing.T) {
 	t.Parallel()
 	flows := traffic.Flows()
 	for n := int64(0); n < 1e8; n = 2*n + 1 {
-		for _, w := range compareWorkloads(0) {
+		for _, w := range compareWorkloads(0, defaultTenants) {
 			require.Len(t, w.record(flows, n).Value, w.size, w.name)
 		}
 		edifact, x12 := string(traffic.Interchange(&flows[0], n, 2048)), string(traffic.X12(&flows[0], n, 2048))

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -37,7 +38,9 @@ func TestOrdersFillAllPartitions(t *testing.T) {
 	t.Parallel()
 	used := map[int32]bool{}
 	for n := range int64(200) {
-		plain, packed := workload{size: valueSize, format: formatJSON}.order(n), workload{size: valueSize, format: formatAvro}.order(n)
+		customer := fmt.Sprint("cust-", n)
+		plain := workload{size: valueSize, format: formatJSON}.order(n, customer)
+		packed := workload{size: valueSize, format: formatAvro}.order(n, customer)
 		require.Len(t, plain.Value, valueSize)
 		require.Equal(t, []int64{n, n}, []int64{numberOf(plain.Value), numberOf(packed.Value)})
 		used[plain.Partition] = true

@@ -51,8 +51,8 @@ var avroOrder = avro.MustParse(orderSchema)
 
 // order builds message n, partitioned by its customer. Its JSON has the workload's size; the
 // same order is shorter in Avro.
-func (w workload) order(n int64) *kgo.Record {
-	o := order{ID: fmt.Sprintf("order-%013d", n), Customer: fmt.Sprint("cust-", n%customers), Placed: 1_750_000_000_000 + n, Ref: fmt.Sprint("B", n)}
+func (w workload) order(n int64, customer string) *kgo.Record {
+	o := order{ID: fmt.Sprintf("order-%013d", n), Customer: customer, Placed: 1_750_000_000_000 + n, Ref: fmt.Sprint("B", n)}
 	for i := range int64(5) {
 		o.Lines = append(o.Lines, orderLine{fmt.Sprintf("sku-%08d", (n*7919+i*104729)%1e8), int32(1 + (n+i)%9), 100 + (n*31+i)%9000})
 	}
@@ -63,6 +63,17 @@ func (w workload) order(n int64) *kgo.Record {
 	}
 	key := []byte(o.Customer)
 	return &kgo.Record{Key: key, Value: value, Partition: topics.Partition(key, 0, 0, partitions)}
+}
+
+// tenantsOrder builds message n of a listed topic. Its record key, a header and a field all name
+// its tenant, so that builds which read different ones give the same verdicts.
+func (w workload) tenantsOrder(n int64) *kgo.Record {
+	tenant := fmt.Sprint("cust-", n%w.scopes)
+	r := w.order(n, tenant)
+	r.Key = []byte(tenant + ":orders")
+	r.Partition = topics.Partition(r.Key, 0, 0, partitions)
+	r.Headers = []kgo.RecordHeader{{Key: "tenant-id", Value: []byte(tenant)}}
+	return r
 }
 
 // change builds message n as an update of a PostgreSQL row, without a schema. Its note gives

@@ -50,9 +50,10 @@ type workload struct {
 	named     bool  // each record has a file name
 	months    int64 // of the ledger that are filled beforehand
 
-	recordClock bool // the flow has window_clock: record
-	listed      bool // the working tree has the topic's ID in topics.ids, and other builds in a flow rule
-	unlisted    bool // the working tree has entries in topics.ids, but none for this topic
+	recordClock bool   // the flow has window_clock: record
+	listed      bool   // the topic's ID is in topics.ids, and each scope is a customer
+	tenant      string // the tenant in the working tree's entry; other builds read the record key
+	unlisted    bool   // the working tree has entries in topics.ids, but none for this topic
 }
 
 func allWorkloads(base, kill, other int64) []workload {
@@ -101,6 +102,9 @@ func (w workload) String() string {
 	if w.recordClock {
 		key += ", on the records' clock"
 	}
+	if w.tenant != "" {
+		key += ", tenant in " + w.tenant
+	}
 	return fmt.Sprintf("%s records of %d B, %d %% resends, %s, %s", thousands(float64(w.records)), w.size, 10*w.resends, spread, key)
 }
 
@@ -140,16 +144,14 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 	if w.format == formatDebezium {
 		return w.change(n)
 	}
-	if w.format != "" && w.scopes == 1 {
-		return w.order(n)
+	if w.listed {
+		return w.tenantsOrder(n)
+	}
+	if w.format != "" {
+		return w.order(n, fmt.Sprint("cust-", n%customers))
 	}
 
 	flow := &flows[n%w.scopes%scopes]
-	if w.format != "" {
-		key := []byte(flow.Scope)
-		return &kgo.Record{Key: key, Value: w.order(n).Value, Partition: topics.Partition(key, 0, 0, partitions)}
-	}
-
 	document := traffic.Interchange
 	switch w.syntax {
 	case syntaxX12:
