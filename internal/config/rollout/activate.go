@@ -86,6 +86,7 @@ type Activation struct {
 	afterRestart                []string // what running processes go on without
 	otherFile                   bool     // the flows or types differ, if only in settings that make no key
 	binds                       bool     // so far, each process has applied its own flows
+	movesClean                  bool     // a filter with this file may be waiting for it
 	dryRun, movesPreset, preset bool
 	formats                     string // what the activation says about that setting
 }
@@ -147,6 +148,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if err != nil {
 		return nil, err
 	}
+	out.movesClean = len(out.Moved) > 0 && theirs.CleanNames() != ours.cleanNames
 
 	alreadyActive := !out.otherFile && !out.changesMore()
 	if alreadyActive && len(o.WrongKeys) == 0 {
@@ -162,6 +164,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if keepsVersion {
 		c.next = c.next.ObeyingAs(theirs)
 	}
+	c.next = c.next.WithCleanNames(ours.cleanNames)
 	c.wrong, out.WrongKeys = o.WrongKeys, o.WrongKeys
 	c.usage = usage
 	out.OtherDifferences = set.OtherDifferences(theirs)
@@ -197,7 +200,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 
 // changesMore reports whether activating the active file again has an effect.
 func (a *Activation) changesMore() bool {
-	return a.binds || a.ItemsToCompare > 0 || len(a.Refusing) > 0
+	return a.binds || a.movesClean || a.ItemsToCompare > 0 || len(a.Refusing) > 0
 }
 
 // warnOfOtherFlows reveals a channel that was forgotten or misspelled.
@@ -308,7 +311,7 @@ func (a *Activation) Print(w io.Writer) error {
 	}
 	a.printLookup(t)
 	if len(a.Omitted) > 0 {
-		_, _ = fmt.Fprintf(t, "warning: this configuration will not filter %s; to keep a topic, list it in topics.scopes or match it with topics.raw\n", someOf(a.Omitted))
+		_, _ = fmt.Fprintf(t, "warning: this configuration will not filter %s; to keep a topic, list it in topics.ids or match it with topics.raw\n", someOf(a.Omitted))
 	}
 	a.printMoved(t)
 	a.printRollout(t)

@@ -72,7 +72,7 @@ func (m *KeyRules) Preview(active *ledger.Rules, u *ledger.Usage) error {
 }
 
 func (m *KeyRules) matchesPattern(topic string) bool {
-	raw, _ := regexp.MatchString(m.rawPattern, topic) // the pattern was validated
+	raw, _ := regexp.MatchString(m.cleanNames.Raw, topic) // the pattern was validated
 	return raw
 }
 
@@ -127,7 +127,7 @@ func add(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules, act
 		return added, err
 	}
 
-	c.next = c.next.ObeyingAs(was) // nobody has seen a preview
+	c.next = c.next.ObeyingAs(was).WithCleanNames(was.CleanNames()) // nobody has seen a preview
 
 	if c.usage, err = l.Usage(ctx); err != nil {
 		return added, err

@@ -45,7 +45,7 @@ func (l *memory) process(t *testing.T, config string) *process {
 	_, set, m := configured(t, config)
 	return &process{
 		set:   set,
-		Store: l, Adder: l, Rules: &m, Log: slog.New(slog.DiscardHandler), Restore: func(context.Context) error { return nil },
+		Store: l, Adder: l, Positions: l.PartitionStates, Rules: &m, Log: slog.New(slog.DiscardHandler), Restore: func(context.Context) error { return nil },
 		Guard: func(context.Context) error { return nil },
 		Retry: func(ctx context.Context, query func(context.Context) error) error { return query(ctx) },
 	}

@@ -22,7 +22,7 @@ type KeyRules struct {
 	Fingerprint string
 	text        []byte // as stored in the ledger
 
-	rawPattern string // topics.raw
+	cleanNames rules.CleanNames
 	router     *topics.Router
 
 	set          *rules.Set
@@ -42,7 +42,7 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 
 	common := KeyRules{
 		router:      router,
-		rawPattern:  c.Topics.Names.Raw,
+		cleanNames:  rules.CleanNames{Raw: c.Topics.Names.Raw, Clean: c.Topics.Names.Clean},
 		set:         set,
 		followed:    new(atomic.Pointer[following]),
 		switching:   new(sync.Mutex),

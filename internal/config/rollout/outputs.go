@@ -47,6 +47,73 @@ func MovedOutputs(router *topics.Router, positions []ledger.PartitionState) (mov
 	return moved
 }
 
+// Regrouping is a filtered topic that would begin or cease to share a clean topic with another.
+type Regrouping struct{ Topic, Why string }
+
+// Regroupings finds them among the pairs with a listed topic. Whether those share their keys was settled
+// when they started, while two unlisted topics always do.
+func Regroupings(router *topics.Router, listed []string, positions []ledger.PartitionState) (found []Regrouping) {
+	is := cleanTopics(router, positions)
+	was := maps.Clone(is)
+	moved := MovedOutputs(router, positions)
+	for _, m := range moved {
+		was[m.Topic] = m.Was
+	}
+
+	names := slices.Sorted(maps.Keys(is))
+	for _, m := range moved {
+		n := slices.IndexFunc(names, func(other string) bool {
+			oneIsListed := slices.Contains(listed, m.Topic) || slices.Contains(listed, other)
+			return oneIsListed && (was[other] == m.Was) != (is[other] == m.Is)
+		})
+		switch {
+		case n < 0:
+		case is[names[n]] == m.Is:
+			found = append(found, Regrouping{m.Topic, fmt.Sprintf("it would join %s in %s, which could then get a message from both.", names[n], m.Is)})
+		default:
+			found = append(found, Regrouping{m.Topic, fmt.Sprintf(
+				"it would go to %s and no longer share %s with %s, but the two would still hold back each other's IDs.", m.Is, m.Was, names[n])})
+		}
+	}
+	return found
+}
+
+// cleanTopics returns the clean topic that a router gives each filtered topic.
+func cleanTopics(router *topics.Router, positions []ledger.PartitionState) map[string]string {
+	cleans := map[string]string{}
+	for i := range positions {
+		p := &positions[i]
+		if clean, err := router.Clean(p.Topic); err == nil && !p.Retired && !p.Intake {
+			cleans[p.Topic] = clean
+		}
+	}
+	return cleans
+}
+
+// unacceptedRegrouping says why a filter must not use its topics.raw and topics.clean yet, or returns "".
+func (w *Watcher) unacceptedRegrouping(ctx context.Context, active *ledger.Rules) (string, error) {
+	stored := readable(active)
+	if w.Positions == nil || stored.CleanNames() == w.Rules.cleanNames {
+		return "", nil
+	}
+	positions, err := w.Positions(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	entries := stored.Entries()
+	found := Regroupings(w.Rules.router.WithEntries(entries.Routing()), slices.Collect(maps.Keys(entries)), positions)
+	if len(found) == 0 {
+		return "", nil
+	}
+	var flags string
+	for _, r := range found {
+		flags += " --accept " + r.Topic
+	}
+	return fmt.Sprintf("topics.raw and topics.clean give %s another clean topic: %s Change them back, or run dedup config activate%s",
+		found[0].Topic, found[0].Why, flags), nil
+}
+
 func (m *KeyRules) movedOutputs(ctx context.Context, l Activator) ([]MovedOutput, error) {
 	positions, err := l.PartitionStates(ctx)
 	if err != nil {

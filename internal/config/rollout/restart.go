@@ -58,6 +58,8 @@ func (a *Activation) printRollout(w io.Writer) {
 		_, _ = fmt.Fprintln(w, "dry run: nothing was changed")
 	case len(a.Restart) > 0:
 		_, _ = fmt.Fprintln(w, "active now; processes with these rules start")
+	case a.movesClean:
+		_, _ = fmt.Fprintln(w, "active now; running processes follow, but take topics.raw and topics.clean only from their own files")
 	default:
 		_, _ = fmt.Fprintln(w, "active now; running processes follow")
 	}

@@ -35,6 +35,8 @@ type Watcher struct {
 	// Adder, if set, lets Await activate rules that alter no key. It needs Restore.
 	Adder Adder
 	Guard Guard
+	// Positions, if set, lets Await wait while the file would join or part clean topics.
+	Positions func(context.Context) ([]ledger.PartitionState, error)
 }
 
 // reader reads the active rules.
@@ -173,6 +175,10 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 				}
 			}
 			active, err = w.poll(ctx, w.active)
+			if err != nil || active.mismatch != "" {
+				return err
+			}
+			active.mismatch, err = w.unacceptedRegrouping(ctx, &active.Rules)
 			return err
 		})
 		if err != nil || matches(&active) {

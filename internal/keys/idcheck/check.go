@@ -120,6 +120,9 @@ func (t *trial) refusal() *Refusal {
 	if t.has(debezium) { // a position in a log identifies a change, whatever else differs
 		checks = []func() *Refusal{t.lacking, t.noPosition}
 	}
+	if t.has(rules.IDContent) && t.hasChangeEvents() {
+		checks = slices.Insert(checks, 0, t.noPosition)
+	}
 	for _, check := range checks {
 		if r := check(); r != nil {
 			return r

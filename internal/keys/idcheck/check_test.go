@@ -111,6 +111,10 @@ func TestCheck(t *testing.T) {
 		return all
 	}
 	oneCorrection := append(retry(nil), fields{"/id": "1", "/total": "6"}, fields{"/id": "1", "/total": "6"})
+	var unplaced []fields
+	for n := range 12 {
+		unplaced = append(unplaced, fields{recordKey: fmt.Sprint(n % 3), "/id": fmt.Sprint(n % 3), "/on": fmt.Sprint(n / 3 % 2), "/op": "u", "/source/table": "lamps"})
+	}
 
 	for name, c := range map[string]struct {
 		id      string
@@ -139,6 +143,7 @@ func TestCheck(t *testing.T) {
 		"a CloudEvent's id":             {id: "/id", records: events, cause: PartOfEvent, remedy: Remedy{ID: "/source,/id"}},
 		"a number per room":             {id: "/no", records: rooms, cause: OtherValue, remedy: Remedy{ID: "/room,/no"}},
 		"a state that returns":          {id: "/state,record-key", records: doors, cause: ChangeBack},
+		"changes without a position":    {id: "content", records: unplaced, cause: NoPosition},
 		"a mistyped ID":                 {id: "/ID", records: keyed[:2], cause: DeadLetters, remedy: Remedy{ID: "/id"}},
 		"a tracing header":              {id: "header:x-b3-spanid", cause: Tracing},
 		"one correction, twice":         {id: "/id", records: oneCorrection},

@@ -57,6 +57,13 @@ func (t *trial) lacking() *Refusal {
 	return nil
 }
 
+// hasChangeEvents reports whether most records have an envelope like Debezium's.
+func (s *Sample) hasChangeEvents() bool {
+	return slices.ContainsFunc([]string{"", "/payload"}, func(root string) bool {
+		return s.mostHave(root+"/op") && s.mostHave(root+"/source/table")
+	})
+}
+
 // noPosition finds change events whose source does not say where in a log they are. It counts only
 // delivered changes, because a restarted connector repeats any number of them.
 func (t *trial) noPosition() *Refusal {

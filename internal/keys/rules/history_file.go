@@ -18,6 +18,32 @@ type File struct {
 	Replaced []string `json:"replaced,omitempty"`
 	// ObeysInvalid says that on_missing_key: invalid counts under the preset.
 	ObeysInvalid bool `json:"obeysInvalid,omitempty"`
+	// CleanNames are those of the last file that a person has activated.
+	CleanNames CleanNames `json:"cleanNames,omitzero"`
+}
+
+// CleanNames are the settings that give a raw topic its clean topic, unless its entry does.
+type CleanNames struct {
+	Raw   string `json:"raw"`
+	Clean string `json:"clean"`
+}
+
+// CleanNames returns zero if none are stored.
+func (m KeyRules) CleanNames() CleanNames {
+	if !m.HasFile() {
+		return CleanNames{}
+	}
+	return m[0].File.CleanNames
+}
+
+// WithCleanNames returns a copy that stores them. m comes from WithFile.
+func (m KeyRules) WithCleanNames(names CleanNames) KeyRules {
+	file := *m[0].File
+	file.CleanNames = names
+
+	m = slices.Clone(m)
+	m[0].File = &file
+	return m
 }
 
 // WithFile returns a copy that has the whole rules of s, a set from New. Its fingerprint is the same.

@@ -43,7 +43,10 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	}
 	if was != nil && was.entryText(k.Topic) != s.entryText(k.Topic) {
 		before, _ := was.Entry(k.Topic)
-		after, _ := s.Entry(k.Topic)
+		after, listed := s.Entry(k.Topic)
+		if before.Tenant != "" && !listed {
+			return Lost, k.Topic + " has no entry any more; a topic with the same ID, tenant and flow still finds these keys"
+		}
 		if tenant := after.Tenant; before.Tenant != "" && before.Tenant != tenant || tenant != "" && after.FlowOf(k.Topic) != k.Flow {
 			return Lost, "the tenant or flow of " + k.Topic + " has changed"
 		}

@@ -100,6 +100,7 @@ func (a *app) watcher() *rollout.Watcher {
 	if a.component == componentFilter {
 		w.Restore = a.journal.Restore
 		w.Adder = a.cold
+		w.Positions = a.cold.PartitionStates
 	}
 	return w
 }

@@ -92,9 +92,9 @@ func (g *Guard) Check(ctx context.Context, c *config.Config) error {
 	if err != nil {
 		return err
 	}
-	refusals, missing := g.sample(ctx, c, changedEntries(c, used.Rules))
-	for _, topic := range missing {
-		g.Note("warning: %s does not exist, so its ID was not checked; check its spelling", topic)
+	refusals, unchecked := g.sample(ctx, c, changedEntries(c, used.Rules))
+	for _, why := range unchecked {
+		g.Note("warning: %s", why)
 	}
 	return g.decide(slices.Concat(moves, refusals))
 }
@@ -130,7 +130,7 @@ func changedEntries(c *config.Config, active ledger.Rules) []string {
 func sameKeys(a, b rules.Entry, topic string) bool { return a.ID.Equal(b.ID) && a.SameScopes(b, topic) }
 
 // sample reads each topic only once in a command.
-func (g *Guard) sample(ctx context.Context, c *config.Config, names []string) (refusals []refusal, missing []string) {
+func (g *Guard) sample(ctx context.Context, c *config.Config, names []string) (refusals []refusal, unchecked []string) {
 	names = slices.DeleteFunc(names, func(topic string) bool { return g.passed[topic] })
 	for n, trial := range g.ReadLatest.ReadAll(ctx, c, names) {
 		topic := names[n]
@@ -144,14 +144,16 @@ func (g *Guard) sample(ctx context.Context, c *config.Config, names []string) (r
 			why := fmt.Sprintf("under the ID %s, %s `dedup try %s` compares the candidates.", entry.ID, trial.Check.Refusal, topic)
 			refusals = append(refusals, refusal{topic, why})
 		case trial.Missing:
-			missing = append(missing, topic)
+			unchecked = append(unchecked, topic+" does not exist, so its ID was not checked; check its spelling")
+		case trial.Check.Records == 0:
+			unchecked = append(unchecked, topic+" is empty, so its ID was not checked; dedup doctor does that once it has records")
 		default:
 			for _, finding := range slices.Concat(trial.Check.Notes(), trial.Findings) {
 				g.Note("%s: %s", topic, finding)
 			}
 		}
 	}
-	return refusals, missing
+	return refusals, unchecked
 }
 
 // acceptFlags returns what a later activation needs to pass too.

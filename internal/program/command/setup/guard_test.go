@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/keys/idcheck"
 	"dedupledger/topics"
 )
 
@@ -62,6 +63,60 @@ func TestARenamedTopicMustShareTheOldKeys(t *testing.T) {
 		require.NoError(t, guard.Check(t.Context(), c), x)
 		activated := inUseBy(t, c, "ship", "raw-ingest.a", "b", "c", "old")
 		require.NoError(t, guardOf(t, activated, Trial{}, nil).Check(t.Context(), c), x)
+	}
+}
+
+func TestARenameInOneStepMustShareTheOldKeys(t *testing.T) {
+	t.Parallel()
+	used := inUseBy(t, withEntries(map[string]string{"a": "{id: /id, tenant: /shop}"}), "a")
+	guard := guardOf(t, used, Trial{}, nil)
+	guard.Accept = []string{"a"}
+
+	err := guard.Check(t.Context(), withEntries(map[string]string{"v2": "{id: /id, tenant: /shop, clean: clean.a}"}))
+	require.ErrorIs(t, err, ErrRefused)
+	require.ErrorContains(t, err, "write flow: a")
+	require.NoError(t, guard.Check(t.Context(), withEntries(map[string]string{"v2": "{id: /id, tenant: /shop, flow: a, clean: clean.a}"})))
+}
+
+func TestTopicsThatShareTheirKeysChangeTheirIDTogether(t *testing.T) {
+	t.Parallel()
+	entries := func(ofA, ofV2, ofOther string) *config.Config {
+		return withEntries(map[string]string{
+			"a":     "{id: " + ofA + ", tenant: /shop}",
+			"v2":    "{id: " + ofV2 + ", tenant: /shop, flow: a, clean: clean.a}",
+			"other": "{id: " + ofOther + ", tenant: /shop, clean: clean.a}",
+		})
+	}
+	used := inUseBy(t, entries("/id", "/id", "/id"), "a", "v2", "other")
+
+	for name, x := range map[string]struct {
+		c    *config.Config
+		says string
+	}{
+		"only the first":       {entries("/no", "/id", "/id"), "--accept a"},
+		"only the renamed one": {entries("/id", "/no", "/id"), "--accept v2"},
+		"both":                 {entries("/no", "/no", "/id"), ""},
+		"another flow":         {entries("/id", "/id", "/no"), ""},
+	} {
+		err := guardOf(t, used, Trial{}, nil).Check(t.Context(), x.c)
+		if x.says == "" {
+			require.NoError(t, err, name)
+			continue
+		}
+		require.ErrorIs(t, err, ErrRefused, name)
+		require.ErrorContains(t, err, x.says, name)
+	}
+}
+
+func TestAnActivationSaysThatAnEmptyTopicWasNotChecked(t *testing.T) {
+	t.Parallel()
+	for records, unchecked := range map[int]bool{0: true, 1: false} {
+		var notes []string
+		guard := guardOf(t, inUseBy(t, withEntries(nil)), Trial{Check: idcheck.Result{Records: records}}, nil)
+		guard.Note = func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
+
+		require.NoError(t, guard.Check(t.Context(), withEntries(map[string]string{"late": "{id: /id, tenant: none}"})))
+		require.Equal(t, unchecked, len(notes) == 1, notes)
 	}
 }
 
