@@ -10,8 +10,34 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
+func (b *bundle) retentionOf(t *testing.T, topic string) string {
+	t.Helper()
+	described, err := b.admin.DescribeTopicConfigs(t.Context(), topic)
+	require.NoError(t, err)
+	configs := described[0].Configs
+	return configs[slices.IndexFunc(configs, func(c kadm.Config) bool { return c.Key == "retention.ms" })].MaybeValue()
+}
+
 //suite:full
-func TestEnsureRaisesOnlyTheFormerDefaultOfClean(t *testing.T) {
+func TestCleanFollowsALongerWindow(t *testing.T) {
+	t.Parallel()
+	const thirtyDays, ninetyDays = "2592000000", "7776000000"
+	b := newBundle(t, setup{Partitions: 1, NoTopics: true, Kafka: shared.services.KafkaBrokers[0]})
+	entry := func(window string) []string {
+		return []string{"DEDUP_TOPICS_IDS=" + b.raw[0] + "={id: dedup-key, window: " + window + "}"}
+	}
+	b.command(t, entry("7d"), "topics", "ensure", b.raw[0])
+	require.Equal(t, thirtyDays, b.retentionOf(t, b.clean[0]))
+
+	b.command(t, entry("90d"), "config", "activate")
+	until(t, "clean keeps the new window", func(context.Context) (bool, error) { return b.retentionOf(t, b.clean[0]) == ninetyDays, nil })
+
+	b.command(t, entry("7d"), "config", "activate")
+	require.Equal(t, ninetyDays, b.retentionOf(t, b.clean[0]), "the earlier keys are still live")
+}
+
+//suite:full
+func TestEnsureRaisesOnlyADefaultRetentionOfClean(t *testing.T) {
 	t.Parallel()
 	const week, tenDays, longestWindow = "604800000", "864000000", "15552000000"
 	b := newBundle(t, setup{
@@ -20,12 +46,7 @@ func TestEnsureRaisesOnlyTheFormerDefaultOfClean(t *testing.T) {
 	})
 	b.createTopic(t, b.clean[0], map[string]string{"retention.ms": week})
 	b.createTopic(t, b.clean[1], map[string]string{"retention.ms": tenDays})
-	retention := func(topic string) string {
-		described, err := b.admin.DescribeTopicConfigs(t.Context(), topic)
-		require.NoError(t, err)
-		configs := described[0].Configs
-		return configs[slices.IndexFunc(configs, func(c kadm.Config) bool { return c.Key == "retention.ms" })].MaybeValue()
-	}
+	retention := func(topic string) string { return b.retentionOf(t, topic) }
 	ensure := append([]string{"topics", "ensure"}, b.raw...)
 
 	require.Regexp(t, "would raise +"+b.clean[0], b.command(t, nil, append(ensure, "--dry-run")...))

@@ -70,7 +70,7 @@ type Plan struct {
 	HasID func(raw string) bool
 
 	// CleanRetentionOf, if set, replaces Create.CleanRetention for a raw topic's clean topic. With
-	// RaiseClean, that also holds for an existing one that still has the former default.
+	// RaiseClean, that also holds for an existing one whose retention was a default.
 	CleanRetentionOf func(raw string) time.Duration
 	RaiseClean       bool
 }

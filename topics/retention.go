@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -11,8 +12,36 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// formerCleanRetention is what clean topics got by default before they followed their windows.
-const formerCleanRetention = 7 * 24 * time.Hour
+const (
+	// formerCleanRetention is what clean topics got by default before they followed their windows.
+	formerCleanRetention = 7 * 24 * time.Hour
+	// LeastCleanRetention is what they get for shorter windows: the age of the oldest usable backup.
+	LeastCleanRetention = 30 * 24 * time.Hour
+)
+
+// RaiseClean does only what Ensure does for Plan.RaiseClean. It leaves out the topics that it may not describe.
+func RaiseClean(ctx context.Context, adm *kadm.Client, p Plan) (report Report, err error) {
+	p.RaiseClean = true
+	p.Partial = true
+	meta, err := freshMetadata(ctx, adm)
+	if err != nil {
+		return report, err
+	}
+	states, _, err := p.states(ctx, adm, meta.Topics.Names())
+	if err != nil {
+		return report, err
+	}
+
+	states = slices.DeleteFunc(states, func(t *topicState) bool { return t.role != roleClean || !t.present })
+	for _, t := range states {
+		report.Present = append(report.Present, NewTopic{Name: t.name, Partitions: t.partitions, Replication: t.replication})
+	}
+	if err := describe(ctx, adm, states); err != nil {
+		return report, err
+	}
+	err = report.raiseClean(ctx, adm, &p, states)
+	return report, err
+}
 
 // cleanRetention returns the retention.ms that a clean topic needs for all its raw topics, or 0.
 func (p *Plan) cleanRetention(t *topicState) (millis int64) {
@@ -34,13 +63,18 @@ func (p *Plan) retainClean(outputs []*topicState) {
 	}
 }
 
-// raiseClean raises the clean topics that still have the former default, or notes them if the plan or
-// the cluster does not allow that. Any other retention is their owner's choice.
+// mayBeDefault reports whether a clean topic can have got its retention.ms by default. Any other is its owner's choice.
+func mayBeDefault(millis int64) bool {
+	return millis == formerCleanRetention.Milliseconds() || millis >= LeastCleanRetention.Milliseconds()
+}
+
+// raiseClean raises the clean topics whose default retention has become too short, or notes them if
+// the plan or the cluster does not allow that.
 func (r *Report) raiseClean(ctx context.Context, adm *kadm.Client, p *Plan, states []*topicState) error {
 	for _, t := range states {
 		have, _ := t.number(cfgRetention)
 		want := p.cleanRetention(t)
-		if !t.present || have != formerCleanRetention.Milliseconds() || have >= want {
+		if !t.present || !mayBeDefault(have) || have >= want {
 			continue
 		}
 

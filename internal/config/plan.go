@@ -21,13 +21,12 @@ func (c *Config) TopicPlan(router *topics.Router, raw []string) topics.Plan {
 	}
 
 	if !c.choosesCleanRetention(set) {
-		least := Default().Topics.Create.CleanRetention // the age of the oldest usable backup
 		plan.CleanRetentionOf = func(topic string) time.Duration {
 			var scope string
 			if fixed, is := router.FixedScope(topic); is {
 				scope = fixed.String()
 			}
-			return max(least, set.LongestWindowOf(topic, scope))
+			return max(topics.LeastCleanRetention, set.LongestWindowOf(topic, scope))
 		}
 	}
 	if len(c.Topics.IDs) > 0 {

@@ -32,7 +32,8 @@ func newConfigActivate(p *program) *cobra.Command {
 			"It checks each new or changed entry of topics.ids against the topic's latest records, and refuses one\n" +
 			"that would lose or double messages. It also refuses to remove a filtered topic's entry, to change its\n" +
 			"tenant or flow, and to join or part clean topics. --dry-run then exits with 1 too; --accept overrules.\n" +
-			"Afterwards it creates the missing outputs of the listed topics that exist.\n\n" +
+			"Afterwards it creates the missing outputs of the listed topics that exist, and raises the retention of\n" +
+			"clean to a longer window.\n\n" +
 			"The change is recorded in dedup_action, and repeating it has no effect.\n\n" +
 			"A replaced content key holds back no record that its new key tells apart, so earlier resends can\n" +
 			"pass. --wrong-keys says the same of other replaced keys, also after their activation.\n\n" +
@@ -76,7 +77,7 @@ func newConfigActivate(p *program) *cobra.Command {
 			if err := p.print(done, done.Print); err != nil || o.DryRun {
 				return err
 			}
-			return p.startListed(c.Context(), o.Config)
+			return p.prepareOutputs(c.Context(), o.Config)
 		},
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
@@ -88,9 +89,9 @@ func newConfigActivate(p *program) *cobra.Command {
 	return c
 }
 
-// startListed creates the outputs that running filters wait for.
-func (p *program) startListed(ctx context.Context, cfg *config.Config) error {
-	if len(cfg.Topics.IDs) == 0 || len(cfg.Kafka.Brokers) == 0 {
+// prepareOutputs creates the outputs that running filters wait for, and lets clean outlast a longer window.
+func (p *program) prepareOutputs(ctx context.Context, cfg *config.Config) error {
+	if len(cfg.Kafka.Brokers) == 0 {
 		return nil
 	}
 	admin, err := kadm.NewOptClient(append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
@@ -106,5 +107,22 @@ func (p *program) startListed(ctx context.Context, cfg *config.Config) error {
 	if err != nil {
 		return fmt.Errorf("the rules are active, but their topics may lack outputs; run `dedup topics ensure`: %w", err)
 	}
+	p.raiseClean(ctx, admin, cfg)
 	return nil
+}
+
+// raiseClean only warns, because a deployment activates between the migration and the new filters' start.
+func (p *program) raiseClean(ctx context.Context, admin *kadm.Client, cfg *config.Config) {
+	report, err := setup.RaiseClean(ctx, admin, cfg)
+	for _, t := range report.Present {
+		if len(t.Settings) > 0 {
+			p.progress("raised %s", t)
+		}
+	}
+	for _, short := range report.Notes {
+		p.note("warning: %s: %s. Run %s", short.Topic, short.Text, short.Repair)
+	}
+	if err != nil {
+		p.note("warning: the retention of clean was not compared with the windows; run `dedup topics ensure`: %v", err)
+	}
 }

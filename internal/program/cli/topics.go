@@ -38,10 +38,10 @@ func newTopicsEnsure(p *program) *cobra.Command {
 		Use:   "ensure [RAW...]",
 		Short: "create missing topics and check the settings of existing ones",
 		Long: "Creates the named raw topics and their clean, duplicates and dead-letter topics if they are missing.\n" +
-			"Existing raw topics are included without being named. A clean topic that keeps 7 days is raised to its\n" +
-			"longest window, unless topics.create.clean_retention is set. If the cluster refuses that and no topic\n" +
-			"is named, it exits with 1. No other topic is changed: each unsuitable setting is reported with the\n" +
-			"command that fixes it. Needs kafka.brokers.\n\n" +
+			"Existing raw topics are included without being named. A clean topic that keeps 7 days, or 30 and more,\n" +
+			"is raised to its longest window, unless topics.create.clean_retention is set. If the cluster refuses that\n" +
+			"and no topic is named, it exits with 1. No other topic is changed: each unsuitable setting is reported with\n" +
+			"the command that fixes it. Needs kafka.brokers.\n\n" +
 			"A running filter starts a topic once its outputs exist. So the command first activates a new entry of\n" +
 			"topics.ids, for which it needs postgres.url. If the configuration differs from the active rules in\n" +
 			"anything else, it leaves that topic out, prints the commands that must follow, and exits with 1.\n" +

@@ -124,6 +124,9 @@ func (e *Ensure) Run(ctx context.Context, admin *kadm.Client, plan topics.Plan) 
 
 // StartListed creates the missing outputs of the listed topics that exist. Their entries must be active.
 func StartListed(ctx context.Context, admin *kadm.Client, c *config.Config) (topics.Report, error) {
+	if len(c.Topics.IDs) == 0 {
+		return topics.Report{}, nil
+	}
 	router, err := c.Router()
 	if err != nil {
 		return topics.Report{}, err
@@ -140,6 +143,19 @@ func StartListed(ctx context.Context, admin *kadm.Client, c *config.Config) (top
 	}
 	plan.Skip = func(topic string) bool { return !slices.Contains(lacking, topic) }
 	report, err := topics.Ensure(ctx, admin, plan)
+	return report, clients.ExplainKafka(c.Kafka, err)
+}
+
+// RaiseClean lets the existing clean topics outlast the windows of c.
+func RaiseClean(ctx context.Context, admin *kadm.Client, c *config.Config) (topics.Report, error) {
+	router, err := c.Router()
+	if err != nil {
+		return topics.Report{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+
+	report, err := topics.RaiseClean(ctx, admin, c.TopicPlan(router, nil))
 	return report, clients.ExplainKafka(c.Kafka, err)
 }
 
