@@ -85,17 +85,17 @@ func (w *recovery) checkDeleted(r *outputReader) error {
 	if w.deleted = r.gone(""); w.taken || w.truncated() { // missing outputs would go unnoticed
 		return w.deleted
 	}
-	if w.cleanReplaced {
-		w.deleted = fmt.Errorf("%w: %s was deleted and created again", errOutputsGone, w.clean)
+	if len(w.replaced) > 0 {
+		w.deleted = fmt.Errorf("%w: %s was deleted and created again", errOutputsGone, w.replaced[0])
 	}
 	return r.gone(w.clean)
 }
 
-// keepCleanReplaced binds the offsets that an unfinished recovery saves to no topic, so that the next one
-// still sees that clean was replaced.
-func (w *recovery) keepCleanReplaced(outs ledger.Outputs) {
-	if w.cleanReplaced {
-		outs.Bind(w.clean, ledger.TopicID{})
+// keepReplaced binds the offsets that an unfinished recovery saves to no topic, so that the next one
+// still sees which outputs were replaced.
+func (w *recovery) keepReplaced(outs ledger.Outputs) {
+	for _, topic := range w.replaced {
+		outs.Bind(topic, ledger.TopicID{})
 	}
 }
 

@@ -14,14 +14,14 @@ func (s *starter) startRecovery(p *part, l recoveryRange) {
 	ctx, cancel := context.WithCancel(s.backgroundCtx)
 	p.beginRecovery(cancel)
 	l.outs = cloneOutputs(l.outs)
-	cleanReplaced := s.lostWithClean(p, &l)
+	replaced := s.replacedOutputs(p, &l)
 	s.router.bind(p, l.outs)
 	w := &recovery{
 		cluster: s.cluster, p: *p, l: l, partitions: s.recoveryPartitions(p, l.outs), counts: s.router.counts(p), seq: p.Seq(), decided: p.Decided(), last: l.from,
 		taken: l.outs[p.topic][ledger.OutputsTaken] > 0, clean: s.router.routes[p.topic].Clean, ids: map[string]ledger.TopicID{},
-		hashes: s.newRehasher(p.topic), cleanReplaced: cleanReplaced,
+		hashes: s.newRehasher(p.topic), replaced: replaced,
 	}
-	w.keepCleanReplaced(l.outs)
+	w.keepReplaced(l.outs)
 	for _, out := range w.partitions {
 		w.ids[out.topic], _ = s.router.layout.ID(out.topic)
 	}
@@ -34,13 +34,16 @@ func (s *starter) startRecovery(p *part, l recoveryRange) {
 	})
 }
 
-// lostWithClean reports whether deliveries of the range may have gone to a clean topic that was deleted since.
-// After a mere reset, the row knows every commit.
-func (s *starter) lostWithClean(p *part, l *recoveryRange) bool {
-	clean := s.router.routes[p.topic].Clean
-	id, _ := s.router.layout.ID(clean)
-	exact := l.verify && !p.mayBeBehind && l.from == p.Decided()
-	return !exact && l.outs.Replaced(clean, id)
+// replacedOutputs returns the output topics that were deleted and created again since records of the range
+// may have gone there. Clean took keys with it, and the others review items.
+func (s *starter) replacedOutputs(p *part, l *recoveryRange) []string {
+	if l.verify && !p.mayBeBehind && l.from == p.Decided() {
+		return nil // after a mere reset, the row knows every commit
+	}
+	return slices.DeleteFunc(s.router.layout.Outputs(s.router.routes[p.topic]), func(topic string) bool {
+		id, _ := s.router.layout.ID(topic)
+		return !l.outs.Replaced(topic, id)
+	})
 }
 
 func (s *starter) newRehasher(topic string) rehasher {

@@ -121,11 +121,7 @@ func (r *run) await(ctx context.Context) error {
 		} else if time.Since(rulesMatched) > rulesPatience {
 			r.model.counts[rulesInactive]++
 			rulesMatched = time.Now()
-			var accept []string // the check may refuse an entry only for a record without its ID
-			if r.model.last(func(x *record) bool { return x.message.flow == orders && !r.model.hasKey(x) }) != nil {
-				accept = []string{"--accept=" + r.kafka.names(orders)[0]}
-			}
-			_, err := r.mustSucceed(ctx, []string{"config", "activate"}, accept...)
+			_, err := r.mustSucceed(ctx, []string{"config", "activate"}, r.accepted()...)
 			return false, err
 		}
 		if len(state.Held) > 0 {

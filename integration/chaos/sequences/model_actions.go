@@ -219,7 +219,7 @@ func (m *model) replay(topic string, succeeded bool, sent []*output) error {
 // review checks the open review items: one per dead letter, and one per held payload.
 func (m *model) review(listed []*record) error {
 	for i, r := range listed {
-		if j := slices.IndexFunc(listed[:i], func(x *record) bool { return x == r || identical(x, r) && !x.isReverted() && !r.isReverted() }); j >= 0 {
+		if j := slices.IndexFunc(listed[:i], func(x *record) bool { return x == r || identical(x, r) && !m.replacedBetween(x, r) }); j >= 0 {
 			return violated("listed twice", "%s and %s are both open", listed[j], r)
 		}
 		if r.erased && !r.erasureUndone {

@@ -65,9 +65,9 @@ func (m *model) reset(toEnd bool) {
 func (m *model) starting() {
 	m.repeatErasures()
 
-	// docs/operator/restore-and-fail-over.md: a held record whose output is gone has no key to recover.
-	m.excuse("it was held, and its output was deleted after the backup", func(r *record) bool {
-		return r.lost && !r.is(statusNew) && (m.deleted[r.out.at.topic] || m.deleted[r.at.topic] && r.outGone)
+	// Neither the ledger nor any topic shows that such a record ever came.
+	m.excuse("it was held after the backup, and both it and its output were deleted", func(r *record) bool {
+		return r.lost && !r.is(statusNew) && m.deleted[r.at.topic] && r.outGone
 	})
 	// ARCHITECTURE.md, "Where a partition starts": a new partition starts at the group's offset or the log start.
 	m.excuse("it lies before the start of a new partition", func(r *record) bool {

@@ -23,6 +23,18 @@ func (m *model) hasID(msg message) bool {
 
 func (r *record) isReverted() bool { return r.is(statusDrift) && r.out.reason == reasonReverted }
 
+// replacedBetween reports whether the later of two identical copies is a change back that needs its own item,
+// because another version was released after the earlier one had been judged.
+func (m *model) replacedBetween(earlier, later *record) bool {
+	if earlier.judged > later.judged {
+		earlier, later = later, earlier
+	}
+	replacing := m.last(func(x *record) bool {
+		return x.message == later.message && x.revision != later.revision && len(x.releases) > 0 && x.delivered > earlier.judged
+	})
+	return later.isReverted() && replacing != nil
+}
+
 func (m *model) noteRelease(r *record) {
 	if m.lastReleases == nil {
 		m.lastReleases = map[message]lastRelease{}

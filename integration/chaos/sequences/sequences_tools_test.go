@@ -37,6 +37,7 @@ func TestShortSequences(t *testing.T) {
 	actions := written(t, "actions", "preset; send acme/strict1 0; backup; activate rules; redrive acme; correct acme/strict1 1; "+
 		"release acme/strict1 listed; restore; replay; reopen acme/strict1")
 	custody := written(t, "custody", "history acme; history beta; backup; archive; hold acme; erase beta; restore; erase acme")
+	changeLost := written(t, "a held change went with its topic", "start; send acme/keyed1 0; backup; correct acme/keyed1 0; recreate duplicates; restore")
 	jobs := []*job{
 		actions, custody,
 		written(t, "replaced rules", "send acme/dated1 0; activate rules; send acme/dated1 1; send acme/strict1 0; activate rules; send acme/strict1 0"),
@@ -59,6 +60,7 @@ func TestShortSequences(t *testing.T) {
 		written(t, "a restore forgets who was first",
 			"start; backup; send acme/shipping1 0; send acme/billing1 0; correct acme/billing1 1; restore; release acme/billing1 listed; reopen acme/shipping1"),
 		written(t, "an outage outlasts the window", "start; backup; send acme/brief1 0; outage; resend acme/brief1 1; outage; restore; correct acme/brief1 0"),
+		changeLost,
 		written(t, "a commit without a trace", "start; backup; send acme/keyed1 0; recreate clean; reset delete; restore"),
 	}
 	jobs = append(jobs, &job{name: "seed-0", sequence: withPreset(0, draw(0, 10))}) // make sequences draws more
@@ -66,6 +68,7 @@ func TestShortSequences(t *testing.T) {
 	for name, want := range map[string]int{"redriven": 1, "released": 1, "replayed": 2 + 6, "failed command: reopen": 0} {
 		require.Equal(t, want, actions.counts[name], name)
 	}
+	require.Equal(t, 1, changeLost.counts["excused: its partition blocked with outputs_gone"])
 	require.Positive(t, actions.counts["resends in a new envelope"])
 	require.Positive(t, actions.counts["figures of the report"])
 	for _, name := range []string{"archive runs", "adopted", "erasures refused under hold"} {

@@ -156,8 +156,7 @@ func (r *run) activate(ctx context.Context, s step) error {
 			return err
 		}
 	}
-	// The steps remove the entry of orders, and send corrections under it.
-	said, err := r.mustSucceed(ctx, []string{"config", "activate"}, "--accept="+r.kafka.names(orders)[0])
+	said, err := r.mustSucceed(ctx, []string{"config", "activate"}, r.accepted()...)
 	if err != nil {
 		return err
 	}

@@ -28,6 +28,18 @@ func (r *run) setID(ctx context.Context, s step) error {
 	return r.activate(ctx, step{})
 }
 
+// accepted overrules the check of orders only where it has a reason to refuse: the topic has lost its
+// entry, or has a changed copy or a record without its ID.
+func (r *run) accepted() (flags []string) {
+	doubtful := r.model.last(func(x *record) bool {
+		return x.message.flow == orders && (x.revision > 0 || !r.model.hasKey(x))
+	})
+	if r.model.id != noEntry && doubtful == nil {
+		return nil
+	}
+	return []string{"--accept=" + r.kafka.names(orders)[0]}
+}
+
 // initTopic creates the topic orders, and lets dedup init add it. If the file has another change
 // that nobody has activated, the command leaves the activation to the operator.
 func (r *run) initTopic(ctx context.Context, s step) error {
