@@ -27,6 +27,7 @@ type ReplayRequest struct {
 	Fingerprint string
 	Rate        int  // records per second, or 0
 	Background  bool // a filter's worker runs it
+	Resumes     bool // Resume has filled in the selection
 }
 
 // StartReplay fixes the range of a new replay, or marks an unfinished one as running. A dry

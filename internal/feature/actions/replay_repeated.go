@@ -48,8 +48,9 @@ func filtersMeet(a, b *client.ReplaySelection) bool {
 }
 
 // RefuseNewer fails if a selection, typed again, has records to send that lie beyond its finished replay.
-func (s *Service) RefuseNewer(ctx context.Context, done *state.ReplayStatus, typed client.ReplaySelection, progress func(*client.Replay)) error {
-	if len(typed.Offsets) > 0 {
+func (s *Service) RefuseNewer(ctx context.Context, done *state.ReplayStatus, q *ReplayRequest, progress func(*client.Replay)) error {
+	typed := q.Selection
+	if q.Resumes || len(typed.Offsets) > 0 {
 		return nil
 	}
 	endMoved := typed.Until != done.Selection.Until // as by --until 10m

@@ -16,6 +16,7 @@ func (s *Service) Resume(ctx context.Context, q *ReplayRequest) error {
 	r, err := s.storedReplay(ctx, q.ID)
 	if err == nil {
 		q.Selection, q.Fingerprint, q.Rate = *r.Selected(), r.Fingerprint, cmp.Or(q.Rate, r.Rate)
+		q.Resumes = true
 	}
 	return err
 }

@@ -1,13 +1,22 @@
 package api
 
 import (
-	"regexp"
-
+	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 )
 
-// lacksID matches the reason codes of a record whose ID is absent or blank.
-var lacksID = regexp.MustCompile(`^(key\.not_found|header\.(missing|empty)_key|(headers|record_key|ce)\.(missing|empty).*|json\.(pointer_not_found|empty.*))$`)
+// lacksID reports whether a reason means that all or a part of the ID is absent.
+func lacksID(reason string) bool {
+	switch code := msgkey.Code(reason); code {
+	case msgkey.HeaderMissingKey, msgkey.CEMissingSource, msgkey.CEMissingSpecversion, msgkey.DebeziumNoEnvelope:
+		return true
+	case msgkey.DebeziumNoPosition: // its advice says more
+		return false
+	default:
+		return rules.LacksID(code)
+	}
+}
 
 // missingIDs says for each event where its listed topic expected the ID that it lacks, or "".
 func (s *server) missingIDs(events ...ledger.RecordEvent) []string {
@@ -15,7 +24,7 @@ func (s *server) missingIDs(events ...ledger.RecordEvent) []string {
 	byTopic := map[string]string{}
 	for i := range events {
 		x := &events[i]
-		if x.Verdict != ledger.Invalid || !lacksID.MatchString(x.Reason) || s.cfg.Console.TopicLines == nil {
+		if x.Verdict != ledger.Invalid || !lacksID(x.Reason) || s.cfg.Console.TopicLines == nil {
 			continue
 		}
 		if _, known := byTopic[x.Topic]; !known {

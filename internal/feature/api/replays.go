@@ -81,7 +81,7 @@ func (s *server) withReplay(ctx context.Context, do func() (*client.Replay, erro
 	if err != nil {
 		return nil, s.actionProblem(ctx, err)
 	}
-	if r != nil {
+	if r != nil && r.Shortfall == "" {
 		r.Shortfall = actions.Shortfall(r)
 	}
 	return &output[*client.Replay]{r}, nil
@@ -142,12 +142,24 @@ func (s *server) runReplay(ctx context.Context, q *actions.ReplayRequest) (*outp
 		}
 		view := actions.View(r)
 		view.Repeated = r.Finished
-		return view, nil
+		if r.Finished {
+			view.Shortfall, err = s.newerRecords(ctx, r, q)
+		}
+		return view, err
 	})
 	if p, _ := errors.AsType[*Problem](err); !q.DryRun {
 		s.countAction(state.KindReplay, p)
 	}
 	return out, err
+}
+
+// newerRecords returns as a shortfall what the command refuses, because a client may only be retrying.
+func (s *server) newerRecords(ctx context.Context, done *state.ReplayStatus, q *actions.ReplayRequest) (shortfall string, err error) {
+	err = s.cfg.Actions.RefuseNewer(ctx, done, q, func(*client.Replay) {})
+	if refusal, is := errors.AsType[*actions.RefusedError](err); is && refusal.Code == client.CodeActionConflict {
+		return refusal.Detail, nil
+	}
+	return "", err
 }
 
 // replay reads a client.ReplayRequest. The service validates the selection.

@@ -36,7 +36,7 @@ func (f *Flow) withoutKey(m *msgkey.Message, code msgkey.Code) ledger.Keyed {
 		// A tombstone has nothing that tells it from its copy, which would delete a row
 		// that was created again. The delete event before it says the same.
 		return ledger.Keyed{Code: ledger.ReasonHeldTombstone, HashMode: ledger.HashRaw, Observe: f.Observes()}
-	case f.PassesUnkeyed && lacksID(code):
+	case f.PassesUnkeyed && LacksID(code):
 		d := f.Decide(ledger.Unkeyed + ":")
 		keyed := f.keyedAs("", &d)
 		keyed.Code, keyed.Unkeyed = string(code), true
@@ -45,9 +45,9 @@ func (f *Flow) withoutKey(m *msgkey.Message, code msgkey.Code) ledger.Keyed {
 	return ledger.Keyed{Code: string(code), HashMode: ledger.HashRaw, Observe: f.Observes()}
 }
 
-// lacksID reports whether a code means that the ID is absent. A damaged payload must not
+// LacksID reports whether a code means that the ID is absent. A damaged payload must not
 // pass: its repaired copy would follow.
-func lacksID(code msgkey.Code) bool {
+func LacksID(code msgkey.Code) bool {
 	return slices.Contains([]msgkey.Code{
 		msgkey.KeyNotFound, msgkey.EmptyPayload, msgkey.HeaderEmptyKey,
 		msgkey.JSONPointerNotFound, msgkey.JSONNotScalar, msgkey.JSONEmptyValue, msgkey.XMLPathNotFound,

@@ -63,7 +63,7 @@ func (f *Flow) passedWhole(value []byte, header split.Lookup) bool {
 	c := f.identify(m, &found, code)
 	code = cmp.Or(c.damage, code)
 	hasKey := code == "" || c.own.Key != ""
-	passesWithoutKey := f.PassesUnkeyed && lacksID(code)
+	passesWithoutKey := f.PassesUnkeyed && LacksID(code)
 	return hasKey || passesWithoutKey
 }
 

@@ -165,10 +165,8 @@ func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*clien
 	defer bar.end()
 	switch {
 	case started.Finished:
-		if !r.resume {
-			if err := s.RefuseNewer(ctx, started, r.q.Selection, bar.show); err != nil {
-				return nil, err
-			}
+		if err := s.RefuseNewer(ctx, started, &r.q, bar.show); err != nil {
+			return nil, err
 		}
 		r.repeated = true
 		r.p.note("replay %s was done before, so nothing is sent; another --id, or without one another --reason, sends the records again", started.ID)

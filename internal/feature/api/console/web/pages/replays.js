@@ -123,9 +123,10 @@ export function startReplay() {
     },
     async send({ values, common }) {
       const r = await post("/v1/replays", { ...requestOf(values), ...common });
-      if (r.repeated) return notice("warn", `Replay ${r.id} was done before, so nothing is sent. To send the records again, give it another ID.`);
+      const cautions = warnings(r).map((text) => notice("warn", text));
+      if (r.repeated) return [notice("warn", `Replay ${r.id} was done before, so nothing is sent. To send the records again, give it another ID.`), cautions];
       const result = r.state === "dry_run" ? `Dry run: ${counted(r.counts.new + (r.counts.released ?? 0), "record")} would be sent.` : `Replay ${r.id} is ${r.state}.`;
-      return [notice("info", result), warnings(r).map((text) => notice("warn", text))];
+      return [notice("info", result), cautions];
     },
   });
 }
