@@ -7,7 +7,10 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/devservices"
 )
 
 // loggedFailure matches a line of the log by its level and attributes, whatever its words.
@@ -34,8 +37,16 @@ func TestConnectionsAge(t *testing.T) {
 		require.NoError(t, err)
 		return n
 	}
+	const backends = `select pid from pg_stat_activity where datname = current_database() and usename = $1`
+	pids := map[int]bool{}
 	began := opened()
-	for opened() < began+60 {
+	for opened() < began+60 || len(pids) < 60 {
+		require.NoError(t, b.query(t.Context(), backends, func(row pgx.Rows) error {
+			var pid int
+			err := row.Scan(&pid)
+			pids[pid] = true
+			return err
+		}, devservices.RoleApp))
 		l.passMore(t, 100)
 	}
 	l.end(t)

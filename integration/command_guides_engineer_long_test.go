@@ -50,6 +50,8 @@ func quickStart(term *terminal) {
 
 	term.follow("dedup init raw-ingest.edi")
 	term.says("delivered", "dedup send examples/inbox/1-invoice.edi --scope acme:as2 --topic raw-ingest.edi")
+	term.says("resend", "dedup send examples/inbox/2-batch.edi --scope acme:sftp --topic raw-ingest.edi")
+	term.delivered("clean.edi", 3)
 }
 
 func tutorial(term *terminal) {

@@ -171,6 +171,7 @@ func TestUpgradeOfAMillionRows(t *testing.T) {
 				indexed <- err
 			}()
 
+			b.command(t, nil, "config", "activate", "--keep-key-version")
 			b.ensureTopics(t)
 			old.ends(t)
 			current := b.start(t, 0, patient)
