@@ -138,7 +138,7 @@ type Advance struct {
 	Decided   Position // decided offset, checked like Seq
 	NewD      Position // decided offset after this chunk
 	Committed Position // committed offset
-	Outputs   Outputs  // output end offsets at W
+	Outputs   Outputs  // output end offsets at Committed
 }
 
 // Chunk is what one registration statement takes: at most MaxKafkaChunk records in

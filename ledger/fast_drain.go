@@ -56,7 +56,7 @@ type Drain struct {
 	mu     sync.Mutex
 	held   map[scopedKey][]*Queued
 	count  int           // rows in held
-	missed []Reservation // at most cfg.Held
+	missed []Reservation // at most cfg.Buffered
 	stats  DrainStats
 }
 

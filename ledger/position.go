@@ -63,8 +63,8 @@ type PositionRow struct {
 	Group     string // consumer group that owns the partition
 	Seq       int64
 	Decided   Position // decided offset: set with each chunk, before its outputs
-	Committed Position // committed offset: W ≤ Kafka's committed offset ≤ D
-	Outputs   Outputs  // output end offsets at W
+	Committed Position // committed offset: the group's offset lies between it and Decided
+	Outputs   Outputs  // output end offsets at Committed
 }
 
 // PositionKey identifies a partition and its consumer.
@@ -103,9 +103,9 @@ type RecoveredOutput struct {
 	Document        Document
 }
 
-// RecoveryBatch holds recovered outputs in origin order and the position after them. D
-// becomes max(D, To), W becomes To, and seq max(seq, Seq)+1. Outputs below the stored D
-// are not counted again.
+// RecoveryBatch holds recovered outputs in origin order and the position after them. The committed
+// offset becomes To, and so does the decided offset unless it is later. seq becomes max(seq, Seq)+1.
+// Outputs below the stored decided offset are not counted again.
 type RecoveryBatch struct {
 	Partition Partition
 	Token     FencingToken

@@ -43,7 +43,7 @@ func (a *Evaluator) Topic(topic string) *TopicEvaluator {
 	return &TopicEvaluator{decoder: d, route: route, placer: a.placerFor(route, d.keyer)}
 }
 
-// Registration builds the registration for a raw record in an empty ledger. Its Account is
+// Registration builds the registration for a raw record in an empty ledger. Its TenantFlow is
 // ledger.UnreadableScope if the scope cannot be parsed. An error means that the Schema
 // Registry or the ledger did not answer; it says nothing about the record.
 func (t *TopicEvaluator) Registration(ctx context.Context, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {

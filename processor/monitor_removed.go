@@ -103,7 +103,7 @@ func (gm *groupMonitor) deletedTopics(ctx context.Context, listed kadm.TopicDeta
 	return deleted, nil
 }
 
-// takeLastCommit raises row.W to the group's offset, which a killed filter has not saved, and
+// takeLastCommit raises row.Committed to the group's offset, which a killed filter has not saved, and
 // notes what that offset says about lost commits. It returns false while a transaction is open on it.
 func (gm *groupMonitor) takeLastCommit(ctx context.Context, row *ledger.PartitionState) bool {
 	p := &part{topicPartition: topicPartition{row.Topic, row.Partition.Partition}, id: row.Partition}

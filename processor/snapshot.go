@@ -33,7 +33,7 @@ type PartitionState struct {
 	// Recovers is true if recovery from the outputs must run before consuming.
 	Recovers bool
 	From     ledger.Position // where recovery begins, or zero
-	At       ledger.Position // where consuming starts; a lower bound with Learns; may be zero without a row
+	At       ledger.Position // where consuming starts; a lower bound with Recovers; may be zero without a row
 	Gone     string          // describes deleted outputs that recovery needs, or ""
 	// OtherLedger is true if there is no row and the offset belongs to another ledger.
 	OtherLedger bool

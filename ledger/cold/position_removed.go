@@ -21,7 +21,7 @@ set removed_claim = case when $4 then p.claim end,
 where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and (p.d_epoch, p.d_offset) >= ($5, $6)`
 
 // MarkRemoved stores whether the group has stopped consuming a partition, and raises its committed
-// offset to s.W. It does nothing if the fencing token has changed since s was read.
+// offset to s.Committed. It does nothing if the fencing token has changed since s was read.
 func (l *Ledger) MarkRemoved(ctx context.Context, s *ledger.PartitionState, removed bool) error {
 	_, err := l.pool.Exec(ctx, markRemovedSQL, uuid.UUID(s.Partition.Topic), s.Partition.Partition, uuid.UUID(s.Token), removed, s.Committed.Epoch, s.Committed.Offset)
 	if err != nil {

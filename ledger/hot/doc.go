@@ -21,7 +21,7 @@
 //	 0  1  version of the format: 1
 //	 1  1  flags: bit 0 set in a tombstone (the row was closed before it expired),
 //	       bit 1 set when the row also has a hash of a canonical mode,
-//	       bit 2 set when the key has no earlier row (release 0.1.0 then asks PostgreSQL)
+//	       bit 2 set when the key has no earlier row
 //	 2  1  reserved: 0
 //	 3  1  ingress: 1 kafka, 2 api, 3 import
 //	 4  8  first seen, microseconds since 1970 UTC, PostgreSQL's clock

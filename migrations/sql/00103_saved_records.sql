@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: fb828cb96c3b7738
+-- functions: a850add92a212e60
 
 -- The open items whose records are not in the items topic yet. Triggers add the rows.
 -- plan: nothing

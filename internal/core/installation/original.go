@@ -43,7 +43,7 @@ func (h *Home) compare(there *Home) original {
 	switch {
 	case there.Ledger != h.Ledger, there.Database == h.Database && there.Server == h.Server:
 		return unknown // the name leads elsewhere from here, or to this very database
-	case there.Server != "" || there.Database == "": // the schema of 0.4.0 gives neither
+	case there.Server != "":
 		return working
 	case h.Mark != uuid.Nil && there.Mark == h.Mark:
 		return following

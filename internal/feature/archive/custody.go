@@ -15,7 +15,6 @@ import (
 )
 
 // custodyPrefix lies among the manifests, so the same lifecycle rules and permissions apply.
-// Release 0.2.0 ignores the folder.
 const custodyPrefix = ManifestPrefix + "custody/"
 
 // custody is what must outlive a database restore, besides the exports. Each change appends

@@ -35,7 +35,7 @@ type Hold struct {
 	ErasureWaits bool `json:"erasureWaits"`
 }
 
-// holdsSQL is the holds of the row t of dedup_tenant. Release 0.3.0 changes only the flag.
+// holdsSQL is the holds of the row t of dedup_tenant. Release 0.3.0 stored only the flag.
 const holdsSQL = `case when not t.held then '{}' when t.holds = '{}' then '{unnamed}' else t.holds end`
 
 // HoldTenant adds a legal hold to a tenant, or releases one. While it has any, nothing of

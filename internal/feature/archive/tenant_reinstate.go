@@ -15,7 +15,7 @@ type Reinstatement struct {
 	DryRun   bool      `json:"dryRun"`
 	ErasedAt time.Time `json:"erasedAt"` // the last erasure that is taken back
 	// After is the last erasure that this database has carried out, which stays. Its JSON name
-	// is that of a member of receipts which release 0.3.0 preserves.
+	// is stored in receipts.
 	After time.Time `json:"firstSeenAt"`
 	Rows  int64     `json:"rows"`
 }

@@ -27,10 +27,10 @@ type Positions interface {
 	Block(ctx context.Context, p ledger.Partition, c ledger.FencingToken, reason, why string) (kept bool, err error)
 }
 
-// position is how far an intake partition is split. W is committed in Kafka, and D is saved.
+// position is how far an intake partition is split. Committed is in Kafka, and Decided is saved.
 type position struct {
 	ledger.Advance
-	next ledger.Position // where to fetch: W, unless the log was truncated below that
+	next ledger.Position // where to fetch: Committed, unless the log was truncated below that
 }
 
 // errUnsettled needs no warning, because it ends by itself.

@@ -8,7 +8,7 @@ import (
 )
 
 // The preset keys an unknown file by its contents. A written on_missing_key: invalid makes such a record a
-// dead letter instead, unless it has a transport ID. Older releases ignore that value, and an upgrade
+// dead letter instead, unless it has a transport ID. Older releases ignored that value, and an upgrade
 // must change no verdict. So it counts only if the stored file says so, as from an activation.
 
 // refuseUnkeyed turns the keys of such a file into a dead letter. A row that the file got earlier still

@@ -114,7 +114,7 @@ func openAdmitted(ctx context.Context, cfg *config.Config, name string, r reach,
 	if err == nil {
 		err = g.CheckApart(ctx, h)
 	}
-	if err == nil && (r == reachesRedis || r == reachesTopics || r == reachesOffsets && h.Beside) {
+	if err == nil && (r == reachesRedis || r == reachesTopics || r == reachesOffsets && (h.Beside || h.Replaced())) {
 		err = h.Check()
 	}
 	if err != nil {

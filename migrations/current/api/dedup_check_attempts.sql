@@ -1,6 +1,6 @@
 -- Fails if a client reuses an attempt ID for other content of the same document. The request would be taken for a
--- retry, and get the answer and ID of the earlier content. The error's detail is the line. It is a data exception, so
--- that release 0.6.0 refuses the request too. The parameters and the period are those of dedup_retries.
+-- retry, and get the answer and ID of the earlier content. The error's detail is the line.
+-- The parameters and the period are those of dedup_retries.
 create or replace function dedup_check_attempts(
     p_at timestamptz, p_lines dedup_line[], p_windows integer[], p_named boolean[]
 ) returns void

@@ -21,8 +21,7 @@ as $$
         'ledger', m.ledger_id, 'cache', coalesce(h.cache_id, m.ledger_id), 'addresses', h.addresses,
         'database', h.database, 'server', h.id, 'promoted', h.promoted, 'unchanged', h.unchanged,
         'generation', h.generation, 'newest', h.newest_generation, 'mark', h.beside_mark,
-        'beside', h.beside or h.outdated and h.unchanged, -- so that release 0.4.0 refuses it too
-        'originals', h.originals, 'theirArchives', h.their_archives,
+        'beside', h.beside, 'originals', h.originals, 'theirArchives', h.their_archives,
         'knownAddress', p_addresses ?| h.addresses and not h.outdated, 'here', h.recorded and not h.outdated,
         'renames', (
             select coalesce(jsonb_agg(jsonb_build_object('from', name, 'to', a.detail->>'to') order by a.id desc), '[]')

@@ -46,7 +46,7 @@ set enable_memoize = off
 set jit = off
 as $$
 declare
-    -- The released signature has one result for these two.
+    -- One result serves both, because a chunk never has the two kinds of refusal.
     rejected_lines alias for refused_lines;
     lines_to_rekey alias for refused_lines;
 

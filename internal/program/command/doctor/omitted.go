@@ -65,7 +65,7 @@ func (s *Stores) describeOmitted(snap *snapshot, topic string, ends kadm.ListedO
 
 func (o *Omitted) judge(fs *Findings) {
 	retire := fmt.Sprintf("to give it up: dedup topics retire %s@%s --reason ...", o.Topic, o.ID)
-	repair := "list it in topics.scopes or match it with topics.raw; " + retire
+	repair := "list it in topics.ids or match it with topics.raw; " + retire
 	const leftOut = "%s is no longer filtered, because this configuration leaves it out: "
 	switch {
 	case o.Lost:
