@@ -65,6 +65,7 @@ type Installation struct {
 	mu     sync.Mutex
 	last   client.Findings
 	behind map[ledger.Partition]*backlog
+	stalls []Stall
 	pace   recoveryPace
 
 	invalid   []client.Finding
@@ -127,7 +128,9 @@ func (in *Installation) look(ctx context.Context) (found client.Findings) {
 		fs.add(client.LevelWarn, areaLag, "Incomplete: "+err.Error())
 	}
 	if err == nil || errors.Is(err, errNoAge) {
-		found.Lag = lagOf(raw.Names(), all, in.now())
+		names := raw.Names()
+		found.Lag = lagOf(names, all, in.now())
+		in.addStalls(ctx, fs, names, found.Lag)
 		fs.addLag(found.Lag, all, in.now())
 	}
 	if in.Stage != nil {
@@ -251,11 +254,8 @@ func (fs *findings) addLag(lag []client.TopicLag, all []*backlog, now time.Time)
 			stalled = append(stalled, b.String())
 		}
 	}
-	if len(stalled) > maxNamed {
-		stalled = append(stalled[:maxNamed], fmt.Sprintf("%d more", len(stalled)-maxNamed))
-	}
 	if len(stalled) > 0 {
-		fs.fix(client.LevelFail, areaLag, text+". No progress for over a minute in "+strings.Join(stalled, ", "), "dedup doctor")
+		fs.fix(client.LevelFail, areaLag, text+". No progress for over a minute in "+someOf(stalled), "dedup doctor")
 		return
 	}
 	fs.add(warnIf(oldest.OldestSeconds > lagSeconds), areaLag, text)

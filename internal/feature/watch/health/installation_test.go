@@ -88,3 +88,25 @@ func TestInstallationWithoutBrokers(t *testing.T) {
 		require.Equal(t, want, levels(in.Status(t.Context())))
 	}
 }
+
+func TestInstallationNamesAProducersOpenTransaction(t *testing.T) {
+	t.Parallel()
+	fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "raw"))
+	require.NoError(t, err)
+	t.Cleanup(fake.Close)
+	cl, err := kgo.NewClient(kgo.SeedBrokers(fake.ListenAddrs()...), kgo.DefaultProduceTopic("raw"), kgo.TransactionalID("sender"), kgo.TransactionTimeout(10*time.Minute))
+	require.NoError(t, err)
+	t.Cleanup(cl.Close)
+	require.NoError(t, cl.BeginTransaction())
+	require.NoError(t, cl.ProduceSync(t.Context(), kgo.StringRecord("a"), kgo.StringRecord("b")).FirstErr())
+	in := &Installation{
+		Kafka: kadm.NewClient(cl), Group: "g", IsRaw: func(string) bool { return true },
+		Positions: func(context.Context) ([]ledger.PartitionState, error) { return nil, nil },
+	}
+
+	s := in.Status(t.Context())
+	require.Contains(t, s.Items, client.Finding{
+		Level: client.LevelWarn, Area: areaLag, Text: "A producer's open transaction holds back raw/0 from offset 0 on", Repair: StallRepair,
+	})
+	require.Equal(t, int64(2), s.Lag[0].Offsets)
+}

@@ -2,47 +2,36 @@ package doctor
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-)
 
-// A transaction that ends within stallTime, as those of the split stage do, is no finding.
-const (
-	stallTime = 3 * time.Second
-	stallPoll = 100 * time.Millisecond
+	"dedupledger/internal/feature/watch/health"
 )
 
 // stalledPartitions returns the partitions whose last stable offset stays behind the log end.
 func stalledPartitions(ctx context.Context, adm *kadm.Client, ps []Partition) ([]Partition, error) {
-	stalled := slices.DeleteFunc(slices.Clone(ps), func(p Partition) bool { return p.Stable >= p.End })
-	for end := time.Now().Add(stallTime); len(stalled) > 0 && time.Now().Before(end); {
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(stallPoll):
+	var stalls []health.Stall
+	for i := range ps {
+		if p := &ps[i]; p.Stable < p.End {
+			stalls = append(stalls, p.stall())
 		}
-
-		var names []string
-		for i := range stalled {
-			names = append(names, stalled[i].Topic)
-		}
-		stable, err := adm.ListCommittedOffsets(ctx, slices.Compact(names)...)
-		if err = errors.Join(err, stable.Error()); err != nil {
-			return nil, fmt.Errorf("asking for the last stable offsets: %w", err)
-		}
-		stalled = slices.DeleteFunc(stalled, func(p Partition) bool { return stable[p.Topic][p.Number].Offset > p.Stable })
 	}
-	return stalled, nil
+	stalls, err := health.LastingStalls(ctx, adm, stalls)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(ps), func(p Partition) bool { return !slices.Contains(stalls, p.stall()) }), nil
+}
+
+func (p *Partition) stall() health.Stall {
+	return health.Stall{Topic: p.Topic, Partition: p.Number, Stable: p.Stable, End: p.End}
 }
 
 func judgeStalled(stalled []Partition) (fs Findings) {
 	for i := range stalled {
 		p := &stalled[i]
-		fs.add(Warn, areaLag, "have the producer end it; docs/operator/runbook.md#pinned",
+		fs.add(Warn, areaLag, health.StallRepair,
 			"%s: a producer's open transaction holds back %s from offset %d on", p, counted(int(p.End-p.Stable), "offset"), p.Stable)
 	}
 	return fs
