@@ -18,22 +18,32 @@ type Remedy struct {
 	Ignore []string `json:"hashIgnore,omitempty"`
 }
 
-// String is up to two sentences.
+// String is up to two sentences. hash_ignore comes first, because an ID with those fields delivers every retry.
 func (r *Remedy) String() string {
-	var text string
+	var change string
 	switch {
 	case r.Tenant == noTenant:
-		text = "The ID " + r.ID + " without the record key would pass (--tenant none)."
+		change = "ID " + r.ID + " without the record key would pass (--tenant none)."
 	case r.Tenant != "":
-		text = "The tenant " + r.Tenant + " would pass."
+		change = "tenant " + r.Tenant + " would pass."
 	case r.ID != "":
-		text = "The ID " + r.ID + " would pass."
+		change = "ID " + r.ID + " would pass."
 	}
+
+	var sentences []string
+	start := "The "
 	if len(r.Ignore) > 0 {
-		text += " If they are retries, hash_ignore: [" + strings.Join(r.Ignore, ", ") + "] in the rule of their flow would pass."
+		sentences = append(sentences, "If they are retries, "+r.IgnoreSetting()+" in the rule of their flow would pass.")
+		start = "Only if each is a message of its own, the "
 	}
-	return strings.TrimSpace(text)
+	if change != "" {
+		sentences = append(sentences, start+change)
+	}
+	return strings.Join(sentences, " ")
 }
+
+// IgnoreSetting is Ignore as a rule spells it.
+func (r *Remedy) IgnoreSetting() string { return "hash_ignore: [" + strings.Join(r.Ignore, ", ") + "]" }
 
 // maxRemedies bounds the IDs that are tried.
 const maxRemedies = 24

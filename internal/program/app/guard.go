@@ -113,9 +113,17 @@ func CheckIDs(ctx context.Context, cfg *config.Config) (found doctor.Findings) {
 		if refusal := trial.Check.Refusal; refusal != nil {
 			found = append(found, doctor.Finding{
 				Level: doctor.Warn, Area: "ids", Text: fmt.Sprintf("%s: its latest records speak against its ID: %s", names[n], refusal),
-				Repair: "if the ID is wrong, change it and run dedup config activate --wrong-keys " + names[n],
+				Repair: repairOfID(names[n], &refusal.Remedy),
 			})
 		}
 	}
 	return found
+}
+
+func repairOfID(topic string, remedy *idcheck.Remedy) string {
+	change := "if the ID is wrong, change it and run dedup config activate --wrong-keys " + topic
+	if len(remedy.Ignore) == 0 {
+		return change
+	}
+	return "if they are retries, keep the ID, add " + remedy.IgnoreSetting() + " to the rule of their flow and activate it; " + change
 }
