@@ -69,7 +69,7 @@ test("a replay that matches nothing says so, and is in its tenant's audit log", 
   assert.match(await csvOf("Audit log"), /"incomplete","of-odrers"/);
   assert.deepEqual(await photograph(page, "replay-list"), []);
   assert.match(await csvOf("Audit log"), /"replay".*"acme".*"of-odrers"/);
-  assert.match(await csvOf("Replays"), /"of-odrers".*"acme"/);
+  assert.match(await csvOf("Replays"), /"of-odrers".*"acme".*"incomplete"/);
 });
 
 test("Flows recovers from an outage", async () => {

@@ -30,3 +30,11 @@ func Shortfall(v *client.Replay) string {
 	}
 	return "no record in the range matches --tenant, --flow and --key; spell a key as dedup search prints it"
 }
+
+// ShownState is the state for people, to whom "done" would say that all was sent.
+func ShownState(v *client.Replay) string {
+	if v.State == client.ReplayDone && Shortfall(v) != "" {
+		return "incomplete"
+	}
+	return v.State
+}

@@ -13,6 +13,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
+	"dedupledger/internal/feature/actions"
 )
 
 // actionKinds lists the kinds of audit events, as migrations/README.md does.
@@ -40,7 +41,7 @@ func newActions(p *program) *cobra.Command {
 	list := listing[client.Action]{
 		fetch: pagesOf((*client.Client).Actions), head: []string{"ID", "AT", "ACTOR", "KIND", "PLACE", "REASON", "OUTCOME"},
 		row: func(a *client.Action) []string {
-			return []string{a.ID, a.At.String(), a.Actor, a.Kind, subjectOf(a), a.Reason, a.Outcome()}
+			return []string{a.ID, a.At.String(), a.Actor, a.Kind, subjectOf(a), a.Reason, outcomeOf(a)}
 		},
 		columns: "id at actor kind scope key place reason detail.outcome detail.id tenant partner",
 	}
@@ -86,4 +87,15 @@ func subjectOf(a *client.Action) string {
 		return strings.TrimSpace(a.Place + " --id " + replay.ID)
 	}
 	return cmp.Or(a.Place, strings.TrimSpace(review.Channel(a.Scope, "")+" "+a.Key))
+}
+
+// outcomeOf words the end of a replay as its own listing does.
+func outcomeOf(a *client.Action) string {
+	var replay struct {
+		Counts *client.ReplayCounts `json:"counts"`
+	}
+	if a.Kind != state.KindReplay || json.Unmarshal(a.Detail, &replay) != nil || replay.Counts == nil {
+		return a.Outcome()
+	}
+	return actions.ShownState(&client.Replay{State: a.Outcome(), Counts: *replay.Counts})
 }

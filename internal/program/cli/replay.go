@@ -194,7 +194,7 @@ func printReplay(w io.Writer, v *client.Replay, repeated bool) error {
 	}
 	n := v.Counts
 	lines := append([]string{
-		strings.TrimSpace(fmt.Sprintf("replay %s: %s %s", v.ID, strings.ReplaceAll(v.State, "_", " "), v.Error)),
+		strings.TrimSpace(fmt.Sprintf("replay %s: %s %s", v.ID, strings.ReplaceAll(actions.ShownState(v), "_", " "), v.Error)),
 		fmt.Sprintf("NEW %d (%s)  SEEN %d  DRIFT %d  INVALID %d  not judged %d", n.New, sent, n.Seen, n.Drift, n.Invalid, n.Unjudged),
 	}, v.Notes...)
 	if n.Released > 0 {

@@ -21,7 +21,7 @@ func (r *replayCommand) printList(ctx context.Context, s *actions.Service) error
 		t := table.New(w, "ID", "STARTED", "STATE", "TOPIC", "READ", "SENT", "ACTOR", "REASON")
 		for i := range all {
 			v := &all[i]
-			safeRow(t, v.ID, v.StartedAt, v.State, v.Topic, fmt.Sprintf("%d of %d", v.Done, v.Total), v.Counts.New+v.Counts.Released, v.Actor, v.Reason)
+			safeRow(t, v.ID, v.StartedAt, actions.ShownState(v), v.Topic, fmt.Sprintf("%d of %d", v.Done, v.Total), v.Counts.New+v.Counts.Released, v.Actor, v.Reason)
 		}
 		err := t.Flush()
 		for i := range all {

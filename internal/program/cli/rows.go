@@ -101,7 +101,7 @@ func (r *csvRow) cell(column string) string {
 		return review.Decoded(text)
 	case text != "":
 	case column == "tenant":
-		return ledger.Tenant(r.text("scope"))
+		return cmp.Or(ledger.Tenant(r.text("scope")), r.text("detail.selection.tenant")) // a replay has no scope
 	case column == "partner":
 		return cmp.Or(review.Sender(r.text("key")), r.text("sender"))
 	}

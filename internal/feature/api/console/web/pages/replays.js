@@ -28,10 +28,13 @@ function columns(mayAct) {
     { name: "Started", kind: "wide", value: (r) => r.startedAt, cell: (r) => [time(r.startedAt), h("small", {}, `${r.actor}: ${r.reason}`)] },
     { name: "Progress", kind: "wide", value: (r) => `${r.done} of ${r.total}`, cell: progress },
     { name: "Sent", kind: "number", value: (r) => r.counts.new + (r.counts.released ?? 0) },
-    { name: "State", value: (r) => r.state, cell: (r) => badge(r.shortfall ? "incomplete" : r.state) },
+    { name: "State", value: stateOf, cell: (r) => badge(stateOf(r)) },
     { name: "", kind: "buttons", cell: (r) => mayAct && buttons(r) },
   ];
 }
+
+/** @param {Api["Replay"]} r */
+const stateOf = (r) => (r.shortfall ? "incomplete" : r.state);
 
 /** @param {Api["Replay"]} r */
 const selection = (r) =>
