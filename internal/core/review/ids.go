@@ -1,6 +1,7 @@
 package review
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +17,18 @@ var idSchemes = []string{explicitScheme, msgkey.JSON, msgkey.Headers, msgkey.Rec
 func IsProducerID(key string) bool {
 	scheme, _, _ := strings.Cut(key, ":")
 	return slices.Contains(idSchemes, scheme) || slices.Contains([]string{msgkey.CE, msgkey.REST, msgkey.Content, msgkey.Debezium}, scheme)
+}
+
+// idInKey has the ID in one of its groups. The console's format.js has the same rule.
+var idInKey = regexp.MustCompile(`^(?:(?:` + strings.Join(idSchemes, "|") + `):(.+)|(?:` + msgkey.CE + `|` + msgkey.REST + `):[^/]*/([^/]+).*)$`)
+
+// ID returns the ID in a key as its producer wrote it, or "" if the key has none. It is not safe for a terminal.
+func ID(key string) string {
+	m := idInKey.FindStringSubmatch(key)
+	if m == nil {
+		return ""
+	}
+	return Decoded(m[1] + m[2])
 }
 
 // IDKeys returns the keys that a typed text can stand for, wherever a topic has its ID: order-1 gives

@@ -43,7 +43,7 @@ func newActions(p *program) *cobra.Command {
 		row: func(a *client.Action) []string {
 			return []string{a.ID, a.At.String(), a.Actor, a.Kind, subjectOf(a), a.Reason, outcomeOf(a)}
 		},
-		columns: "id at actor kind scope key place reason detail.outcome detail.id tenant partner",
+		columns: "id at actor kind scope key place reason detail.outcome detail.id tenant partner messageId",
 	}
 	c := &cobra.Command{
 		Use:         "actions [flags]",
@@ -86,7 +86,11 @@ func subjectOf(a *client.Action) string {
 	if a.Kind == state.KindReplay && json.Unmarshal(a.Detail, &replay) == nil && replay.ID != "" {
 		return strings.TrimSpace(a.Place + " --id " + replay.ID)
 	}
-	return cmp.Or(a.Place, strings.TrimSpace(review.Channel(a.Scope, "")+" "+a.Key))
+	key := a.Key
+	if id := review.ID(key); !strings.HasSuffix(key, id) {
+		key += " (" + id + ")"
+	}
+	return cmp.Or(a.Place, strings.TrimSpace(review.Channel(a.Scope, "")+" "+key))
 }
 
 // outcomeOf words the end of a replay as its own listing does.

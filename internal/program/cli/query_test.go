@@ -16,8 +16,8 @@ func TestSearch(t *testing.T) {
 	s.answer = `{"items":[{"scope":"acme:as2","key":"hdr:1@x","firstSeenAt":"2026-11-29T14:02:11.480Z","expiresAt":"2026-12-29T14:02:11.480Z",
 "retryCount":2,"driftCount":1,"place":"raw-ingest.as2/3/7741","payloadSha256":"` + shaOfAbc + `"}],"next":null,"searched":{"notCovered":[]}}`
 	o := c.run(t, "search", "1@x", "--scope", "acme:as2", "--since", "2026-11-01T00:00:00Z", "--limit", "7")
-	require.Equal(t, outcome{code: exitDone, stdout: "FIRST SEEN                SCOPE     KEY      DUPLICATES  DRIFTS  UNTIL                     PLACE                  SHA256        RECORD TIME  OUTCOME   NAME\n" +
-		"2026-11-29T14:02:11.480Z  acme:as2  hdr:1@x  2           1       2026-12-29T14:02:11.480Z  raw-ingest.as2/3/7741  ba7816bf8f01  -            accepted  -\n"}, o)
+	require.Equal(t, outcome{code: exitDone, stdout: "FIRST SEEN                SCOPE     KEY      DUPLICATES  DRIFTS  UNTIL                     PLACE                  SHA256        RECORD TIME  OUTCOME   NAME  ID\n" +
+		"2026-11-29T14:02:11.480Z  acme:as2  hdr:1@x  2           1       2026-12-29T14:02:11.480Z  raw-ingest.as2/3/7741  ba7816bf8f01  -            accepted  -     1@x\n"}, o)
 	require.Equal(t, "/v1/registrations", s.asked.URL.Path)
 	require.Equal(t, "limit=7&q=1%40x&scope=acme%3Aas2&since=2026-11-01T00%3A00%3A00Z", s.asked.URL.RawQuery)
 
@@ -36,6 +36,20 @@ func TestSearch(t *testing.T) {
 
 	s.answer = `{"items":[{"key":"hdr:7"}],"searched":{"notCovered":["2026-11"]}}`
 	require.Equal(t, exitDone, c.run(t, "search", "7").code, "the whole key was found")
+}
+
+func TestIDsAreShownAsTheyWereWritten(t *testing.T) {
+	t.Parallel()
+	s, c := startAPI(t)
+	s.answer = `{"items":[{"key":"hdr:Bestellung%20M%C3%BCller%2F7"},{"key":"ce:%2Fshop/ev-77"},{"key":"json:%3D1%1B"}]}`
+	for _, args := range []string{"search x", "search x --copies", "search --open drift", "actions"} {
+		table := c.run(t, strings.Fields(args)...).stdout
+		require.Contains(t, table, "Bestellung Müller/7", args)
+		require.NotContains(t, table, "\x1b", args)
+
+		rows := c.run(t, strings.Fields(args+" -o csv")...).stdout
+		require.Regexp(t, `,messageId\n.*,Bestellung Müller/7\n.*,/shop,.*ev-77\n.*,'=1\\x1b\n`, rows, args)
+	}
 }
 
 // TestAskingUsage: what cannot be asked is said before anybody is.

@@ -93,17 +93,19 @@ type csvRow struct {
 	objects map[string]map[string]json.RawMessage // by dotted path; "" is the row
 }
 
-// cell is text, but derives tenant and partner from the scope and key of a row that lacks them.
+// cell is text, but derives tenant, partner and messageId from the scope and key of a row that lacks them.
 func (r *csvRow) cell(column string) string {
 	text := r.text(column)
 	switch {
 	case column == "document":
 		return review.Decoded(text)
+	case column == "partner":
+		return review.ShownPartner(cmp.Or(text, review.Sender(r.text("key")), r.text("sender")))
 	case text != "":
 	case column == "tenant":
 		return cmp.Or(ledger.Tenant(r.text("scope")), r.text("detail.selection.tenant")) // a replay has no scope
-	case column == "partner":
-		return cmp.Or(review.Sender(r.text("key")), r.text("sender"))
+	case column == "messageId":
+		return review.ID(r.text("key"))
 	}
 	return text
 }

@@ -19,6 +19,9 @@ func recordTime(t *client.Time, from *client.Origin) string {
 	return "-"
 }
 
+// idCell comes last in a row, because an ID can have spaces.
+func idCell(key string) string { return cmp.Or(review.ID(key), "-") }
+
 func registrationRow(r *client.Registration) []string {
 	outcome := cmp.Or(map[string]string{"committed": "delivered", "never": "never delivered"}[r.Forwarded], "accepted")
 	if r.Rejection != nil && r.Rejection.SentAgain {
@@ -29,6 +32,7 @@ func registrationRow(r *client.Registration) []string {
 	return []string{
 		r.FirstSeenAt.String(), review.Channel(r.Scope, r.Flow), r.Key, fmt.Sprint(r.RetryCount), fmt.Sprint(r.DriftCount),
 		cmp.Or(r.ClosedBy, r.ExpiresAt.String()), r.Place, fmt.Sprintf("%.12s", r.PayloadSHA256), recordTime(r.RecordTime, &r.Origin), outcome, cmp.Or(r.SourceName, "-"),
+		idCell(r.Key),
 	}
 }
 
@@ -50,8 +54,8 @@ func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listi
 	isNew := firstTime(overlap)
 	return &listing[client.Registration]{
 		fetch: pagesOf((*client.Client).Search), limit: limit, row: registrationRow,
-		head:    []string{"FIRST SEEN", "SCOPE", "KEY", "DUPLICATES", "DRIFTS", "UNTIL", "PLACE", "SHA256", "RECORD TIME", "OUTCOME", "NAME"},
-		columns: "firstSeenAt scope flow key retryCount driftCount lastSeenAt expiresAt closedBy place sourceService payloadSha256 id recordTime tenant partner rejected forwarded sourceName",
+		head:    []string{"FIRST SEEN", "SCOPE", "KEY", "DUPLICATES", "DRIFTS", "UNTIL", "PLACE", "SHA256", "RECORD TIME", "OUTCOME", "NAME", "ID"},
+		columns: "firstSeenAt scope flow key retryCount driftCount lastSeenAt expiresAt closedBy place sourceService payloadSha256 id recordTime tenant partner rejected forwarded sourceName messageId",
 		wanted: func(r *client.Registration) bool {
 			return isNew([4]string{r.ID.String(), r.Scope, r.Key, r.FirstSeenAt.String()}) && inFlow(r.Flow)
 		},
@@ -59,16 +63,16 @@ func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listi
 	}
 }
 
-const sightingColumns = "seenAt status scope flow key reason place sourceService payloadSha256 recordTime tenant partner outcome rejected sourceName"
+const sightingColumns = "seenAt status scope flow key reason place sourceService payloadSha256 recordTime tenant partner outcome rejected sourceName messageId"
 
 func copyHead() []string {
-	return []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "OUTCOME", "REASON", "PLACE", "SHA256", "RECORD TIME", "NAME"}
+	return []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "OUTCOME", "REASON", "PLACE", "SHA256", "RECORD TIME", "NAME", "ID"}
 }
 
 func copyRow(x *client.Sighting) []string {
 	return []string{
 		x.SeenAt.String(), x.Status, review.Channel(x.Scope, x.Flow), x.Key, x.Describe(), x.Reason, x.Place,
-		fmt.Sprintf("%.12s", x.PayloadSHA256), recordTime(x.RecordTime, &x.Origin), cmp.Or(x.SourceName, "-"),
+		fmt.Sprintf("%.12s", x.PayloadSHA256), recordTime(x.RecordTime, &x.Origin), cmp.Or(x.SourceName, "-"), idCell(x.Key),
 	}
 }
 
@@ -84,9 +88,12 @@ func listCopies(limit int, inFlow func(string) bool, overlap bool) *listing[clie
 
 func listOpenItems(limit int, inFlow func(string) bool) *listing[client.Sighting] {
 	list := listCopies(limit, inFlow, false)
-	list.head = []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "REASON", "PLACE", "RECORD TIME", "NAME"}
+	list.head = []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "REASON", "PLACE", "RECORD TIME", "NAME", "ID"}
 	list.row = func(x *client.Sighting) []string {
-		return []string{x.SeenAt.String(), x.Status, review.Channel(x.Scope, x.Flow), x.Key, x.Reason, x.Place, recordTime(x.RecordTime, &x.Origin), cmp.Or(x.SourceName, "-")}
+		return []string{
+			x.SeenAt.String(), x.Status, review.Channel(x.Scope, x.Flow), x.Key, x.Reason, x.Place,
+			recordTime(x.RecordTime, &x.Origin), cmp.Or(x.SourceName, "-"), idCell(x.Key),
+		}
 	}
 	return list
 }

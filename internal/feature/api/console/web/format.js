@@ -19,9 +19,9 @@ export function decoded(field = "") {
   }
 }
 
-/** The ID in a key that holds nothing else, as its producer wrote it. @param {string} [key] */
+/** The ID in a key as its producer wrote it, like review.ID of the server. @param {string} [key] */
 export function idOf(key = "") {
-  const field = /^(?:hdr|headers|json|xml|record_key):(.+)$/.exec(key)?.[1];
+  const field = /^(?:hdr|headers|json|xml|record_key):(.+)$/.exec(key)?.[1] ?? /^(?:ce|rest):[^/]*\/([^/]+)/.exec(key)?.[1];
   return field && decoded(field);
 }
 

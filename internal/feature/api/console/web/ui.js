@@ -127,7 +127,14 @@ export function outcome({ outcome: name = "", rejected, afterRejection, rejectio
 export const keyText = (key) => h("code", {}, key.split(/(?<=\/)/).map((part) => [part, h("wbr")]));
 
 /** @param {{scope?: string, key?: string}} message @param {string} [archive] */
-export const messageLink = ({ scope, key }, archive) => key && link(url("/m", { scope, key, archive }), fileName(idOf(key)) || keyText(key));
+export const messageLink = ({ scope, key }, archive) => key && link(url("/m", { scope, key, archive }), fileName(idWithSource(key)) || keyText(key));
+
+/** Two sources of CloudEvents can use one ID. @param {string} key */
+function idWithSource(key) {
+  const id = idOf(key);
+  const source = decoded(senderOf(key));
+  return id && source ? `${id} from ${source}` : id;
+}
 
 /** @param {string | undefined} place */
 export const recordLink = (place) => place && link(url("/review", { place }), code(place));

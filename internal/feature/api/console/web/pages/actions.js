@@ -4,7 +4,7 @@ import { number, scopeName } from "../format.js";
 import { live } from "../live.js";
 import { here } from "../navigation.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, filters, heading, messageLink, partyColumns, tabs, time } from "../ui.js";
+import { badge, button, card, code, empty, filters, heading, idColumn, messageLink, partyColumns, tabs, time } from "../ui.js";
 import { replays, startReplay } from "./replays.js";
 
 /** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string, id?: string, counts?: Api["ReplayCounts"], selection?: {tenant?: string}}} */
@@ -46,6 +46,7 @@ const columns = [
   { name: "Reason", kind: "wide", value: (a) => a.reason, cell: (a) => [a.reason, h("small", {}, detail(a).error)] },
   { name: "Outcome", value: outcomeOf, cell: (a) => [badge(outcomeOf(a)), sent(a)] },
   { name: "Replay", kind: "csv", value: (a) => (a.kind === "replay" ? detail(a).id : "") },
+  idColumn((/** @type {Api["ActItem"]} */ a) => a.key),
 ];
 
 /** @param {View} view */
