@@ -41,7 +41,7 @@ async function replay(flow) {
 }
 
 test("a dead letter says where its ID was expected, and what a redrive made of it", async () => {
-  assert.match(await textOf("/review?queue=invalid"), /The ID is missing.*shop expects it in .*dedup-key/);
+  assert.match(await textOf("/review?queue=invalid"), /The ID was missing.*shop now expects it in .*dedup-key/);
   assert.deepEqual(await photograph(page, "missing-id"), []);
 
   assert.match(await textOf(`/review?place=${fixture.redriven}`), /checked again as \S+\/0\/\d/);

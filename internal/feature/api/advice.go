@@ -70,6 +70,9 @@ func (s *server) nextStep(ctx context.Context, x *ledger.RecordEvent) explain.Ne
 	default:
 		return s.driftStep(ctx, x)
 	}
+	if advice := s.adviceOnMissingID(x); advice != "" {
+		return explain.NextStep{Advice: advice}
+	}
 	return explain.ByReason(x)
 }
 

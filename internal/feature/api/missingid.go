@@ -1,6 +1,8 @@
 package api
 
 import (
+	"strings"
+
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
@@ -18,13 +20,13 @@ func lacksID(reason string) bool {
 	}
 }
 
-// missingIDs says for each event where its listed topic expected the ID that it lacks, or "".
+// missingIDs says for each event where its listed topic expects the ID that it lacks, or "".
 func (s *server) missingIDs(events ...ledger.RecordEvent) []string {
 	sentences := make([]string, len(events))
 	byTopic := map[string]string{}
 	for i := range events {
 		x := &events[i]
-		if x.Verdict != ledger.Invalid || !lacksID(x.Reason) || s.cfg.Console.TopicLines == nil {
+		if x.Verdict != ledger.Invalid || !lacksID(x.Reason) {
 			continue
 		}
 		if _, known := byTopic[x.Topic]; !known {
@@ -35,11 +37,53 @@ func (s *server) missingIDs(events ...ledger.RecordEvent) []string {
 	return sentences
 }
 
+// missingID says "now", because the entry may have been corrected since the record came.
 func (s *server) missingID(topic string) string {
-	for _, line := range s.cfg.Console.TopicLines(s.cfg.Flows.Set, topic) {
-		if line.Topic == topic && line.Listed {
-			return "The ID is missing: " + topic + " expects it in " + line.ID
-		}
+	id, listed := s.idOfTopic(topic)
+	if !listed {
+		return ""
+	}
+	return "The ID was missing; " + topic + " now expects it in " + placeOfID(id)
+}
+
+func (s *server) idOfTopic(topic string) (id rules.ID, listed bool) {
+	if s.cfg.Flows.Set == nil {
+		return id, false
+	}
+	entry, listed := s.cfg.Flows.Set.Entry(topic)
+	return entry.ID, listed
+}
+
+// placeOfID spells out the IDs whose names are no place in a record.
+func placeOfID(id rules.ID) string {
+	switch written := id.String(); id.Extractor {
+	case msgkey.CE:
+		const place = "the headers ce_id, ce_source and ce_specversion, or in a value with the content-type application/cloudevents+json"
+		return strings.Replace(written, rules.IDCloudEvents, place, 1)
+	case msgkey.Debezium:
+		return "the record key, and in op and source of a Debezium change event"
+	case msgkey.Content:
+		return strings.Replace(written, rules.IDContent, "the whole value (not empty)", 1)
+	default:
+		return written
+	}
+}
+
+// adviceOnMissingID returns "" if the advice of the dead letter's reason fits its topic's ID.
+func (s *server) adviceOnMissingID(x *ledger.RecordEvent) string {
+	if !lacksID(x.Reason) {
+		return ""
+	}
+	switch id, _ := s.idOfTopic(x.Topic); id.Extractor {
+	case msgkey.CE:
+		return "Have the producer send it again with the headers ce_id, ce_source and ce_specversion, or with the content-type application/cloudevents+json, " +
+			"then dismiss this one. If its events are JSON without that header, have an administrator change the topic's ID (--id /source,/id), and redrive this one."
+	case msgkey.Debezium:
+		return "Have the connector send whole change events with a record key, then dismiss this one. " +
+			"If it flattens them, have an administrator give the topic an ID that each change renews (such as --id record-key,/version), and redrive this one."
+	case msgkey.Content:
+		return "Have the producer send it again with a value, then dismiss this one. " +
+			"If it is meant to have none, have an administrator give the topic an ID in a header (--id header:NAME), and redrive this one."
 	}
 	return ""
 }
