@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/ledger"
 )
 
 const explicitScheme = "hdr"
@@ -31,10 +32,19 @@ func ID(key string) string {
 	return Decoded(m[1] + m[2])
 }
 
+var unkeyedKey = regexp.MustCompile(`^` + ledger.Unkeyed + `:[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// IsUnkeyed reports whether a text is a [ledger.UnkeyedKey]. No producer may send such a key, so it is
+// not canonical, but a question can name it.
+func IsUnkeyed(text string) bool { return unkeyedKey.MatchString(text) }
+
 // IDKeys returns the keys that a typed text can stand for, wherever a topic has its ID: order-1 gives
 // hdr:order-1, json:order-1 and so on. A whole key stands only for itself. The first result is the
 // key of the header dedup-key, and a blank or overlong text has none.
 func IDKeys(typed string) []string {
+	if IsUnkeyed(typed) {
+		return []string{typed}
+	}
 	version := msgkey.CurrentVersion()
 	explicit, code := version.FullExplicit([]byte(typed))
 	if code != "" {

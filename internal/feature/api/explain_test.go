@@ -59,3 +59,12 @@ func TestExplainWindows(t *testing.T) {
 	require.Empty(t, from(&row), "the sender asked for less")
 	require.Empty(t, from(&ledger.Found{}), "no flow")
 }
+
+func TestARecordWithoutIDHasATimeline(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	key := ledger.UnkeyedKey(ledger.Origin{Ingress: ledger.IngressKafka, Offset: 7})
+	for _, path := range []string{"/v1/history", "/v1/explain"} {
+		require.Equal(t, key, b.get(t, path+"?scope=acme:as2&key="+key).body["key"], path)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -118,6 +119,9 @@ func (s *server) ledgerKey(c *auth.Client, scopeText, keyText string) (ledger.Ke
 	if problem != nil {
 		return ledger.Key{}, problem
 	}
+	if review.IsUnkeyed(key) {
+		return ledger.Key{Scope: s.ledgerScope(scope, key), Key: key}, nil
+	}
 	if resolved, code := s.cfg.Rules.Ask(scope, keyText); code == "" {
 		return ledger.Key{Scope: resolved.Key.Scope, Key: resolved.Key.Key}, nil
 	}
@@ -125,6 +129,9 @@ func (s *server) ledgerKey(c *auth.Client, scopeText, keyText string) (ledger.Ke
 }
 
 func canonical(text, at string) (string, *Problem) {
+	if review.IsUnkeyed(text) {
+		return text, nil
+	}
 	key, code := msgkey.Explicit([]byte(text))
 	switch code {
 	case "":
