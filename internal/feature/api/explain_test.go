@@ -9,7 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/base/setting"
 	"dedupledger/internal/feature/audit/explain"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 )
 
@@ -58,6 +60,12 @@ func TestExplainWindows(t *testing.T) {
 	row.ExpiresAt = row.FirstSeenAt.Add(time.Hour)
 	require.Empty(t, from(&row), "the sender asked for less")
 	require.Empty(t, from(&ledger.Found{}), "no flow")
+
+	entry, err := rules.ParseEntry("{id: /id, window: 30d}")
+	require.NoError(t, err)
+	from = explain.WindowsOf(set.WithEntries(rules.Entries{row.Topic: entry}, setting.Place{Name: "dedup.yaml"}))
+	row.ExpiresAt = row.FirstSeenAt.Add(entry.Window)
+	require.Equal(t, "dedup.yaml", from(&row))
 }
 
 func TestARecordWithoutIDHasATimeline(t *testing.T) {

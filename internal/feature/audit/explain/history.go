@@ -30,7 +30,7 @@ type Windows func(row *ledger.Found) string
 // changed, or the caller may have set ttlSeconds.
 func WindowsOf(set *rules.Set) Windows {
 	return func(row *ledger.Found) string {
-		flow, known := OfFlow(set, ledger.Tenant(row.Scope)+":"+row.Flow, row.Key)
+		flow, known := OfFlowOn(set, row.Topic, ledger.Tenant(row.Scope)+":"+row.Flow, row.Key)
 		if !known {
 			return ""
 		}
