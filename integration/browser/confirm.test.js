@@ -89,6 +89,11 @@ test("the choice of a tenant applies at once, and the dialog names it", async ()
   assert.equal(await dialog.locator(".selection").innerText(), "All tenants");
   await page.keyboard.press("Escape");
 
+  await page.getByLabel("Flow", { exact: true }).fill("typed");
+  await page.getByRole("button", { name: "Dismiss all that match" }).focus();
+  await page.waitForURL(/flow=typed/);
+  await page.goto("/review");
+
   await page.getByRole("combobox", { name: "Tenant" }).selectOption("beta");
   await page.getByRole("button", { name: "Dismiss all that match" }).click();
   assert.equal(await dialog.locator(".selection").innerText(), "Tenant beta");

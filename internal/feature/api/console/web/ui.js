@@ -172,10 +172,25 @@ export const choice = (name, value, ...label) => h("label", "choice", h("input",
 export function filters({ me, query }, labels, action = "Filter") {
   const names = Object.keys(labels).filter((name) => name !== "tenant" || !me.tenant);
   const inputs = names.map((name) => input({ name, value: query[name] ?? "", placeholder: labels[name], ariaLabel: labels[name] }));
-  for (const picker of inputs.filter((i) => i instanceof HTMLSelectElement)) picker.onchange = () => picker.form?.requestSubmit();
   const blank = Object.fromEntries([...names, "at", "row"].map((name) => [name, ""]));
   const clear = names.some((name) => query[name]) && link(here(blank), "Clear", "button quiet");
-  return names.length > 0 && form("filters", (values) => go(here({ ...blank, ...values })), inputs, h("button", "button", action), clear);
+  let changed = false;
+  /** @param {Record<string, string>} values */
+  function apply(values) {
+    changed = false;
+    go(here({ ...blank, ...values }));
+  }
+  const element = form("filters", apply, inputs, h("button", "button", action), clear);
+  element.onchange = ({ target }) => {
+    changed = true;
+    if (target instanceof HTMLSelectElement || target === document.activeElement) element.requestSubmit();
+  };
+  // A typed value applies when the focus leaves the form. A new page on the way to the next field would take its keys.
+  element.addEventListener("focusout", ({ relatedTarget }) => {
+    const stays = relatedTarget instanceof Node && element.contains(relatedTarget);
+    if (changed && !stays) element.requestSubmit();
+  });
+  return names.length > 0 && element;
 }
 
 /** @param {string} className @param {(values: Record<string, string>) => unknown} submit @param {...Child} children */
