@@ -50,6 +50,20 @@ test("a dead letter says where its ID was expected, and what a redrive made of i
   await page.getByText("Accepted as the first copy").waitFor();
 });
 
+test("reasons with one title are one group", async () => {
+  const summary = "Same key or number, different content";
+  const reasons = ["hash.body/4", "hash.body/4-943e"].map((reason) => ({ reason, count: 2, summary, advice: "Compare them." }));
+  await page.route(/review\/counts.*groups=true/, (route) => route.fulfill({ json: { drifts: 4, deadLetters: 0, gaps: 0, partnerCount: 1, reasons } }));
+  await page.goto("/review?queue=invalid"); // the buttons need an open item
+  await page.getByRole("button", { name: "Dismiss all that match" }).click();
+  assert.match(await page.getByRole("list", { name: "Reasons" }).innerText(), /^Same key[^\n]*\s*4$/);
+  await page.keyboard.press("Escape");
+
+  await page.getByLabel("By reason").getByRole("link", { name: summary }).click();
+  assert.equal(new URL(page.url()).searchParams.get("reason"), "hash.body/4,hash.body/4-943e");
+  await page.unrouteAll({ behavior: "wait" });
+});
+
 test("a search shows IDs as they were written, the exact one first", async () => {
   assert.match(await textOf(`/search?q=${encodeURIComponent("Bestellung Müller/7")}`), /Searched for the ID Bestellung Müller\/7;.*Müller\/7\n.*Müller\/7\/b\nNot the ID/s);
   assert.deepEqual(await photograph(page, "search-ids"), []);

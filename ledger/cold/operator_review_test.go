@@ -71,6 +71,9 @@ func TestReviewCountsListsAndDismisses(t *testing.T) {
 		{Reason: "edifact.no_unz", Count: 5, Kinds: documents},
 	}, all.Reasons)
 	require.Equal(t, review.Group{Tenant: "acme", Partner: "flow/edi", Reason: "edifact.no_unz", Count: 5, Kinds: documents}, all.Partners[2])
+	two, err := s.Counts(ctx, &review.Filter{Tenants: tenants{"*"}, Reason: "alias,edifact.no_unz"}, false)
+	require.NoError(t, err)
+	require.Equal(t, []int64{7, 5}, []int64{two.Drifts, two.DeadLetters})
 	beta, err := s.Counts(ctx, &review.Filter{Tenants: tenants{"beta", "other"}}, true)
 	require.NoError(t, err)
 	require.Equal(t, []review.Group{{Tenant: "beta", Partner: "A:14", Reason: "changed", Count: 3, Kinds: documents}}, beta.Partners)

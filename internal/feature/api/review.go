@@ -37,7 +37,7 @@ type PartnerInput struct {
 type ReviewInput struct {
 	PartnerInput
 	Status  string `query:"status" enum:"DRIFT,INVALID" doc:"only items with this verdict; default: both"`
-	Reason  string `query:"reason" maxLength:"64" doc:"a reason code, or changed for a DRIFT without one"`
+	Reason  string `query:"reason" maxLength:"2000" doc:"a reason code, or changed for a DRIFT without one; or several, with commas"`
 	Key     string `query:"key" maxLength:"200" doc:"only the copies with this key, or with this ID of a producer"`
 	Feed    string `query:"feed" pattern:"^[0-9a-f]{16}$" doc:"only this feed's equal or empty files"`
 	Type    string `query:"type" maxLength:"200" doc:"only the items whose key names this type, such as INVOIC; as in the header dedup-type"`

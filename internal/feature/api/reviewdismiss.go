@@ -26,7 +26,10 @@ func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*output[c
 	o.allowOnly("tenant", "flow", "partner", "status", "reasonCode", "key", "feed", "type", "since", "until", "reason")
 	var q ReviewInput
 	q.Tenant, q.Flow, q.Partner = o.optional("tenant", 40), o.optional("flow", 40), o.optional("partner", 200)
-	q.Status, q.Reason, q.Since, q.Until = o.optional("status", 7), o.optional("reasonCode", 64), o.optional("since", 64), o.optional("until", 64)
+	q.Status = o.optional("status", 7)
+	q.Reason = o.optional("reasonCode", 2000)
+	q.Since = o.optional("since", 64)
+	q.Until = o.optional("until", 64)
 	q.Key = o.optional("key", 200)
 	q.Type = o.optional("type", 200)
 	q.Feed = o.feed(false)

@@ -55,7 +55,7 @@ func ofTenants(parameter string) string {
 // MatchesFilter tests the event d against the first seven parameters, from FilterArgs.
 var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ` + ofTenants("$3") + `
   and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
-  and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + isPartnerSQL + `)`
+  and ($6::text is null or ` + reasonSQL + ` = any(string_to_array($6, ','))) and ($7::text is null or ` + isPartnerSQL + `)`
 
 // ItemArg returns the fields of a filter that only review items have.
 func ItemArg(f *review.Filter) []string {

@@ -4,6 +4,7 @@ import { h } from "./dom.js";
 import { askAboutFeed, isFeedItem } from "./feeds.js";
 import { counted, isCutOff, isOtherDocument, isUnsent, messageName, number, partnerName, tenantName } from "./format.js";
 import { hub } from "./hub.js";
+import { byTitle } from "./queue.js";
 import { follow, sendAll, summary } from "./requests.js";
 import { isChangedCopy, realChangesWarning } from "./retries.js";
 import { changedAccounts, NO_RESENDS, otherDocuments, tally } from "./safeguards.js";
@@ -142,7 +143,7 @@ function preview({ drifts, deadLetters, capped, forbidden = 0, partners = [], re
     reasons.some(isChangedCopy) && realChangesWarning(),
     others > 0 && notice("warn", reasonCode ? "These are other documents, not resends. The receiver never gets a dismissed one." : `${number(others)} of them will stay open, ${NO_RESENDS}.`),
     forbidden > 0 && notice("warn", `${number(forbidden)} of them will stay open: you lack the role operate for their tenants.`),
-    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Reasons" }, reasons.map((g) => row(g.summary, g.count))),
+    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Reasons" }, byTitle(reasons).map((g) => row(g.summary, g.count))),
     hub.senders && h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Partners" }, partners.map((g) => row(`${partnerName(g.partner ?? "")} (${tenantName(g.tenant)})`, g.count))),
   ];
 }

@@ -105,3 +105,20 @@ export function positionOf(items, place, row) {
   if (next === place || !following.length) shown = items.map((item) => item.place);
   return next ? (indexes.get(next) ?? 0) : Math.min(Number(row) - 1 || 0, items.length);
 }
+
+/** Joins the groups of reasons that have one title, the largest first. The server takes a list of codes as a filter. @param {Api["ReviewGroup"][]} reasons */
+export function byTitle(reasons) {
+  /** @type {Map<string, Api["ReviewGroup"]>} */
+  const titled = new Map();
+  for (const group of reasons) {
+    const same = titled.get(group.summary);
+    if (!same) {
+      titled.set(group.summary, { ...group });
+      continue;
+    }
+    same.count += group.count;
+    same.reason += `,${group.reason}`;
+    if (group.advice.length > same.advice.length) same.advice = group.advice; // it adds a warning, as for payment files
+  }
+  return [...titled.values()].sort((a, b) => b.count - a.count);
+}

@@ -7,7 +7,7 @@ import { hub, hubLearned, itemsName } from "../hub.js";
 import { live } from "../live.js";
 import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, operate, redriveAll, selectionOf } from "../operations.js";
-import { filterOf, itemUrl, loadAll, loadQueue, rowCount, rowsOf } from "../queue.js";
+import { byTitle, filterOf, itemUrl, loadAll, loadQueue, rowCount, rowsOf } from "../queue.js";
 import { listing } from "../table.js";
 import { button, card, code, copyLink, empty, failure, fileName, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time } from "../ui.js";
 import { worklist } from "../worklist.js";
@@ -49,9 +49,7 @@ function groups({ partners = [], reasons = [], partnerCount = 0 }, status) {
   /** @param {Params} filter @param {number} count @param {...Child} text */
   const row = (filter, count, ...text) => link(here({ ...filter, ...fromStart }), [h("div", {}, text), h("span", "count", number(count))], "item");
   const byPartner = partners.map((g) => row({ tenant: g.tenant === "?" ? "" : g.tenant, partner: g.partner }, g.count, partnerName(g.partner ?? ""), h("small", { title: g.advice }, `${tenantName(g.tenant)} · ${g.summary}`)));
-  /** Its code tells a group from another of the same title. @param {Api["ReviewGroup"]} g */
-  const codeOf = (g) => (reasons.some((other) => other !== g && other.summary === g.summary) ? code(g.reason) : reasonCode({ status, reason: g.reason }));
-  const byReason = reasons.map((g) => row({ reason: g.reason }, g.count, g.summary, " ", codeOf(g), h("small", {}, g.advice)));
+  const byReason = byTitle(reasons).map((g) => row({ reason: g.reason }, g.count, g.summary, " ", reasonCode({ status, reason: g.reason.replaceAll(",", ", ") }), h("small", {}, g.advice)));
   const shown = partnerCount > partners.length ? `The largest ${partners.length} of ${number(partnerCount)}` : counted(partnerCount, "partner");
   const partnerCard = hub.senders && card("By partner", h("div", "bounded", byPartner), h("span", "muted", shown));
   return partnerCount > 0 && h("div", hub.senders ? "pair groups" : "groups", partnerCard, card("By reason", h("div", "bounded", byReason)));
@@ -63,7 +61,9 @@ function items({ me, query }) {
   const drift = filter.status === "DRIFT";
   const filtered = Boolean(query.tenant || query.flow || query.partner || query.reason || query.feed);
   const { reason, tenant } = filter;
-  const redrive = !drift && reason && !query.flow && !query.partner && !query.feed && button("Redrive all with this code", () => redriveAll(reason, tenant));
+  const codes = reason?.split(",") ?? [];
+  const redriveButton = (/** @type {string} */ one) => button(`Redrive all with ${codes.length > 1 ? one : "this code"}`, () => redriveAll(one, tenant));
+  const redrive = !drift && reason && !query.flow && !query.partner && !query.feed && codes.map(redriveButton);
   const status = h("div", "slot");
   const release = (isOtherDocument(filter) || reason === "drift.equal_file") && button("Release all that match…", () => releaseMatching(query, status));
   const resend = reason === "drift.rejected" && button("Send all again…", () => releaseMatching(query, status));
