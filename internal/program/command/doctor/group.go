@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -36,6 +37,8 @@ func AskGroup(ctx context.Context, adm *kadm.Client, name string) (Group, error)
 // startFilter is the repair of an empty group.
 const startFilter = "dedup run"
 
+const awaitRebalance = "run dedup doctor again in a moment"
+
 // Judge reports foreign members, a rebalance or an empty group.
 func (g *Group) Judge() (fs Findings) {
 	for _, m := range g.Members {
@@ -45,9 +48,14 @@ func (g *Group) Judge() (fs Findings) {
 	}
 	switch g.State {
 	case "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling":
-		fs.add(Warn, areaGroup, "run dedup doctor again in a moment", "%s is rebalancing (%s), %s", g.Name, g.State, counted(len(g.Members), "member"))
+		fs.add(Warn, areaGroup, awaitRebalance, "%s is rebalancing (%s), %s", g.Name, g.State, counted(len(g.Members), "member"))
 	case "Empty", "Dead":
 		fs.add(Warn, areaGroup, startFilter, "%s has no member: no filter is running, so lag is growing", g.Name)
 	}
 	return fs.orOK(areaGroup, "%s is %s, %s", g.Name, strings.ToLower(g.State), counted(len(g.Members), "session"))
+}
+
+// FilterRuns reports whether the findings have seen members in the filter's group.
+func (fs Findings) FilterRuns() bool {
+	return slices.ContainsFunc(fs, func(f Finding) bool { return f.Area == areaGroup && (f.Level == OK || f.Repair == awaitRebalance) })
 }

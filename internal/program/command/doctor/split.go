@@ -21,6 +21,9 @@ import (
 
 const areaSplit = "split"
 
+// RestartForSplit is the repair of filters that run without the split stage.
+const RestartForSplit = "restart the filters with this configuration, or see their log"
+
 // Bounds of the search for batches.
 const (
 	batchSample = 50 // offsets at the end of each raw partition
@@ -60,7 +63,7 @@ func (p *checker) checkSplitStage(ctx context.Context) {
 		case f.Text != health.NotSplitting:
 			p.found.add(Level(f.Level), areaSplit, f.Repair, "%s", f.Text)
 		case p.running: // otherwise the group's finding says it
-			p.found.add(Warn, areaSplit, "restart the filters with this configuration, or see their log", "filters run without the split stage: files stay in the intake topics")
+			p.found.add(Warn, areaSplit, RestartForSplit, "filters run without the split stage: files stay in the intake topics")
 		}
 	}
 	retention := RawRetentions(&p.report, stage.IsRaw)

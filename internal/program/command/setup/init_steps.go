@@ -298,6 +298,9 @@ func (i *Init) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	filterRuns := found.FilterRuns()
+	found = slices.DeleteFunc(found, i.endsByItself)
+
 	// An added topic changes the key rules. Activating them can stop the running filters,
 	// so the operator chooses the moment.
 	extended := (i.unsaved == nil || i.Split) && i.addition.changesRules() || i.Split && (i.unsaved != nil || !i.addition.Empty())
@@ -328,7 +331,14 @@ func (i *Init) finish(ctx context.Context) error {
 		return err
 	}
 	i.describeSkip()
-	return i.describeNextStep()
+	return i.describeNextStep(filterRuns)
+}
+
+// endsByItself reports whether a finding says only that the split stage has yet to notice a new intake
+// topic: it joins its group with the first one. Filters that started before the file had the stage lack it.
+func (i *Init) endsByItself(f doctor.Finding) bool {
+	_, stageIsNew := i.addition.Settings["topics.intake"]
+	return f.Repair == doctor.RestartForSplit && len(i.starts.now) > 0 && !stageIsNew && !i.Split
 }
 
 // isOfOtherRecords reports whether a failure is about the dead letters of a topic that was not named.
@@ -338,7 +348,7 @@ func (i *Init) isOfOtherRecords(f *doctor.Finding) bool {
 }
 
 // describeNextStep fails if a topic of --id is left without outputs. Scripts with --only expect success.
-func (i *Init) describeNextStep() error {
+func (i *Init) describeNextStep(filterRuns bool) error {
 	waiting := i.starts.waiting
 	switch {
 	case len(waiting) > 0 && len(i.Keyed) > 0:
@@ -348,8 +358,10 @@ func (i *Init) describeNextStep() error {
 	case i.needsRestart():
 		i.Note("running filters do not read %s; restart them with: dedup run%s", strings.Join(i.newInput, ", "), i.option)
 	case len(waiting) > 0 || len(i.starts.ids.Pending) > 0:
-	case len(i.starts.ids.Activated) > 0:
+	case len(i.starts.ids.Activated) > 0, filterRuns && len(i.starts.now) > 0:
 		i.Progress("running filters start on it within 30 seconds; if none runs: dedup run%s", i.option)
+	case filterRuns:
+		i.Progress("a filter is running already")
 	default:
 		i.Progress("start the filter with: dedup run%s", i.option)
 	}

@@ -1,8 +1,12 @@
 package setup
 
 import (
+	"context"
+	"fmt"
+	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/program/command/doctor"
 	"dedupledger/topics"
 )
 
@@ -57,4 +62,26 @@ func capMessages(cluster *kfake.Cluster, limit int) {
 			return c.Name == "max.message.bytes" && size > limit
 		})
 	})
+}
+
+func TestInitBesideARunningFilterAsksForNoStart(t *testing.T) {
+	t.Parallel()
+	finish := func(added Settings) string {
+		var said strings.Builder
+		say := func(format string, args ...any) { fmt.Fprintf(&said, format, args...) }
+		i := Init{Note: say, Progress: say, Guard: &Guard{}, cfg: config.Default(), addition: Addition{Settings: added}}
+		i.starts.now = []string{"raw-ingest.edi"}
+		i.PrintFindings = func(_ doctor.Findings, brief func(io.Writer) error) error { return brief(&said) }
+		i.Doctor = func(context.Context, doctor.Options) (doctor.Findings, error) {
+			group := doctor.Group{Name: "g", State: "Stable"}
+			return append(group.Judge(), doctor.Finding{Level: doctor.Warn, Area: "split", Text: "no split stage", Repair: doctor.RestartForSplit}), nil
+		}
+		require.NoError(t, i.finish(t.Context()))
+		return said.String()
+	}
+
+	said := finish(nil)
+	require.Contains(t, said, "running filters start on it")
+	require.NotContains(t, said, "no split stage")
+	require.Contains(t, finish(Settings{"topics.intake": config.DefaultIntake}), "no split stage", "the filter has read the file before")
 }
