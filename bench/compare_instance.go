@@ -75,6 +75,9 @@ func (in *instance) install(ctx context.Context, w workload) (err error) {
 	if _, err = in.program.Command(ctx, args...); err != nil {
 		_, err = in.program.Command(ctx, args...) // a lone broker that is busy knows a topic late
 	}
+	if err == nil && w.listed { // otherwise the first start checks the entry, which is no cost of a record
+		_, err = in.program.Command(ctx, "config", "activate")
+	}
 	if err != nil || w.months == 0 {
 		return err
 	}
