@@ -173,7 +173,7 @@ func TestActionsShowTheReplayID(t *testing.T) {
 	s, c := startAPI(t)
 	s.answer = `{"items":[{"id":"17","kind":"replay","place":"raw-ingest.as2","detail":{"outcome":"started","id":"inc-7"}}],"next":null}`
 	require.Contains(t, c.run(t, "actions").stdout, "raw-ingest.as2 --id inc-7")
-	require.Contains(t, c.run(t, "actions", "-o", "csv").stdout, ",started,inc-7,,\n")
+	require.Contains(t, c.run(t, "actions", "-o", "csv").stdout, ",started,inc-7,,,\n")
 }
 
 func TestLatin1Key(t *testing.T) {
