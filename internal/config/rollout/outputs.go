@@ -106,12 +106,12 @@ func (w *Watcher) unacceptedRegrouping(ctx context.Context, active *ledger.Rules
 	if len(found) == 0 {
 		return "", nil
 	}
-	var flags string
+	var flags []string
 	for _, r := range found {
-		flags += " --accept " + r.Topic
+		flags = append(flags, "--accept "+r.Topic)
 	}
-	return fmt.Sprintf("topics.raw and topics.clean give %s another clean topic: %s Change them back, or run dedup config activate%s",
-		found[0].Topic, found[0].Why, flags), nil
+	return fmt.Sprintf("topics.raw and topics.clean give %s another clean topic: %s Change them back, or run dedup config activate %s",
+		found[0].Topic, found[0].Why, strings.Join(flags, " ")), nil
 }
 
 func (m *KeyRules) movedOutputs(ctx context.Context, l Activator) ([]MovedOutput, error) {
