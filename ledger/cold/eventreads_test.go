@@ -49,3 +49,27 @@ func TestSearchesForEventsDoNotGrowWithAFlood(t *testing.T) {
 		require.LessOrEqual(t, many[name], pages+pages/4, name)
 	}
 }
+
+// Without statistics, the planner expects any period to have next to no events.
+func TestAHistoryReadsNoOtherEventsOfItsPeriod(t *testing.T) {
+	t.Parallel()
+	const others = 1000
+	b := setup(t)
+	b.exec(`do $$ declare t regclass; begin
+		for t in select inhrelid from pg_inherits where inhparent = 'dedup_sighting'::regclass loop
+			execute format('alter table %s set (autovacuum_enabled = off)', t);
+		end loop;
+	end $$`)
+	first := b.session(1, 0).register(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "b"}).Now
+	b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, scope, key, status, payload_sha256, flow)
+		select $2, $2, 2, 't1:as2', 'k' || n, 'SEEN', sha256(n::text::bytea), 'as2'
+		from generate_series(1, $1::integer) n`, others, first)
+
+	read := b.fetchedFrom("dedup_sighting%", func() {
+		history, err := b.l.History(t.Context(), &ledger.HistoryQuery{Tenants: tenants{"t1"}, Scope: "t1:as2", Key: "k", Since: first})
+		require.NoError(t, err)
+		require.Len(t, history.Events, 2)
+	})
+	require.Positive(t, read)
+	require.Less(t, read, others/10)
+}

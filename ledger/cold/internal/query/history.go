@@ -40,11 +40,11 @@ from dedup_ledger d where d.h = $1 and d.scope = $2 and d.key = $3 and d.first_s
 order by d.first_seen_at, ` + tie + ` limit $9`
 
 // Both the sightings of the key and those of other keys that were compared with its row.
-const historySightingsSQL = sightingColumns + `
+var historySightingsSQL = sightingColumns + `
 from (
-    select d.* from dedup_sighting d where d.scope = $1 and d.key = $2 and d.seen_at >= $3 and d.seen_at < $4
+    select d.* from dedup_sighting d where d.scope = $1 and d.key = $2 and ` + seenSince("$3") + ` and d.seen_at < $4
     union all
-    select d.* from dedup_sighting d where d.scope = $1 and d.row_key = $2 and d.key <> $2 and d.seen_at >= $3 and d.seen_at < $4) d
+    select d.* from dedup_sighting d where d.scope = $1 and d.row_key = $2 and d.key <> $2 and ` + seenSince("$3") + ` and d.seen_at < $4) d
 where $5::timestamptz is null or d.seen_at > $5 or d.seen_at = $5 and $6 and ` + tie + ` > $7
 order by d.seen_at, ` + tie + ` limit $8`
 

@@ -24,7 +24,7 @@ order by 5 desc limit $15`
 
 // For the rows that have more duplicates than events: how many more, and between which times.
 // $1 to $4 identify the rows; $5 is sightings.keep_per_key.
-const unstoredSQL = `
+var unstoredSQL = `
 select w.n, l.retry_count - l.drift_count - e.resends, l.drift_count - e.drifts, coalesce(e.last, w.first), l.last_seen_at
 from unnest($1::text[], $2::text[], $3::bigint[], $4::timestamptz[]) with ordinality w (scope, key, h, first, n)
 cross join lateral (
@@ -34,10 +34,10 @@ cross join lateral (
     select count(*) filter (where d.status = 'SEEN') as resends, count(*) filter (where d.status = 'DRIFT') as drifts,
            (array_agg(d.seen_at order by d.seen_at))[least(count(*), $5::integer)] as last
     from (select d.status, d.seen_at from dedup_sighting d
-          where d.scope = w.scope and d.key = w.key and d.row_key is null and d.row_first_seen_at = w.first and d.seen_at >= w.first
+          where d.scope = w.scope and d.key = w.key and d.row_key is null and d.row_first_seen_at = w.first and ` + seenSince("w.first") + `
           union all
           select d.status, d.seen_at from dedup_sighting d
-          where d.scope = w.scope and d.row_key = w.key and d.row_first_seen_at = w.first and d.seen_at >= w.first) d) e`
+          where d.scope = w.scope and d.row_key = w.key and d.row_first_seen_at = w.first and ` + seenSince("w.first") + `) d) e`
 
 // candidate is a row that may be in a loop.
 type candidate struct {

@@ -1,5 +1,7 @@
 package query
 
+import "fmt"
+
 // SQL fragments for listing months; c is a month's table.
 const (
 	// FromMonths uses "offset 0" to force one lookup per month. With stale catalog statistics
@@ -27,4 +29,10 @@ func OrNull(text string) *string {
 		return nil
 	}
 	return &text
+}
+
+// seenSince skips the events d before a time, and their months. With >=, a month without current
+// statistics could be read by the index on the time, and not by that on the key.
+func seenSince(t string) string {
+	return fmt.Sprintf("(d.seen_at > %[1]s or d.seen_at = %[1]s)", t)
 }

@@ -76,12 +76,12 @@ from (select d.scope, d.key, d.row_first_seen_at as first, d.events from dedup_s
       union all ` + unsummedEvents(`d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, 1::bigint`) + `) x
 where x.first is not null group by 1, 2, 3 having sum(x.events) >= $11::bigint`
 
-// rowEventsSQL is the duplicates d of the row c that meet MatchesFilter. The inner ranges are
-// whole months, so that the planner prefers the indexes on keys to that on time.
+// rowEventsSQL is the duplicates d of the row c that meet MatchesFilter.
+// $12, $13: the months to read.
 var rowEventsSQL = `(
-    (select * from dedup_sighting d where d.scope = c.scope and d.key = c.key and d.row_key is null and d.seen_at >= $12 and d.seen_at < $13 offset 0)
+    (select * from dedup_sighting d where d.scope = c.scope and d.key = c.key and d.row_key is null and ` + seenSince("$12") + ` and d.seen_at < $13 offset 0)
     union all
-    (select * from dedup_sighting d where d.scope = c.scope and d.row_key = c.key and d.seen_at >= $12 and d.seen_at < $13 offset 0)) d
+    (select * from dedup_sighting d where d.scope = c.scope and d.row_key = c.key and ` + seenSince("$12") + ` and d.seen_at < $13 offset 0)) d
 where d.row_first_seen_at = c.first and d.status in ('SEEN', 'DRIFT') and ` + MatchesFilter
 
 // frequentArgs returns $8 to $13, to find the rows with at least least events in span.
