@@ -102,3 +102,19 @@ func collect[T any](ctx context.Context, q snapshot, read func(pgx.CollectableRo
 	}
 	return all, nil
 }
+
+// collectWithKeptPlan is collect for a statement that reads no months, and whose indexes do not depend on its
+// arguments. Planning it anew would cost ten times as much as running it.
+func collectWithKeptPlan[T any](ctx context.Context, q snapshot, read func(pgx.CollectableRow) (T, error), sql string, args ...any) (all []T, err error) {
+	var batch pgx.Batch
+	batch.Queue(`set local plan_cache_mode = force_generic_plan`)
+	batch.Queue(sql, args...).Query(func(rows pgx.Rows) (err error) {
+		all, err = pgx.CollectRows(rows, read)
+		return err
+	})
+	batch.Queue(`set local plan_cache_mode = force_custom_plan`)
+	if err := q.tx.SendBatch(ctx, &batch).Close(); err != nil {
+		return nil, fmt.Errorf("reading rows: %w", err)
+	}
+	return all, nil
+}

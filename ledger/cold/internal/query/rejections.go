@@ -131,7 +131,7 @@ func markRejected(ctx context.Context, q snapshot, rows []*ledger.Found, events 
 		return nil
 	}
 
-	all, err := collect(ctx, q, readRejection, rejectionsSQL, scopes, keys)
+	all, err := collectWithKeptPlan(ctx, q, readRejection, rejectionsSQL, scopes, keys)
 	if err != nil || len(all) == 0 {
 		return err
 	}

@@ -46,7 +46,7 @@ func markResent(ctx context.Context, q snapshot, events []*ledger.RecordEvent) e
 		ReleasedAt *time.Time
 		Queued     bool
 	}
-	all, err := collect(ctx, q, pgx.RowToStructByPos[resent], resentSQL, hashes, ids, partitions, offsets, names)
+	all, err := collectWithKeptPlan(ctx, q, pgx.RowToStructByPos[resent], resentSQL, hashes, ids, partitions, offsets, names)
 	for i, r := range all {
 		x := events[i]
 		x.ReleasedAt = orZero(r.ReleasedAt)

@@ -121,7 +121,7 @@ func sourcesOf(ctx context.Context, q snapshot, origins []ledger.Origin) (s sour
 	if len(topics) == 0 {
 		return s, nil
 	}
-	_, err = collect(ctx, q, func(r pgx.CollectableRow) (none struct{}, err error) {
+	_, err = collectWithKeptPlan(ctx, q, func(r pgx.CollectableRow) (none struct{}, err error) {
 		var id uuid.UUID
 		var of ledger.Partition
 		var name string
@@ -136,7 +136,7 @@ func sourcesOf(ctx context.Context, q snapshot, origins []ledger.Origin) (s sour
 	if err != nil {
 		return s, err
 	}
-	_, err = collect(ctx, q, func(r pgx.CollectableRow) (none struct{}, err error) {
+	_, err = collectWithKeptPlan(ctx, q, func(r pgx.CollectableRow) (none struct{}, err error) {
 		var id uuid.UUID
 		var of ledger.Partition
 		var in ledger.Range
