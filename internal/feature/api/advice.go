@@ -86,7 +86,7 @@ func (s *server) driftStep(ctx context.Context, x *ledger.RecordEvent) explain.N
 		return step
 	}
 	raw := topics.RecordAddress{Topic: x.Origin.Topic.String(), Partition: x.Origin.Partition, Offset: x.Origin.Offset}
-	changes, err := s.compareWithOriginal(ctx, raw)
+	changes, err := s.compareWithOriginal(ctx, raw, x)
 	if errors.Is(err, errCopyGone) {
 		if found, err := s.cfg.Console.Reviews.Substitute(ctx, clientOf(ctx), &ledger.RecordAddress{Topic: raw.Topic, Partition: raw.Partition, Offset: raw.Offset}); err == nil {
 			step = explain.ByLoss(x, found.Place)
@@ -94,7 +94,7 @@ func (s *server) driftStep(ctx context.Context, x *ledger.RecordEvent) explain.N
 			if err != nil { // none has come yet
 				return step
 			}
-			changes, _ = s.compareWithOriginal(ctx, resend) // an error leaves it unchecked
+			changes, _ = s.compareWithOriginal(ctx, resend, nil) // an error leaves it unchecked
 		}
 	}
 	general := explain.ByReason(x).Advice
@@ -142,7 +142,7 @@ func (s *server) checkAccounts(ctx context.Context, items []actions.Item, result
 			r.BankAccount = client.BankUnchanged
 			continue
 		}
-		changes, err := s.compareWithOriginal(ctx, topics.RecordAddress(items[i].Held))
+		changes, err := s.compareWithOriginal(ctx, topics.RecordAddress(items[i].Held), nil)
 		r.BankAccount = changes.Bank
 		// What a retry can check must not pass as unchecked.
 		if isOutage(ctx, err) {
@@ -157,7 +157,8 @@ type comparison struct {
 	imported *explain.ImportedError
 }
 
-func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddress) (comparison, error) {
+// compareWithOriginal compares the record at an address. item is its event, if the caller has that.
+func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddress, item *ledger.RecordEvent) (comparison, error) {
 	unchecked := comparison{Bank: client.BankUnchecked}
 	defer records.EndTurn(ctx)
 	resent, err := s.inspector.Payload(ctx, clientOf(ctx), at, ledger.Key{})
@@ -166,6 +167,7 @@ func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddres
 	} else if err != nil {
 		return unchecked, err
 	}
+	resent.HeldAs(item)
 	second := s.open(ctx, resent)
 	original, err := s.inspector.Original(ctx, clientOf(ctx), resent)
 	if imported, is := errors.AsType[*explain.ImportedError](err); is {

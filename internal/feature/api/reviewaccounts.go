@@ -69,7 +69,7 @@ func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[
 			return nil, s.queryProblem(ctx, err)
 		}
 		for i := range page.Items {
-			changed, err := s.hasChangedAccount(reading, page.Items[i].Origin)
+			changed, err := s.hasChangedAccount(reading, &page.Items[i])
 			if err != nil {
 				return nil, newProblem(client.CodeRecordsUnavailable, "Not every bank account could be checked just now.")
 			}
@@ -87,11 +87,13 @@ func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[
 }
 
 // hasChangedAccount fails only if a retry may tell more.
-func (s *server) hasChangedAccount(ctx context.Context, o ledger.Origin) (bool, error) {
+func (s *server) hasChangedAccount(ctx context.Context, item *ledger.RecordEvent) (bool, error) {
+	o := item.Origin
 	if changed, known := s.accounts.get(o); known || o.Ingress != ledger.IngressKafka || s.cfg.Actions == nil {
 		return changed, nil
 	}
-	result, err := s.compareWithOriginal(ctx, topics.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset})
+	raw := topics.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}
+	result, err := s.compareWithOriginal(ctx, raw, item)
 	if isOutage(ctx, err) {
 		return false, err
 	}

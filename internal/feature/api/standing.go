@@ -59,6 +59,6 @@ func (s *server) adviseOnRejection(ctx context.Context, origin *ledger.Origin, r
 	ctx, cancel := context.WithTimeout(records.KeepBatches(ctx), adviceTime)
 	defer cancel()
 	raw := topics.RecordAddress{Topic: origin.Topic.String(), Partition: origin.Partition, Offset: origin.Offset}
-	changes, _ := s.compareWithOriginal(ctx, raw) // an error leaves it unchecked
+	changes, _ := s.compareWithOriginal(ctx, raw, nil) // an error leaves it unchecked
 	out.Place.Advice = withAccount(advice, advice, changes.Bank)
 }

@@ -31,6 +31,13 @@ type Payload struct {
 	record *kgo.Record // from Retrieve, without its value
 }
 
+// HeldAs notes the event of the payload's record, which spares Original a look-up. It may be nil or outdated.
+func (b *Payload) HeldAs(x *ledger.RecordEvent) {
+	if x != nil && x.RowKey == b.Key.Key {
+		b.originalAt = x.RowFirstSeenAt
+	}
+}
+
 // Payload returns the original value of the raw or output record at p. If that is gone, it
 // looks for a copy with the hash that the ledger recorded. likely, if set, is tried first as the
 // record's key.
