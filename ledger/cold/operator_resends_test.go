@@ -41,3 +41,27 @@ func TestAReleaseDoesNotReadTheQueue(t *testing.T) {
 	require.Positive(t, read)
 	require.Less(t, read, queued/10)
 }
+
+func TestAReleaseIsToldWhichDeliveryIsTheLastToCompare(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	s.run(interchanges(ledger.DriftPass, 0, "1/A=1 2/A=2")...)
+	held := interchanges(ledger.DriftReview, 2, "1/A=3")
+	s.run(held...)
+	release := s.releaseOf(held[0], "")
+	release.Document.Mode = "another"
+	release.Document.Compared = map[string]*bool{}
+
+	var last []bool
+	for {
+		answer, err := cold.ActionStore{Ledger: b.l}.Held(t.Context(), release, state.StepLook)
+		require.NoError(t, err)
+		if answer.Compare == nil {
+			break
+		}
+		last = append(last, answer.Compare.Last)
+		release.Document.Compared[answer.Compare.SHA256] = new(false)
+	}
+	require.Equal(t, []bool{false, true}, last)
+}

@@ -138,6 +138,7 @@ type Delivery struct {
 	Original   bool      `json:"original"`
 	At         time.Time `json:"at"`
 	RecordTime time.Time `json:"recordTime"`
+	Last       bool      `json:"last"` // no other delivery is left to compare
 }
 
 // Steps at which a resend is compared with the ledger; see dedup_advance_resend.

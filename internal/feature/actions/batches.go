@@ -63,31 +63,50 @@ func (s *Service) checkDocument(ctx context.Context, document *split.Batch, r *s
 
 const repeats = "repeats some that went to clean at %s"
 
-// sharedWithVersion compares a batch with each delivered version of its message. Under a hash mode
+// deliveries yields each delivered version of the message that r releases, or an error. Under a hash mode
 // that no row has, the ledger names them all; see lookUp.
+func (s *Service) deliveries(ctx context.Context, r state.Resend) iter.Seq2[*state.Delivery, error] {
+	document := *r.Document
+	document.Mode = "parts"
+	document.Canonical = r.SHA256
+	document.Compared = map[string]*bool{}
+	r.Document = &document
+
+	return func(yield func(*state.Delivery, error) bool) {
+		for {
+			held, err := s.cfg.Store.Held(ctx, &r, state.StepLook)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if held.Compare == nil || !yield(held.Compare, nil) || held.Compare.Last {
+				return
+			}
+			document.Compared[held.Compare.SHA256] = new(false)
+		}
+	}
+}
+
+// sharedWithVersion compares a batch with each delivered version of its message.
 func (s *Service) sharedWithVersion(ctx context.Context, batch *split.Batch, r state.Resend) (why string, at time.Time, err error) {
 	if r.Document == nil {
 		return "may repeat some that went to clean at %s, under other rules", r.FirstSeenAt, nil
 	}
-	document := *r.Document
-	document.Mode, document.Canonical, document.Compared = "parts", r.SHA256, map[string]*bool{}
-	for r.Document = &document; ; {
-		held, err := s.cfg.Store.Held(ctx, &r, state.StepLook)
-		if err != nil || held.Compare == nil {
+	for d, err := range s.deliveries(ctx, r) {
+		if err != nil {
 			return "", at, err
 		}
-		switch delivered, err := s.readDelivered(ctx, &r, held.Compare); {
-		case err != nil && unreadable(err):
-			return "may repeat some that went to clean at %s, in a record that can no longer be read", held.Compare.At, nil
-		case err != nil:
+		delivered, err := s.readDelivered(ctx, &r, d)
+		if unreadable(err) {
+			return "may repeat some that went to clean at %s, in a record that can no longer be read", d.At, nil
+		} else if err != nil {
 			return "", at, err
-		default:
-			if other := s.readerOf(&r).Batch(delivered.Value); batch.Messages+other.Messages > 2 && batch.Shares(other) {
-				return repeats, held.Compare.At, nil
-			}
 		}
-		document.Compared[held.Compare.SHA256] = new(false)
+		if other := s.readerOf(&r).Batch(delivered.Value); batch.Messages+other.Messages > 2 && batch.Shares(other) {
+			return repeats, d.At, nil
+		}
 	}
+	return "", at, nil
 }
 
 // deliveredAlone looks for the batch's documents under the keys that each has by itself.

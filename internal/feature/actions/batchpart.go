@@ -18,25 +18,29 @@ func (s *Service) checkPart(ctx context.Context, rec *kgo.Record, r state.Resend
 		return deliveredAt, "", nil
 	}
 	reader := s.readerOf(&r)
-	single, document := reader.Batch(rec.Value), *r.Document
-	document.Mode, document.Canonical, document.Compared = "parts", r.SHA256, map[string]*bool{} // as in sharedWithVersion
-	for r.Document = &document; single.Messages == 1; {
-		held, err := s.cfg.Store.Held(ctx, &r, state.StepLook)
-		if err != nil || held.Compare == nil {
+	single := reader.Batch(rec.Value)
+	if single.Messages != 1 {
+		return deliveredAt, "", nil
+	}
+
+	for d, err := range s.deliveries(ctx, r) {
+		if err != nil {
 			return deliveredAt, "", err
 		}
-		document.Compared[held.Compare.SHA256] = new(false)
-		delivered, err := s.readDelivered(ctx, &r, held.Compare)
+		delivered, err := s.readDelivered(ctx, &r, d)
 		if unreadable(err) {
 			continue
 		} else if err != nil {
 			return deliveredAt, "", err
 		}
-		if batch := reader.Batch(delivered.Value); batch.Messages == 1 && document.Kind != "" && !r.Reverts && single.Shares(batch) {
-			return held.Compare.At, "envelope", refuse(client.CodeActionConflict, "this document went to clean at %s, and only its envelope or segment count differs; "+
-				"if the receiver rejected that copy, use release --again", held.Compare.At.UTC().Format(time.RFC3339))
-		} else if batch.Messages > 1 && single.Shares(batch) {
-			return held.Compare.At, "original", refuse(client.CodeActionConflict, "this document went to clean within a batch at %s; release --again sends it once more", held.Compare.At.UTC().Format(time.RFC3339))
+
+		at := d.At.UTC().Format(time.RFC3339)
+		switch batch := reader.Batch(delivered.Value); {
+		case batch.Messages == 1 && r.Document.Kind != "" && !r.Reverts && single.Shares(batch):
+			return d.At, "envelope", refuse(client.CodeActionConflict, "this document went to clean at %s, and only its envelope or segment count differs; "+
+				"if the receiver rejected that copy, use release --again", at)
+		case batch.Messages > 1 && single.Shares(batch):
+			return d.At, "original", refuse(client.CodeActionConflict, "this document went to clean within a batch at %s; release --again sends it once more", at)
 		}
 	}
 	return deliveredAt, "", nil

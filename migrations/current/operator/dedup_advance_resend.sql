@@ -132,7 +132,7 @@ begin
         from copy_keys k, dedup_rows_since(k.scope, k.key, p_doc) l
         where l.first_seen_at >= v_first or least(l.closed_at, l.expires_at) > coalesce(v_event.seen_at, v_first)
     )
-    select x.* into v_earlier
+    select x.*, count(*) filter (where x.unread) over () as unread_count into v_earlier
     from messages m,
          lateral (select distinct on (y.how, y.raw, y.id) y.*
                   from (-- The deliveries whose stored hash may be outdated,
@@ -169,7 +169,7 @@ begin
     if v_earlier.unread then
         return v_held || jsonb_build_object('compare', jsonb_build_object(
             'sha256', encode(v_earlier.payload, 'hex'), 'raw', v_earlier.raw, 'original', v_earlier.how = 'original',
-            'at', v_earlier.at, 'recordTime', v_earlier.record_time,
+            'at', v_earlier.at, 'recordTime', v_earlier.record_time, 'last', v_earlier.unread_count = 1,
             'topic', coalesce(
                 (select min(p.topic) from dedup_position p where p.topic_id::text = split_part(v_earlier.raw, '/', 1)),
                 split_part(v_earlier.raw, '/', 1))));

@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 753606e168c3e004
