@@ -92,7 +92,7 @@ func meanings() map[string]string {
 		"processor.sessions":          "Kafka client sessions per process, up to 64. `0`: two, or one if `postgres.pool.max` is 3. Each commits its own transactions. Sessions in the group beyond the number of raw partitions stay idle",
 		"processor.slot":              "Unique process number in transactional and static member IDs, `<group>-<slot>-<i>`. `auto` takes the lowest free one with an advisory lock. Otherwise 0 to 9999, or `$ordinal` for a StatefulSet's host name suffix (`dedup-7` is 7). `auto` is rejected behind PgBouncer in transaction mode ([operations](operator/deploy.md#scale-in-scale-out-restart))",
 		"processor.static_membership": "Keep partitions across a restart. If `false`, every stop leaves the group ([deploy](operator/deploy.md#scale-in-scale-out-restart))",
-		"processor.batch_records":     "Maximum records per Kafka transaction, up to 10000. `0`: 2000 beside live traffic, and up to 10000 for a backlog, or fewer if they exceed 1 KiB",
+		"processor.batch_records":     "Maximum records per Kafka transaction, up to 10000. `0`: 2000 beside live traffic, and up to 8000 for a backlog, or fewer if they exceed 1 KiB",
 		"processor.chunk_records":     "Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked. `0`: 500 under `entry: both`, else 2000",
 		"processor.split_interval":    "Least time between the split stage's transactions outside a backlog, up to 2s. `0s` turns the pacing off, which [costs CPU](operator/how-fast-is-it.md#steady)",
 		"processor.batch_wait":        "Maximum wait to fill a batch, 1ms to 5s",
