@@ -36,6 +36,12 @@ func TestActionsNameWhatASeparationHasLeft(t *testing.T) {
 	require.Equal(t, 1, first.code)
 	require.Contains(t, first.stderr, "default:shop")
 	require.Contains(t, first.stdout, "clean 90d")
+
+	o.feed(t, versions("default:payments", "p", "e")...)
+	for _, flags := range [][]string{nil, {"--dry-run"}} {
+		asked := o.try(t, owner, append([]string{"tenant", "erase", "default", "--reason", "r"}, flags...)...)
+		require.Contains(t, asked.stderr, "default:payments", "it would erase another topic's keys too")
+	}
 	require.Zero(t, erase("default").code)
 	require.Zero(t, erase("acme").code)
 }

@@ -151,6 +151,9 @@ func (v *inventory) adopt(ctx context.Context, c chain, tenants []tenantState, r
 		return err
 	}
 	r.Detached, err = v.detachMissingRows(ctx)
+	if errors.Is(err, errNotTrimmed) {
+		return fmt.Errorf("the archive is adopted, but in %w", err)
+	}
 	return err
 }
 
@@ -190,7 +193,7 @@ func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, untrimme
 	return rows, untrimmed
 }
 
-var errNotTrimmed = errors.New("the archive is adopted, but this month's export still repeats rows of a later part")
+var errNotTrimmed = errors.New("this month's export still repeats rows of a later part")
 
 // trimExports rewrites a month's export without the rows of a part that was detached after it.
 // If a restore takes the month, both become archived, and searches would list those twice.

@@ -203,8 +203,10 @@ func (g *merger) loadParts(ctx context.Context, table string, s source, parts ch
 // archived: preflight has then accepted it as expired.
 func (g *merger) unreadable(m *manifest, f *file, err error) error {
 	switch {
-	case errors.Is(err, errChanged):
+	case errors.Is(err, errChanged) && g.selection == selectAll: // only this export can rewrite the file
 		return fmt.Errorf("%w; %s", err, adviceOnDamage)
+	case errors.Is(err, errChanged):
+		return fmt.Errorf("%w; %s", err, adviceOnLoss)
 	case !errors.Is(err, store.ErrMissing):
 		return err
 	case m.state == stateExported:

@@ -38,6 +38,8 @@ type Erasure struct {
 	RetainedRows int64 `json:"retainedRows"`
 	// ArchivedRows are the online ledger rows that KeepArchive archived first.
 	ArchivedRows int64 `json:"archivedRows"`
+	// Scopes are all of the tenant's ledger scopes. Topics without tenants share the tenant "default".
+	Scopes []string `json:"-"`
 	// SharedScopes keep rows from before `dedup topics separate`, of which some may be the tenant's.
 	SharedScopes []string `json:"sharedScopes,omitempty"`
 	// Untrimmed names each month whose export still repeats the rows that KeepArchive archived, and why.
@@ -49,7 +51,7 @@ func (e *Erasure) Incomplete() error {
 	var left []error
 	for _, scope := range e.SharedScopes {
 		left = append(left, fmt.Errorf("the scope %s keeps rows from before its tenants were separated, and the ledger cannot tell which are %s's; "+
-			"`dedup tenant erase %s` erases those of all", scope, e.Tenant, ledger.Tenant(scope)))
+			"`dedup tenant erase %[3]s` erases them all, and also the keys of every other scope of %[3]s, which its dry run names", scope, e.Tenant, ledger.Tenant(scope)))
 	}
 	for _, month := range e.Untrimmed {
 		left = append(left, fmt.Errorf("an earlier export still has the tenant's rows, until the month is exported again; see `dedup archive verify`. %s", month))
@@ -71,7 +73,8 @@ func (a *Archive) EraseTenant(ctx context.Context, o *EraseOptions) (*Erasure, e
 	case e.LegalHold:
 		return nil, fmt.Errorf("%s is under a legal hold, so nothing was erased: release it with `dedup tenant hold %[1]s --release --reason WHY`, or wherever it was set", o.Tenant)
 	case e.LiveKeys > 0 && !o.Live:
-		return nil, fmt.Errorf("%s has live keys (%d), whose resends would be NEW again: stop its traffic, then add --live", o.Tenant, e.LiveKeys)
+		return nil, fmt.Errorf("%s has live keys (%d), whose resends would be NEW again: stop the traffic of all its scopes (%s), then add --live",
+			o.Tenant, e.LiveKeys, strings.Join(e.Scopes, ", "))
 	}
 	e.State = "begun"
 	started := struct {

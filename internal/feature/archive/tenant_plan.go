@@ -135,7 +135,11 @@ dedup_held($1)
 from dedup_ledger where `
 
 func (a *Archive) countAtStake(ctx context.Context, o *EraseOptions, e *Erasure) error {
-	return a.Conn.QueryRow(ctx, atStakeSQL+o.where(), o.Tenant, string(a.firstRetained(time.Now()))).Scan(&e.LiveKeys, &e.RetainedRows, &e.LegalHold)
+	row := a.Conn.QueryRow(ctx, atStakeSQL+o.where(), o.Tenant, string(a.firstRetained(time.Now())))
+	if err := row.Scan(&e.LiveKeys, &e.RetainedRows, &e.LegalHold); err != nil {
+		return err
+	}
+	return a.Conn.QueryRow(ctx, "select array(select scope::text from dedup_scope where "+o.where()+" order by scope)").Scan(&e.Scopes)
 }
 
 // planArchiving finds the months with online rows, and checks as a run does before a drop.

@@ -149,10 +149,26 @@ func TestAnExportThatCannotBeRewrittenStopsNoErasure(t *testing.T) {
 	e, err := f.erase(true)
 	require.NoError(t, err)
 	require.ErrorContains(t, e.Incomplete(), string(march))
+	require.NotContains(t, e.Incomplete().Error(), "adopted")
 	requireLookUp(t, f.searcher(), "hdr:6", 1, "")
 	require.Contains(t, f.problems(), filepath.Base(others[0]))
 
 	f.run(RunOptions{})
 	require.Empty(t, f.problems())
 	requireLookUp(t, f.searcher(), "hdr:6", 1, "")
+}
+
+func TestAnErasureAdvisesNobodyToDeleteAFileThatItCannotRewrite(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(march, 12)
+	f.run(RunOptions{KeepOnline: true})
+	others, err := filepath.Glob(filepath.Join(f.dir, "tenant=*", "month=2019-03", "ledger-*"))
+	require.NoError(t, err)
+	others = slices.DeleteFunc(others, func(name string) bool { return strings.Contains(name, "tenant=acme/") })
+	require.NoError(t, os.WriteFile(others[0], []byte("damaged"), 0o600))
+
+	e, err := f.erase(true)
+	require.NoError(t, err)
+	require.ErrorContains(t, e.Incomplete(), adviceOnLoss)
+	require.NotContains(t, e.Incomplete().Error(), adviceOnDamage)
 }

@@ -114,8 +114,8 @@ func newTenantErase(p *program) *cobra.Command {
 		case !o.DryRun:
 		case e.LegalHold:
 			defer p.note("The tenant is under a legal hold, so the erasure would be refused.")
-		case e.LiveKeys > 0 && !o.Live:
-			defer p.note("The tenant has live keys, so the erasure needs --live.")
+		case e.LiveKeys > 0:
+			defer p.note("The tenant has live keys, so the erasure needs --live. It covers the scopes %s.", strings.Join(e.Scopes, ", "))
 		case e.Rows+e.Sightings+e.HourlyCounts == 0 && e.ArchiveFiles == 0:
 			defer p.note("Nothing would be erased; check the tenant's name.")
 		}
