@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/url"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -125,6 +126,12 @@ func (r *resendCommand) places(c *cobra.Command, places []string) error {
 
 // finish prints the results, including those from before an error.
 func (r *resendCommand) finish(c *cobra.Command, cause error) error {
+	_, unanswered := errors.AsType[*url.Error](cause)
+	hasBegun := len(r.all.Items) > 0 || c.Context().Err() != nil
+	if unanswered && hasBegun && !r.dry {
+		cause = fmt.Errorf("%w\nthe records of the last request may have been sent too; repeat the command, which sends nothing twice", cause)
+	}
+
 	if len(r.all.Items) == 0 {
 		if cause != nil {
 			return cause

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"bytes"
+	"context"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
@@ -94,4 +96,24 @@ func TestNoRecordIsSentAfterThoseThatFollowIt(t *testing.T) {
 	timedOut := client.ResendResult{Problem: &client.Problem{Status: http.StatusServiceUnavailable}}
 	sent := client.ResendResult{State: client.StateReleased}
 	require.Len(t, unreached([]client.ResendResult{timedOut, sent, timedOut}), 1)
+}
+
+func TestAnInterruptedReleaseSaysHowToGoOn(t *testing.T) {
+	t.Parallel()
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	ended := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		interrupt()
+		<-ended
+	}))
+	defer server.Close()
+	defer close(ended)
+
+	var output bytes.Buffer
+	args := []string{"release", "raw/0/1", "--reason=test", "--server", server.URL}
+	code := execute(ctx, &program{version: version, args: args, stdin: &bytes.Buffer{}, stdout: &output, stderr: &output})
+	require.Equal(t, exitFailed, code)
+	require.Contains(t, output.String(), "repeat the command")
+	require.NotContains(t, output.String(), "dedup run")
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -130,6 +131,9 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		r.Header.Set(auth.ActorHeader, url.PathEscape(t.actor))
 	}
 	response, err := t.next.RoundTrip(r)
+	if errors.Is(r.Context().Err(), context.Canceled) && err != nil { // the server is not at fault
+		return nil, err
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w; start `dedup run`, or check --server or DEDUP_SERVER", err)
 	}
