@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -78,6 +79,41 @@ func TestADeletedRawTopicWithExpiredOutputsWaitsForAnOperator(t *testing.T) {
 	b.act(t, 0, "recovered 9 records", withoutRedis(), "topics", "retire", old, "--recover", "--accept-gap")
 	b.awaitDrained(t)
 	b.requireClean(t, 9+1)
+}
+
+// No output is left to show that the ledger is behind.
+//
+//suite:full
+func TestRetiringATopicWhoseDeliveriesAreAllGoneNeedsConsent(t *testing.T) {
+	t.Parallel()
+	for name, cleanIsDeleted := range map[string]bool{"clean has expired": false, "clean is deleted": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, pg := bundleOnOwnPostgres(t, setup{Topics: []string{"as2", "sftp"}, Partitions: 1})
+			b.filterAll(t, onSecondTopic(distinctOrders("before", 1))...)
+			backup := b.copyData(t, pg)
+			old := ask[string](t, b, `select topic || '@' || topic_id from dedup_position where topic = $1`, b.raw[1])
+			b.filterAll(t, onSecondTopic(distinctOrders("a", 10))...)
+			b.deleteTopic(t, b.raw[1])
+			b.putBack(t, pg, backup)
+			if cleanIsDeleted {
+				b.deleteTopic(t, b.clean[1])
+			} else {
+				b.deleteRecords(t, b.clean[1], 0, -1)
+				b.act(t, 1, "--accept-gap", withoutRedis(), "topics", "retire", old) // before any filter has noticed
+			}
+
+			f := b.launch(t, 0, withoutRedis(oneSession)...)
+			f.awaitLog(t, "dedup topics retire "+old)
+			b.awaitSQL(t, `select bool_or(held_claim = claim) is true from dedup_position`)
+			doctor := b.try(t, withoutRedis(), "doctor")
+			require.Regexp(t, `FAIL +positions .*may lack its keys`, doctor.stdout)
+
+			b.act(t, 1, "--accept-gap", withoutRedis(), "topics", "retire", old)
+			b.act(t, 1, "--accept-gap", withoutRedis(), "topics", "retire", old, "--recover")
+			b.act(t, 0, "resends are NEW", withoutRedis(), "topics", "retire", old, "--recover", "--accept-gap")
+		})
+	}
 }
 
 // The second topic is newer than the backup, and another session has it. An open transaction delays

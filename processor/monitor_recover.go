@@ -167,7 +167,7 @@ func (gm *groupMonitor) requireDeliveries(ctx context.Context, former *resume.Fo
 // running `dedup topics retire`.
 func (gm *groupMonitor) awaitRetirement(ctx context.Context, row *ledger.PartitionState, cause error) error {
 	why := fmt.Sprintf("the topic is no longer filtered, and PostgreSQL may lack its keys (%v): restore a newer backup, "+
-		"or run dedup topics retire %s@%s --recover, after which resends of the missing deliveries are NEW", cause, row.Topic, row.Partition.Topic)
+		"or run dedup topics retire %s@%s --recover --accept-gap, after which resends of the missing deliveries are NEW", cause, row.Topic, row.Partition.Topic)
 	if row.BlockedWhy == why {
 		return nil
 	}

@@ -29,7 +29,7 @@ func newTopicsRetire(p *program) *cobra.Command {
 			"Committed messages stay registered. Fails if the topic exists and is still configured or consumed.\n" +
 			"Intake files whose parts may have vanished with a raw topic become a gap too: send them again, and dismiss it.\n" +
 			"On a mirror, the filter and the split stage then start after the records that the old cluster has processed.\n" +
-			"--all is for a failover: it retires each of the group's replaced topics. It checks all before it retires any, and can be repeated.\n" +
+			"--all retires each of the group's replaced topics, as after a failover. It checks all before it retires any, and can be repeated.\n" +
 			"Fails if the outputs are newer than the database, unless --recover is given.\nNeeds kafka.brokers and postgres.url.",
 		Example: "  dedup topics retire --all --reason 'INC-80: site lost' -c /etc/dedup.yaml\n" +
 			"  dedup topics retire raw-ingest.as2@5f0c2b8e-3f0a-4b53-9c1e-0d7a64c1f2aa --reason 'moved to the new cluster' -c /etc/dedup.yaml",
@@ -61,7 +61,7 @@ func newTopicsRetire(p *program) *cobra.Command {
 	c.Flags().BoolVar(&all, "all", false, "retire every raw and intake topic that has been replaced, as after a failover")
 	assumeFlag(c, &assume)
 	c.Flags().BoolVar(&r.Recover, "recover", false, "if the database is older than the outputs, first recover its keys from them")
-	c.Flags().BoolVar(&r.AcceptGap, "accept-gap", false, "with --recover: go on without the keys of outputs that retention has deleted")
+	c.Flags().BoolVar(&r.AcceptGap, "accept-gap", false, "after a restore, go on without the keys of outputs that retention has deleted")
 	c.Flags().BoolVar(&r.JudgeAgain, "judge-again", false, "start a mirror at a record without an output, although delivered records follow it")
 	s.flags(c)
 	return c

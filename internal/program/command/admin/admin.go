@@ -91,6 +91,7 @@ func (r *Report) Print(w io.Writer) error {
 			b.WriteString("\n")
 		}
 	}
+	r.printOrphanTotals(&b)
 	switch {
 	case len(r.Blocked) > 0 && r.DryRun:
 		fmt.Fprintf(&b, "dry run: nothing was changed, and %s would stay blocked\n", strings.Join(r.Blocked, ", "))
@@ -104,6 +105,24 @@ func (r *Report) Print(w io.Writer) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+func (r *Report) printOrphanTotals(b *strings.Builder) {
+	var orphans, held int
+	for _, a := range r.Acts {
+		for _, o := range a.Orphans {
+			orphans++
+			if len(o.Copies) > 0 {
+				held++
+			}
+		}
+	}
+	if orphans > 0 {
+		fmt.Fprintf(b, "messages that never reached clean: %d; ask their senders to resend them\n", orphans)
+	}
+	if held > 0 {
+		fmt.Fprintf(b, "of those, with a copy in duplicates: %d; you can release one copy of each instead\n", held)
+	}
 }
 
 // Err returns an error if the command did less than it was asked.
@@ -147,6 +166,9 @@ const maxAttempts = 3
 func (s *Stores) apply(ctx context.Context, kind string, o Order, buildPlan func(context.Context) (*plan, error)) (*Report, error) {
 	for try := 1; ; try++ {
 		p, err := buildPlan(ctx)
+		if err != nil && ctx.Err() != nil {
+			return nil, fmt.Errorf("%w; no position was changed, so run it again", err)
+		}
 		if err != nil {
 			return nil, err
 		}

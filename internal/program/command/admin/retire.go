@@ -192,7 +192,7 @@ func (s *Stores) retireRaw(ctx context.Context, p *plan, found *findings, in *in
 		return err
 	}
 
-	var refusals []error
+	refusals := []error{found.settleUnseenDeliveries(p, r.AcceptGap)}
 	for _, c := range found.inOrder() {
 		if !c.hasNoRow {
 			refusals = append(refusals, s.retire(ctx, p, c, found.logs, r.Assume))

@@ -10,8 +10,7 @@ import (
 
 const areaGaps = "gaps"
 
-// Gaps sums the offset ranges without output for one topic and cause. Ranges skipped
-// by an operator are excluded.
+// Gaps sums the offset ranges without output for one topic and cause.
 type Gaps struct {
 	TopicID, Kind string
 	Count         int
@@ -23,7 +22,7 @@ type Gaps struct {
 const gapsSQL = `
 select topic_id::text, kind, count(*), coalesce(sum(greatest(0, to_offset - from_offset)), 0)::bigint, max(found_at),
 	clock_timestamp() - max(found_at)
-from dedup_gap where acknowledged_at is null and kind not in ('skip', 'retired') and (kind <> 'no_output' or topic_id not in (select topic_id from dedup_position where intake))
+from dedup_gap where acknowledged_at is null and (kind <> 'no_output' or topic_id not in (select topic_id from dedup_position where intake))
 group by 1, 2 order by 1, 2`
 
 // AskGaps reads dedup_gap.
@@ -42,14 +41,17 @@ func JudgeGaps(all []Gaps, name func(id string) string) (fs Findings) {
 		"log_start": "deleted before they were read",
 		"epoch":     "truncated by an unclean election after they were decided",
 		"no_output": "committed in Kafka without an output, or removed by compaction before their output was committed",
+		"skip":      "given up with dedup skip",
+		"retired":   "given up with dedup topics retire",
 	}
 	for _, g := range all {
 		level := Warn
-		if g.Age > fresh {
+		byOperator := g.Kind == "skip" || g.Kind == "retired"
+		if g.Age > fresh || byOperator {
 			level = OK
 		}
 		fs.add(level, areaGaps, "", "%s: %s of records %s in %s, the last found at %s: docs/operator/runbook.md#gap",
 			name(g.TopicID), counted(int(g.Offsets), "offset"), why[g.Kind], counted(g.Count, "gap"), g.LastAt.UTC().Format(time.RFC3339))
 	}
-	return fs.orOK(areaGaps, "no gaps: every consumed record has an output")
+	return fs.orOK(areaGaps, "no open gaps")
 }

@@ -114,11 +114,17 @@ func TestJudgeWitnesses(t *testing.T) {
 func TestJudgeGaps(t *testing.T) {
 	t.Parallel()
 	name := func(string) string { return "raw-ingest.as2" }
-	requireOne(t, JudgeGaps(nil, name), "ok gaps no gaps: every consumed record has an output", "")
+	requireOne(t, JudgeGaps(nil, name), "ok gaps no open gaps", "")
 	g := Gaps{TopicID: "id", Kind: "log_start", Count: 1, Offsets: 7, LastAt: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC), Age: time.Hour}
 	requireOne(t, JudgeGaps([]Gaps{g}, name), "warn gaps raw-ingest.as2: 7 offsets of records deleted before they were read in 1 gap, the last found at 2026-11-30T12:00:00Z: docs/operator/runbook.md#gap", "")
 	g.Age = 2 * fresh
 	require.Equal(t, OK, JudgeGaps([]Gaps{g}, name)[0].Level)
+
+	for _, kind := range []string{"skip", "retired"} {
+		found := JudgeGaps([]Gaps{{Kind: kind, Count: 1, Offsets: 7}}, name)
+		require.Equal(t, OK, found[0].Level, "an operator has given them up")
+		require.Contains(t, found[0].Text, "7 offsets of records given up")
+	}
 }
 
 func TestJudgeSpread(t *testing.T) {

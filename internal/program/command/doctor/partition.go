@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -49,6 +50,7 @@ type Stray struct {
 	Open  int  // partitions with decided records that are not known to be committed
 	Split bool // the split stage fed it
 	Moved bool // it and its clean topic have successors, as on a mirror
+	Hold  Hold // why other topics wait for it
 }
 
 // Positions is the state of all raw partitions.
@@ -280,6 +282,9 @@ func (p *snapshot) strays(router *topics.Router) []Stray {
 			all = append(all, Stray{Topic: p.names[id], ID: id.Topic.String(), Split: router.Intake(p.names[id]) != ""})
 		}
 		all[i].Count++
+		if p.waited[id] {
+			all[i].Hold = cmp.Or(all[i].Hold, p.holds[id])
+		}
 		if route := p.routes[all[i].Topic]; route != nil {
 			state := ledger.PartitionState{PositionRow: *row, Partition: id, Topic: all[i].Topic}
 			all[i].Moved = all[i].Moved || p.layout.Mirrors(&state, route.Raw, route.Clean)

@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/topics"
@@ -63,8 +64,12 @@ func (p *Positions) judgeStray(fs *Findings, s Stray) {
 	level := Warn
 	hasSuccessor := slices.ContainsFunc(p.Partitions, func(part Partition) bool { return topics.Succeeds(part.Topic, s.Topic) })
 	switch {
+	case s.Hold.Why != "":
+		level = Fail
+		text += "; " + strings.ReplaceAll(s.Hold.Why, "%", "%%")
 	case s.Open > 0 && hasSuccessor:
-		level, text = Fail, text+"; its successor is blocked until it is retired"
+		level = Fail
+		text += "; its successor is blocked until it is retired (--all retires every such topic)"
 	case s.Moved:
 		level = Fail
 		text += "; its clean topic was replaced too, so mirrored records wait until it is retired (after a failover: with --all)"
