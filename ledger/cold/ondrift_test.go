@@ -150,6 +150,47 @@ func TestItemInAGapMovesToTheNextEqualCopy(t *testing.T) {
 	}
 }
 
+func TestChangeBackInAGapMovesToTheNextEqualCopy(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	all := interchanges(ledger.DriftReview, 0, "1/A=20 2/A=10 3/A=20 4/A=20")
+	s.run(all[:2]...)
+	require.Empty(t, b.release(s.releaseOf(all[1], "document:A")))
+	require.Equal(t, []string{reverted}, s.run(all[2]))
+	s.gap(ledger.GapRetired, 2, 3)
+
+	require.Equal(t, []string{reverted}, s.run(all[3]))
+	require.Equal(t, "0/3", b.openItems())
+}
+
+func TestAnItemInAGapStaysIfItMayBeAnotherMessage(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	s.run(copiesOf(ledger.DriftReview, 0, "a1 a1")...)
+	s.gap(ledger.GapRetired, 1, 2)
+
+	for i, c := range []struct{ reason, flow, open string }{
+		{"drift.rejected", "sftp", "2"},
+		{"drift.other_year", "as2", "2"},
+		{"drift.other_flow", "as2", "2"},
+		{"drift.other_flow", "sftp", "1 2"},
+		{"drift.equal_file", "as2", "1 2"},
+		{"drift.after_window", "as2", "1 2"},
+	} {
+		key := fmt.Sprint("k", i)
+		for offset, flow := range []string{"as2", c.flow} {
+			b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, origin_topic, origin_partition, origin_epoch,
+				                             origin_offset, scope, key, status, state, reason, payload_sha256, flow)
+				select clock_timestamp(), first_seen_at, 1, origin_topic, 0, 0, $1, scope, $2, 'DRIFT', 'open', $3, sha256(''), $4
+				from dedup_ledger limit 1`, offset+1, key, c.reason, flow)
+		}
+		open := b.one(`select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_sighting where state = 'open' and key = '` + key + `'`)
+		require.Equal(t, c.open, open, c)
+	}
+}
+
 // BenchmarkCorrections passes new payloads of one key. Its cost must not grow with their number.
 func BenchmarkCorrections(b *testing.B) {
 	bb := setup(b)

@@ -25,9 +25,7 @@ begin
               (new.seen_at, new.origin_topic, new.origin_partition, new.origin_epoch, new.origin_offset, 'UPDATE')))
     then
         new.state := null;
-    elsif tg_op = 'INSERT' and new.origin_gate = dedup_gate_kafka() and not dedup_own_item(new.reason)
-        and exists (select from dedup_gap)
-    then
+    elsif tg_op = 'INSERT' and new.origin_gate = dedup_gate_kafka() and exists (select from dedup_gap) then
         perform dedup_replace_items(new);
     end if;
     return new;

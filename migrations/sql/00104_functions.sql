@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 8b6df5aab51a9164

@@ -1,2 +1,0 @@
--- +goose Up
--- functions: 753606e168c3e004
