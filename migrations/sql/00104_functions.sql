@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 8b6df5aab51a9164
+-- functions: 9b47a1985eb161e7

@@ -50,9 +50,9 @@ begin
 
     -- In poll order, and for each line its own year first.
     foreach n in array array(
-        select x.n from unnest(v_lines, v_scopes, v_keys, v_digests) with ordinality x (line, scope, key, h, n)
+        select x.n from unnest(v_digests) with ordinality x (h, n)
         where (x.h in (select unnest(v_stored || v_chunk))) is true
-        order by x.line, x.key <> p_lines[x.line].key, x.scope collate "C")
+        order by v_lines[x.n], v_keys[x.n] <> p_lines[v_lines[x.n]].key, v_scopes[x.n] collate "C")
     loop
         this := p_lines[v_lines[n]];
         continue when v_found[this.line] is not null;

@@ -36,10 +36,10 @@ begin
     select array_agg(g.scope), array_agg(g.peers), bool_or(g.near_turn), bool_or(g.led),
            bool_or(not dedup_is_shared(g.scope))
     into v_own, v_peers, v_near_turn, v_led, v_unshared
-    from (select (z).scope, (z).peers,
-                 bool_or((z).other_year is not null) as near_turn, bool_or((z).held_as is not null) as led
-          from (select unnest(p_lines) as z) a
-          where (z).kind not like 'file%' and (z).alias_of is null
+    from (select z.scope, z.peers,
+                 bool_or(z.other_year is not null) as near_turn, bool_or(z.held_as is not null) as led
+          from unnest(p_lines) z
+          where z.kind not like 'file%' and z.alias_of is null
           group by 1, 2) g;
     if v_own is null then
         return null;
