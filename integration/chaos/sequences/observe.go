@@ -32,7 +32,7 @@ func (r *run) observe(ctx context.Context) error {
 
 	var filtered []*output
 	for _, rec := range read {
-		o, err := r.outputOf(strings.TrimPrefix(rec.Topic, r.id+"."), rec)
+		o, err := r.outputOf(strings.TrimPrefix(rec.Topic, r.id+"."), rec, filtered)
 		if err != nil {
 			return err
 		}
@@ -62,10 +62,12 @@ func tagOf(rec *kgo.Record) int {
 	return tag
 }
 
-func (r *run) outputOf(role string, rec *kgo.Record) (*output, error) {
+// outputOf finds the record of an output. unjudged are the outputs that were read with it, and before it.
+func (r *run) outputOf(role string, rec *kgo.Record, unjudged []*output) (*output, error) {
 	header := func(name string) string { return invariants.Header(rec, "dedup-"+name) }
 	of := r.model.last(func(x *record) bool {
-		if isAction(rec) && x.out == nil { // a mirror's copy can have its original's offset
+		hasOutput := x.out != nil || slices.ContainsFunc(unjudged, func(o *output) bool { return o.of == x })
+		if isAction(rec) && !hasOutput { // a mirror's copy can have its original's offset
 			return false
 		}
 		return x.tag == tagOf(rec) && strings.HasSuffix(header("origin"), fmt.Sprintf("/%d/%d", x.at.number, x.at.offset))
