@@ -137,13 +137,19 @@ func TestARestoreListsAKeptRowOnce(t *testing.T) {
 	require.Empty(t, older.problems())
 }
 
+// ledgerFilesOfOthers lists March's files of all tenants but acme.
+func ledgerFilesOfOthers(t *testing.T, dir string) []string {
+	t.Helper()
+	all, err := filepath.Glob(filepath.Join(dir, "tenant=*", "month=2019-03", "ledger-*"))
+	require.NoError(t, err)
+	return slices.DeleteFunc(all, func(name string) bool { return strings.Contains(name, "tenant=acme/") })
+}
+
 func TestAnExportThatCannotBeRewrittenStopsNoErasure(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).fill(march, 12)
 	f.run(RunOptions{KeepOnline: true})
-	others, err := filepath.Glob(filepath.Join(f.dir, "tenant=*", "month=2019-03", "ledger-*"))
-	require.NoError(t, err)
-	others = slices.DeleteFunc(others, func(name string) bool { return strings.Contains(name, "tenant=acme/") })
+	others := ledgerFilesOfOthers(t, f.dir)
 	require.NoError(t, os.Remove(others[0]))
 
 	e, err := f.erase(true)
@@ -162,9 +168,7 @@ func TestAnErasureAdvisesNobodyToDeleteAFileThatItCannotRewrite(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).fill(march, 12)
 	f.run(RunOptions{KeepOnline: true})
-	others, err := filepath.Glob(filepath.Join(f.dir, "tenant=*", "month=2019-03", "ledger-*"))
-	require.NoError(t, err)
-	others = slices.DeleteFunc(others, func(name string) bool { return strings.Contains(name, "tenant=acme/") })
+	others := ledgerFilesOfOthers(t, f.dir)
 	require.NoError(t, os.WriteFile(others[0], []byte("damaged"), 0o600))
 
 	e, err := f.erase(true)

@@ -115,7 +115,7 @@ func newTenantErase(p *program) *cobra.Command {
 		case e.LegalHold:
 			defer p.note("The tenant is under a legal hold, so the erasure would be refused.")
 		case e.LiveKeys > 0:
-			defer p.note("The tenant has live keys, so the erasure needs --live. It covers the scopes %s.", strings.Join(e.Scopes, ", "))
+			defer p.note("With --live, it erases the live keys of the scopes %s, so their resends are NEW again.", strings.Join(e.Scopes, ", "))
 		case e.Rows+e.Sightings+e.HourlyCounts == 0 && e.ArchiveFiles == 0:
 			defer p.note("Nothing would be erased; check the tenant's name.")
 		}
