@@ -49,8 +49,7 @@ const (
 	maxKey   = 200
 )
 
-// Registration is one record to register. A look-up, which only asks whether the ledger knows a
-// record, takes the same type. The last group of fields is for look-ups alone.
+// Registration is one record to register.
 type Registration struct {
 	// Where the record comes from.
 
@@ -69,10 +68,10 @@ type Registration struct {
 	// FormerKeys are those that an imported document's file had before it could be read. One without
 	// its Key stands for any transport ID of its ledger scope.
 	FormerKeys []Key
-	Reason     string // reason code of an INVALID
-	Sender     string // of an INVALID without a key, if it is readable; encoded like a key's field
-	Document   Document
-	Facts      Facts // for the output's headers; they are not stored
+	Reason     string   // reason code of an INVALID
+	Sender     string   // of an INVALID without a key, if it is readable; encoded like a key's field
+	Document   Document // zero for a plain message
+	Facts      Facts    // for the output's headers; they are not stored
 
 	// Its payload.
 
@@ -90,24 +89,6 @@ type Registration struct {
 	Observe     bool    // mode: observe; it goes to clean whatever its verdict
 	OnDrift     OnDrift // on_drift; an API request is never passed
 	RecordClock bool    // window_clock: record; RecordTime then decides which window the record is in
-
-	// What a look-up asks. By default: has this payload come under one of Keys? After a change of
-	// key rules, for example, Keys are those that the record would have had before.
-
-	// AnyPayload asks only whether the last key is live. That key names a document, whose further
-	// versions belong to the same row.
-	AnyPayload bool
-	// AnyIssuer also finds that document with or without its issuer, and
-	// leaves out the rows of API calls with a key.
-	AnyIssuer bool
-	// OtherMode looks for an enforced channel's record among observed documents, or the reverse.
-	// The row must then have come over a channel that is now in the record's own mode.
-	OtherMode bool
-	// ByTransfer asks only whether a live file of the ledger scope has come under the
-	// record's transport ID, on its flow.
-	ByTransfer bool
-	// ByAnswer asks only whether the answer for its feed gives an empty file this reason code.
-	ByAnswer string
 }
 
 // Entry is the ledger row that a registration found or created.

@@ -1,7 +1,5 @@
 package ledger
 
-import "context"
-
 // OnDrift is a flow's treatment of a known key with a different payload.
 type OnDrift uint8
 
@@ -54,7 +52,7 @@ type Keyed struct {
 	// Facts say what the record is. Its look-ups in Previous may have none.
 	Facts Facts
 
-	// KeyGlobs are the key globs of changed rules that the record matches; see topics.EarlierRules.
+	// KeyGlobs are the key globs of changed rules that the record matches; see decode.EarlierRules.
 	KeyGlobs []string
 
 	// Previous has other keys, which the record takes if they are live: its sender's ID, the
@@ -62,16 +60,12 @@ type Keyed struct {
 	Previous *Keyed
 	// IfAnswered has the keys of an empty file's contents, should the answer for its feed deliver it.
 	IfAnswered *Keyed
-	// AnyPayload, AnyIssuer, OtherMode and Document are as in Registration.
-	AnyPayload, AnyIssuer, OtherMode bool
-	Document                         Document
+	// Document is as in Registration.
+	Document Document
+
+	// By and OtherMode say when a Previous is live, as in Lookup.
+	By        LookupKind
+	OtherMode bool
 	// Fallback lets a Previous count only if the record's own key has no row.
 	Fallback bool
-}
-
-// PayloadFinder looks up keys without registering them.
-type PayloadFinder interface {
-	// SamePayload returns the indexes of the registrations that have a live key with an
-	// equal payload.
-	SamePayload(ctx context.Context, regs []Registration) ([]int, error)
 }

@@ -55,6 +55,28 @@ const (
 // IsCorrection reports whether a verdict and its reason send a changed payload to clean.
 func IsCorrection(v Verdict, reason string) bool { return v == Drift && reason == ReasonCorrection }
 
+// Decide computes the verdict from a registration and the row that the ledger
+// returned. It is pure.
+func Decide(r *Registration, res *Result) (Verdict, string) {
+	if r.IsTombstone() {
+		return New, r.Reason
+	}
+	if r.IsHeldTombstone() || r.IsHeldEmptyFile() {
+		return Seen, r.Reason
+	}
+	if len(r.Keys) == 0 {
+		return Invalid, r.Reason
+	}
+	if res.Refused != "" {
+		return Invalid, res.Refused
+	}
+	v, reason := JudgeResult(r, res)
+	if v == New && r.IsUnkeyed() {
+		reason = Unkeyed
+	}
+	return v, reason
+}
+
 // JudgeResult returns the verdict for a registration's result.
 func JudgeResult(r *Registration, res *Result) (v Verdict, reason string) {
 	v, reason = Judge(r, &res.Entry)

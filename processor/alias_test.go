@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -70,40 +69,19 @@ func (b *bundle) fact(key string) (last ledger.CacheEntry) {
 	return last
 }
 
-// What a rule finds of aliases, a record can have: each once, no more than fit, and
-// those of the record before keep their place.
-func TestKeysOfABatch(t *testing.T) {
-	t.Parallel()
-	k := ledger.Key{Scope: "t:f", Key: "k", Window: time.Hour}
-	text := func(keys []ledger.Key) (all []string) {
-		for _, key := range keys {
-			require.Equal(t, ledger.Key{Scope: "t:f", Key: key.Key, Window: time.Hour}, key)
-			all = append(all, key.Key)
-		}
-		return all
-	}
-	one := appendKeys(nil, k, nil)
-	two := appendKeys(nil, k, []string{"k", "a", "a", "b", "c"})
-	three := appendKeys(nil, k, []string{"a"})
-	require.Equal(t, []string{"k"}, text(one))
-	require.Equal(t, []string{"k", "a", "b"}, text(two))
-	require.Equal(t, []string{"k", "a"}, text(three))
-	require.Equal(t, 1, cap(one))
-}
-
 // A repeat by an alias has that for its reason, where the hashes give none.
 func TestDecideTellsTheAlias(t *testing.T) {
 	t.Parallel()
 	r := &ledger.Registration{Keys: []ledger.Key{{}}, HashMode: ledger.HashRaw, Origin: ledger.Origin{Offset: 1}}
 	res := &ledger.Result{Matched: "a"}
-	v, reason := decide(r, res)
+	v, reason := ledger.Decide(r, res)
 	require.Equal(t, ledger.Seen, v)
 	require.Equal(t, ledger.ReasonAlias, reason)
 	res.Entry.HashMode, res.Entry.PayloadSHA256 = "edifact", [32]byte{1}
-	_, reason = decide(r, res)
+	_, reason = ledger.Decide(r, res)
 	require.Equal(t, ledger.ReasonNotComparable, reason)
 	res.Entry.Origin = r.Origin
-	v, reason = decide(r, res)
+	v, reason = ledger.Decide(r, res)
 	require.Equal(t, ledger.New, v)
 	require.Empty(t, reason)
 }

@@ -2,7 +2,6 @@ package processor
 
 import (
 	"iter"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -11,20 +10,13 @@ import (
 	"dedupledger/topics"
 )
 
-// item is one polled record. Its registration and result point into the batch.
+// item is one polled record. Its registration, decoding and result point into the batch.
 type item struct {
 	part *part
 	rec  *kgo.Record
 	reg  *ledger.Registration
 
-	observe   bool // the flow is in observe mode
-	noPayload bool // the flow omits the payload of duplicates
-
-	previous     *ledger.Keyed // see keyChooser
-	ifAnswered   *ledger.Keyed // likewise, of an empty file
-	keyGlobs     []string      // as in ledger.Keyed
-	rekeyed      bool          // it has got such keys
-	rulesChanged bool          // its flow has replaced rules
+	decoded *topics.Decoded
 
 	res     *ledger.Result
 	verdict ledger.Verdict
@@ -36,7 +28,7 @@ type item struct {
 // observed reports whether the record goes to clean only because its flow is in
 // observe mode.
 func (it *item) observed() bool {
-	return it.observe && observes(it.verdict, it.reason) && !it.correction()
+	return it.decoded.Observe && observes(it.verdict, it.reason) && !it.correction()
 }
 
 // correction reports whether the record goes to clean as a new payload of a known key.
@@ -49,6 +41,7 @@ func (it *item) end() ledger.Position { return it.reg.Origin.Next() }
 // callers must not retain any part of it.
 type batch struct {
 	items   []item
+	records []topics.Decoded      // parallel to items
 	regs    []ledger.Registration // parallel to items
 	results []ledger.Result       // parallel to items; set by register
 	keys    []ledger.Key          // parallel to items; backing store for keys without aliases
@@ -70,38 +63,29 @@ type batch struct {
 // later, because items point into them.
 func (b *batch) reset(n int) {
 	items, regs, results, keys := b.items, b.regs, b.results, b.keys
+	records := b.records
 	if cap(items) < n {
+		records = make([]topics.Decoded, 0, n)
 		items, regs = make([]item, 0, n), make([]ledger.Registration, 0, n)
 		results, keys = make([]ledger.Result, 0, n), make([]ledger.Key, 0, n)
 	}
 	// Release the previous batch's records, which may be large.
 	clear(items)
+	clear(records)
 	clear(regs)
 	clear(results)
 	clear(keys)
-	*b = batch{items: items[:0], regs: regs[:0], results: results[:0], keys: keys[:0], polled: time.Now()}
+	*b = batch{items: items[:0], records: records[:0], regs: regs[:0], results: results[:0], keys: keys[:0], polled: time.Now()}
 }
 
 // add appends a record with an empty registration.
 func (b *batch) add(p *part, rec *kgo.Record) *item {
 	n := len(b.items)
 	b.regs, b.results, b.keys = b.regs[:n+1], b.results[:n+1], b.keys[:n+1]
-	b.items = append(b.items, item{part: p, rec: rec, reg: &b.regs[n], res: &b.results[n]})
+	b.regs[n].Keys = b.keys[n : n : n+1]
+	b.records = append(b.records, topics.Decoded{Record: rec, Registration: &b.regs[n]})
+	b.items = append(b.items, item{part: p, rec: rec, decoded: &b.records[n], reg: &b.regs[n], res: &b.results[n]})
 	return &b.items[n]
-}
-
-// appendKeys appends a primary key and up to ledger.MaxAliases distinct aliases to an empty slice.
-func appendKeys(keys []ledger.Key, k ledger.Key, aliases []string) []ledger.Key {
-	keys = append(keys, k)
-	for _, alias := range aliases {
-		if len(keys) > ledger.MaxAliases {
-			break
-		}
-		if !slices.ContainsFunc(keys, func(known ledger.Key) bool { return known.Key == alias }) {
-			keys = append(keys, ledger.Key{Scope: k.Scope, Key: alias, Window: k.Window})
-		}
-	}
-	return slices.Clip(keys)
 }
 
 // ends returns the position after the last record of each partition.

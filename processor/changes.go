@@ -28,7 +28,7 @@ type changeStreams struct {
 }
 
 // completeChanges gives Debezium's records the keys that depend on earlier records. It follows
-// keyChooser, because a tombstone goes by the key that its delete has in the ledger.
+// chooseKeys, because a tombstone goes by the key that its delete has in the ledger.
 func (cs *changeStreams) completeChanges(ctx context.Context, b *batch) error {
 	if b.completed {
 		return nil

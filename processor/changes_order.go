@@ -22,16 +22,14 @@ func (cs *changeStreams) keepOrder(ctx context.Context, b *batch) error {
 	if err != nil {
 		return err
 	}
-	values := TopicEvaluator{decoder: newDecoders(cs.cfg)[0]}
-	values.decoder.patience = schemaWait
-	document := func(rec *kgo.Record) []byte {
-		values.route = cs.router.routes[rec.Topic]
-		value, failed := values.Value(ctx, rec)
-		err = errors.Join(err, failed)
-		return value
-	}
 	for i := 0; i < len(items) && err == nil; i++ {
-		items[i].part.order.Add(items[i].rec, items[i].reg, repeats[i], document)
+		it := items[i]
+		json := func(rec *kgo.Record) []byte {
+			value, failed := cs.cfg.Decoder.JSON(ctx, it.decoded.Route, rec, schemaWait)
+			err = errors.Join(err, failed)
+			return value
+		}
+		it.part.order.Add(it.rec, it.reg, repeats[i], json)
 	}
 	for p := range b.ends() {
 		p.order.Detach()
@@ -50,7 +48,7 @@ func (cs *changeStreams) inOrder(b *batch) (items []*item, regs []ledger.Registr
 
 // findRepeats marks the changes whose key a record with other bytes has, in the ledger or before them.
 func (cs *changeStreams) findRepeats(ctx context.Context, regs []ledger.Registration) ([]bool, error) {
-	known, err := cs.cfg.Ledger.Previous.SamePayload(ctx, regs)
+	known, err := cs.cfg.Ledger.Previous.SamePayload(ctx, ledger.LookupsOf(regs))
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +81,7 @@ func (cs *changeStreams) sameBytes(ctx context.Context, regs []ledger.Registrati
 	for i := range regs {
 		regs[i].HashMode = ledger.HashRaw
 	}
-	found, err := cs.cfg.Ledger.Previous.SamePayload(ctx, regs)
+	found, err := cs.cfg.Ledger.Previous.SamePayload(ctx, ledger.LookupsOf(regs))
 	slices.Sort(found)
 	return found, err
 }

@@ -20,7 +20,7 @@ type classifier struct {
 	losses   *lossDetector
 	streams  *changeStreams
 
-	decoders []decoder                   // owned by the goroutines that decode a batch, until awaitDecoding returns
+	decoders int                         // how many goroutines decode a batch
 	rejected map[ledger.Origin]rejection // records an output refused, until they are committed
 	narrow   narrowing
 	locked   lockedScopes
@@ -65,31 +65,9 @@ func (cl *classifier) judge(owned context.Context, b, ahead, committing *batch) 
 func (cl *classifier) decide(items []item) {
 	for i := range items {
 		it := &items[i]
-		it.verdict, it.reason = decide(it.reg, it.res)
+		it.verdict, it.reason = ledger.Decide(it.reg, it.res)
 	}
 	cl.applyRejections(items)
-}
-
-// decide computes the verdict from a registration and the row that the ledger
-// returned. It is pure.
-func decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string) {
-	if r.IsTombstone() {
-		return ledger.New, r.Reason
-	}
-	if r.IsHeldTombstone() || r.IsHeldEmptyFile() {
-		return ledger.Seen, r.Reason
-	}
-	if len(r.Keys) == 0 {
-		return ledger.Invalid, r.Reason
-	}
-	if res.Refused != "" {
-		return ledger.Invalid, res.Refused
-	}
-	v, reason := ledger.JudgeResult(r, res)
-	if v == ledger.New && r.IsUnkeyed() {
-		reason = ledger.Unkeyed
-	}
-	return v, reason
 }
 
 // observes reports whether observe mode redirects a record to clean. Only records
@@ -125,18 +103,22 @@ func (cl *classifier) outputs(b *batch) []*kgo.Record {
 
 func (cl *classifier) output(it *item) *kgo.Record {
 	f := topics.Decision{
-		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason, Feed: it.reg.Document.Feed,
+		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason,
 		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, DuplicateNumber: it.res.DuplicateNumber,
-		Omit: omits(it.verdict, it.res, it.noPayload, cl.cfg.PayloadCopies), Observed: it.observed(),
-		Facts: topics.FactsOf(it.reg), JudgedAt: it.judgedAt,
+		Omit: omits(it.verdict, it.res, it.decoded.NoPayload, cl.cfg.PayloadCopies), Observed: it.observed(),
+		Document: topics.DocumentOf(it.reg, it.reason), JudgedAt: it.judgedAt,
 	}
 	if it.reg.TenantFlow != ledger.UnreadableScope {
 		f.Scope = it.reg.TenantFlow
 	}
 	if len(it.reg.Keys) > 0 {
 		f.Key, f.Aliases, f.Matched = it.reg.Keys[0].Key, it.reg.Keys[1:], it.res.Matched
-		f.Envelope, f.Namespace = it.reg.Document.Envelope, cl.namespaceOf(it)
+		f.Namespace = namespaceOf(it)
 	}
+	if it.verdict == ledger.Invalid {
+		f.InputKey = cl.cfg.Decoder.InputKey(it.rec)
+	}
+
 	build := cl.router.build[it.part.topic]
 	if cl.rejected[it.reg.Origin].reference {
 		return build.Reference(it.rec, &f, time.Now())

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/keys/decode"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -28,7 +29,7 @@ func TestTenantOfTheRawTopic(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			s := newSession(&env{cfg: &Config{Keyer: headerKey{}, MaxRecord: 1000}})
+			s := newSession(&env{cfg: &Config{Decoder: byHeader(1000)}})
 			s.router.routes = map[string]*topics.Route{rawTopic: {Raw: rawTopic, Tenant: c.tenant}}
 			var r ledger.Registration
 			decodeOne(t, s, &item{reg: &r}, &kgo.Record{
@@ -51,9 +52,9 @@ func TestTenantOfTheRawTopic(t *testing.T) {
 func decodeOne(t *testing.T, s *session, it *item, rec *kgo.Record, o ledger.Origin) {
 	t.Helper()
 	it.rec, it.reg.Origin = rec, o
-	run := []item{*it}
-	require.NoError(t, s.classifier.decodeRun(t.Context(), &newDecoders(s.cfg)[0], run, make([]ledger.Key, 1)))
-	*it = run[0]
+	b := &batch{items: []item{*it}, records: []topics.Decoded{{Record: rec, Registration: it.reg}}}
+	require.Empty(t, s.classifier.decodeRange(t.Context(), b, 0, 1))
+	it.decoded = &b.records[0]
 }
 
 // TestAgainIsTheFiltersJudgement: whoever asks why is told what the session itself
@@ -68,9 +69,9 @@ func TestAgainIsTheFiltersJudgement(t *testing.T) {
 	raw := "raw-ingest.acme"
 	route, err := router.Route(raw)
 	require.NoError(t, err)
-	s := newSession(&env{cfg: &Config{Keyer: headerKey{}, MaxRecord: 1000}})
+	s := newSession(&env{cfg: &Config{Decoder: byHeader(1000)}})
 	s.router.routes = map[string]*topics.Route{raw: route}
-	again := Evaluator{Router: router, Keyer: headerKey{}, MaxRecord: 1000}
+	again := decode.Evaluator{Router: router, Keyer: headerKey{}, MaxRecord: 1000}
 	key := []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte("1")}}
 	for name, rec := range map[string]*kgo.Record{
 		"a key":         {Key: []byte("acme:as2"), Headers: key, Value: []byte("x")},
@@ -88,7 +89,7 @@ func TestAgainIsTheFiltersJudgement(t *testing.T) {
 		require.Equal(t, want, got, name)
 		for _, entry := range []ledger.Entry{{Origin: o}, {PayloadSHA256: want.PayloadSHA256, HashMode: ledger.HashRaw}, {HashMode: ledger.HashRaw}} {
 			res := ledger.Result{Entry: entry}
-			v, reason := decide(&want, &res)
+			v, reason := ledger.Decide(&want, &res)
 			v2, reason2 := again.Decide(&got, &res)
 			require.Equal(t, []any{v, reason}, []any{v2, reason2}, name)
 		}

@@ -1,13 +1,9 @@
 package processor
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"time"
-	"unicode/utf8"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -42,8 +38,7 @@ func (cl *classifier) register(ctx context.Context, b *batch) error {
 
 // findKeys gives earlier records of a partition the keys that their own batch did.
 func (cl *classifier) findKeys(ctx context.Context, p *part, b *batch) error {
-	// The session's own decoders may be busy with the next batch.
-	if e := cl.decodeRange(ctx, &newDecoders(cl.cfg)[0], b, 0, len(b.items))[p]; e != nil {
+	if e := cl.decodeRange(ctx, b, 0, len(b.items))[p]; e != nil {
 		cl.awaitSchema(p, e)
 		return errAwaitsSchema
 	}
@@ -55,7 +50,10 @@ func (cl *classifier) findKeys(ctx context.Context, p *part, b *batch) error {
 
 // chooseKeys decides between the current and the previous keys of decoded records.
 func (cl *classifier) chooseKeys(ctx context.Context, b *batch) error {
-	return keyChooser{&newDecoders(cl.cfg)[0], cl.router.routes, cl.cfg.Ledger.Previous, cl.losses.verifyKeys, cl.placers}.choose(ctx, b.items)
+	if cl.cfg.Ledger.Previous == nil {
+		return cl.cfg.Decoder.ChooseKeys(ctx, nil, b.records)
+	}
+	return cl.cfg.Decoder.ChooseKeys(ctx, verifiedFinder{cl.losses, b}, b.records)
 }
 
 // registerChunk registers a chunk. If PostgreSQL rejects its data, it bisects the
@@ -105,20 +103,6 @@ func (cl *classifier) registerChunk(ctx context.Context, b *batch, from, to int)
 		}
 	}
 	return cl.losses.checkAnswerServer(a)
-}
-
-// maxAttempt is the longest "client/attempt" that an API registration can have.
-const maxAttempt = 200 + 1 + 200
-
-// attemptOf returns the dedup-attempt header ("client/attempt"), which names the
-// API registration that the record takes over. It returns "" if the header is
-// absent or malformed.
-func attemptOf(in topics.Input, headers []kgo.RecordHeader) string {
-	value, ok := in.Header(headers, topics.HeaderAttempt)
-	if !ok || len(value) > maxAttempt || bytes.IndexByte(value, '/') < 1 || bytes.IndexByte(value, 0) >= 0 || !utf8.Valid(value) {
-		return ""
-	}
-	return string(value)
 }
 
 // beforeTakeover returns how many registrations fit in one statement. It cuts

@@ -3,7 +3,6 @@ package processor
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -37,18 +36,6 @@ func TestBeforeTakeover(t *testing.T) {
 	}
 }
 
-func TestAttemptOf(t *testing.T) {
-	t.Parallel()
-	for value, want := range map[string]string{
-		"gw/sqs:1": "gw/sqs:1", "gw/a/b": "gw/a/b", "": "", "gw": "", "/x": "", "gw/\x00": "", "gw/\xff": "",
-		"gw/" + strings.Repeat("x", maxAttempt): "",
-	} {
-		got := attemptOf(topics.Input{}, []kgo.RecordHeader{{Key: topics.HeaderAttempt, Value: []byte(value)}})
-		require.Equal(t, want, got, "%.20q", value)
-	}
-	require.Empty(t, attemptOf(topics.Input{}, nil))
-}
-
 // failsFirst is a Registrar that fails its first chunk, and counts them all.
 type failsFirst struct {
 	Registrar
@@ -69,10 +56,11 @@ func TestNoChunkFollowsAFailedOne(t *testing.T) {
 	t.Parallel()
 	b, p, registrar := &batch{}, &part{}, &failsFirst{}
 	b.reset(4)
+	route := &topics.Route{}
 	for range 4 {
-		b.add(p, &kgo.Record{})
+		b.add(p, &kgo.Record{}).decoded.Route = route
 	}
-	s := newSession(&env{state: &sessionState{}, cfg: &Config{ChunkRecords: 2, Ledger: Ledger{Registrar: registrar}}})
+	s := newSession(&env{state: &sessionState{}, cfg: &Config{ChunkRecords: 2, Decoder: byHeader(0), Ledger: Ledger{Registrar: registrar}}})
 	err := s.classifier.register(t.Context(), b)
 	require.Equal(t, 1, registrar.chunks, "a partition's later records were registered without the earlier ones")
 	require.ErrorIs(t, err, errFirstChunk)

@@ -57,7 +57,7 @@ func TestDecide(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			v, reason := decide(&c.reg, &c.res)
+			v, reason := ledger.Decide(&c.reg, &c.res)
 			require.Equal(t, c.want, v)
 			require.Equal(t, c.reason, reason)
 		})

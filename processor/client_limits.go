@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/topics"
+
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -66,7 +68,7 @@ func (l topicLimits) check(r *kgo.Record, now time.Time, codec kgo.Compressor) e
 	case l.afterMs > 0 && ahead-skew > l.afterMs,
 		l.beforeMs > 0 && -ahead-skew > l.beforeMs && r.Timestamp.UnixMilli() >= 0: // -1 means no timestamp
 		return fmt.Errorf("%s limits record timestamps: %w", r.Topic, kerr.InvalidTimestamp)
-	case l.bytes > 0 && recordSize(r) > l.bytes && minWireSize(r, codec) > l.bytes:
+	case l.bytes > 0 && topics.RecordSize(r) > l.bytes && minWireSize(r, codec) > l.bytes:
 		return fmt.Errorf("max.message.bytes of %s is %d: %w", r.Topic, l.bytes, kerr.MessageTooLarge)
 	}
 	return nil
@@ -75,9 +77,9 @@ func (l topicLimits) check(r *kgo.Record, now time.Time, codec kgo.Compressor) e
 // minWireSize estimates a record's compressed size from below.
 func minWireSize(r *kgo.Record, codec kgo.Compressor) int64 {
 	if codec == nil {
-		return recordSize(r)
+		return topics.RecordSize(r)
 	}
-	plain := append(append(make([]byte, 0, recordSize(r)), r.Key...), r.Value...)
+	plain := append(append(make([]byte, 0, topics.RecordSize(r)), r.Key...), r.Value...)
 	for _, h := range r.Headers {
 		plain = append(append(plain, h.Key...), h.Value...)
 	}
@@ -110,7 +112,7 @@ func (c *client) fitting(outs []*kgo.Record) int {
 	sizes := map[topicPartition]int64{}
 	for i, r := range outs {
 		w := topicPartition{r.Topic, r.Partition}
-		size := recordSize(r) + recordOverhead + headerOverhead*int64(len(r.Headers))
+		size := topics.RecordSize(r) + recordOverhead + headerOverhead*int64(len(r.Headers))
 		if limit := c.limits[r.Topic].bytes; limit > 0 && sizes[w] > 0 && sizes[w]+size > limit {
 			return i
 		}

@@ -9,6 +9,7 @@ import (
 
 	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // fetched is the result of one poll.
@@ -37,7 +38,7 @@ type fetchedRun struct {
 
 func recordsSize(records []*kgo.Record) (bytes int64) {
 	for _, r := range records {
-		bytes += recordSize(r)
+		bytes += topics.RecordSize(r)
 	}
 	return bytes
 }

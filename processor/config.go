@@ -2,7 +2,6 @@ package processor
 
 import (
 	"context"
-	"encoding/hex"
 	"log/slog"
 	"time"
 
@@ -106,27 +105,6 @@ type Cache interface {
 	Confirm(entries []ledger.CacheEntry, now ledger.Clock)
 }
 
-// SenderReader names the sender of a record without a key, in at most 200 ASCII characters, or returns "".
-type SenderReader func(value []byte, header func(name string, back int) ([]byte, bool)) string
-
-func (read SenderReader) of(input topics.Input, rec *kgo.Record) string {
-	if read == nil {
-		return ""
-	}
-	return read(rec.Value, func(name string, back int) ([]byte, bool) { return input.Lookup(rec, name, back) })
-}
-
-// fileOf returns ledger.Document.File.
-func fileOf(rec *kgo.Record) string {
-	var head [8]byte
-	if sum, _ := topics.Last(rec.Headers, "split-sha256"); len(sum) == 64 {
-		if _, err := hex.Decode(head[:], sum[:16]); err == nil {
-			return string(sum[:16])
-		}
-	}
-	return ""
-}
-
 // Ledger holds the ledger operations that the processor uses.
 type Ledger struct {
 	ID         uuid.UUID
@@ -174,10 +152,7 @@ type Config struct {
 	Router   *topics.Router
 	Input    topics.Input
 	Ledger   Ledger
-	Keyer    topics.Keyer
-	Sender   SenderReader    // may be nil
-	Numbers  SenderReader    // optional; gives the document numbers of such a record instead, as fields of a key
-	Values   ValueDecoder    // nil without a Schema Registry
+	Decoder  Decoder
 	Slots    Slots           // assigns the process number; nil uses Slot
 	Leaving  <-chan struct{} // close it to leave the group at shutdown; may be nil
 	Log      *slog.Logger
@@ -188,6 +163,9 @@ type Config struct {
 	// of "kafka" or "postgres". The processor then omits its own warning, which it
 	// otherwise logs once a minute. It must not block.
 	OutageLogged func(service string) bool
+
+	// FormatCodes are the reason codes of the Decoder's readers. Their metrics start at 0.
+	FormatCodes []string
 
 	// Fix, if set, says what to do when nearly all records of a topic have a reason code.
 	Fix func(code string) string

@@ -1,11 +1,12 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
-	"sync"
+	"strings"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -16,119 +17,27 @@ import (
 
 // Destinations reads and writes dedup_destination.
 type Destinations interface {
-	// Destinations returns a ledger scope for each flow of the query.
-	Destinations(ctx context.Context, q *ledger.DestinationQuery) ([]string, error)
+	topics.Destinations
+
 	// RecoverDestinations stores the ledger scopes that a raw topic's outputs name, one for each flow.
 	RecoverDestinations(ctx context.Context, found []ledger.Destination) error
 	// NoteRoutes stores the clean topics that the configuration gives the raw topics.
 	NoteRoutes(ctx context.Context, cleanOf func(topic string) string) error
 }
 
-// maxDestinationsKept bounds a topic's cache, because producers choose the scopes.
-const maxDestinationsKept = 50_000
-
-// placer moves the keys of one raw topic's records. A nil placer moves none. It is safe for concurrent use.
+// placer is a raw topic's Placer, with the fencing tokens of the partitions that it has served.
 type placer struct {
-	ledger Destinations
-	router *topics.Router
-	route  *topics.Route
-	listed bool
-	store  bool
-	server string // as in ledger.DestinationQuery
-
-	tokens map[int32]ledger.FencingToken // of the partitions that it has served; see placerOf
-
-	mu     sync.Mutex
-	scopes map[string]string // by tenant:flow
-}
-
-// place moves the keys that keyer has made for items.
-func (p *placer) place(ctx context.Context, keyer topics.Keyer, items []item) error {
-	if p == nil {
-		return nil
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.scopes == nil || len(p.scopes) > maxDestinationsKept {
-		p.scopes = map[string]string{}
-	}
-
-	unknown := p.placeKnown(keyer, items)
-	if len(unknown) == 0 {
-		return nil
-	}
-
-	q := p.router.DestinationQuery(p.route, slices.Collect(maps.Keys(unknown)), p.listed)
-	q.Store = p.store
-	q.Server = p.server
-	scopes, err := p.ledger.Destinations(ctx, q)
-	if err != nil {
-		return err
-	}
-	for i, tenantFlow := range q.TenantFlows {
-		p.scopes[tenantFlow] = scopes[i]
-	}
-	p.placeKnown(keyer, items)
-	return nil
-}
-
-// placeKnown returns the flows whose destination it lacks.
-func (p *placer) placeKnown(keyer topics.Keyer, items []item) (unknown map[string]bool) {
-	for i := range items {
-		it := &items[i]
-		if len(it.reg.Keys) == 0 && it.ifAnswered == nil {
-			continue
-		}
-
-		switch scope, known := p.scopes[it.reg.TenantFlow]; {
-		case !known && unknown == nil:
-			unknown = map[string]bool{it.reg.TenantFlow: true}
-		case !known:
-			unknown[it.reg.TenantFlow] = true
-		case scope != it.reg.TenantFlow:
-			it.moveKeys(keyer, scope)
-		}
-	}
-	return unknown
-}
-
-// placeEarlier moves the keys that replaced rules have made, which may have given the record another flow.
-func (p *placer) placeEarlier(ctx context.Context, keyer topics.Keyer, r *ledger.Registration, keyed *ledger.Keyed) error {
-	if p == nil || r.Reason != "" {
-		return nil
-	}
-	own := ledger.Registration{TenantFlow: r.TenantFlow, Keys: []ledger.Key{keyed.Key}}
-	err := p.place(ctx, keyer, []item{{reg: &own, previous: keyed.Previous}})
-	keyed.Key = own.Keys[0]
-	return err
-}
-
-// moveKeys leaves a key in a namespace where it is, because its user has asked to share it.
-func (it *item) moveKeys(keyer topics.Keyer, scope string) {
-	moves := func(k *ledger.Key) bool { return k.Scope == it.reg.TenantFlow && !keyer.HasNamespace(k.Scope, k.Key) }
-
-	if keys := it.reg.Keys; len(keys) > 0 && moves(&keys[0]) {
-		for i := range keys {
-			keys[i].Scope = scope
-		}
-	}
-	for _, lookup := range []*ledger.Keyed{it.previous, it.ifAnswered} {
-		for ; lookup != nil; lookup = lookup.Previous {
-			if moves(&lookup.Key) {
-				lookup.Key.Scope = scope
-			}
-		}
-	}
+	topics.Placer
+	tokens map[int32]ledger.FencingToken
 }
 
 // place must follow checkStale, so that no stale partition can still bring back a flow's first destination.
 func (cl *classifier) place(ctx context.Context, b *batch) error {
-	d := decoder{keyer: cl.cfg.Keyer}
-	for _, run := range runs(b.items) {
+	for first, run := range runs(b.items) {
 		route := cl.router.routes[run[0].part.topic]
-		d.selectTopic(route.Raw, route.Fixed())
+		rules := cl.cfg.Decoder.ScopeRules(route)
 
-		err := cl.placerOf(run[0].part, route, d.keyer.Listed()).place(ctx, d.keyer, run)
+		err := cl.placerOf(run[0].part, route, rules.Listed()).Place(ctx, rules, b.records[first:first+len(run)])
 		if errors.Is(err, ledger.ErrFenced) {
 			cl.losses.forgetStale()
 			return errAwaitsRecovery
@@ -144,8 +53,8 @@ func (cl *classifier) place(ctx context.Context, b *batch) error {
 func (cl *classifier) placerOf(p *part, route *topics.Route, listed bool) *placer {
 	server := cl.losses.stale.server
 	known := cl.placers[p.topic]
-	if known == nil || known.server != server {
-		known = &placer{ledger: cl.cfg.Ledger.Positions, store: true, server: server, tokens: map[int32]ledger.FencingToken{}}
+	if known == nil || known.Server != server {
+		known = &placer{Ledger: cl.cfg.Ledger.Positions, Store: true, Server: server, tokens: map[int32]ledger.FencingToken{}}
 		if cl.placers == nil {
 			cl.placers = map[string]*placer{}
 		}
@@ -154,32 +63,12 @@ func (cl *classifier) placerOf(p *part, route *topics.Route, listed bool) *place
 
 	if known.tokens[p.partition] != p.token {
 		known.tokens[p.partition] = p.token
-		known.scopes = nil
+		known.Forget()
 	}
-	known.router = cl.cfg.Router
-	known.route = route
-	known.listed = listed
+	known.Router = cl.cfg.Router
+	known.Route = route
+	known.Listed = listed
 	return known
-}
-
-// placerFor returns nil without a ledger. The placer stores nothing, so it must serve only one command or request.
-func (a *Evaluator) placerFor(route *topics.Route, keyer topics.Keyer) *placer {
-	if a.Destinations == nil || route.Clean == "" {
-		return nil
-	}
-	return &placer{ledger: a.Destinations, router: a.Router, route: route, listed: keyer.Listed()}
-}
-
-// decodeAndPlace leaves a record without keys if their ledger scope is unknown.
-func (t *TopicEvaluator) decodeAndPlace(ctx context.Context, it *item) error {
-	if err := t.decoder.decodeItem(ctx, it, t.route, nil); err != nil {
-		return err
-	}
-	err := t.placer.place(ctx, t.decoder.keyer, []item{*it}) // the copy shares its registration and look-ups
-	if err != nil {
-		it.reg.Keys = nil
-	}
-	return err
 }
 
 // recoverDestinations precedes the rows, as in the filter. Only a NEW output proves its topic's scope,
@@ -201,4 +90,16 @@ func (w *recovery) recoverDestinations(ctx context.Context, outputs []ledger.Rec
 		return nil
 	}
 	return w.cfg.Ledger.Positions.RecoverDestinations(ctx, slices.Collect(maps.Values(latest)))
+}
+
+// namespaceOf returns the value of topics.HeaderNamespace. A row in the flow's own scope needs
+// none, unless the rules have changed, which can mislead a recovery.
+func namespaceOf(it *item) string {
+	scope := cmp.Or(it.res.Entry.Scope, it.reg.Keys[0].Scope) // a neighbor's row can be in another
+	inOwnScope := scope == it.reg.TenantFlow && it.reg.Keys[0].Scope == it.reg.TenantFlow
+	if inOwnScope && !it.decoded.Rekeyed && !it.decoded.RulesChanged {
+		return ""
+	}
+	_, namespace, _ := strings.Cut(scope, ":")
+	return namespace
 }

@@ -44,7 +44,7 @@ func (p *Processor) recoverFormer(ctx context.Context, adm *kadm.Client, former 
 	defer r.close()
 	for {
 		t, more, err := r.next(ctx)
-		if err = errors.Join(err, f.hashes.err); err != nil {
+		if err = errors.Join(err, f.undecoded); err != nil {
 			return f.count, err
 		}
 		if more {
@@ -111,10 +111,9 @@ func newFormerRecovery(proc *Processor, former *resume.FormerPartition, row *led
 		l:       recoveryRange{verify: true, outs: row.Outputs},
 		latest:  former.Epoch, clean: former.Clean, seq: row.Seq, decided: row.Decided, last: row.Committed,
 	}
-	w.hashes.decoder = decoder{input: cfg.Input, keyer: cfg.Keyer, values: valuesOf(cfg.Values, key.Topic, false)}
-	w.hashes.ledger = cfg.Ledger.Previous
+	w.route = &topics.Route{Raw: key.Topic}
 	if route, err := cfg.Router.Route(key.Topic); err == nil {
-		w.hashes.fixed = route.Fixed()
+		w.route = route
 	}
 	for topic, starts := range former.From {
 		for n := range starts {

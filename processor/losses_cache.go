@@ -85,6 +85,29 @@ func (ld *lossDetector) verifyKeys(ctx context.Context, b *batch) error {
 	return err
 }
 
+// verifiedFinder looks up keys for the records of a batch. It fails if the cache has one of those keys,
+// and PostgreSQL has lost its row.
+type verifiedFinder struct {
+	*lossDetector
+	batch *batch
+}
+
+func (f verifiedFinder) SamePayload(ctx context.Context, lookups []ledger.Lookup) ([]int, error) {
+	parts := map[ledger.Partition]*part{}
+	for _, run := range runs(f.batch.items) {
+		parts[partitionOfOrigin(run[0].reg.Origin)] = run[0].part
+	}
+
+	asked := make([]item, len(lookups))
+	for i := range lookups {
+		asked[i] = item{part: parts[partitionOfOrigin(lookups[i].Origin)], reg: &lookups[i].Registration}
+	}
+	if err := f.verifyKeys(ctx, &batch{items: asked}); err != nil {
+		return nil, err
+	}
+	return f.cfg.Ledger.Previous.SamePayload(ctx, lookups)
+}
+
 // verifyOrigins checks that PostgreSQL has decided the origins of the hits. If not, it
 // makes the items' partitions wait and returns errAwaitsRecovery. lost lists the
 // items whose wait has timed out.

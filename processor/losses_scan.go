@@ -156,7 +156,6 @@ func (ld *lossDetector) hasDelivered(ctx context.Context, sp *stalePartition) (b
 	w := &recovery{
 		cluster: ld.cluster, p: part{topicPartition: sp.topicPartition, id: sp.id}, l: recoveryRange{probe: true, verify: true},
 		partitions: []topicPartition{{sp.route.Clean, -1}}, // so each real partition counts as elsewhere
-		hashes:     rehasher{decoder: decoder{input: ld.cfg.Input, keyer: ld.cfg.Keyer}},
 	}
 	if err := w.askEpochs(ctx); err != nil {
 		return false, err
@@ -189,15 +188,16 @@ func (ld *lossDetector) readScopes(ctx context.Context, sp *stalePartition, from
 		return nil, err
 	}
 	defer r.Close()
-	fed, count, d := map[string]scopesFound{}, 0, decoder{input: ld.cfg.Input}
+	fed := map[string]scopesFound{}
+	count := 0
 	for !r.Done() {
 		records, err := r.Poll(ctx)
 		if err != nil {
 			return nil, err
 		}
 		for _, rec := range records {
-			scope, err := d.scope(rec, &sp.route)
-			if err != nil || fed[scope.Tenant][scope.Scope] { // a record without a scope has no key
+			scope, err := topics.ParseScope(string(ld.cfg.Input.Scope(rec)))
+			if err != nil || fed[scope.Tenant][scope] { // a record without a scope has no key
 				continue
 			}
 			if count++; count > maxScannedScopes {
@@ -206,7 +206,7 @@ func (ld *lossDetector) readScopes(ctx context.Context, sp *stalePartition, from
 			if fed[scope.Tenant] == nil {
 				fed[scope.Tenant] = scopesFound{}
 			}
-			fed[scope.Tenant][scope.Scope] = true
+			fed[scope.Tenant][scope] = true
 		}
 	}
 	return fed, nil

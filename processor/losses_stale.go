@@ -61,15 +61,15 @@ type stalePartition struct {
 func peersOf(tenant string) string { return tenant + ":*" }
 
 // mayFeed reports whether the partition may have lost a record in the ledger scope of k.
-func (sp *stalePartition) mayFeed(keyer topics.Keyer, k ledger.Key) bool {
+func (sp *stalePartition) mayFeed(rules Rules, k ledger.Key) bool {
 	shares := func(scope topics.Scope) bool {
 		if scope.String() == k.Scope {
 			return true
 		}
 		if k.Scope == peersOf(scope.Tenant) {
-			return !keyer.ForTopic(sp.topic).Listed() // a listed topic has no documents
+			return !rules.ScopeRules(&sp.route).Listed() // a listed topic has no documents
 		}
-		return k.Key != "" && keyer.LedgerScope(scope, k.Key) == k.Scope
+		return k.Key != "" && rules.ScopeRules(&topics.Route{}).LedgerScope(scope, k.Key) == k.Scope
 	}
 	tenant, _, _ := strings.Cut(k.Scope, ":")
 	switch {
@@ -93,7 +93,7 @@ func (sp *stalePartition) mayFeed(keyer topics.Keyer, k ledger.Key) bool {
 // feeders returns the stale partitions that may feed the ledger scope of k.
 func (ld *lossDetector) feeders(k ledger.Key) (found []*stalePartition) {
 	for _, sp := range ld.stale.parts {
-		if sp.mayFeed(ld.cfg.Keyer, k) {
+		if sp.mayFeed(ld.cfg.Decoder, k) {
 			found = append(found, sp)
 		}
 	}

@@ -108,6 +108,6 @@ func TestWhichScopesAStalePartitionMayFeed(t *testing.T) {
 		"a scan found this scope":  {stalePartition{fed: map[string]scopesFound{"acme": {as2: true}}}, true},
 		"a scan found another":     {stalePartition{fed: map[string]scopesFound{"acme": {sftp: true}}}, false},
 	} {
-		require.Equal(t, c.feeds, c.stale.mayFeed(headerKey{}, ledger.Key{Scope: "acme:as2", Key: "k"}), name)
+		require.Equal(t, c.feeds, c.stale.mayFeed(byHeader(0), ledger.Key{Scope: "acme:as2", Key: "k"}), name)
 	}
 }

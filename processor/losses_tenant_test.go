@@ -14,6 +14,6 @@ func TestAllTenantsOfAStaleTopicsFlowWait(t *testing.T) {
 	sp := stalePartition{route: topics.Route{TenantFrom: "/tenant", Flow: "pay"}}
 	sp.fed = map[string]scopesFound{"beta": {}} // a scan would find no tenant of such a topic
 
-	require.True(t, sp.mayFeed(headerKey{}, ledger.Key{Scope: "acme:pay"}))
-	require.False(t, sp.mayFeed(headerKey{}, ledger.Key{Scope: "acme:as2"}))
+	require.True(t, sp.mayFeed(byHeader(0), ledger.Key{Scope: "acme:pay"}))
+	require.False(t, sp.mayFeed(byHeader(0), ledger.Key{Scope: "acme:as2"}))
 }

@@ -68,7 +68,7 @@ func (m *memLedger) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 	for i := range c.Registrations {
 		r := &c.Registrations[i]
 		out.Results[i] = m.register(r, out.Now)
-		v, _ := decide(r, &out.Results[i])
+		v, _ := ledger.Decide(r, &out.Results[i])
 		if !r.Origin.At().Less(oldD[ledger.Partition{Topic: r.Origin.Topic, Partition: r.Origin.Partition}]) {
 			m.counts[v]++
 		}

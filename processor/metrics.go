@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -8,7 +9,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -77,12 +77,12 @@ func newMetrics(p *Processor) *metrics {
 	if m.messages == nil {
 		m.messages = NewCounters(p.cfg.Registry, 0)
 	}
-	m.initSeries()
+	m.initSeries(p.cfg.FormatCodes)
 	return m
 }
 
 // initSeries creates the series of all known label values.
-func (m *metrics) initSeries() {
+func (m *metrics) initSeries(formatCodes []string) {
 	for _, v := range []ledger.Verdict{ledger.Seen, ledger.Drift, ledger.Invalid} {
 		m.observed.WithLabelValues(v.String())
 	}
@@ -92,7 +92,7 @@ func (m *metrics) initSeries() {
 	for _, s := range []string{"poll", "decode", "register", "produce", "commit", "confirm"} {
 		m.stages.WithLabelValues(s)
 	}
-	for _, c := range invalidCodes() {
+	for _, c := range invalidCodes(formatCodes) {
 		m.invalid.WithLabelValues(c)
 	}
 	for _, r := range []string{"end", "group"} {
@@ -101,16 +101,13 @@ func (m *metrics) initSeries() {
 }
 
 // invalidCodes lists every reason code of INVALID records.
-func invalidCodes() []string {
+func invalidCodes(formatCodes []string) []string {
 	codes := []string{
 		topics.CodeScopeMalformed, topics.CodeTenantMissing, topics.CodeTenantMismatch, topics.CodeFedByAPI, topics.CodeFlowUnknown,
 		topics.CodeRecordTooLarge, topics.CodeOutputRejected, topics.CodeLedgerRejected, topics.CodeFileTooLarge, topics.CodeFileUnreadable,
 		topics.CodeForwardedID,
 	}
-	for _, c := range msgkey.Codes() {
-		codes = append(codes, string(c))
-	}
-	return append(append(codes, topics.ValueCodes()...), topics.SplitCodes()...)
+	return slices.Concat(codes, formatCodes, topics.ValueCodes(), topics.SplitCodes())
 }
 
 // rawTopic creates a topic's series at 0 when its first partition is assigned.

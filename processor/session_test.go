@@ -20,6 +20,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -75,10 +76,10 @@ func (k headerKey) KeyAt(_ time.Time, s topics.Scope, value []byte, header func(
 	return k.Key(s, value, header)
 }
 
-func (k headerKey) ForTopic(string) topics.Keyer               { return k }
+func (k headerKey) ForTopic(string) decode.Keyer               { return k }
 func (headerKey) Listed() bool                                 { return false }
-func (headerKey) EarlierRules() []topics.EarlierRules          { return nil }
-func (headerKey) EarlierRulesOf(string) []*topics.EarlierRules { return nil }
+func (headerKey) EarlierRules() []decode.EarlierRules          { return nil }
+func (headerKey) EarlierRulesOf(string) []*decode.EarlierRules { return nil }
 
 func setup(t *testing.T) *bundle { return setupWith(t, nil) }
 
@@ -109,7 +110,7 @@ func (b *bundle) config() Config {
 		Rebalance: 5 * time.Second, Transaction: 10 * time.Second, Session: 6 * time.Second,
 		FetchMax: 16 << 20, Compression: "lz4", MaxRecord: 1 << 20, BatchRecords: 200, ChunkRecords: 50, Parallel: 4,
 		BatchWait: 5 * time.Millisecond, StallExit: time.Minute, ShutdownGrace: 10 * time.Second,
-		Router: b.router, Keyer: headerKey{}, blockedRetry: 200 * time.Millisecond,
+		Router: b.router, Decoder: byHeader(1 << 20), blockedRetry: 200 * time.Millisecond,
 		Ledger:   Ledger{ID: b.id, Registrar: b.ledger, Positions: b.ledger, Cache: b.ledger},
 		Log:      slog.New(slog.NewTextHandler(b.t.Output(), &slog.HandlerOptions{Level: level})),
 		Registry: prometheus.NewRegistry(),

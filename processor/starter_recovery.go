@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // startRecovery starts a recovery. The result arrives on s.recovered.
@@ -19,7 +20,7 @@ func (s *starter) startRecovery(p *part, l recoveryRange) {
 	w := &recovery{
 		cluster: s.cluster, p: *p, l: l, partitions: s.recoveryPartitions(p, l.outs), counts: s.router.counts(p), seq: p.Seq(), decided: p.Decided(), last: l.from,
 		taken: l.outs[p.topic][ledger.OutputsTaken] > 0, clean: s.router.routes[p.topic].Clean, ids: map[string]ledger.TopicID{},
-		hashes: s.newRehasher(p.topic), replaced: replaced,
+		route: s.router.routes[p.topic], replaced: replaced,
 	}
 	w.keepReplaced(l.outs)
 	for _, out := range w.partitions {
@@ -44,10 +45,6 @@ func (s *starter) replacedOutputs(p *part, l *recoveryRange) []string {
 		id, _ := s.router.layout.ID(topic)
 		return !l.outs.Replaced(topic, id)
 	})
-}
-
-func (s *starter) newRehasher(topic string) rehasher {
-	return rehasher{decoder: decoder{input: s.cfg.Input, keyer: s.cfg.Keyer, values: valuesOf(s.cfg.Values, topic, false)}, ledger: s.cfg.Ledger.Previous, fixed: s.router.routes[topic].Fixed()}
 }
 
 // recoveryPartitions returns the output partitions to read: those in use now,
@@ -104,7 +101,7 @@ func (s *starter) endRecovery(ctx context.Context, e recoveryResult) {
 	}
 	p.stopRecovery = nil
 	s.at("lesson brought")
-	switch schema, awaitsSchema := errors.AsType[*schemaError](e.err); {
+	switch schema, awaitsSchema := errors.AsType[*topics.SchemaError](e.err); {
 	case awaitsSchema:
 		s.classifier.awaitSchema(p, schema)
 	case e.probed != nil && e.err == nil:

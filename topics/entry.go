@@ -3,16 +3,13 @@ package topics
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/internal/core/msgkey"
 )
 
 // TenantSource says where the records of a raw topic have their tenant: header:NAME, a JSON pointer,
@@ -42,10 +39,16 @@ func ParseTenantSource(text string) (TenantSource, error) {
 	case strings.HasPrefix(string(word), tenantHeader):
 		return parseTenantHeader(strings.TrimSpace(text[len(tenantHeader):]))
 	case len(text) > 1 && text[0] == '/':
-		_, err := msgkey.ParsePointer(text)
-		return TenantSource(text), err
+		return TenantSource(text), checkPointer(text)
 	}
 	return "", errors.New("say where the records have their tenant: " + TenantForms)
+}
+
+func checkPointer(text string) error {
+	if !jsontext.Pointer(text).IsValid() {
+		return errors.New("write ~ as ~0 and / as ~1 in a name")
+	}
+	return nil
 }
 
 func parseTenantHeader(name string) (TenantSource, error) {
@@ -163,7 +166,7 @@ func (r *Router) isDefaultClean(clean string) bool {
 }
 
 // applyEntry completes a route whose names come from the templates.
-func (r *Router) applyEntry(t *Route) (err error) {
+func (r *Router) applyEntry(t *Route) error {
 	e, listed := r.entries[t.Raw]
 	if !listed {
 		return nil
@@ -182,28 +185,15 @@ func (r *Router) applyEntry(t *Route) (err error) {
 	t.TenantFrom = e.Tenant
 	t.Flow = e.Flow
 	if e.Tenant.InValue() {
-		t.tenantAt, err = msgkey.ParsePointer(string(e.Tenant))
+		return checkPointer(string(e.Tenant))
 	}
-	return err
+	return nil
 }
 
 // isReserved reports whether a name is that of an internal topic, an intake topic, or an output of
 // the given kind or a later one.
 func (r *Router) isReserved(topic string, from Kind) bool {
 	return r.IsInternal(topic) || r.RawOf(topic) != "" || r.templateKind(topic) >= from
-}
-
-// TenantOf returns a record's tenant as it is written, or nothing. It serves a route with TenantFrom
-// that is not fixed. value is needed only if the tenant is in it; the code then says why it is not.
-func (t *Route) TenantOf(rec *kgo.Record, value *msgkey.Message) ([]byte, msgkey.Code) {
-	if t.TenantFrom.InValue() {
-		return value.Field(t.tenantAt)
-	}
-	if name, inHeader := t.TenantFrom.Header(); inHeader {
-		tenant, _ := LastExact(rec.Headers, name)
-		return tenant, ""
-	}
-	return rec.Key, ""
 }
 
 // NamesScope reports whether each record of the raw topic names its tenant:flow, as topics.scope_from says.

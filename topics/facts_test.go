@@ -35,13 +35,13 @@ func TestNoHeaderGivesWayToTheFacts(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 200)
 	raw := &kgo.Record{Topic: "raw", Headers: []kgo.RecordHeader{{Key: "Dedup-Format", Value: []byte("forged")}}}
-	d := &topics.Decision{Scope: "acme:edi", Key: long, Envelope: long, Verdict: ledger.Drift, DuplicateNumber: 1}
+	d := &topics.Decision{Scope: "acme:edi", Key: long, Document: topics.DocumentHeaders{Envelope: long}, Verdict: ledger.Drift, DuplicateNumber: 1}
 	without := topics.Replayed(raw, d, "r", false)
 	require.Zero(t, topics.ReadFacts(without))
 
-	d.Facts = topics.FileFacts{Type: long, Partner: long, Number: long, Member: long}
+	d.Document.Facts = topics.FileFacts{Type: long, Partner: long, Number: long, Member: long}
 	with := topics.Replayed(raw, d, "r", false)
-	require.Equal(t, d.Facts, topics.ReadFacts(with))
+	require.Equal(t, d.Document.Facts, topics.ReadFacts(with))
 	require.Subset(t, with.Headers, without.Headers)
 	require.Len(t, with.Headers, len(without.Headers)+4, "unknown facts are absent")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/topics"
 )
 
@@ -104,24 +104,9 @@ func TestAListedTopicIsNeverAnOutput(t *testing.T) {
 
 func TestTheScopeFromTheTopicHasNoOtherSource(t *testing.T) {
 	t.Parallel()
-	_, err := topics.NewInput([]string{topics.ScopeFromKey, topics.ScopeFromTopic}, nil)
+	_, err := decode.NewInput([]string{topics.ScopeFromKey, topics.ScopeFromTopic}, nil)
 	require.ErrorContains(t, err, "topics.scopes")
-	in, err := topics.NewInput([]string{topics.ScopeFromTopic}, nil)
+	in, err := decode.NewInput([]string{topics.ScopeFromTopic}, nil)
 	require.NoError(t, err)
 	require.Nil(t, in.Scope(&kgo.Record{Key: []byte("a:b")}))
-}
-
-func TestAHeaderCannotPoseAsTheRecordKey(t *testing.T) {
-	t.Parallel()
-	rec := &kgo.Record{Headers: []kgo.RecordHeader{{Key: msgkey.HeaderRecordKey, Value: []byte("forged")}}}
-	for _, name := range []string{msgkey.HeaderRecordKey, strings.ToUpper(msgkey.HeaderRecordKey)} {
-		rec.Key = nil
-		_, ok := topics.Input{}.Lookup(rec, name, 0)
-		require.False(t, ok)
-		rec.Key = []byte("real")
-		key, _ := topics.Input{}.Lookup(rec, name, 0)
-		require.Equal(t, "real", string(key))
-		_, ok = topics.Input{}.Lookup(rec, name, 1)
-		require.False(t, ok)
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/keys/decode"
 	"dedupledger/topics"
 )
 
@@ -32,7 +33,7 @@ func TestTimesAreWrittenAsTheLayoutSays(t *testing.T) {
 func TestNthCountsFromTheLast(t *testing.T) {
 	t.Parallel()
 	headers := []kgo.RecordHeader{header("Message-ID", "first"), header("message-id", "second"), {Key: "MESSAGE-ID"}, header("message-i", "no")}
-	in, err := topics.NewInput(nil, map[string]string{"dedup-key": "message-id"})
+	in, err := decode.NewInput(nil, map[string]string{"dedup-key": "message-id"})
 	require.NoError(t, err)
 	for back, want := range []string{"", "second", "first"} {
 		value, ok := topics.Nth(headers, "Message-Id", back)

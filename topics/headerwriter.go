@@ -53,11 +53,11 @@ type headerWriter struct {
 // newHeaderWriter copies the producer's headers and reserves room for ours more.
 // fixed is their size excluding keys, scope and reason.
 func (b *Builder) newHeaderWriter(in *kgo.Record, f *Decision, ours, fixed int) headerWriter {
-	size := fixed + len(f.Key) + len(f.Scope) + len(f.Reason) + aliasesLength(f) + matchedLength(f) + len(f.Envelope)
-	facts, factBytes := f.Facts.size()
+	size := fixed + len(f.Key) + len(f.Scope) + len(f.Reason) + aliasesLength(f) + matchedLength(f)
+	further, furtherBytes := f.Document.size()
 	w := headerWriter{
-		headers: b.arena.headers.take(countForeign(in.Headers) + ours + facts),
-		buf:     b.arena.values.take(size + factBytes),
+		headers: b.arena.headers.take(countForeign(in.Headers) + ours + further),
+		buf:     b.arena.values.take(size + furtherBytes),
 	}
 	w.headers = appendForeign(w.headers, in.Headers)
 	return w

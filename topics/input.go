@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/internal/core/msgkey"
 )
 
 // Sources of a raw record's scope.
@@ -24,8 +22,6 @@ const (
 type Input struct {
 	scopeFrom []string
 	names     map[string]string // the filter's name, in lower case -> the sender's
-
-	nameHeaders []string // as the sender spells them; nil in the zero value
 }
 
 // ownHeaders are the filter's own headers of a raw record.
@@ -33,29 +29,22 @@ func ownHeaders() []string {
 	return []string{HeaderKey, HeaderScope, HeaderSourceService, HeaderAttempt}
 }
 
-// inputHeaders lists every header that the filter reads, including transport
-// headers.
-func inputHeaders() []string { return append(ownHeaders(), msgkey.HeaderNames()...) }
-
 // NewInput validates topics.scope_from and topics.header_names. It joins a
 // NameError for each problem, such as a rename with no effect or one header mapped
-// twice.
-func NewInput(scopeFrom []string, names map[string]string) (Input, error) {
+// twice. transport lists the headers that key rules read, which may be renamed too.
+func NewInput(scopeFrom []string, names map[string]string, transport []string) (Input, error) {
 	in := Input{scopeFrom: scopeFrom, names: make(map[string]string, len(names))}
 	errs := checkScopeFrom(scopeFrom)
+	read := append(ownHeaders(), transport...)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		to, known := names[name], strings.ToLower(name)
-		if allowed := in.refuse(known, to); allowed != "" {
+		if allowed := in.refuse(known, to, read); allowed != "" {
 			errs = append(errs, &NameError{"topics.header_names", name + ": " + to, allowed})
 			continue
 		}
 		in.names[known] = to
 	}
 	errs = append(errs, in.checkOneToOne()...)
-
-	for _, name := range nameHeaders {
-		in.nameHeaders = append(in.nameHeaders, in.Name(name))
-	}
 	return in, errors.Join(errs...)
 }
 
@@ -74,10 +63,10 @@ func checkScopeFrom(from []string) (errs []error) {
 }
 
 // refuse returns why a rename is invalid, or "".
-func (in Input) refuse(name, to string) string {
+func (in Input) refuse(name, to string, read []string) string {
 	switch {
-	case !slices.Contains(inputHeaders(), name):
-		return "the filter does not read this header; the key must be one of " + strings.Join(inputHeaders(), ", ")
+	case !slices.Contains(read, name):
+		return "the filter does not read this header; the key must be one of " + strings.Join(read, ", ")
 	case strings.TrimSpace(to) == "" || strings.TrimSpace(to) != to:
 		return "the value must be the producer's header name, without surrounding spaces"
 	case Ours(to):
@@ -112,6 +101,25 @@ func (in Input) Name(ours string) string {
 	return ours
 }
 
+// Names is Name for a list, which it returns unchanged if no header is renamed.
+func (in Input) Names(ours []string) []string {
+	if len(in.names) == 0 {
+		return ours
+	}
+
+	names := make([]string, len(ours))
+	for i, name := range ours {
+		names[i] = in.Name(name)
+	}
+	return names
+}
+
+// Renames reports whether topics.header_names has a header, in any case.
+func (in Input) Renames(name string) bool {
+	_, renamed := in.names[strings.ToLower(name)]
+	return renamed
+}
+
 // Header is like [Last] but applies the configured renames.
 func (in Input) Header(headers []kgo.RecordHeader, name string) (value []byte, ok bool) {
 	return in.Nth(headers, name, 0)
@@ -120,25 +128,6 @@ func (in Input) Header(headers []kgo.RecordHeader, name string) (value []byte, o
 // Nth is like the function [Nth] but applies the configured renames.
 func (in Input) Nth(headers []kgo.RecordHeader, name string, back int) (value []byte, ok bool) {
 	return Nth(headers, in.Name(name), back)
-}
-
-// Lookup answers msgkey.Message.Header for a record: like [Input.Nth], except that
-// msgkey.HeaderRecordKey is always the record key and never a header of that name, and that it
-// understands msgkey.HeaderExact.
-func (in Input) Lookup(rec *kgo.Record, name string, back int) (value []byte, ok bool) {
-	if exact, is := strings.CutPrefix(name, msgkey.HeaderExact); is {
-		if _, renamed := in.names[strings.ToLower(exact)]; renamed { // the key rules store such names without case
-			return nil, false
-		}
-		return LastExact(rec.Headers, exact)
-	}
-	if !strings.EqualFold(name, msgkey.HeaderRecordKey) {
-		return in.Nth(rec.Headers, name, back)
-	}
-	if back > 0 {
-		return nil, false
-	}
-	return rec.Key, rec.Key != nil
 }
 
 // Scope returns the unparsed scope from the first non-empty source in scope_from,

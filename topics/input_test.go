@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/topics"
 )
 
@@ -40,7 +41,7 @@ func TestInputScope(t *testing.T) {
 		"empty header":                   {[]string{"header", "key"}, []byte("acme:k"), []kgo.RecordHeader{header("dedup-scope", "")}, "acme:k"},
 		"malformed header decides":       {[]string{"header", "key"}, []byte("acme:k"), []kgo.RecordHeader{header("dedup-scope", " ")}, " "},
 	} {
-		in, err := topics.NewInput(c.from, nil)
+		in, err := decode.NewInput(c.from, nil)
 		require.NoError(t, err, name)
 		require.Equal(t, c.want, string(in.Scope(&kgo.Record{Key: c.key, Headers: c.headers})), name)
 	}
@@ -48,7 +49,7 @@ func TestInputScope(t *testing.T) {
 
 func TestInputHeaderNames(t *testing.T) {
 	t.Parallel()
-	in, err := topics.NewInput([]string{"header", "key"}, map[string]string{
+	in, err := decode.NewInput([]string{"header", "key"}, map[string]string{
 		"Dedup-Key": "X-AS2-Message-ID", "dedup-scope": "X-Scope", "source-service": "Gateway",
 	})
 	require.NoError(t, err)
@@ -63,7 +64,7 @@ func TestInputHeaderNames(t *testing.T) {
 	require.Equal(t, "gw-1", in.SourceService(rec.Headers))
 	_, ok = in.Header([]kgo.RecordHeader{header("dedup-key", "x")}, topics.HeaderKey)
 	require.False(t, ok, "the renamed header alone is read")
-	in, err = topics.NewInput(nil, map[string]string{"message-id": "X-Id", "AS2-From": "X-Partner", "x-client-id": "X-Partner", "dedup-key": "x-id"})
+	in, err = decode.NewInput(nil, map[string]string{"message-id": "X-Id", "AS2-From": "X-Partner", "x-client-id": "X-Partner", "dedup-key": "x-id"})
 	require.NoError(t, err, "of a transport")
 	for name, want := range map[string]string{msgkey.HeaderMessageID: "<2@x>", msgkey.HeaderAS2From: "ACME", msgkey.HeaderClientID: "ACME"} {
 		value, ok = in.Header([]kgo.RecordHeader{header("X-ID", "<2@x>"), header("x-partner", "ACME"), header("message-id", "no")}, name)
@@ -94,7 +95,7 @@ func TestInputRefuses(t *testing.T) {
 		"to another":       {nil, map[string]string{"dedup-key": "Source-Service"}, "topics.header_names", "mapped only once"},
 		"scope not read":   {[]string{"key"}, map[string]string{"dedup-scope": "X-Scope"}, "topics.header_names", "topics.scope_from"},
 	} {
-		_, err := topics.NewInput(c.from, c.names)
+		_, err := decode.NewInput(c.from, c.names)
 		var fault *topics.NameError
 		require.ErrorAs(t, err, &fault, name)
 		require.Equal(t, c.field, fault.Field, name)

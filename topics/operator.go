@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/acl"
-	"dedupledger/internal/core/msgkey"
 )
 
 // A dead letter that has its payload keeps the producer's dedup-key, dedup-scope and
@@ -28,12 +27,11 @@ const (
 func keptAs(name string) string { return ourPrefix + "input-" + name[len(ourPrefix):] }
 
 // input keeps the headers that the filter reads and does not forward.
-func (w *headerWriter) input(in *kgo.Record) {
+func (w *headerWriter) input(in *kgo.Record, key string) {
 	for _, name := range ownHeaders() {
 		switch sent, ok := Last(in.Headers, name); {
 		case !ok || !Ours(name):
 		case name == HeaderKey:
-			key, _ := msgkey.Explicit(sent) // "" if it is invalid
 			w.optional(HeaderInputKey, key)
 		default:
 			w.headers = append(w.headers, kgo.RecordHeader{Key: keptAs(name), Value: sent})

@@ -2,7 +2,6 @@ package topics
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -19,49 +18,24 @@ type Decision struct {
 	Key             string        // the final key; "" where there is none
 	Aliases         []ledger.Key  // further keys of the record
 	Matched         string        // as ledger.Result
-	Envelope        string        // as in ledger.Document
 	Namespace       string        // of the row, if the record's flow and key do not tell it
-	Feed            string        // as in ledger.Document
 	Verdict         ledger.Verdict
 	Reason          string // reason code, or ""
 	PayloadSHA256   [32]byte
-	Entry           ledger.Entry // the live row; for a NEW its own. Not read for INVALID
-	DuplicateNumber int64        // for SEEN and DRIFT: the duplicate count, including this one
-	Omit            bool         // write the duplicate without its value
-	Observed        bool         // observe mode: send to clean whatever the verdict
-	Facts           FileFacts
-	JudgedAt        time.Time // the ledger's time of the verdict
+	Entry           ledger.Entry    // the live row; for a NEW its own. Not read for INVALID
+	DuplicateNumber int64           // for SEEN and DRIFT: the duplicate count, including this one
+	Omit            bool            // write the duplicate without its value
+	Observed        bool            // observe mode: send to clean whatever the verdict
+	InputKey        string          // for INVALID: the producer's dedup-key in canonical form, if any
+	Document        DocumentHeaders // zero for a plain message
+	JudgedAt        time.Time       // the ledger's time of the verdict
 }
 
-// isLaterVersion reports whether the record is a correction with a key that names its document.
-// The ledger passes no correction whose row lacks such a key.
-func (f *Decision) isLaterVersion() bool {
-	if !ledger.IsCorrection(f.Verdict, f.Reason) {
-		return false
-	}
-	if repeated := f.Entry.RepeatedID; repeated != [16]byte{} {
-		return repeated != f.Origin.ID()
-	}
-	return ledger.NamesDocument(f.Key) || slices.ContainsFunc(f.Aliases, func(k ledger.Key) bool { return ledger.NamesDocument(k.Key) })
-}
-
-// hasRow is false for a dead letter, a tombstone and a held empty file.
+// hasRow is false for a dead letter, a tombstone and a duplicate without a key.
 func (f *Decision) hasRow() bool {
-	switch f.Reason {
-	case ledger.ReasonTombstone, ledger.ReasonHeldTombstone:
-		return false
-	case ledger.ReasonFeedRepeats:
-		return f.Key != ""
-	}
-	return f.Verdict != ledger.Invalid
-}
-
-// answeredFeed returns the value of HeaderFeed, or "".
-func (f *Decision) answeredFeed() string {
-	if f.Reason == ledger.ReasonFeedCounts || f.Reason == ledger.ReasonFeedRepeats {
-		return f.Feed
-	}
-	return ""
+	isTombstone := f.Reason == ledger.ReasonTombstone || f.Reason == ledger.ReasonHeldTombstone
+	lacksKey := f.Verdict == ledger.Seen && f.Key == ""
+	return f.Verdict != ledger.Invalid && !isTombstone && !lacksKey
 }
 
 // Builder builds the output records of one raw topic. Outputs share the input's
@@ -151,9 +125,6 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Reason != "" {
 		ours++
 	}
-	if f.Envelope != "" {
-		ours++
-	}
 	own, timed := in.Topic, 0
 	if f.Verdict == ledger.New && !f.Entry.WindowEnd.IsZero() {
 		ours, timed = ours+1, len(HeaderWindow)+2*timeLength+1
@@ -186,15 +157,14 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	}
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.optional(HeaderReason, f.Reason)
-	w.optional(HeaderFeed, f.answeredFeed())
 	w.optional(HeaderMatched, f.Matched)
 	w.optional(HeaderNamespace, f.Namespace)
 	w.aliases(f.Aliases)
-	w.ifItFits(HeaderEnvelope, f.Envelope, in.Headers)
+	w.document(&f.Document, in)
 	if f.Verdict == ledger.Drift && f.DuplicateNumber > 0 { // recovery orders the versions by it
 		w.ifItFits(HeaderRetryCount, strconv.FormatInt(f.DuplicateNumber, 10), in.Headers)
 	}
-	w.facts(&f.Facts)
+	w.facts(&f.Document.Facts)
 	return b.record(in, b.clean, w.headers)
 }
 
@@ -236,7 +206,6 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.number(HeaderRetryCount, f.DuplicateNumber)
 	w.optional(HeaderReason, f.Reason)
-	w.optional(HeaderFeed, f.answeredFeed())
 	w.optional(HeaderMatched, f.Matched)
 	w.optional(HeaderNamespace, f.Namespace)
 	if aliasesLength(f) <= room-len(own)-len(first) {
@@ -245,10 +214,10 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Omit {
 		w.without(PayloadOmitted, len(in.Value))
 	}
-	w.ifItFits(HeaderEnvelope, f.Envelope, in.Headers)
+	w.document(&f.Document, in)
 	w.outcome(f)
 	w.judged(f, &b.judgedAt)
-	w.facts(&f.Facts)
+	w.facts(&f.Document.Facts)
 	out := b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	if f.Omit {
 		out.Value = nil
@@ -263,7 +232,7 @@ func (b *Builder) DeadLetter(in *kgo.Record, f *Decision) *kgo.Record {
 		return b.Reference(in, f, time.Time{})
 	}
 	w := b.rowlessHeaders(in, f, ledger.Invalid)
-	w.input(in)
+	w.input(in, f.InputKey)
 	w.judged(f, &b.judgedAt)
 	return b.record(in, b.dead(f), w.headers)
 }
@@ -314,7 +283,7 @@ func (b *Builder) rowlessHeaders(in *kgo.Record, f *Decision, v ledger.Verdict) 
 	w.uuid(HeaderTopicID, uuid.UUID(f.Origin.Topic))
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.text(HeaderReason, f.Reason)
-	w.optional(HeaderFeed, f.answeredFeed())
+	w.document(&DocumentHeaders{Feed: f.Document.Feed}, in) // without a row it names no envelope
 	return w
 }
 

@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"dedupledger/internal/core/msgkey"
 )
 
 // Route is where the records of one raw topic go. It is immutable and safe for
@@ -20,7 +18,6 @@ type Route struct {
 	TenantFrom TenantSource
 	Flow       string
 
-	tenantAt               msgkey.Pointer // TenantFrom, if that is a pointer
 	duplicates, deadLetter template
 	writes                 *regexp.Regexp // duplicates and dead-letters of any scope
 }

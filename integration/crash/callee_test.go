@@ -220,6 +220,6 @@ func (c *callee) LockedScopes(ctx context.Context, scopes []string) (map[string]
 	return query(ctx, c.p, "LockedScopes", func(ctx context.Context) (map[string]string, error) { return c.Ledger.LockedScopes(ctx, scopes) })
 }
 
-func (c *callee) SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+func (c *callee) SamePayload(ctx context.Context, regs []ledger.Lookup) ([]int, error) {
 	return query(ctx, c.p, "SamePayload", func(ctx context.Context) ([]int, error) { return c.Ledger.SamePayload(ctx, regs) })
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/keys/decode"
 	"dedupledger/ledger"
 	"dedupledger/processor"
 )
@@ -71,7 +72,7 @@ func (l *lane) start(slot int) *process {
 		Rebalance: 4 * time.Second, Transaction: transactionTimeout, Session: 10 * time.Second,
 		FetchMax: 16 << 20, Compression: "none", MaxRecord: maxRecord, PayloadCopies: 1000, BatchRecords: 40, ChunkRecords: chunkRecords,
 		BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.number(2)) * 2 * time.Second,
-		Router: l.router, Keyer: l.world.keyer,
+		Router: l.router, Decoder: &decode.Evaluator{Keyer: l.world.keyer, MaxRecord: maxRecord},
 		Ledger:   processor.Ledger{ID: l.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Privileges: led, Cache: p.tiers, Previous: led},
 		Log:      l.log.With("process", slot),
 		Registry: prometheus.NewRegistry(),

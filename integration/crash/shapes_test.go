@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -92,7 +93,7 @@ func (keyer) Observes(s topics.Scope) bool { return s.Flow == watched }
 func (k keyer) LedgerScope(s topics.Scope, key string) string { return k.preset.LedgerScope(s, key) }
 
 // ForTopic keys every topic alike.
-func (k keyer) ForTopic(string) topics.Keyer { return k }
+func (k keyer) ForTopic(string) decode.Keyer { return k }
 
 func (keyer) Listed() bool { return false }
 
@@ -103,13 +104,13 @@ func (k keyer) KeyAt(_ time.Time, s topics.Scope, value []byte, header func(stri
 }
 
 // EarlierRules makes the filter look for the keys of one flow under replaced rules too.
-func (k keyer) EarlierRules() []topics.EarlierRules {
-	return []topics.EarlierRules{{Keyer: replacedKeyer{k}, Differ: func(scope string) bool { return strings.HasSuffix(scope, ":as2") }}}
+func (k keyer) EarlierRules() []decode.EarlierRules {
+	return []decode.EarlierRules{{Keyer: replacedKeyer{k}, Differ: func(scope string) bool { return strings.HasSuffix(scope, ":as2") }}}
 }
 
-func (k keyer) EarlierRulesOf(scope string) []*topics.EarlierRules {
+func (k keyer) EarlierRulesOf(scope string) []*decode.EarlierRules {
 	if earlier := &k.EarlierRules()[0]; earlier.Differ(scope) {
-		return []*topics.EarlierRules{earlier}
+		return []*decode.EarlierRules{earlier}
 	}
 	return nil
 }

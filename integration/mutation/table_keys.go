@@ -134,7 +134,7 @@ var keysControls = []control{
 	{
 		name:    "aliases not learned",
 		file:    "processor/recovery.go",
-		changes: []change{{`= o.Aliases, o.Matched,`, `= nil, o.Matched,`}},
+		changes: []change{{`l.Aliases = o.Aliases`, `l.Aliases = nil`}},
 		in:      unit, test: "TestAliasesGoThrough", says: `outputs did not come|Not equal|expected: `,
 	},
 	{
@@ -225,8 +225,8 @@ var keysControls = []control{
 	},
 	{
 		name:    "listed topics: recovery ignores the raw topic",
-		file:    "processor/recovery.go",
-		changes: []change{{`w.hashes.decoder.selectTopic(w.p.topic, w.hashes.fixed)`, ``}},
+		file:    "internal/keys/decode/restore.go",
+		changes: []change{{`d.values = valuesOf(`, `d.keyer = e.Keyer; d.values = valuesOf(`}},
 		in:      integration, test: "TestARestoreKeysOutputsByTheirTopicAndTime", says: `expected: "SEEN NEW"`,
 	},
 	{

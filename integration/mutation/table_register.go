@@ -118,12 +118,12 @@ var registerControls = []control{
 	},
 	{
 		name: `the origin rule replaced by a "seen" flag`,
-		file: "processor/classifier.go",
+		file: "ledger/verdict.go",
 		changes: []change{{
-			`	v, reason := ledger.JudgeResult(r, res)`,
-			`	v, reason := ledger.JudgeResult(r, res)
-	if v == ledger.New && !res.Inserted {
-		v = ledger.Seen
+			`	v, reason := JudgeResult(r, res)`,
+			`	v, reason := JudgeResult(r, res)
+	if v == New && !res.Inserted {
+		v = Seen
 	}`,
 		}},
 		in: integration, test: "TestInABatch/killed,_registered", says: `law 3: no copy of`,
@@ -162,9 +162,9 @@ var registerControls = []control{
 		name: "a batch collapsed by key before it is decided",
 		file: "processor/classifier.go",
 		changes: []change{{
-			`		it.verdict, it.reason = decide(it.reg, it.res)
+			`		it.verdict, it.reason = ledger.Decide(it.reg, it.res)
 `,
-			`		it.verdict, it.reason = decide(it.reg, it.res)
+			`		it.verdict, it.reason = ledger.Decide(it.reg, it.res)
 		for j := range i {
 			if was := &items[j]; len(it.reg.Keys) > 0 && len(was.reg.Keys) > 0 && was.reg.Keys[0] == it.reg.Keys[0] {
 				it.verdict, it.reason = was.verdict, was.reason

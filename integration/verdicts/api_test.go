@@ -27,9 +27,9 @@ import (
 	"dedupledger/internal/dev/testauth"
 	"dedupledger/internal/feature/api"
 	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -142,7 +142,7 @@ func BenchmarkRequest(b *testing.B) {
 	set, err := cfg.Rules()
 	require.NoError(b, err)
 	s := newServer(b)
-	s.flow = flow{&processor.Evaluator{Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, set}
+	s.flow = flow{&decode.Evaluator{Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, set}
 	lines := strings.Repeat("LIN+1++4000862141404:SRV'QTY+47:5'PRI+AAA:12.5'", 40)
 	for _, with := range []string{"key", "document"} {
 		b.Run(with, func(b *testing.B) {

@@ -15,15 +15,15 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/config"
 	"dedupledger/internal/core/review"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
-	"dedupledger/processor"
 )
 
 // uploads is a tenant that gets CSV files of 2 KB from the watcher.
 type uploads struct {
-	decoder *processor.Evaluator
+	decoder *decode.Evaluator
 	advance ledger.Advance
 	offset  int64
 	last    ledger.Registration
@@ -48,7 +48,7 @@ func newUploads(b *testing.B, extractors ...string) *uploads {
 	require.NoError(b, err)
 
 	u := &uploads{
-		decoder: &processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes},
+		decoder: &decode.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes},
 		advance: ledger.Advance{Partition: ledger.Partition{Topic: topic}, Token: ledger.NewFencingToken()},
 	}
 	position := ledger.PositionKey{Partition: u.advance.Partition, Topic: topic.String(), Group: "dedup"}

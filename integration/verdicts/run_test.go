@@ -20,10 +20,10 @@ import (
 	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/feature/audit/records"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/try"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -51,7 +51,7 @@ type run struct {
 }
 
 type flow struct {
-	*processor.Evaluator
+	*decode.Evaluator
 	set *rules.Set
 }
 
@@ -96,7 +96,7 @@ func (r *run) flowOf(i int) flow {
 	cfg.Topics.Scopes = map[string]string{rawTopic: r.topic.String() + ":" + s.channel}
 	router, err := cfg.Router()
 	require.NoError(r.t, err)
-	r.flows[s.channel+s.flow] = flow{&processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, set}
+	r.flows[s.channel+s.flow] = flow{&decode.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, set}
 	return r.flows[s.channel+s.flow]
 }
 

@@ -8,6 +8,7 @@ import (
 	"dedupledger/internal/base/connect"
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
@@ -266,7 +267,7 @@ func (c *Config) SplitsAnyFlow() bool {
 
 // Input compiles the settings for reading raw records.
 func (c *Config) Input() (topics.Input, error) {
-	return topics.NewInput(c.Topics.ScopeFrom, c.Topics.HeaderNames)
+	return decode.NewInput(c.Topics.ScopeFrom, c.Topics.HeaderNames)
 }
 
 // Router compiles the topic names.

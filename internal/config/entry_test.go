@@ -11,13 +11,13 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
-func evaluatorOf(tb testing.TB, c *config.Config) *processor.Evaluator {
+func evaluatorOf(tb testing.TB, c *config.Config) *decode.Evaluator {
 	tb.Helper()
 	set, err := c.Rules()
 	require.NoError(tb, err)
@@ -25,10 +25,10 @@ func evaluatorOf(tb testing.TB, c *config.Config) *processor.Evaluator {
 	require.NoError(tb, err)
 	input, err := c.Input()
 	require.NoError(tb, err)
-	return &processor.Evaluator{Router: set.Route(router), Input: input, Keyer: rules.NewKeyer(set), MaxRecord: 1 << 20}
+	return &decode.Evaluator{Router: set.Route(router), Input: input, Keyer: rules.NewKeyer(set), MaxRecord: 1 << 20}
 }
 
-func evaluate(t *testing.T, file string) *processor.Evaluator {
+func evaluate(t *testing.T, file string) *decode.Evaluator {
 	t.Helper()
 	e, err := explainText(t, file)
 	require.NoError(t, err)

@@ -43,7 +43,7 @@ func Probe(ctx context.Context, c Config) error {
 
 func (l *Ledger) probeReads(ctx context.Context) error {
 	key := ledger.Key{Scope: probeName + ":" + probeName, Key: "hdr:probe"}
-	if _, err := l.SamePayload(ctx, []ledger.Registration{{Keys: []ledger.Key{key}, HashMode: ledger.HashRaw}}); err != nil {
+	if _, err := l.SamePayload(ctx, []ledger.Lookup{{Keys: []ledger.Key{key}, HashMode: ledger.HashRaw}}); err != nil {
 		return err
 	}
 

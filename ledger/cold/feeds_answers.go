@@ -124,19 +124,31 @@ func (s FeedStore) Copies(ctx context.Context, feed, contents string) (all []rev
 	return all, err
 }
 
-// lookUpAnswers is SamePayload for the registrations with ByAnswer.
-func (l *Ledger) lookUpAnswers(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+// answerOf returns the reason code that a look-up of an answer asks for, or "".
+func answerOf(by ledger.LookupKind) string {
+	switch by {
+	case ledger.ByDeliverAnswer:
+		return ledger.ReasonFeedCounts
+	case ledger.ByHoldAnswer:
+		return ledger.ReasonFeedRepeats
+	default:
+		return ""
+	}
+}
+
+// lookUpAnswers is SamePayload for the look-ups of answers.
+func (l *Ledger) lookUpAnswers(ctx context.Context, lookups []ledger.Lookup) ([]int, error) {
 	var indexes []int
 	var answers, accounts, feeds, scopes, keys, topics []string
 	var partitions []int32
 	var offsets []int64
-	for i := range regs {
-		r := &regs[i]
-		if r.ByAnswer == "" {
+	for i := range lookups {
+		r := &lookups[i]
+		if answerOf(r.By) == "" {
 			continue
 		}
 		indexes = append(indexes, i)
-		answers = append(answers, r.ByAnswer)
+		answers = append(answers, answerOf(r.By))
 		accounts = append(accounts, r.TenantFlow)
 		feeds = append(feeds, r.Document.Feed)
 		scopes = append(scopes, r.Keys[0].Scope)

@@ -13,30 +13,30 @@ import (
 
 const samePayloadSQL = `select * from dedup_look_up($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18)`
 
-// SamePayload returns the indexes of the registrations that have a live key with an equal
-// payload, or whose payload has reached clean as a correction or release of that key. It
-// writes and locks nothing. A registration without a raw hash is compared by its canonical hash alone.
+// SamePayload returns the indexes of the look-ups that find a row. A row has had a payload if that
+// is its own, or has reached clean as a correction or release of its key. It
+// writes and locks nothing. A look-up without a raw hash is compared by its canonical hash alone.
 //
 // A redelivered record must keep the keys it first registered, or a rejection would close
 // the wrong rows. So its own row counts even if closed, but only under the same primary key.
-func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error) {
-	byKey, err := l.lookUpKeys(ctx, regs)
+func (l *Ledger) SamePayload(ctx context.Context, lookups []ledger.Lookup) ([]int, error) {
+	byKey, err := l.lookUpKeys(ctx, lookups)
 	if err != nil {
 		return nil, err
 	}
-	byTransfer, err := l.lookUpTransfers(ctx, regs)
+	byTransfer, err := l.lookUpTransfers(ctx, lookups)
 	if err != nil {
 		return nil, err
 	}
-	byAnswer, err := l.lookUpAnswers(ctx, regs)
+	byAnswer, err := l.lookUpAnswers(ctx, lookups)
 	return slices.Concat(byKey, byTransfer, byAnswer), err
 }
 
-func (l *Ledger) lookUpTransfers(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+func (l *Ledger) lookUpTransfers(ctx context.Context, lookups []ledger.Lookup) ([]int, error) {
 	var indexes []int
 	var scopes, flows, ids []string
-	for i := range regs {
-		if r := &regs[i]; r.ByTransfer {
+	for i := range lookups {
+		if r := &lookups[i]; r.By == ledger.ByTransfer {
 			_, flow, _ := strings.Cut(r.TenantFlow, ":")
 			indexes = append(indexes, i)
 			scopes = append(scopes, r.Keys[0].Scope)
@@ -52,7 +52,7 @@ func (l *Ledger) lookUpTransfers(ctx context.Context, regs []ledger.Registration
 	return column[int](ctx, l, "looking up transport IDs", sql, indexes, scopes, flows, ids)
 }
 
-func (l *Ledger) lookUpKeys(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+func (l *Ledger) lookUpKeys(ctx context.Context, lookups []ledger.Lookup) ([]int, error) {
 	var (
 		indexes              []int
 		digests              []int64
@@ -63,21 +63,18 @@ func (l *Ledger) lookUpKeys(ctx context.Context, regs []ledger.Registration) ([]
 		partitions, epochs   []int32
 		offsets              []int64
 		anyPayload, observes []bool
-		observed             []string // "" unless OtherMode
+		observed             []string
 		anyIssuer, ownKey    []bool
 		stamps               []pgtype.Timestamptz // null on the ledger's clock
 	)
-	for i := range regs {
-		r := &regs[i]
-		if r.ByTransfer || r.ByAnswer != "" {
+	for i := range lookups {
+		r := &lookups[i]
+		if r.By == ledger.ByTransfer || answerOf(r.By) != "" {
 			continue
 		}
-		asked, channels := r.Keys, ""
-		if r.AnyPayload {
+		asked := r.Keys
+		if r.By.AnyPayload() {
 			asked = r.Keys[len(r.Keys)-1:]
-		}
-		if r.OtherMode {
-			channels = r.Document.Observed
 		}
 		for _, k := range asked {
 			indexes, digests = append(indexes, i), append(digests, k.Digest())
@@ -85,8 +82,11 @@ func (l *Ledger) lookUpKeys(ctx context.Context, regs []ledger.Registration) ([]
 			payloads, canonicals = append(payloads, r.PayloadSHA256[:]), append(canonicals, r.CanonicalSHA256[:])
 			primaries, topics = append(primaries, r.Keys[0].Key), append(topics, r.Origin.Topic)
 			partitions, epochs, offsets = append(partitions, r.Origin.Partition), append(epochs, r.Origin.Epoch), append(offsets, r.Origin.Offset)
-			anyIssuer, ownKey = append(anyIssuer, r.AnyIssuer), append(ownKey, r.Document.Kind != "")
-			anyPayload, observed, observes = append(anyPayload, r.AnyPayload), append(observed, channels), append(observes, r.Observe && k.Scope != ledger.ObservedScope(k.Scope))
+			anyIssuer = append(anyIssuer, r.By.AnyIssuer())
+			ownKey = append(ownKey, r.Document.Kind != "")
+			anyPayload = append(anyPayload, r.By.AnyPayload())
+			observed = append(observed, r.Observed)
+			observes = append(observes, r.Observe && k.Scope != ledger.ObservedScope(k.Scope))
 			stamps = append(stamps, pgtype.Timestamptz{Time: storable(r.RecordTime), Valid: r.RecordClock})
 		}
 	}

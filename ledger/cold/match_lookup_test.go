@@ -3,6 +3,8 @@ package cold_test
 import (
 	"testing"
 
+	"dedupledger/ledger"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -11,7 +13,7 @@ func TestRedeliveryKeepsItsKeyVersion(t *testing.T) {
 	b := setup(t)
 	s := b.session(1, 0)
 	usesOldKeys := func(r rec) bool {
-		found, err := b.l.SamePayload(t.Context(), s.chunk(r).Registrations)
+		found, err := b.l.SamePayload(t.Context(), ledger.LookupsOf(s.chunk(r).Registrations))
 		require.NoError(t, err)
 		return len(found) == 1
 	}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
 )
 
@@ -25,9 +24,9 @@ const (
 	// Reach is how many offsets before a tombstone its delete can be.
 	Reach = 2048
 	// HashMode is that of a change from key version 4 on. Two records with one key are equal.
-	HashMode = msgkey.Debezium + "/2"
+	HashMode = "debezium/2"
 
-	scheme    = msgkey.Debezium + ":"
+	scheme    = "debezium:"
 	deletion  = scheme + "d/"
 	snapshot  = scheme + "r/"
 	tombstone = scheme + "x/"

@@ -47,11 +47,12 @@ func borders() []border {
 		{
 			why: "the processor asks ledger's contract, never a driver or a tier",
 			of:  []string{"processor"}, tests: true,
-			except: in("internal/core/acl", "internal/core/changes", "internal/core/consumergroup", "internal/core/docalias",
-				"internal/core/onewriter",
-				"internal/core/edi", "internal/core/fetchbudget", "internal/core/kafkarange", "internal/core/laterequest",
-				"internal/core/msgkey", "internal/dev/hung", "internal/dev/ledgertest", "internal/dev/testtopic"),
-			never: append(in("ledger/cold", "ledger/hot", "migrations", "internal", "cmd"), pgx, redis),
+			except: in("internal/core", "internal/keys/decode", "internal/dev/hung", "internal/dev/ledgertest", "internal/dev/testtopic"),
+			never:  append(in("ledger/cold", "ledger/hot", "migrations", "internal", "cmd"), pgx, redis),
+		},
+		{
+			why: "the filter reaches the readers of formats only through processor.Decoder",
+			of:  []string{"processor", "topics", "ledger"}, never: in("internal/core/msgkey", "internal/core/edi", "internal/keys"),
 		},
 		{
 			why: "the contract knows no driver and no Kafka client", except: in("internal/core/docalias"),
@@ -68,7 +69,7 @@ func borders() []border {
 		},
 		{
 			why:    "the wire contract knows no ledger tier and no wiring",
-			except: in("internal/core/acl", "internal/core/docalias", "internal/core/edi", "internal/core/msgkey"),
+			except: in("internal/core/acl", "internal/core/docalias"),
 			of:     []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
 		},
 		{

@@ -3,6 +3,7 @@ package repocheck
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,7 +17,7 @@ func TestOptionalInterfacesHaveContracts(t *testing.T) {
 	assertion := regexp.MustCompile(`(\w+)\.\((?:ledger\.)?([A-Z]\w+)\)`)
 	found := 0
 	for _, f := range treeFiles(t, ".go") {
-		if dir := path.Dir(f.path); dir != "processor" && dir != "ledger" || strings.HasSuffix(f.path, "_test.go") {
+		if dir := path.Dir(f.path); !slices.Contains([]string{"processor", "ledger", "internal/keys/decode"}, dir) || strings.HasSuffix(f.path, "_test.go") {
 			continue
 		}
 		for _, m := range assertion.FindAllStringSubmatch(f.text, -1) {

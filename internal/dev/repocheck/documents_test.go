@@ -31,7 +31,7 @@ var manualFolders = strings.Fields(`
 	client deploy inbox outbox ledger migrations processor
 	internal/core/msgkey internal/feature/archive internal/keys/diff internal/feature/avro
 	internal/feature/actions internal/feature/api/console internal/core/installation internal/feature/intake
-	internal/feature/api internal/keys/container internal/keys/doctype examples bench integration`)
+	internal/feature/api internal/keys/container internal/keys/doctype internal/keys/decode examples bench integration`)
 
 // documents are the pages in manualFolders.
 func documents(t *testing.T) []document {

@@ -120,7 +120,7 @@ func (s *Service) deliveredAlone(ctx context.Context, batch *split.Batch, rec *k
 		regs = append(regs, decode(&kgo.Record{Key: rec.Key, Headers: rec.Headers, Value: part}, ledger.Origin{}))
 	}
 	for chunk := range slices.Chunk(regs, ledger.MaxKafkaChunk) {
-		if same, err := store.SamePayload(ctx, chunk); err != nil || len(same) > 0 {
+		if same, err := store.SamePayload(ctx, ledger.LookupsOf(chunk)); err != nil || len(same) > 0 {
 			return "repeats some that went to clean by themselves before %s", time.Now(), err
 		}
 	}

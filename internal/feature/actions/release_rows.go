@@ -44,11 +44,11 @@ type documentRows struct {
 	live   []ledger.Registration
 }
 
-func (d *documentRows) SamePayload(ctx context.Context, lookups []ledger.Registration) ([]int, error) {
+func (d *documentRows) SamePayload(ctx context.Context, lookups []ledger.Lookup) ([]int, error) {
 	found, err := d.ledger.SamePayload(ctx, lookups)
 	for _, i := range found {
-		if lookups[i].AnyIssuer {
-			d.live = append(d.live, lookups[i])
+		if lookups[i].By.AnyIssuer() {
+			d.live = append(d.live, lookups[i].Registration)
 		}
 	}
 	return nil, err

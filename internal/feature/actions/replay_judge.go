@@ -327,8 +327,8 @@ func (j *judge) unjudged(note string, rec *kgo.Record) {
 func decision(reg *ledger.Registration, v *state.Verdict) *topics.Decision {
 	d := &topics.Decision{
 		Origin: reg.Origin, Scope: v.TenantFlow, Key: v.Key, Verdict: ledger.New, PayloadSHA256: reg.PayloadSHA256,
-		Entry: ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt, FactID: v.VersionOf, RepeatedID: v.RepeatedID},
-		Facts: topics.FactsOf(reg),
+		Entry:    ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt, FactID: v.VersionOf, RepeatedID: v.RepeatedID},
+		Document: topics.DocumentHeaders{Facts: topics.FactsOf(reg)},
 	}
 	if reg.IsTombstone() && v.Key == "" {
 		d.Reason = reg.Reason

@@ -16,13 +16,14 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// Decoder is the filter's code for a document; see processor.Evaluator.Request. It limits its own
+// Decoder is the filter's code for a document; see decode.Evaluator.Request. It limits its own
 // lookups, because the time for parsing must not count against them.
 type Decoder func(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error)
 
@@ -90,7 +91,7 @@ func (o *object) record() *kgo.Record {
 
 // decode refuses what the filter would call INVALID, and a batch, which has no one verdict.
 func (s *server) decode(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (r ledger.Registration, problem *Problem) {
-	header := func(name string, back int) ([]byte, bool) { return s.cfg.Flows.Input.Lookup(rec, name, back) }
+	header := decode.Headers(s.cfg.Flows.Input, rec)
 	release, problem := s.awaitUnpacking(ctx, rec.Value, header)
 	if problem != nil {
 		return r, problem

@@ -12,9 +12,9 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
 	"dedupledger/internal/feature/audit/records"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -24,7 +24,7 @@ func setupWithRecords(t *testing.T) (*testBundle, *fakeRecords) {
 	kafka := &fakeRecords{fail: map[string]error{}}
 	b := setup(t, func(c *Config) {
 		c.Records = kafka
-		c.Judge = &processor.Evaluator{Router: testRouter(t), Keyer: rules.NewKeyer(c.Flows.Set), MaxRecord: 1 << 20}
+		c.Judge = &decode.Evaluator{Router: testRouter(t), Keyer: rules.NewKeyer(c.Flows.Set), MaxRecord: 1 << 20}
 		c.Auth.(fakeAuth)["beta"] = auth.Client{Name: "beta", Tenants: bound(t, "beta"), Roles: auth.Roles()}
 	})
 	return b, kafka

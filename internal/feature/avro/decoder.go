@@ -79,7 +79,7 @@ func NewDecoder(r *Registry) *Decoder {
 	}
 }
 
-// AppendJSON implements processor.ValueDecoder. Without a topic, IDs are those of the default context.
+// AppendJSON implements decode.ValueDecoder. Without a topic, IDs are those of the default context.
 func (d *Decoder) AppendJSON(ctx context.Context, dst, value []byte) (json []byte, code string, err error) {
 	ref, body, ok := topics.SchemaOf(&kgo.Record{Value: value})
 	if !ok {
@@ -88,7 +88,7 @@ func (d *Decoder) AppendJSON(ctx context.Context, dst, value []byte) (json []byt
 	return d.AppendBodyJSON(ctx, dst, "", ref, body)
 }
 
-// AppendBodyJSON implements processor.BodyDecoder.
+// AppendBodyJSON implements decode.BodyDecoder.
 func (d *Decoder) AppendBodyJSON(ctx context.Context, dst []byte, topic string, ref topics.SchemaRef, body []byte) (json []byte, code string, err error) {
 	if ref.ID > math.MaxInt32 { // a registry would not even parse the request
 		return dst, topics.CodeAvroUnknownSchema, nil

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/feed"
 	"dedupledger/internal/keys/split"
 	"dedupledger/topics"
@@ -53,7 +54,7 @@ type File struct {
 func (f *File) refuse(code string) { f.result, f.refusal = resultRefused, code }
 
 func (f *File) lookup(input topics.Input) split.Lookup {
-	return func(name string, back int) ([]byte, bool) { return input.Lookup(f.in, name, back) }
+	return decode.Headers(input, f.in)
 }
 
 // size estimates the bytes of its records.

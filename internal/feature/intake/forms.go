@@ -21,7 +21,7 @@ func (p *Planner) keepFormsApart(ctx context.Context, f *File) error {
 		return nil
 	}
 
-	var parts []ledger.Registration
+	var parts []ledger.Lookup
 	for i := range apart.Len() {
 		value := apart.Part(i)
 		k := keyer.Key(f.scope, value, nil)
@@ -41,8 +41,8 @@ func (p *Planner) keepFormsApart(ctx context.Context, f *File) error {
 }
 
 // lookupOf asks whether a value has reached clean under its primary key.
-func lookupOf(k *ledger.Keyed, value []byte) ledger.Registration {
-	return ledger.Registration{
+func lookupOf(k *ledger.Keyed, value []byte) ledger.Lookup {
+	return ledger.Lookup{
 		Keys: []ledger.Key{k.Key}, Document: k.Document,
 		PayloadSHA256: sha256.Sum256(value), HashMode: k.HashMode, CanonicalSHA256: k.CanonicalSHA256,
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
@@ -59,7 +60,7 @@ func (p *Planner) keepKnown(ctx context.Context, files []*File) error {
 		for _, u := range units {
 			u.asked = nil
 		}
-		history = append(slices.Clone(history), topics.EarlierRules{Input: p.Input, Keyer: keyer, Differ: func(string) bool { return true }})
+		history = append(slices.Clone(history), decode.EarlierRules{Input: p.Input, Keyer: keyer, Differ: func(string) bool { return true }})
 	} else if err != nil {
 		return err
 	}
@@ -88,11 +89,12 @@ func (f *File) units() []*unit {
 
 // lookup gives an interchange no headers, because they are the file's.
 func (u *unit) lookup(input topics.Input) split.Lookup {
+	ofFile := u.file.lookup(input)
 	return func(name string, back int) ([]byte, bool) {
 		if u.interchange >= 0 || split.IsHeader(name) {
 			return nil, false
 		}
-		return input.Lookup(u.file.in, name, back)
+		return ofFile(name, back)
 	}
 }
 
@@ -116,7 +118,7 @@ func (p *Planner) waitedEnough() bool {
 }
 
 // findEqual follows the filter: a key of replaced rules counts only with an equal payload.
-func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics.EarlierRules) error {
+func (p *Planner) findEqual(ctx context.Context, units []*unit, history []decode.EarlierRules) error {
 	var regs []ledger.Registration
 	var owners []*unit
 	for _, earlier := range history {
@@ -153,7 +155,7 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 	if len(regs) == 0 {
 		return nil
 	}
-	same, err := p.Ledger.SamePayload(ctx, regs)
+	same, err := p.Ledger.SamePayload(ctx, ledger.LookupsOf(regs))
 	for _, i := range same {
 		owners[i].known = true
 	}
@@ -163,7 +165,7 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 // asOneDocument returns the keys that a package had before its attachments got a type, or nil.
 func asOneDocument(whole *ledger.Keyed) *ledger.Keyed {
 	for k := whole.Previous; k != nil; k = k.Previous {
-		if !k.AnyPayload && ledger.IsDocumentKey(k.Key.Key) {
+		if !k.By.AnyPayload() && ledger.IsDocumentKey(k.Key.Key) {
 			return k
 		}
 	}

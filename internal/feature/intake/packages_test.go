@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/dev/testwrap"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/topics"
@@ -40,7 +41,7 @@ func TestPartsTellTheirSenderAndName(t *testing.T) {
 			sender, _ := topics.Last(part.Headers, topics.HeaderSender)
 			require.Equal(t, c.sender, string(sender), c.header)
 			beside, _ := topics.Last(part.Headers, split.HeaderBeside)
-			names = append(names, strings.TrimSpace(p.Input.SourceName(part.Headers)+" "+string(beside)))
+			names = append(names, strings.TrimSpace(decode.SourceName(p.Input, part.Headers)+" "+string(beside)))
 		}
 		require.Equal(t, []string{"package", "package", "in%2Findex.csv true"}, names, c.header)
 	}

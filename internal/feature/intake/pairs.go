@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
@@ -32,14 +33,14 @@ func (p *Planner) keepPairs(ctx context.Context, f *File) error {
 
 	then := *f
 	then.batch = flow.CutWithPairsOfVersion7(f.in.Value, f.lookup(p.Input), func(int) bool { return true })
-	today := &topics.EarlierRules{Input: p.Input, Keyer: keyer}
+	today := &decode.EarlierRules{Input: p.Input, Keyer: keyer}
 	asThen, err := p.knownAsThen(ctx, &then, f.batch, append(earlier, today))
 	if err != nil || len(asThen) == 0 {
 		return err
 	}
 
 	// A part that was also delivered with today's files stays so. They would otherwise come again, alone.
-	asToday, err := p.deliveredParts(ctx, f, func(part int) bool { return asThen[part] }, []*topics.EarlierRules{today})
+	asToday, err := p.deliveredParts(ctx, f, func(part int) bool { return asThen[part] }, []*decode.EarlierRules{today})
 	if err != nil {
 		return err
 	}
@@ -52,7 +53,7 @@ func (p *Planner) keepPairs(ctx context.Context, f *File) error {
 //
 // A declared change that was held, as for being late, shows only by its files, which were delivered
 // alone. With them it would pass. Any other held document is held again.
-func (p *Planner) knownAsThen(ctx context.Context, then *File, today *split.Batch, under []*topics.EarlierRules) (map[int]bool, error) {
+func (p *Planner) knownAsThen(ctx context.Context, then *File, today *split.Batch, under []*decode.EarlierRules) (map[int]bool, error) {
 	var changed []int
 	for part := range today.Len() {
 		if !slices.EqualFunc(then.batch.Attached(part), today.Attached(part), sameContent) {
@@ -97,9 +98,9 @@ func sameContent(a, b split.NamedFile) bool { return bytes.Equal(a.Content, b.Co
 
 // deliveredParts returns those of the chosen parts that have reached clean under any of the rules.
 func (p *Planner) deliveredParts(
-	ctx context.Context, f *File, chosen func(part int) bool, under []*topics.EarlierRules,
+	ctx context.Context, f *File, chosen func(part int) bool, under []*decode.EarlierRules,
 ) (map[int]bool, error) {
-	var lookups []ledger.Registration
+	var lookups []ledger.Lookup
 	var parts []int // parallel to lookups
 	part := 0
 	for rec := range f.Records() {
@@ -124,9 +125,9 @@ func (p *Planner) deliveredParts(
 }
 
 // lookupsOf asks for a part by each of its keys, because it may have passed on another channel.
-func lookupsOf(rec *kgo.Record, scope topics.Scope, under []*topics.EarlierRules) (all []ledger.Registration) {
+func lookupsOf(rec *kgo.Record, scope topics.Scope, under []*decode.EarlierRules) (all []ledger.Lookup) {
 	for _, r := range under {
-		k := r.Keyer.Key(scope, rec.Value, func(name string, back int) ([]byte, bool) { return r.Input.Lookup(rec, name, back) })
+		k := r.Keyer.Key(scope, rec.Value, decode.Headers(r.Input, rec))
 		if k.Code != "" {
 			continue
 		}

@@ -21,7 +21,7 @@ type deliveries struct {
 	payloads []string
 }
 
-func (l deliveries) SamePayload(_ context.Context, regs []ledger.Registration) (found []int, _ error) {
+func (l deliveries) SamePayload(_ context.Context, regs []ledger.Lookup) (found []int, _ error) {
 	for i := range regs {
 		if slices.ContainsFunc(l.payloads, func(p string) bool { return sha256.Sum256([]byte(p)) == regs[i].PayloadSHA256 }) {
 			found = append(found, i)

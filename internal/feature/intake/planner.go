@@ -17,7 +17,7 @@ import (
 // Ledger is what the stage reads of the ledger. It writes nothing there.
 type Ledger interface {
 	ledger.LiveReader
-	SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error)
+	SamePayload(ctx context.Context, lookups []ledger.Lookup) ([]int, error)
 }
 
 // Planner decides which files are split. It is safe for concurrent use.

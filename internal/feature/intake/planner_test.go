@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
@@ -34,7 +35,7 @@ func (l emptyLedger) Live(_ context.Context, keys []ledger.LiveKey) ([]ledger.Li
 	return make([]ledger.LiveRow, len(keys)), l.err
 }
 
-func (emptyLedger) SamePayload(context.Context, []ledger.Registration) ([]int, error) {
+func (emptyLedger) SamePayload(context.Context, []ledger.Lookup) ([]int, error) {
 	return nil, nil
 }
 
@@ -73,7 +74,7 @@ func TestPartsShareNoKey(t *testing.T) {
 			require.NoError(t, err)
 			var keys []string
 			for part := range f.Records() {
-				keyed := rules.NewKeyer(p.Rules).Key(f.scope, part.Value, func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(part, name, back) })
+				keyed := rules.NewKeyer(p.Rules).Key(f.scope, part.Value, decode.Headers(topics.Input{}, part))
 				keys = append(append(keys, keyed.Key.Key), keyed.Aliases...)
 			}
 			slices.Sort(keys)

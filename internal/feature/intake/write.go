@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -162,6 +163,7 @@ func (w *writer) deadLetter(ctx context.Context, f *File) (string, error) {
 	id, _ := l.ID(f.in.Topic) // recovery ignores outputs of other topics than raw
 	d := topics.Decision{
 		Origin: ledger.Origin{Topic: id, Partition: f.in.Partition, Offset: f.in.Offset}, Reason: f.refusal, PayloadSHA256: sha256.Sum256(f.in.Value),
+		InputKey: decode.InputKey(f.in),
 	}
 	if f.scope != (topics.Scope{}) {
 		d.Scope = f.scope.String()
@@ -184,7 +186,7 @@ func (w *writer) notice(f *File, cause error, copied string) *kgo.Record {
 	if scope, found := topics.Last(f.in.Headers, name); found {
 		headers = slices.Insert(headers, 0, kgo.RecordHeader{Key: name, Value: scope[:min(len(scope), longest)]})
 	}
-	if file, _ := url.PathUnescape(w.Planner.Input.SourceName(f.in.Headers)); file != "" {
+	if file, _ := url.PathUnescape(decode.SourceName(w.Planner.Input, f.in.Headers)); file != "" {
 		headers = append(headers, header(topics.HeaderFileName, file))
 	}
 	where := "The dead-letter topic refused it too, so it is only in the intake topic."

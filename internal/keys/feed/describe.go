@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/keys/container"
-	"dedupledger/topics"
+	"dedupledger/internal/keys/decode"
 )
 
 // AttachmentNames returns the names of the files in a mail.
@@ -25,7 +25,7 @@ func NameFields(names [][]byte) string {
 
 	fields := make([]string, min(len(names), maxNames))
 	for i := range fields {
-		fields[i] = topics.NameField(names[i])
+		fields[i] = decode.NameField(names[i])
 	}
 	return strings.Join(fields, "/")
 }

@@ -8,6 +8,7 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -105,7 +106,7 @@ func (f *followed) add(r *Replaced, compiler *historyCompiler, lookUp bool) erro
 		f.set.formerTypes = append(f.set.formerTypes, replacedSet{set, r.At, globOf(reached).match, ""})
 	}
 	if lookUp {
-		rules := topics.EarlierRules{
+		rules := decode.EarlierRules{
 			Input: input, Avro: r.entries.outside().Outside(Avro) != nil,
 			Differ: globOf(reached).match, KeyGlobs: r.Keys, Wrong: wrong,
 		}
@@ -155,7 +156,7 @@ func (m KeyRules) input() (topics.Input, error) {
 		ours, theirs, _ := strings.Cut(item, "=")
 		names[ours] = theirs
 	}
-	return topics.NewInput(m.Outside(ScopeFrom), names)
+	return decode.NewInput(m.Outside(ScopeFrom), names)
 }
 
 func globOf(patterns []string) (g glob) {

@@ -3,12 +3,13 @@ package rules
 import (
 	"slices"
 
+	"dedupledger/internal/keys/decode"
 	"dedupledger/topics"
 )
 
 // earlierSet is a replaced set that records are looked up under.
 type earlierSet struct {
-	topics.EarlierRules
+	decode.EarlierRules
 	set         *Set
 	topic       string   // as in Replaced
 	wrongTopics []string // whose keys under it an operator has declared wrong
@@ -16,8 +17,8 @@ type earlierSet struct {
 
 // topicHistory has the replaced sets that the records of one raw topic are looked up under.
 type topicHistory struct {
-	earlier []topics.EarlierRules         // newest first
-	byScope cache[[]*topics.EarlierRules] // those that differ for a scope
+	earlier []decode.EarlierRules         // newest first
+	byScope cache[[]*decode.EarlierRules] // those that differ for a scope
 }
 
 // history returns nil if the Keyer follows no replaced rules.
@@ -50,7 +51,7 @@ func (f *followed) historyOf(topic string) *topicHistory {
 }
 
 // EarlierRules returns the replaced key rules whose keys may be live, newest first.
-func (k Keyer) EarlierRules() []topics.EarlierRules {
+func (k Keyer) EarlierRules() []decode.EarlierRules {
 	if h := k.history(); h != nil {
 		return h.earlier
 	}
@@ -58,7 +59,7 @@ func (k Keyer) EarlierRules() []topics.EarlierRules {
 }
 
 // EarlierRulesOf returns those of EarlierRules that differ for a tenant:flow. They are read-only.
-func (k Keyer) EarlierRulesOf(scope string) []*topics.EarlierRules {
+func (k Keyer) EarlierRulesOf(scope string) []*decode.EarlierRules {
 	h := k.history()
 	if h == nil || len(h.earlier) == 0 {
 		return nil
@@ -68,7 +69,7 @@ func (k Keyer) EarlierRulesOf(scope string) []*topics.EarlierRules {
 	return h.byScope.get(append(text[:0], scope...), h.differingFor)
 }
 
-func (h *topicHistory) differingFor(scope string) (all []*topics.EarlierRules) {
+func (h *topicHistory) differingFor(scope string) (all []*decode.EarlierRules) {
 	for i := range h.earlier {
 		if h.earlier[i].Differ(scope) {
 			all = append(all, &h.earlier[i])

@@ -9,11 +9,11 @@ import (
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/anyfile"
 	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/keys/feed"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
-	"dedupledger/topics"
 )
 
 // addFeed gives a file without a number its sender and its feed. value is the record as it came.
@@ -55,7 +55,7 @@ func (f *Flow) addFeed(keyed *ledger.Keyed, value []byte, m *msgkey.Message, c *
 
 // feedName leaves out the folder that the split stage has added. A feed's ID must not depend on the key version.
 func feedName(header split.Lookup) []byte {
-	name := topics.FileName(header)
+	name := decode.FileName(header)
 	if split.IsBeside(header) {
 		return name[bytes.LastIndexByte(name, '/')+1:]
 	}

@@ -9,6 +9,7 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -205,7 +206,7 @@ func (k Keyer) OnTopic(topic string) Keyer {
 }
 
 // ForTopic is OnTopic for the filter.
-func (k Keyer) ForTopic(topic string) topics.Keyer { return k.OnTopic(topic) }
+func (k Keyer) ForTopic(topic string) decode.Keyer { return k.OnTopic(topic) }
 
 // Listed reports whether the topic of OnTopic has an entry.
 func (k Keyer) Listed() bool { return k.set.inUse().entryText(k.topic) != "" }

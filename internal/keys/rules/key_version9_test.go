@@ -10,13 +10,14 @@ import (
 
 	"dedupledger/internal/core/changes"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
 func keyRecord(set *rules.Set, rec *kgo.Record) ledger.Keyed {
-	header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(rec, name, back) }
+	header := decode.Headers(topics.Input{}, rec)
 	return rules.NewKeyer(set).OnTopic("orders").Key(topics.Scope{Tenant: "default", Flow: "orders"}, rec.Value, header)
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
@@ -76,7 +77,7 @@ func (c *content) holdsNACHA() bool {
 }
 
 // EarlierAt returns the replaced rules of an older key version under which a scope may have live rows.
-func (k Keyer) EarlierAt(v msgkey.Version, of topics.Scope) (all []*topics.EarlierRules) {
+func (k Keyer) EarlierAt(v msgkey.Version, of topics.Scope) (all []*decode.EarlierRules) {
 	if v >= k.Version() {
 		return nil
 	}

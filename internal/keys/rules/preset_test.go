@@ -81,7 +81,7 @@ func TestAChannelThatIsEnforcedKeepsWhatItObserved(t *testing.T) {
 	was := presetKey(earlier[0].Keyer.(Keyer), "as2", "INVOIC", "380+7+9").Previous.Previous // after the imported documents
 	require.Equal(t, "acme:_observed", was.Key.Scope)
 	require.Equal(t, "acme:as2", was.Previous.Key.Scope, "where release 0.6.0 has observed it")
-	require.True(t, was.AnyPayload)
+	require.True(t, was.By.AnyPayload())
 	require.False(t, was.Observe)
 }
 

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"dedupledger/internal/feature/actions"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/processor"
+	"dedupledger/topics"
 )
 
 // actionRules returns how operator actions key a record.
-func actionRules(evaluator *processor.Evaluator, set *rules.Set) actions.Rules {
+func actionRules(evaluator *decode.Evaluator, set *rules.Set) actions.Rules {
 	decoderAt := func(topic string, firstSeen time.Time) actions.Decoder {
 		then := *evaluator
 		then.Keyer = rules.NewKeyer(set).At(firstSeen)
@@ -22,22 +23,19 @@ func actionRules(evaluator *processor.Evaluator, set *rules.Set) actions.Rules {
 }
 
 // pageRules is actionRules for many records. Each of its decoders would ask the ledger for the same destinations.
-func pageRules(evaluator *processor.Evaluator, set *rules.Set) func() actions.Rules {
+func pageRules(evaluator *decode.Evaluator, set *rules.Set) func() actions.Rules {
 	return func() actions.Rules {
 		own := *evaluator
-		own.Destinations = &keptDestinations{destinations: evaluator.Destinations, scopes: map[flowOnTopic][]string{}}
+		own.Destinations = &keptDestinations{ledger: evaluator.Destinations, scopes: map[flowOnTopic][]string{}}
 		return actionRules(&own, set)
 	}
 }
 
-type (
-	destinations = processor.Destinations // embedded, a field of this name would clash with its method
-	flowOnTopic  struct{ topic, clean, tenantFlow string }
-)
+type flowOnTopic struct{ topic, clean, tenantFlow string }
 
 // keptDestinations remembers the answers to queries for one flow, which is what an evaluator asks.
 type keptDestinations struct {
-	destinations
+	ledger topics.Destinations
 
 	mu     sync.Mutex
 	scopes map[flowOnTopic][]string
@@ -45,7 +43,7 @@ type keptDestinations struct {
 
 func (k *keptDestinations) Destinations(ctx context.Context, q *ledger.DestinationQuery) ([]string, error) {
 	if len(q.TenantFlows) != 1 || q.Store {
-		return k.destinations.Destinations(ctx, q)
+		return k.ledger.Destinations(ctx, q)
 	}
 
 	k.mu.Lock()
@@ -55,7 +53,7 @@ func (k *keptDestinations) Destinations(ctx context.Context, q *ledger.Destinati
 		return scopes, nil
 	}
 
-	scopes, err := k.destinations.Destinations(ctx, q)
+	scopes, err := k.ledger.Destinations(ctx, q)
 	if err == nil {
 		k.scopes[asked] = scopes
 	}

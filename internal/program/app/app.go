@@ -25,6 +25,7 @@ import (
 	"dedupledger/internal/feature/watch/health"
 	"dedupledger/internal/feature/watch/monitor"
 	"dedupledger/internal/feature/watch/tracing"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
@@ -87,7 +88,7 @@ type app struct {
 	pgOutage    *monitor.Outage
 	keyRules    rollout.KeyRules
 	activated   *activatedRules
-	evaluator   *processor.Evaluator
+	evaluator   *decode.Evaluator
 	metrics     *monitor.TierMetrics
 	trace       tracing.Hooks
 	verdicts    *processor.Counters

@@ -1,7 +1,7 @@
 package app
 
-import "dedupledger/processor"
+import "dedupledger/internal/keys/decode"
 
 // A type assertion switches this on at run time. Without the check, a changed
 // method signature would switch it off without an error.
-var _ processor.BodyDecoder = avroValues{}
+var _ decode.BodyDecoder = avroValues{}

@@ -10,23 +10,27 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/feature/avro"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
 // NewEvaluator returns the filter's own code for keys and verdicts under a configuration.
 // It needs no database, and connects only to the Schema Registry, when a record names a
 // schema. set is cfg.Rules().
-func NewEvaluator(cfg *config.Config, set *rules.Set) (*processor.Evaluator, error) {
+func NewEvaluator(cfg *config.Config, set *rules.Set) (*decode.Evaluator, error) {
 	router, err1 := cfg.Router()
 	input, err2 := cfg.Input()
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, fmt.Errorf("compiling the topic settings: %w", err)
 	}
-	e := &processor.Evaluator{Router: set.Route(router), Input: input, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}
+	e := &decode.Evaluator{
+		Router: set.Route(router), Input: input, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes,
+		Sender: explain.Sender, Numbers: explain.Numbers,
+	}
 	if !cfg.SchemaRegistry.URL.Empty() {
 		e.Values = avroValues{avro.NewDecoder((*avro.Registry)(&cfg.SchemaRegistry)), set}
 	}
@@ -70,8 +74,8 @@ func (a *app) decodeDocument(ctx context.Context, scope topics.Scope, rec *kgo.R
 // timedFinder gives each of a document's lookups http.call_timeout.
 type timedFinder struct{ a *app }
 
-func (f timedFinder) SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+func (f timedFinder) SamePayload(ctx context.Context, lookups []ledger.Lookup) ([]int, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.a.Config.HTTP.CallTimeout)
 	defer cancel()
-	return f.a.cold.SamePayload(ctx, regs)
+	return f.a.cold.SamePayload(ctx, lookups)
 }

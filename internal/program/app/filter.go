@@ -9,8 +9,8 @@ import (
 
 	"dedupledger/internal/config/clients"
 	"dedupledger/internal/core/installation"
-	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/feature/watch/monitor"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/program/command/doctor"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -100,7 +100,7 @@ func (a *app) processorConfig() processor.Config {
 		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, FetchBudget: a.fetchBudget, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
 		Parallel: max(1, filterCores/c.Sessions()), BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
-		Counters: a.verdicts, Router: e.Router, Input: e.Input, Keyer: e.Keyer, Sender: explain.Sender, Numbers: explain.Numbers, Values: e.Values, OnBatch: a.onBatch(), Fix: doctor.Fix,
+		Counters: a.verdicts, Router: e.Router, Input: e.Input, Decoder: e, FormatCodes: decode.Codes(), OnBatch: a.onBatch(), Fix: doctor.Fix,
 		Ledger: processor.Ledger{
 			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Privileges: a.cold, Cache: a.tiers,
 			Previous: a.cold, Preparer: a, Receipts: a.cold, Items: a.cold,

@@ -14,7 +14,6 @@ import (
 	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/installation"
 	"dedupledger/internal/core/kafkarange/resume"
-	"dedupledger/internal/feature/audit/explain"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger/cold"
 	"dedupledger/processor"
@@ -40,7 +39,7 @@ func recoverFormer(
 	defer cl.Close()
 	c := &processor.Config{
 		Brokers: cfg.Kafka.Brokers, Group: cfg.Kafka.Group, FetchMax: cfg.Kafka.FetchMax, ClientOptions: kafka, Log: log,
-		Router: e.Router, Input: e.Input, Keyer: e.Keyer, Values: e.Values, Sender: explain.Sender, Numbers: explain.Numbers,
+		Router: e.Router, Input: e.Input, Decoder: e,
 		Ledger: processor.Ledger{ID: l.ID(), Positions: l, Previous: l},
 	}
 	for i := range lost {

@@ -5,12 +5,13 @@ import (
 
 	"dedupledger/internal/feature/intake"
 	"dedupledger/internal/feature/watch/health"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger/cold"
 	"dedupledger/processor"
 )
 
-func newPlanner(e *processor.Evaluator, set *rules.Set, l *cold.Ledger) *intake.Planner {
+func newPlanner(e *decode.Evaluator, set *rules.Set, l *cold.Ledger) *intake.Planner {
 	return &intake.Planner{Router: e.Router, Input: e.Input, Rules: set, MaxRecord: e.MaxRecord, Ledger: l}
 }
 

@@ -1,4 +1,4 @@
--- Returns the lines, all of them empty files, that get the reason code in l_answer; see ledger.Registration.ByAnswer.
+-- Returns the lines, all of them empty files, that get the reason code in l_answer; see ledger.ByDeliverAnswer.
 -- A record that was decided before keeps that answer, and so does the retry of a delivered one.
 --
 --   l_account       tenant:flow

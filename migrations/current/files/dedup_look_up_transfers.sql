@@ -1,4 +1,4 @@
--- Returns the lines whose transport ID leads to a live file; see ledger.Registration.ByTransfer.
+-- Returns the lines whose transport ID leads to a live file; see ledger.ByTransfer.
 create or replace function dedup_look_up_transfers(l_line integer[], l_scope text[], l_flow text[], l_id text[])
 returns setof integer
 language plpgsql stable

@@ -12,6 +12,7 @@ import (
 	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -93,7 +94,7 @@ func (in *Inspector) reevaluate(q *inspection) {
 	}
 	if scope, err := topics.ParseScope(q.reg.TenantFlow); err == nil && q.reg.Reason != topics.CodeRecordTooLarge && !q.reg.IsTombstone() {
 		if _, known := in.Flows.Set.Flow(scope.String()); known {
-			header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(q.raw.Record, name, back) }
+			header := decode.Headers(topics.Input{}, q.raw.Record)
 			t.Tried = in.flowsOn(q.raw.Record.Topic).Key(scope, in.Evaluator.Value(q.raw.Record), header).Flow.Tried
 		}
 	}

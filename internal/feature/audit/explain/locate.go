@@ -103,7 +103,7 @@ type asRecorded struct {
 	place ledger.RecordAddress
 }
 
-func (a asRecorded) SamePayload(ctx context.Context, lookups []ledger.Registration) (found []int, err error) {
+func (a asRecorded) SamePayload(ctx context.Context, lookups []ledger.Lookup) (found []int, err error) {
 	var keys []ledger.Key
 	for i := range lookups {
 		keys = append(keys, lookups[i].Keys[0])
@@ -117,7 +117,7 @@ func (a asRecorded) SamePayload(ctx context.Context, lookups []ledger.Registrati
 	recorded := func(k ledger.Key) bool { return a.q.key() == "" || k.Scope == scope && k.Key == a.q.key() }
 	live, err := a.Previous.SamePayload(ctx, lookups)
 	for i, k := range keys {
-		if recorded(k) && (slices.Contains(live, i) || lookups[i].AnyPayload && len(a.q.reg.Keys) > 0 && !recorded(a.q.reg.Keys[0])) {
+		if recorded(k) && (slices.Contains(live, i) || lookups[i].By.AnyPayload() && len(a.q.reg.Keys) > 0 && !recorded(a.q.reg.Keys[0])) {
 			found = append(found, i)
 		}
 	}

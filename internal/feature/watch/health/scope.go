@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
-	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/topics"
 )
 
@@ -40,7 +40,7 @@ func NewScopeReader(c *config.Config, router *topics.Router) ScopeReader {
 
 // scopeOfTenant returns "" if the tenant is missing, or in an Avro value.
 func scopeOfTenant(route *topics.Route, rec *kgo.Record) string {
-	tenant, _ := route.TenantOf(rec, &msgkey.Message{Value: rec.Value})
+	tenant := decode.TenantOf(route, rec)
 	if len(tenant) == 0 {
 		return ""
 	}

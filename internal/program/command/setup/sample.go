@@ -19,6 +19,7 @@ import (
 	"dedupledger/internal/core/fetchbudget"
 	"dedupledger/internal/core/kafkarange"
 	"dedupledger/internal/feature/audit/records"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -68,7 +69,8 @@ func openSampler(ctx context.Context, c *config.Config) (s *sampler, err error) 
 		return nil, err
 	}
 	s.keyer = rules.NewKeyer(set)
-	if s.input, err = topics.NewInput(scopeSources(c), c.Topics.HeaderNames); err != nil {
+	s.input, err = decode.NewInput(scopeSources(c), c.Topics.HeaderNames)
+	if err != nil {
 		return nil, err
 	}
 
@@ -182,7 +184,7 @@ func (s *sampler) add(to *sample, rec *kgo.Record) {
 
 // compare notes whether today's rules give one key to records with different IDs.
 func (s *sampler) compare(in *sample, scope topics.Scope, rec *kgo.Record) {
-	header := func(name string, back int) ([]byte, bool) { return s.input.Lookup(rec, name, back) }
+	header := decode.Headers(s.input, rec)
 	today := s.keyer.OnTopic(rec.Topic).Key(scope, rec.Value, header)
 	id := in.next.Key(scope, rec.Value, header)
 	if id.Code != "" || !docalias.IsFile(today.Key.Key) {

@@ -14,6 +14,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/diff"
 	"dedupledger/internal/keys/doctype"
 	"dedupledger/internal/program/command/files"
@@ -127,7 +128,7 @@ func (m *fileImport) store(ctx context.Context, batch []piece, accounts []string
 	}
 	for i := range regs {
 		name := kgo.RecordHeader{Key: topics.HeaderFileName, Value: []byte(m.Listing.ShortName(batch[i].File))}
-		regs[i].Document.Name = topics.Input{}.SourceName([]kgo.RecordHeader{name})
+		regs[i].Document.Name = decode.SourceName(topics.Input{}, []kgo.RecordHeader{name})
 		regs[i].Document.Accounts = accounts[i]
 	}
 

@@ -33,15 +33,16 @@ func (m *fileImport) unprotected(
 		return nil, nil
 	}
 
-	lookups, err := m.decode(ctx, suspects, nil)
+	alone, err := m.decode(ctx, suspects, nil)
 	if err != nil {
 		return nil, err
 	}
 
+	lookups := ledger.LookupsOf(alone)
 	unprotected := map[int]bool{}
 	for n, i := range indexes {
 		own := &lookups[n]
-		own.AnyPayload, own.AnyIssuer = true, true
+		own.By = ledger.ByDocument
 		unprotected[i] = len(own.Keys) > 0 && own.Keys[0].Key != regs[i].Keys[0].Key
 	}
 

@@ -15,13 +15,13 @@ import (
 	"dedupledger/topics"
 )
 
-// Decoder is the filter's code for the keys of one topic; see processor.TopicEvaluator.
+// Decoder is the filter's code for the keys of one topic; see decode.TopicEvaluator.
 type Decoder interface {
 	Registration(ctx context.Context, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error)
 	Value(ctx context.Context, rec *kgo.Record) ([]byte, error)
 }
 
-// Rules is the filter's code under one configuration; see processor.Evaluator.
+// Rules is the filter's code under one configuration; see decode.Evaluator.
 type Rules struct {
 	NewDecoder func() Decoder // called once for each goroutine
 	Decide     func(*ledger.Registration, *ledger.Result) (ledger.Verdict, string)

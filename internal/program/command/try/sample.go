@@ -11,6 +11,7 @@ import (
 
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/changed"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/idcheck"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/topics"
@@ -136,7 +137,7 @@ func (s *sample) eachField(rec *kgo.Record, document []byte, note func(id, value
 	if _, err := topics.ParseScope(string(rec.Key)); !s.keyIsTenant && (err != nil || !s.keyIsScope) {
 		note(rules.IDRecordKey, string(rec.Key))
 	}
-	header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(rec, name, back) }
+	header := decode.Headers(topics.Input{}, rec)
 	extract := func(id, extractor string) msgkey.Code {
 		chain, _ := msgkey.Options{Version: msgkey.CurrentVersion()}.NewChain(extractor) // it needs no options
 		found, code := chain.Extract(&msgkey.Message{Value: document, Header: header})

@@ -14,7 +14,7 @@ import (
 const maxFlows = 5
 
 // transition predicts the window after an activation, in which the filter also looks up the
-// keys of the current rules (processor/classifier_previous.go).
+// keys of the current rules (internal/keys/decode/choose.go).
 type transition struct {
 	held     int64           // records that an old key holds although the new rules would not
 	flows    map[string]bool // of those

@@ -16,10 +16,10 @@ import (
 
 	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/setup"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -57,7 +57,7 @@ func compiled(t testing.TB, cfg *config.Config) Rules {
 	set, err1 := cfg.Rules()
 	router, err2 := cfg.Router()
 	require.NoError(t, errors.Join(err1, err2))
-	e := &processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}
+	e := &decode.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}
 	return Rules{NewDecoder: func() Decoder { return e.Topic(topic) }, Decide: e.Decide}
 }
 

@@ -11,9 +11,9 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/feature/avro"
+	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -89,7 +89,7 @@ func TestATruncatedAvroHeader(t *testing.T) {
 	set, err1 := cfg.Rules()
 	router, err2 := cfg.Router()
 	require.NoError(t, errors.Join(err1, err2))
-	e := &processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: 1 << 10, Values: decodesAll{avro.NewDecoder(nil)}}
+	e := &decode.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: 1 << 10, Values: decodesAll{avro.NewDecoder(nil)}}
 	for value, want := range map[string]string{"\x00": "avro.truncated", "\x00\x00\x00": "avro.truncated", "\x00\x00\x00\x01": "avro.truncated", "": "empty_payload"} {
 		r, err := e.Topic(topic).Registration(t.Context(), record(0, "", value), ledger.Origin{})
 		require.NoError(t, err)

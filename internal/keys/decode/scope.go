@@ -1,4 +1,4 @@
-package processor
+package decode
 
 import (
 	"cmp"
@@ -35,7 +35,7 @@ func (r *reading) end() {
 	}
 }
 
-// readScope fills the empty r. An error is a *schemaError.
+// readScope fills the empty r. An error is a *topics.SchemaError.
 func (d *decoder) readScope(ctx context.Context, r *reading, rec *kgo.Record, route *topics.Route) (err error) {
 	if route.Fixed() || route.NamesScope() {
 		r.scoped, err = d.scope(rec, route)
@@ -54,7 +54,7 @@ func (d *decoder) readScope(ctx context.Context, r *reading, rec *kgo.Record, ro
 		r.message.Reset(r.value.bytes, d.headersOf(rec))
 	}
 
-	switch tenant, code := route.TenantOf(rec, r.message); {
+	switch tenant, code := d.tenant.of(route, rec, r.message); {
 	case len(tenant) > 0:
 		r.scoped = scopeOfTenant(tenant, route.Flow)
 		if r.Tenant[0] == '_' && len(tenant) <= ledger.MaxTenantName {
@@ -71,10 +71,75 @@ func (d *decoder) readScope(ctx context.Context, r *reading, rec *kgo.Record, ro
 	return nil
 }
 
+// TenantOf returns a record's tenant as it is written, or nothing. It serves a route with TenantFrom
+// that is not fixed, and does not decode Avro.
+func TenantOf(route *topics.Route, rec *kgo.Record) []byte {
+	var pointer tenantPointer
+	tenant, _ := pointer.of(route, rec, &msgkey.Message{Value: rec.Value})
+	return tenant
+}
+
+// tenantPointer is a compiled topics.TenantSource.
+type tenantPointer struct {
+	source topics.TenantSource
+	at     msgkey.Pointer
+}
+
+// of is TenantOf. value is needed only if the tenant is in it; the code then says why it is not.
+func (p *tenantPointer) of(route *topics.Route, rec *kgo.Record, value *msgkey.Message) ([]byte, msgkey.Code) {
+	if name, inHeader := route.TenantFrom.Header(); inHeader {
+		tenant, _ := topics.LastExact(rec.Headers, name)
+		return tenant, ""
+	}
+	if !route.TenantFrom.InValue() {
+		return rec.Key, ""
+	}
+
+	if p.source != route.TenantFrom {
+		p.source = route.TenantFrom
+		p.at, _ = msgkey.ParsePointer(string(p.source)) // the router has checked it
+	}
+	return value.Field(p.at)
+}
+
 // scopeOfTenant needs no cache, because it allocates once.
 func scopeOfTenant(value []byte, flow string) scoped {
 	var stack [96]byte
 	tenant := topics.AppendTenantName(stack[:0], value)
 	text := string(append(append(tenant, ':'), flow...))
 	return scoped{topics.Scope{Tenant: text[:len(tenant)], Flow: flow}, text}
+}
+
+// scoped is a scope with its text.
+type scoped struct {
+	topics.Scope
+	text string
+}
+
+// maxScopesKept bounds the scope cache, because producers choose the scopes.
+const maxScopesKept = 4096
+
+// scope returns a fixed scope, or the one that a record names. Results are cached, because a batch
+// has few distinct scopes.
+func (d *decoder) scope(rec *kgo.Record, route *topics.Route) (scoped, error) {
+	if route.Fixed() {
+		if d.fixed.Scope != route.Scope {
+			d.fixed = scoped{route.Scope, route.Scope.String()}
+		}
+		return d.fixed, nil
+	}
+	key := d.input.Scope(rec)
+	if known, ok := d.scopes[string(key)]; ok { // does not allocate
+		return known, nil
+	}
+	text := string(key)
+	scope, err := topics.ParseScope(text)
+	if err != nil {
+		return scoped{}, err
+	}
+	if d.scopes == nil || len(d.scopes) >= maxScopesKept {
+		d.scopes = make(map[string]scoped)
+	}
+	d.scopes[text] = scoped{scope, text}
+	return d.scopes[text], nil
 }

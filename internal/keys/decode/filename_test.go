@@ -1,4 +1,4 @@
-package topics_test
+package decode_test
 
 import (
 	"strings"
@@ -7,12 +7,16 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/topics"
+	"dedupledger/internal/keys/decode"
 )
+
+func header(name, value string) kgo.RecordHeader {
+	return kgo.RecordHeader{Key: name, Value: []byte(value)}
+}
 
 func TestSourceName(t *testing.T) {
 	t.Parallel()
-	in, err := topics.NewInput(nil, map[string]string{"sftp-filename": "upload"})
+	in, err := decode.NewInput(nil, map[string]string{"sftp-filename": "upload"})
 	require.NoError(t, err)
 	for want, headers := range map[string][]kgo.RecordHeader{
 		"":                                 {header("dedup-key", "k"), header("message-id", "<>")},
@@ -23,6 +27,6 @@ func TestSourceName(t *testing.T) {
 		"%7C%00%FF%25":                     {header("filename", "|\x00\xff%")},
 		strings.Repeat("%C3%BC", 99) + "x": {header("file.name", strings.Repeat("ü", 1<<16)+"x")},
 	} {
-		require.Equal(t, want, in.SourceName(headers))
+		require.Equal(t, want, decode.SourceName(in, headers))
 	}
 }

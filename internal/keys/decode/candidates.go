@@ -1,4 +1,4 @@
-package processor
+package decode
 
 import (
 	"cmp"
@@ -17,25 +17,39 @@ import (
 // candidates are registrations that items may get in place of their own. This file collects
 // them, and takeBest chooses among them.
 type candidates struct {
-	keyChooser
-	lookups []ledger.Registration // what must be live with the same payload
-	of      []candidate           // parallel to lookups
-	earlier decoder               // of addEarlier
+	ledger  ledger.PayloadFinder
+	current *decoder        // of the topic whose candidates are being collected
+	lookups []ledger.Lookup // what the ledger must find
+	of      []candidate     // parallel to lookups
+	earlier decoder         // of addEarlier
 }
 
 // candidate is one other registration of a record, such as the one that replaced key rules would have
 // made. If the ledger has a live row for it, the record may be a resend under that key.
 type candidate struct {
-	item *item
+	item *topics.Decoded
 
 	// What the item gets if this candidate wins.
 	reg       ledger.Registration
 	observe   bool
 	noPayload bool
 
+	// As in the ledger.Keyed that it comes from.
+	anyIssuer bool
+	otherMode bool
+
 	rank      rank
 	own       bool // it has the keys that the item already has
 	olderHash bool // it stands for the row of those keys, should an earlier key version have made it
+}
+
+// lookup returns a look-up of the candidate's keys.
+func (c *candidate) lookup(by ledger.LookupKind) ledger.Lookup {
+	l := ledger.Lookup{Registration: c.reg, By: by}
+	if c.otherMode {
+		l.Observed = c.reg.Document.Observed
+	}
+	return l
 }
 
 // rank says which of a record's live keys counts. The highest wins.
@@ -50,32 +64,31 @@ const (
 )
 
 // addEarlier adds the registrations that replaced rules would have made of an item.
-func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.EarlierRules) error {
+func (c *candidates) addEarlier(ctx context.Context, it *topics.Decoded, rules *EarlierRules) error {
 	d := &c.earlier
-	*d = decoder{input: rules.Input, maxRecord: c.current.maxRecord, scopes: d.scopes, json: d.json}
-	d.keyer = rules.Keyer
+	*d = decoder{route: it.Route, input: rules.Input, keyer: rules.Keyer, maxRecord: c.current.maxRecord, buffers: d.buffers}
 	if rules.Avro {
 		d.values = c.current.values
 	}
-	it.rulesChanged = true
+	it.RulesChanged = true
 
 	var r ledger.Registration
 	var keyed ledger.Keyed
-	if err := d.decode(ctx, &r, &keyed, it.rec, it.reg.Origin, c.routes[it.rec.Topic]); err != nil {
+	if err := d.decode(ctx, &r, &keyed, it.Record, it.Registration.Origin); err != nil {
 		return err
 	}
-	if !ofOtherTenant(&r, it.reg) {
-		if err := c.placers[it.rec.Topic].placeEarlier(ctx, rules.Keyer, &r, &keyed); err != nil {
+	if !ofOtherTenant(&r, it.Registration) {
+		if err := placeEarlier(ctx, it.Placer, rules.Keyer, &r, &keyed); err != nil {
 			return err
 		}
 	}
-	r.RecordTime = it.reg.RecordTime
-	r.Observe = it.reg.Observe
-	it.keyGlobs = append(it.keyGlobs, keyed.KeyGlobs...) // for the older rules
+	r.RecordTime = it.Registration.RecordTime
+	r.Observe = it.Registration.Observe
+	it.KeyGlobs = append(it.KeyGlobs, keyed.KeyGlobs...) // for the older rules
 
 	wrong := rules.Wrong != nil && rules.Wrong(r.TenantFlow)
 	holdsAnyPayload := findsAnyPayload(keyed.Previous)
-	documentWithOneKey := len(keyed.Aliases) == 0 && isDocument(&r) && isDocument(it.reg)
+	documentWithOneKey := len(keyed.Aliases) == 0 && isDocument(&r) && isDocument(it.Registration)
 
 	// For such a document, rivalsOf asks about the payload once a row is found.
 	payloadAskedLater := holdsAnyPayload && documentWithOneKey && !wrong
@@ -88,13 +101,24 @@ func (c *candidates) addEarlier(ctx context.Context, it *item, rules *topics.Ear
 	return nil
 }
 
+// placeEarlier moves the keys that replaced rules have made, which may have given the record another flow.
+func placeEarlier(ctx context.Context, p *topics.Placer, keyer Keyer, r *ledger.Registration, keyed *ledger.Keyed) error {
+	if p == nil || r.Reason != "" {
+		return nil
+	}
+	own := ledger.Registration{TenantFlow: r.TenantFlow, Keys: []ledger.Key{keyed.Key}}
+	err := p.Place(ctx, keyer, []topics.Decoded{{Registration: &own, Previous: keyed.Previous}})
+	keyed.Key = own.Keys[0]
+	return err
+}
+
 // addAll adds keyed and its chain of Previous, each as a variant of base.
 func (c *candidates) addAll(
-	ctx context.Context, it *item, base *ledger.Registration, keyed *ledger.Keyed, input topics.Input, wrong bool,
+	ctx context.Context, it *topics.Decoded, base *ledger.Registration, keyed *ledger.Keyed, input topics.Input, wrong bool,
 ) {
 	for ; keyed != nil; keyed = keyed.Previous {
 		r := *base
-		applyKeyed(&r, keyed, input, it.rec)
+		applyKeyed(&r, keyed, input, it.Record)
 		c.add(ctx, it, &r, keyed, wrong)
 	}
 }
@@ -104,56 +128,58 @@ func (c *candidates) addAll(
 //
 // It skips a registration without a key, one that the item's own covers, and one of another
 // tenant, whose rows must not hold back this tenant's record.
-func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, keyed *ledger.Keyed, wrong bool) {
-	if r.Reason != "" || ofOtherTenant(r, it.reg) {
+func (c *candidates) add(ctx context.Context, it *topics.Decoded, r *ledger.Registration, keyed *ledger.Keyed, wrong bool) {
+	if r.Reason != "" || ofOtherTenant(r, it.Registration) {
 		return
 	}
-	if covers(it.reg.Keys, keyed) && samePreset(it.reg, r) {
+	if covers(it.Registration.Keys, keyed) && samePreset(it.Registration, r) {
 		c.addOlderPackage(it, r)
 		return
 	}
 
-	if needsOwnKey(it.reg, keyed) {
-		it.reg.FormerKeys = append(it.reg.FormerKeys, keyed.Key)
+	if needsOwnKey(it.Registration, keyed) {
+		it.Registration.FormerKeys = append(it.Registration.FormerKeys, keyed.Key)
 		return
 	}
 
 	// Today's rules say what the file is, whichever row it meets.
-	r.Document.Sender = cmp.Or(it.reg.Document.Sender, r.Document.Sender)
-	r.Document.Feed = it.reg.Document.Feed
+	r.Document.Sender = cmp.Or(it.Registration.Document.Sender, r.Document.Sender)
+	r.Document.Feed = it.Registration.Document.Feed
 
 	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
 	next := candidate{item: it, reg: *r, observe: keyed.Observe, noPayload: keyed.NoPayload}
+	next.anyIssuer = keyed.By.AnyIssuer()
+	next.otherMode = keyed.OtherMode
 
 	// A record always meets the row of its own key, even if an earlier key version hashed it.
-	isOwn := hasPrimaryKey(it.reg.Keys, keyed.Key) || fallsBackTo(it.previous, keyed.Key)
-	if isOwn && olderHash(r, it.reg) {
+	isOwn := hasPrimaryKey(it.Registration.Keys, keyed.Key) || fallsBackTo(it.Previous, keyed.Key)
+	if isOwn && olderHash(r, it.Registration) {
 		next.olderHash = true
-		next.observe = it.observe
-		next.reg.OtherMode = false
+		next.observe = it.Observe
+		next.otherMode = false
 		wrong = false
 	}
 
-	sound := soundKeys(r.Keys, it.reg.Keys, wrong)
+	sound := soundKeys(r.Keys, it.Registration.Keys, wrong)
 	c.addSoundKeys(next, sound, keyed)
 
-	// The other keys count only for identical bytes; see choose.
-	if len(sound) < len(r.Keys) && !r.AnyPayload && c.keyedByValue(ctx, it) {
-		identical := next.reg
+	// The other keys count only for identical bytes; see ChooseKeys.
+	if len(sound) < len(r.Keys) && !keyed.By.AnyPayload() && c.keyedByValue(ctx, it) {
+		identical := next.lookup(ledger.ByPayload)
 		identical.HashMode = ledger.HashRaw
 		c.addLookup(next, identical, byPayload)
 	}
 }
 
 // addOlderPackage lets a package meet an equal one that was hashed before key version 7.
-func (c *candidates) addOlderPackage(it *item, was *ledger.Registration) {
-	if was.HashMode != it.reg.HashMode || was.CanonicalSHA256 == it.reg.CanonicalSHA256 {
+func (c *candidates) addOlderPackage(it *topics.Decoded, was *ledger.Registration) {
+	if was.HashMode != it.Registration.HashMode || was.CanonicalSHA256 == it.Registration.CanonicalSHA256 {
 		return
 	}
-	next := candidate{item: it, reg: *it.reg, observe: it.observe, noPayload: it.noPayload}
+	next := candidate{item: it, reg: *it.Registration, observe: it.Observe, noPayload: it.NoPayload}
 	next.reg.CanonicalSHA256 = was.CanonicalSHA256
 
-	byOlderHash := next.reg // equal bytes do not say which version has hashed the row
+	byOlderHash := next.lookup(ledger.ByPayload) // equal bytes do not say which version has hashed the row
 	byOlderHash.PayloadSHA256 = [32]byte{}
 	c.addLookup(next, byOlderHash, byPayload)
 }
@@ -163,7 +189,7 @@ func findsAnyPayload(lookup *ledger.Keyed) bool {
 	if lookup == nil {
 		return false
 	}
-	return lookup.AnyIssuer || lookup.Fallback
+	return lookup.By.AnyIssuer() || lookup.Fallback
 }
 
 // needsOwnKey reports whether an imported document keeps its key although the ledger may know its
@@ -214,28 +240,30 @@ func (c *candidates) addSoundKeys(next candidate, sound []ledger.Key, keyed *led
 		return
 	}
 	lookUp := func(keys []ledger.Key, by rank) {
-		lookup := next.reg
+		lookup := next.lookup(keyed.By)
 		lookup.Keys = keys
-		lookup.ByTransfer = by == byTransfer
+		if by == byTransfer {
+			lookup.By = ledger.ByTransfer
+		}
 		c.addLookup(next, lookup, by)
 	}
 
-	if keyed.AnyPayload && docalias.IsFile(keyed.Key.Key) && keyed.Document.Envelope != "" {
+	if keyed.By.AnyPayload() && docalias.IsFile(keyed.Key.Key) && keyed.Document.Envelope != "" {
 		lookUp(sound, byTransfer)
 	}
 
 	switch {
-	case next.item.reg.Document.State && docalias.IsFile(keyed.Key.Key) && !keyed.Document.State:
+	case next.item.Registration.Document.State && docalias.IsFile(keyed.Key.Key) && !keyed.Document.State:
 		// Equal contents mean nothing for a state, so only its retry belongs to the row from before its type.
-	case keyed.Fallback || keyed.AnyIssuer:
+	case keyed.Fallback || keyed.By.AnyIssuer():
 		for n, k := range sound {
-			if keyed.AnyIssuer && namesDocument(k) {
+			if keyed.By.AnyIssuer() && namesDocument(k) {
 				lookUp(sound[:n+1], byDocument)
 			} else if keyed.Fallback && !namesDocument(k) {
 				lookUp(sound[:n+1], byEnvelope)
 			}
 		}
-	case keyed.AnyPayload:
+	case keyed.By.AnyPayload():
 		lookUp(sound, byDocument)
 	default:
 		lookUp(sound, byPayload)
@@ -243,7 +271,7 @@ func (c *candidates) addSoundKeys(next candidate, sound []ledger.Key, keyed *led
 }
 
 // addLookup adds a candidate that counts with the given rank if the ledger finds lookup.
-func (c *candidates) addLookup(next candidate, lookup ledger.Registration, by rank) {
+func (c *candidates) addLookup(next candidate, lookup ledger.Lookup, by rank) {
 	next.rank = by
 	c.of = append(c.of, next)
 	c.lookups = append(c.lookups, lookup)
@@ -251,34 +279,23 @@ func (c *candidates) addLookup(next candidate, lookup ledger.Registration, by ra
 
 // keyedByValue reports whether the current rules find one of the item's keys without its
 // headers and record key. A header that names the value's schema is part of the value.
-func (c *candidates) keyedByValue(ctx context.Context, it *item) bool {
-	route := c.routes[it.rec.Topic]
-	c.current.selectTopic(route.Raw, route.Fixed())
-	scope, err := topics.ParseScope(it.reg.TenantFlow)
+func (c *candidates) keyedByValue(ctx context.Context, it *topics.Decoded) bool {
+	scope, err := topics.ParseScope(it.Registration.TenantFlow)
 	if err != nil {
 		return false
 	}
 
-	schema := slices.DeleteFunc(slices.Clone(it.rec.Headers), func(h kgo.RecordHeader) bool {
+	schema := slices.DeleteFunc(slices.Clone(it.Record.Headers), func(h kgo.RecordHeader) bool {
 		return h.Key != "__value_schema_id" && !strings.HasPrefix(h.Key, "apicurio.value.")
 	})
-	valueOnly := &kgo.Record{Topic: it.rec.Topic, Value: it.rec.Value, Headers: schema}
-	keyed, err := c.current.key(ctx, valueOnly, scope, route.Fixed())
+	valueOnly := &kgo.Record{Topic: it.Record.Topic, Value: it.Record.Value, Headers: schema}
+	keyed, err := c.current.key(ctx, valueOnly, scope, it.Route.Fixed())
 	if err != nil || keyed.Code != "" {
 		return false
 	}
 
 	found := appendKeys(nil, keyed.Key, keyed.Aliases)
-	return slices.ContainsFunc(found, func(k ledger.Key) bool { return hasKey(it.reg.Keys, k.Key) })
-}
-
-// asBatch returns the candidates as items, for the cache lookup.
-func (c *candidates) asBatch() *batch {
-	items := make([]item, len(c.of))
-	for i := range items {
-		items[i] = item{part: c.of[i].item.part, reg: &c.lookups[i]}
-	}
-	return &batch{items: items}
+	return slices.ContainsFunc(found, func(k ledger.Key) bool { return hasKey(it.Registration.Keys, k.Key) })
 }
 
 func namesDocument(k ledger.Key) bool { return ledger.IsDocumentKey(k.Key) || docalias.IsFile(k.Key) }

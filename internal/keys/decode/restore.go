@@ -1,4 +1,4 @@
-package processor
+package decode
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 
 // keyerAt is a Keyer that keys and hashes every record as for a row that was first seen at firstSeen.
 type keyerAt struct {
-	topics.Keyer
+	Keyer
 	firstSeen time.Time
 }
 
@@ -24,13 +24,50 @@ func (k keyerAt) Key(s topics.Scope, value []byte, header func(string, int) ([]b
 	return k.KeyAt(k.firstSeen, s, value, header)
 }
 
-// rehasher computes the canonical hashes of recovered outputs, which no header has.
-// Without them, every equivalent resend would be reviewed.
+// ledgerScopeOf returns the ledger scope of an output's key. It guesses for those of older releases.
+func ledgerScopeOf(keyer Keyer, o *topics.Output) string {
+	if o.LedgerScope != "" {
+		return o.LedgerScope
+	}
+	return keyer.LedgerScopeAt(o.Scope, o.Key, o.FirstSeenAt)
+}
+
+// Restore completes what a recovery has read from the headers o of an output of a raw topic.
+func (e *Evaluator) Restore(
+	ctx context.Context, finder ledger.PayloadFinder, route *topics.Route, out *kgo.Record, o *topics.Output, to *ledger.RecoveredOutput,
+) error {
+	d := e.decoderOf(route) // an output is keyed by its raw topic
+	defer d.release()
+	d.values = valuesOf(e.Values, route.Raw, false)
+
+	if to.Key.Key != "" {
+		to.Key.Scope = ledgerScopeOf(d.keyer, o)
+		to.Document.Envelope = o.Envelope
+	}
+	if o.Verdict == ledger.Invalid && o.Key == "" {
+		sent := &kgo.Record{Topic: route.Raw, Key: out.Key, Value: out.Value, Headers: topics.InputHeaders(out)}
+		to.Sender = e.Sender.of(e.Input, out)
+		to.Document.Number = e.Numbers.of(e.Input, out) + d.shownID(ctx, sent, to.TenantFlow, route.Fixed())
+	}
+
+	h := rehasher{decoder: d, ledger: finder, fixed: route.Fixed()}
+	if !o.Reference {
+		h.read(ctx, to, out, o)
+	}
+	to.Document.Sender = cmp.Or(to.Document.Sender, namedSender(e.Input, out, o.Key))
+	to.Document.Feed = cmp.Or(o.Feed, to.Document.Feed)
+	to.Document.File = fileOf(out)
+	to.Document.Name = withAttachments(to.Document.Name, d.sourceName(out))
+	return h.err
+}
+
+// rehasher computes the canonical hash of a recovered output, which no header has.
+// Without it, every equivalent resend would be reviewed.
 type rehasher struct {
-	decoder decoder
+	decoder *decoder
 	ledger  ledger.PayloadFinder // may be nil
 	fixed   bool
-	err     error // the first one fails the recovery
+	err     error // it fails the recovery
 }
 
 // read restores what only an output's payload tells.
@@ -56,9 +93,6 @@ func (h *rehasher) read(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 
 // fill sets the canonical hash of an output. Outputs keep the raw record's key, value and headers.
 func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kgo.Record, scope topics.Scope) {
-	if h.err != nil {
-		return
-	}
 	isFile := docalias.IsFile(to.Key.Key) || to.Reason == ledger.Unkeyed
 	if ledger.IsShared(to.Key.Scope) || isFile { // the filter's dedup-key must not count as the sender's
 		out = &kgo.Record{Topic: out.Topic, Key: out.Key, Value: out.Value, Headers: topics.InputHeaders(out)}
@@ -96,7 +130,7 @@ func (h *rehasher) likeRow(ctx context.Context, to *ledger.RecoveredOutput, gues
 	if h.ledger == nil || len(history) == 0 {
 		return guess, nil
 	}
-	for _, rules := range slices.Concat([]topics.EarlierRules{{Keyer: h.decoder.keyer}}, history) {
+	for _, rules := range slices.Concat([]EarlierRules{{Keyer: h.decoder.keyer}}, history) {
 		if !rules.Concern(guess.KeyGlobs) {
 			continue
 		}
@@ -108,8 +142,8 @@ func (h *rehasher) likeRow(ctx context.Context, to *ledger.RecoveredOutput, gues
 		if err != nil || other.Document.Kind == "" || other.HashMode == guess.HashMode {
 			continue
 		}
-		row := ledger.Registration{Keys: []ledger.Key{to.Key}, HashMode: other.HashMode, Document: other.Document, AnyPayload: true, AnyIssuer: true}
-		if live, err := h.ledger.SamePayload(ctx, []ledger.Registration{row}); err != nil || len(live) > 0 {
+		row := ledger.Lookup{Keys: []ledger.Key{to.Key}, HashMode: other.HashMode, Document: other.Document, By: ledger.ByDocument}
+		if live, err := h.ledger.SamePayload(ctx, []ledger.Lookup{row}); err != nil || len(live) > 0 {
 			return other, err
 		}
 		break

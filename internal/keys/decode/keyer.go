@@ -1,4 +1,4 @@
-package topics
+package decode
 
 import (
 	"slices"
@@ -6,32 +6,28 @@ import (
 
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // Keyer finds a record's key by the flow's rule.
 type Keyer interface {
+	topics.ScopeRules
+
 	// Key returns the key in its ledger scope, or a reason code, with the flow's options.
-	Key(s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
+	Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
 	// KeyMessage is Key for a message that the caller has read from, so that its JSON is scanned once.
-	KeyMessage(s Scope, m *msgkey.Message) ledger.Keyed
+	KeyMessage(s topics.Scope, m *msgkey.Message) ledger.Keyed
 	// KeyAt is Key, but hashes a copy as the row from firstSeen was hashed.
-	KeyAt(firstSeen time.Time, s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
+	KeyAt(firstSeen time.Time, s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
 	// Observes reports whether the scope is in observe mode. It is used for records
 	// rejected before key extraction.
-	Observes(s Scope) bool
-	// LedgerScope returns the key space of an already extracted key.
-	LedgerScope(s Scope, key string) string
+	Observes(s topics.Scope) bool
 	// LedgerScopeAt is LedgerScope under the rules that were active when a key was first seen.
-	LedgerScopeAt(s Scope, key string, firstSeen time.Time) string
-
-	// HasNamespace reports whether a rule gives a key of a tenant:flow a namespace.
-	HasNamespace(tenantFlow, key string) bool
+	LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string
 
 	// ForTopic returns the Keyer of a raw topic's records.
 	ForTopic(topic string) Keyer
-	// Listed reports whether that topic says where its ID is.
-	Listed() bool
-	// HasTenant reports whether that topic also says where its tenant is.
+	// HasTenant reports whether that topic says where its tenant is.
 	HasTenant() bool
 
 	// EarlierRules returns the replaced rules whose keys may be live, newest first.
@@ -42,7 +38,7 @@ type Keyer interface {
 
 // EarlierRules are key rules that an activation has replaced, and whose keys may be live.
 type EarlierRules struct {
-	Input Input
+	Input topics.Input
 	Keyer Keyer
 	Avro  bool // values that name a schema were decoded
 	// Differ reports whether they can give the records of a tenant:flow other keys than

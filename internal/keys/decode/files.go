@@ -1,6 +1,7 @@
-package processor
+package decode
 
 import (
+	"encoding/hex"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -37,18 +38,26 @@ func withAttachments(attachments, name string) string {
 
 // addAnswers adds what an empty file becomes under either answer for its feed. The registration decides about
 // an equal file instead, because that depends on the records before it.
-func (c *candidates) addAnswers(it *item) {
-	delivered := candidate{item: it, reg: *it.reg, observe: it.ifAnswered.Observe}
-	applyKeyed(&delivered.reg, it.ifAnswered, c.current.input, it.rec)
-	delivered.reg.Keys = []ledger.Key{it.ifAnswered.Key}
+func (c *candidates) addAnswers(it *topics.Decoded) {
+	delivered := candidate{item: it, reg: *it.Registration, observe: it.IfAnswered.Observe}
+	applyKeyed(&delivered.reg, it.IfAnswered, c.current.input, it.Record)
+	delivered.reg.Keys = []ledger.Key{it.IfAnswered.Key}
 	delivered.reg.TakeCopyKey(delivered.reg.CopyKey())
 
-	held := candidate{item: it, reg: *it.reg, observe: it.observe}
+	held := candidate{item: it, reg: *it.Registration, observe: it.Observe}
 	held.reg.Reason = ledger.ReasonFeedRepeats
 
-	lookup := delivered.reg
-	lookup.ByAnswer = ledger.ReasonFeedCounts
-	c.addLookup(delivered, lookup, byAnswer)
-	lookup.ByAnswer = ledger.ReasonFeedRepeats
-	c.addLookup(held, lookup, byAnswer)
+	c.addLookup(delivered, delivered.lookup(ledger.ByDeliverAnswer), byAnswer)
+	c.addLookup(held, delivered.lookup(ledger.ByHoldAnswer), byAnswer)
+}
+
+// fileOf returns ledger.Document.File.
+func fileOf(rec *kgo.Record) string {
+	var head [8]byte
+	if sum, _ := topics.Last(rec.Headers, "split-sha256"); len(sum) == 64 {
+		if _, err := hex.Decode(head[:], sum[:16]); err == nil {
+			return string(sum[:16])
+		}
+	}
+	return ""
 }

@@ -1,4 +1,4 @@
-package processor
+package decode
 
 import (
 	"context"
@@ -8,7 +8,17 @@ import (
 	"dedupledger/topics"
 )
 
-// idShower is a topics.Keyer that can read what a record without a key has of its ID.
+// SenderReader names the sender of a record without a key, in at most 200 ASCII characters, or returns "".
+type SenderReader func(value []byte, header func(name string, back int) ([]byte, bool)) string
+
+func (read SenderReader) of(input topics.Input, rec *kgo.Record) string {
+	if read == nil {
+		return ""
+	}
+	return read(rec.Value, Headers(input, rec))
+}
+
+// idShower is a Keyer that can read what a record without a key has of its ID.
 type idShower interface {
 	ShownID(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) string
 }

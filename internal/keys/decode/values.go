@@ -1,4 +1,4 @@
-package processor
+package decode
 
 import (
 	"context"
@@ -6,10 +6,8 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"math"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -79,10 +77,8 @@ func (v topicValues) AppendBodyJSON(ctx context.Context, dst []byte, _ string, r
 // Unlike the raw hash, it leaves the schema ID out.
 const hashDecoded = "avro/1"
 
-const (
-	maxJSONKept = 1 << 20     // bounds the buffer that a decoder keeps between records
-	schemaWait  = time.Second // how long a schema may delay a whole batch
-)
+// maxJSONKept bounds the buffer that a decoder keeps between records.
+const maxJSONKept = 1 << 20
 
 // key applies the flow's rules to a record. A value that cannot be decoded is taken as it
 // is, because the key may come from the record key or a header.
@@ -118,7 +114,7 @@ func (d *decoder) keyInto(ctx context.Context, keyed *ledger.Keyed, rec *kgo.Rec
 
 // headersOf returns the look-up of msgkey.Message.Header.
 func (d *decoder) headersOf(rec *kgo.Record) func(name string, back int) ([]byte, bool) {
-	return func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) }
+	return Headers(d.input, rec)
 }
 
 // addPrevious lets a resend find the key that a release gave its original without decoding it,
@@ -175,7 +171,7 @@ func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope
 	text, code, err := d.appendJSON(ctx, &framed{rec.Topic, ref, body})
 	switch {
 	case err != nil:
-		return readValue{}, &schemaError{err, framed{topic: rec.Topic, ref: ref}}
+		return readValue{}, schemaError(err, d.values, framed{topic: rec.Topic, ref: ref})
 	case code != "":
 		asIs.code = code
 		return asIs, nil
@@ -184,6 +180,13 @@ func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope
 	}
 	const shortPrefix = 5 // a zero byte and an ID of four
 	return readValue{bytes: text, decoded: true, onceOpaque: len(rec.Value)-len(body) != shortPrefix}, nil
+}
+
+// valueOf returns what the extractors read of a record. It is valid until the next call.
+func (d *decoder) valueOf(ctx context.Context, rec *kgo.Record) ([]byte, error) {
+	scope, _ := d.scope(rec, d.route) // a malformed scope matches no flow
+	value, err := d.value(ctx, rec, scope.Scope, !d.route.NamesScope())
+	return value.bytes, err
 }
 
 // appendJSON first asks without waiting, which spares each record with a known schema a timer.
@@ -209,82 +212,14 @@ func (d *decoder) impatient(ctx context.Context) context.Context {
 	return d.ended
 }
 
-// blockedRegistry is the reason of a partition that waits for a schema.
-const blockedRegistry = "schema_registry"
+// schemaError adds to a ValueDecoder's error how to ask for the schema again. f has no body.
+func schemaError(err error, values ValueDecoder, f framed) error {
+	retry := func(ctx context.Context) error {
+		ended, cancel := context.WithCancel(ctx)
+		cancel()
 
-// errAwaitsSchema means that a batch must be fetched again without the partitions that
-// wait for a schema.
-var errAwaitsSchema = errors.New("a schema is not available")
-
-// schemaError is a ValueDecoder's error, with the schema that it is about.
-type schemaError struct {
-	error
-	of framed // without a body
-}
-
-func (e *schemaError) Unwrap() error { return e.error }
-
-// awaitSchema blocks a partition until resumeDecodable finds its value decodable.
-func (cl *classifier) awaitSchema(p *part, e *schemaError) {
-	p.undecoded = &e.of
-	cl.narrow.forget(p)
-	cl.assigned.block(p, blockedRegistry, e.Error())
-	cl.kafka.pause([]*part{p})
-}
-
-// resumeDecodable retries the partitions whose schema has arrived. The others stay blocked
-// without a retry, which would cost the running partitions a batch.
-func (cl *classifier) resumeDecodable(ctx context.Context) {
-	for _, p := range cl.assigned.parts {
-		if p.undecoded == nil {
-			continue
-		}
-		_, _, err := p.undecoded.appendJSON(cl.decoders[0].impatient(ctx), cl.cfg.Values, nil)
-		switch {
-		case err == nil:
-			cl.log.Info("the Schema Registry has answered; resuming", "topic", p.topic, "partition", p.partition)
-			p.undecoded = nil
-			p.dueNow()
-		case p.why != err.Error():
-			cl.assigned.block(p, blockedRegistry, err.Error())
-		default:
-			p.dueIn(blockedWait)
-		}
+		_, _, err := f.appendJSON(ended, values, nil)
+		return err
 	}
-}
-
-// awaitForgottenSchemas blocks the partitions whose redelivered records would lose their verdict:
-//
-//	A is decoded and registered as NEW, and the filter crashes before the commit
-//	the next filter asks a registry that lacks A's schema, and A goes to dead-letter
-//	A's row makes every resend a duplicate of a record that is not in clean
-func (cl *classifier) awaitForgottenSchemas(ctx context.Context, b *batch) error {
-	if cl.cfg.Values == nil {
-		return nil
-	}
-	var items []*item
-	var regs []ledger.Registration
-	for i := range b.items {
-		it := &b.items[i]
-		lacksSchema := it.reg.Reason == topics.CodeAvroUnknownSchema || it.reg.Reason == topics.CodeAvroBadSchema
-		if lacksSchema && it.reg.Origin.At().Less(it.part.Decided()) {
-			items, regs = append(items, it), append(regs, *it.reg)
-		}
-	}
-	if len(regs) == 0 {
-		return nil
-	}
-	accepted, err := cl.cfg.Ledger.Previous.Accepted(ctx, regs)
-	for _, i := range accepted {
-		it := items[i]
-		if err = errAwaitsSchema; it.part.phase == blocked {
-			continue
-		}
-		ref, _, _ := topics.SchemaOf(it.rec)
-		cl.narrow.forget(it.part)
-		cl.assigned.block(it.part, blockedRegistry, fmt.Sprintf("%s was accepted with schema %s, which the Schema Registry now lacks: "+
-			"restore the schema, or give the record up with dedup skip", addressOf(it), ref))
-		cl.kafka.pause([]*part{it.part})
-	}
-	return err
+	return &topics.SchemaError{Err: err, Retry: retry}
 }
