@@ -2,12 +2,14 @@ package verdicts
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/dev/ledgertest"
 )
 
-// The reference ledger has no such rule, so this is no case of the table.
-func TestTryAgreesOnCopiesAfterTheWindow(t *testing.T) {
+func TestTheLedgersAgreeOnCopiesAfterTheWindow(t *testing.T) {
 	t.Parallel()
 	cases, err := parseCases("case\nflow window: 10m, window_clock: ledger\n" +
 		"send `ok` @dedup-key=a               -> NEW\n" +
@@ -21,4 +23,5 @@ func TestTryAgreesOnCopiesAfterTheWindow(t *testing.T) {
 	c := &cases[0]
 	require.Equal(t, c.verdicts(), newRun(t, c, postgres).register(0, 1).verdicts())
 	require.Equal(t, c.verdicts(), newRun(t, c, postgres).tried())
+	require.Equal(t, c.verdicts(), newRun(t, c, ledgertest.NewReference(time.Now)).register(0, 1).verdicts())
 }

@@ -10,28 +10,24 @@ import (
 	"sync"
 	"time"
 
-	"dedupledger/internal/core/docalias"
+	"dedupledger/internal/feature/memledger"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 )
 
-// Reference is the ledger of ARCHITECTURE §4 and §5 in memory, for tests only: simple
-// enough to be read against the design, and safe for concurrent use.
+// Reference is the ledger of ARCHITECTURE §4 and §5 in memory, for tests only. Package memledger
+// has its rules; it adds expiry, positions, redeliveries and counts. It is safe for concurrent use.
 type Reference struct {
 	clock func() time.Time
 
 	mu        sync.Mutex
-	ingress   map[string]ledger.Ingress         // by ledger scope
-	rows      map[[2]string]*ledger.Entry       // by scope and key, aliases as well: the latest; live or expired
+	ingress   map[string]ledger.Ingress // by ledger scope
+	memory    *memledger.Ledger
+	rows      map[*memledger.Row]*ledger.Entry  // live or expired
 	made      map[ledger.Origin]*ledger.Entry   // by who made the row, while it is not closed
 	positions map[ledger.Partition]*refPosition //
 	counted   map[ledger.Origin]*refCounted     // makers of rows, and repeats that have a sighting
-	windows   map[[2]string][]*ledger.Entry     // like rows, on the records' clock: all, by the end of their windows
-	copies    map[*ledger.Entry]refCopies
-	owners    map[*ledger.Entry]string    // the first key with an issuer that has met a row
-	documents []ledger.Key                // the inserted aliases of documents, in order
-	transfers map[[3]string]*ledger.Entry // see transferOf
-	numbered  []*ledger.Entry             // the rows that can be neighbors, in order
-	held      map[refHeld]ledger.Origin   // the first record of each
+	drifts    map[refCopy]string                // Result.Drift, which a redelivery keeps
 	accounts  Counts
 }
 
@@ -39,7 +35,13 @@ type Reference struct {
 type refCounted struct {
 	verdict ledger.Verdict
 	row     *ledger.Entry
-	by      string // the key
+	matched string // as in Result
+}
+
+// refCopy is a record that has met a row.
+type refCopy struct {
+	row    *ledger.Entry
+	origin ledger.Origin
 }
 
 // keepPerRow is how many duplicates of a row have a sighting; later ones are only
@@ -53,20 +55,22 @@ type refPosition struct {
 
 // NewReference creates one. clock stands for PostgreSQL's.
 func NewReference(clock func() time.Time) *Reference {
-	return &Reference{
+	r := &Reference{
 		clock:     clock,
 		ingress:   map[string]ledger.Ingress{},
-		rows:      map[[2]string]*ledger.Entry{},
+		memory:    memledger.New(),
+		rows:      map[*memledger.Row]*ledger.Entry{},
 		made:      map[ledger.Origin]*ledger.Entry{},
 		positions: map[ledger.Partition]*refPosition{},
 		counted:   map[ledger.Origin]*refCounted{},
-		windows:   map[[2]string][]*ledger.Entry{},
-		copies:    map[*ledger.Entry]refCopies{},
-		owners:    map[*ledger.Entry]string{},
-		transfers: map[[3]string]*ledger.Entry{},
-		held:      map[refHeld]ledger.Origin{},
+		drifts:    map[refCopy]string{},
 		accounts:  Counts{},
 	}
+	r.memory.Expired = func(row *memledger.Row) bool {
+		e := r.rows[row] // nil while the row is inserted
+		return e != nil && e.WindowEnd.IsZero() && !r.memory.Now.Before(e.ExpiresAt)
+	}
+	return r
 }
 
 // Register takes a chunk, whole or not at all.
@@ -78,6 +82,7 @@ func (r *Reference) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 		return nil, err
 	}
 	a := &ledger.Answer{Now: r.clock(), Results: make([]ledger.Result, len(c.Registrations))}
+	r.memory.Now = a.Now
 	for _, adv := range c.Advances {
 		a.Seqs = append(a.Seqs, r.positions[adv.Partition].Seq)
 	}
@@ -163,29 +168,22 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 		return ledger.Invalid, nil
 	}
 	r.ingress[k.Scope] = gate
-	reg = r.meetIssuers(reg, now)
-	row, by := r.meet(reg, now)
-	var heldAs string
-	if row == nil && r.made[reg.Origin] == nil {
-		row, by, heldAs = r.meetNeighbor(reg, now)
-	}
+
+	var row *ledger.Entry
 	if own := r.made[reg.Origin]; own != nil && !fresh {
-		row, by = own, own.Key // also when its window has ended: copies may have been SEEN of it
+		row = own // also when its window has ended: copies may have been SEEN of it
 	} else if was := r.counted[reg.Origin]; !fresh && was != nil && was.verdict != ledger.New && now.Before(was.row.ExpiresAt) {
-		row, by = was.row, was.by // although another has its primary key by now
-	} else if row == nil {
-		row, by = r.insert(reg, now), k.Key
-		out.Inserted = true
+		row = was.row // although another has its primary key by now
+		out.Matched = was.matched
+	} else {
+		row = r.meet(*reg, out)
 	}
-	r.noteTransfer(reg, row, now)
-	if by != k.Key || by != row.Key {
-		out.Matched = by
+	if drift, known := r.drifts[refCopy{row, reg.Origin}]; known {
+		out.Drift = drift
 	}
+	r.drifts[refCopy{row, reg.Origin}] = out.Drift
+
 	out.Entry = *row
-	out.Drift = heldAs
-	if heldAs == "" {
-		out.Drift = r.onDrift(reg, row, by)
-	}
 	v, _ := ledger.JudgeResult(reg, out)
 	if fresh {
 		out.DuplicateNumber = r.first(reg, row, v)
@@ -193,82 +191,32 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 		out.DuplicateNumber = r.correct(reg, row, v)
 	}
 	if s := r.counted[reg.Origin]; s != nil {
-		s.by = by
+		s.matched = out.Matched
 	}
 	out.Entry = *row // with this record counted
 	return v, row
 }
 
-// meet is the first live row that one of the keys has, and that key: of the primary key,
-// then of the aliases in their order. A row that has delivered an equal payload comes before the others,
-// and next that of the alias document.
-func (r *Reference) meet(reg *ledger.Registration, now time.Time) (first *ledger.Entry, by string) {
-	for _, k := range reg.Keys {
-		row := r.live(reg, k, now)
-		if row == nil {
-			continue
-		}
-		if row.Origin == reg.Origin || r.copies[row].delivered(reg) {
-			return row, k.Key
-		}
-		if first == nil || first != row && isDocument(k) {
-			first, by = row, k.Key
-		}
+// meet returns the row that a record finds or makes.
+func (r *Reference) meet(reg ledger.Registration, out *ledger.Result) *ledger.Entry {
+	reg.Keys = slices.Clone(reg.Keys) // Register may change them
+	met := r.memory.Register(&reg, out)
+	if !out.Inserted {
+		return r.rows[met.Row]
 	}
-	if first == nil && docalias.IsFile(reg.Keys[0].Key) {
-		return r.meetTransfer(reg, now)
-	}
-	return first, by
-}
 
-// live returns the row of a key that counts for a record, or nil.
-func (r *Reference) live(reg *ledger.Registration, k ledger.Key, now time.Time) *ledger.Entry {
-	if row := r.rows[[2]string{k.Scope, k.Key}]; !reg.RecordClock && row != nil && now.Before(row.ExpiresAt) {
-		return row
-	}
-	at, rows := recordTime(reg, now), r.windows[[2]string{k.Scope, k.Key}]
-	n := slices.IndexFunc(rows, func(row *ledger.Entry) bool { return row.WindowEnd.After(at) })
-	if n < 0 {
-		return nil
-	}
-	row := rows[n]
-	if recordTime(&r.copies[row][0].Registration, row.FirstSeenAt).Sub(at) < k.Window {
-		return row
-	}
-	return nil
-}
-
-// recordTime counts a missing or future timestamp as now.
-func recordTime(reg *ledger.Registration, now time.Time) time.Time {
-	if reg.RecordTime.UnixMilli() <= 0 || reg.RecordTime.After(now) {
-		return now
-	}
-	return reg.RecordTime
-}
-
-// insert makes the row of a record under all its keys.
-func (r *Reference) insert(reg *ledger.Registration, now time.Time) *ledger.Entry {
 	k := reg.Keys[0]
+	now := r.memory.Now
 	row := &ledger.Entry{
 		Scope: k.Scope, Key: k.Key, Origin: reg.Origin,
 		PayloadSHA256: reg.PayloadSHA256, CanonicalSHA256: reg.CanonicalSHA256, HashMode: reg.HashMode,
 		FirstSeenAt: now, ExpiresAt: now.Add(k.Window),
 	}
-	for _, k := range reg.Keys {
-		if isDocument(k) {
-			r.documents = append(r.documents, k)
-		}
-		name := [2]string{k.Scope, k.Key}
-		if r.rows[name] = row; reg.RecordClock {
-			row.WindowEnd = recordTime(reg, now).Add(k.Window)
-			r.windows[name] = append(r.windows[name], row)
-			slices.SortFunc(r.windows[name], func(a, b *ledger.Entry) int { return a.WindowEnd.Compare(b.WindowEnd) })
-		}
+	if reg.RecordClock {
+		row.WindowEnd = rules.WindowOf(&reg, now).End
 	}
-	if reg.HasPeers() || reg.Document.Date != "" {
-		r.numbered = append(r.numbered, row)
-	}
-	r.made[reg.Origin], r.copies[row] = row, refCopies{{Registration: *reg, delivered: true}}
+	r.rows[met.Row] = row
+	r.made[reg.Origin] = row
 	return row
 }
 

@@ -56,6 +56,12 @@ func TestNegativeControls(t *testing.T) {
 	}
 }
 
+// live returns a key's row on the ledger's clock, or nil.
+func (r *Reference) live(k ledger.Key) *ledger.Entry {
+	row, _ := r.memory.Find(&ledger.Registration{}, []ledger.Key{k})
+	return r.rows[row]
+}
+
 // seenFlag forgets who was first: a row only says that the key was seen.
 type seenFlag struct{ *Reference }
 
@@ -275,9 +281,9 @@ func (l half) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, er
 			continue
 		}
 		for _, k := range r.Keys {
-			if row, _ := l.meet(&ledger.Registration{Keys: []ledger.Key{k}}, a.Now); row == nil {
+			if l.live(k) == nil {
 				r.Keys = []ledger.Key{k}
-				l.insert(&r, a.Now)
+				l.meet(r, &ledger.Result{})
 			}
 		}
 	}
@@ -302,8 +308,9 @@ func (l backwards) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 			continue
 		}
 		for _, k := range r.Keys {
-			if row, by := l.meet(&ledger.Registration{Keys: []ledger.Key{k}}, a.Now); row != nil && row.Origin != r.Origin {
-				res.Entry, res.Matched = *row, by
+			if row := l.live(k); row != nil && row.Origin != r.Origin {
+				res.Entry = *row
+				res.Matched = k.Key
 			}
 		}
 	}
@@ -324,7 +331,7 @@ func (l extended) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 	defer l.mu.Unlock()
 	for i := range a.Results {
 		e := &a.Results[i].Entry
-		if row := l.rows[[2]string{e.Scope, e.Key}]; row != nil && a.Results[i].DuplicateNumber > 0 {
+		if row := l.live(ledger.Key{Scope: e.Scope, Key: e.Key}); row != nil && a.Results[i].DuplicateNumber > 0 {
 			row.ExpiresAt = a.Now.Add(c.Registrations[i].Keys[0].Window)
 			e.ExpiresAt = row.ExpiresAt
 		}

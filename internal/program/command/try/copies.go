@@ -3,6 +3,7 @@ package try
 import (
 	"slices"
 
+	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/keys/changed"
 	"dedupledger/ledger"
 )
@@ -37,7 +38,7 @@ func (c *copies) add(document []byte, ignored []string, r *ledger.Registration, 
 	isReviewed := v.Verdict == ledger.Drift && !slices.Contains([]string{ledger.ReasonCorrection, ledger.ReasonRepeated, ledger.ReasonDropped}, v.reason)
 	if isReviewed && !isEqual && first.document != nil && this.document != nil {
 		c.reviewed = append(c.reviewed, changed.Pair{Scope: r.TenantFlow, Ignored: ignored, First: first.document, Copy: this.document})
-		c.ofDocuments = c.ofDocuments || r.Document.Kind != "" || slices.ContainsFunc(r.Keys, isDocument)
+		c.ofDocuments = c.ofDocuments || r.Document.Kind != "" || slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return docalias.Is(k.Key) })
 	}
 }
 

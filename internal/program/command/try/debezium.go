@@ -17,8 +17,8 @@ import (
 // completeKey gives the ith record of the batch the key that depends on earlier records, as the filter does.
 func (j *judge) completeKey(ctx context.Context, i int, rec *kgo.Record) (err error) {
 	j.streams.Add(rec, &j.batch[i], func(r *ledger.Registration) bool {
-		found, _ := j.memory.find(r, r.Keys)
-		return found != nil && found.payload != short(&r.PayloadSHA256)
+		found, _ := j.memory.Find(r, r.Keys)
+		return found != nil && !found.HasBytes(&r.PayloadSHA256)
 	}, func(rec *kgo.Record) []byte {
 		value, failed := j.decoders[0].Value(ctx, rec)
 		err = errors.Join(err, failed)

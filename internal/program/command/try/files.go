@@ -13,6 +13,7 @@ import (
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/feature/intake"
+	"dedupledger/internal/feature/memledger"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/program/command/files"
 	"dedupledger/ledger"
@@ -85,8 +86,8 @@ type fileTrial struct {
 	*FileOptions
 	report  *FileReport
 	judge   *judge
-	first   map[*row]*Document
-	latest  map[*row]*Document // the last delivered version, unless that is the first
+	first   map[*memledger.Row]*Document
+	latest  map[*memledger.Row]*Document // the last delivered version, unless that is the first
 	changed map[content]*Document
 	pairs   []pair
 	types   typeSurvey
@@ -96,7 +97,7 @@ type fileTrial struct {
 
 // content is a payload under a row's key.
 type content struct {
-	of   *row
+	of   *memledger.Row
 	hash [32]byte
 }
 
@@ -106,7 +107,7 @@ func Files(ctx context.Context, o *FileOptions) (*FileReport, error) {
 	r := &FileReport{Order: o.Listing.Order, Skipped: append([]files.Skipped{}, o.Listing.Skipped...), Warnings: []string{}}
 	t := &fileTrial{
 		FileOptions: o, report: r, judge: newJudge(o.Rules),
-		first: map[*row]*Document{}, latest: map[*row]*Document{}, changed: map[content]*Document{},
+		first: map[*memledger.Row]*Document{}, latest: map[*memledger.Row]*Document{}, changed: map[content]*Document{},
 		types: typeSurvey{catalog: o.Flow.Types(), matched: map[string]bool{}, incomplete: map[string][]*Document{}},
 	}
 	err := o.eachBatch(ctx, func(batch []piece) error { return t.add(ctx, batch) })
@@ -169,15 +170,14 @@ func (t *fileTrial) count(p *piece) {
 // decide asks the judge for the verdict of the batch's ith record, and finds the document that it refers to.
 func (t *fileTrial) decide(d *Document, i int, rec *kgo.Record) {
 	r := &t.judge.batch[i]
-	found, _ := t.judge.match(r)
-	if found == nil && len(r.Keys) > 1 && slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return rules.NamesBatch(k.Key) }) {
-		found = t.matchLinked(r, rec.Value)
-	}
-	if found == nil {
-		found, _ = t.judge.memory.neighborOf(r)
+	matched, _ := t.judge.memory.Match(r)
+	if matched == nil && len(r.Keys) > 1 && slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return rules.NamesBatch(k.Key) }) {
+		t.matchLinked(r, rec.Value)
 	}
 	v := t.judge.judge(i, rec)
-	d.Verdict, d.Reason, d.sum = v.String(), v.reason, short(&r.PayloadSHA256)
+	d.Verdict = v.String()
+	d.Reason = v.reason
+	d.sum = memledger.Short(&r.PayloadSHA256)
 	d.Outcome = ledger.OutcomeOf(v.Verdict, v.reason).String()
 	if len(r.Keys) == 0 {
 		return
@@ -186,18 +186,19 @@ func (t *fileTrial) decide(d *Document, i int, rec *kgo.Record) {
 	if facts := topics.FactsOf(r); facts != (topics.FileFacts{}) {
 		d.Facts = new(facts)
 	}
-	if found == nil {
-		t.first[t.judge.memory.row(t.judge.memory.rows-1)] = d
+	if t.judge.result.Inserted {
+		t.first[v.row] = d
 		return
 	}
-	payload := content{found, cmp.Or(r.CanonicalSHA256, r.PayloadSHA256)}
+	payload := content{v.row, cmp.Or(r.CanonicalSHA256, r.PayloadSHA256)}
 	if v.Verdict == ledger.Seen || v.reason == ledger.ReasonRepeated {
-		d.Original = &cmp.Or(t.changed[payload], t.first[found]).Source
+		d.Original = &cmp.Or(t.changed[payload], t.first[v.row]).Source
 		return
 	}
-	t.pairs, t.changed[payload] = d.changes(cmp.Or(t.latest[found], t.first[found]), t.pairs), d
+	t.pairs = d.changes(cmp.Or(t.latest[v.row], t.first[v.row]), t.pairs)
+	t.changed[payload] = d
 	if v.reason == ledger.ReasonCorrection {
-		t.latest[found] = d
+		t.latest[v.row] = d
 	}
 }
 
@@ -213,19 +214,18 @@ func (d *Document) changes(original *Document, pairs []pair) []pair {
 
 // matchLinked gives an unsplit batch the keys under which one of its documents is known, as the
 // filter does with ledger.Keyed.Previous.
-func (t *fileTrial) matchLinked(r *ledger.Registration, value []byte) *row {
+func (t *fileTrial) matchLinked(r *ledger.Registration, value []byte) {
 	for k := t.Keyer.Key(t.Scope, value, nil).Previous; k != nil; k = k.Previous {
 		linked := *r
 		linked.Keys, linked.OnDrift = []ledger.Key{k.Key}, k.OnDrift
 		for _, alias := range k.Aliases {
 			linked.Keys = append(linked.Keys, ledger.Key{Scope: k.Key.Scope, Key: alias, Window: k.Key.Window})
 		}
-		if found, _ := t.judge.match(&linked); found != nil {
+		if found, _ := t.judge.memory.Match(&linked); found != nil {
 			*r = linked
-			return found
+			return
 		}
 	}
-	return nil
 }
 
 func numberOf(keys []ledger.Key) string {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/feature/memledger"
 	"dedupledger/internal/keys/changed"
 	"dedupledger/internal/keys/diff"
 	"dedupledger/internal/keys/rules"
@@ -119,7 +120,7 @@ func (p pair) compare(values map[files.Source][]byte, listed int, flow *rules.Fl
 	var opened [2]*diff.Document
 	for i, d := range [...]*Document{p.original, p.changed} {
 		value := values[d.Source]
-		if short(new(sha256.Sum256(value))) != d.sum {
+		if memledger.Short(new(sha256.Sum256(value))) != d.sum {
 			p.changed.Summary = fileChanged
 			return
 		}

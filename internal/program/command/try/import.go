@@ -14,6 +14,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/feature/memledger"
 	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/diff"
 	"dedupledger/internal/keys/doctype"
@@ -213,7 +214,7 @@ func (m *fileImport) list(p *piece, reg *ledger.Registration, res *ledger.Import
 	if len(m.report.LeftOut) == maxLeftOut {
 		return
 	}
-	d := &Document{Source: p.Source, size: len(p.Value), sum: short(&reg.PayloadSHA256)}
+	d := &Document{Source: p.Source, size: len(p.Value), sum: memledger.Short(&reg.PayloadSHA256)}
 	m.report.LeftOut = append(m.report.LeftOut, d)
 	if res.Outcome != ledger.KnownOtherHash {
 		d.Outcome, d.Verdict, d.Reason = ledger.OutcomeUnreadable.String(), ledger.Invalid.String(), reg.Reason
@@ -232,7 +233,7 @@ func (m *fileImport) list(p *piece, reg *ledger.Registration, res *ledger.Import
 		d.Reason = res.Reason
 	}
 	places := m.known.find(*reg)
-	if n := slices.IndexFunc(places, func(at place) bool { return at.sum == short(&res.Original) }); n >= 0 {
+	if n := slices.IndexFunc(places, func(at place) bool { return at.sum == memledger.Short(&res.Original) }); n >= 0 {
 		m.pairs = d.changes(places[n].document(m.Listing), m.pairs)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"dedupledger/internal/feature/memledger"
 	"dedupledger/internal/program/command/files"
 	"dedupledger/ledger"
 )
@@ -31,7 +32,7 @@ func (x *fileIndex) add(p *piece, r *ledger.Registration) {
 		x.links = append(x.links, link{int32(len(x.places)), x.last[digest]})
 		x.last[digest] = int32(len(x.links))
 	}
-	x.places = append(x.places, place{short(&r.PayloadSHA256), int32(p.file), int32(p.Line + p.Part), int32(p.Parts), int32(len(p.Value))})
+	x.places = append(x.places, place{memledger.Short(&r.PayloadSHA256), int32(p.file), int32(p.Line + p.Part), int32(p.Parts), int32(len(p.Value))})
 }
 
 // find returns the places in the order of reading.

@@ -98,10 +98,10 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 func (t *trial) room(i int) error {
 	keys := 0
 	for _, j := range t.judges {
-		keys += j.memory.size()
+		keys += j.memory.Size()
 	}
 	limit := cmp.Or(t.o.MaxKeys, MaxKeys)
-	if keys < limit || !slices.ContainsFunc(t.judges, func(j *judge) bool { return j.grows(i) }) {
+	if keys < limit || !slices.ContainsFunc(t.judges, func(j *judge) bool { return j.memory.Grows(&j.batch[i]) }) {
 		return nil
 	}
 	return fmt.Errorf("%w (%d); choose a smaller range with --since or --limit", ErrTooManyKeys, limit)

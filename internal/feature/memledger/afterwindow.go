@@ -1,4 +1,4 @@
-package try
+package memledger
 
 import (
 	"slices"
@@ -12,14 +12,14 @@ import (
 
 // afterWindow is dedup_after_window for a record that its primary key has led to a row. It takes
 // and returns ledger.Result.Drift.
-func (m *memory) afterWindow(of *row, r *ledger.Registration, code string) string {
+func (m *Ledger) afterWindow(of *Row, r *ledger.Registration, code string) string {
 	key := r.Keys[0].Key
 	isProducerID := review.IsProducerID(key) && !strings.HasPrefix(key, msgkey.Debezium+":")
 	if r.RecordClock || r.RecordTime.IsZero() || r.Document.Kind != "" || !isProducerID {
 		return code
 	}
 
-	at := rules.WindowOf(r, m.now).Start.UnixMilli()
+	at := rules.WindowOf(r, m.Now).Start.UnixMilli()
 	window := int64(of.seconds) * 1000
 	payload := m.digestOf(versionOf(of, r, ""))
 	isNear := func(other int64) bool { return max(at-other, other-at) < window }

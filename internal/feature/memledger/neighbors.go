@@ -1,4 +1,4 @@
-package try
+package memledger
 
 import (
 	"slices"
@@ -13,7 +13,7 @@ type numbered struct {
 }
 
 // noteNumbered keeps what neighborOf needs of a NEW record.
-func (m *memory) noteNumbered(made *row, r *ledger.Registration) {
+func (m *Ledger) noteNumbered(made *Row, r *ledger.Registration) {
 	if r.HasPeers() || r.Document.OtherYear != "" {
 		m.numbered[made] = numbered{r.Document.Date, r.HasPeers()}
 	}
@@ -25,7 +25,7 @@ func (m *memory) noteNumbered(made *row, r *ledger.Registration) {
 }
 
 // neighborOf is dedup_find_neighbors for a record without a row. It returns nil if there is none.
-func (m *memory) neighborOf(r *ledger.Registration) (found *row, reason string) {
+func (m *Ledger) neighborOf(r *ledger.Registration) (found *Row, reason string) {
 	if len(r.Keys) == 0 || !r.HasPeers() && r.Document.OtherYear == "" {
 		return nil, ""
 	}
@@ -51,19 +51,19 @@ func (m *memory) neighborOf(r *ledger.Registration) (found *row, reason string) 
 }
 
 // firstOfAnyIssuer is first for a key that may add or omit its issuer.
-func (m *memory) firstOfAnyIssuer(k ledger.Key) *row {
+func (m *Ledger) firstOfAnyIssuer(k ledger.Key) *Row {
 	if found := m.first(&k); found != nil {
 		return found
 	}
 	other := ledger.Key{Scope: k.Scope, Key: ledger.WithoutIssuer(k.Key)}
 	if other.Key == k.Key {
-		other.Key = m.issuers[m.digest(&other)].first
+		other.Key = m.issuersOf(&other).first
 	}
 	return m.first(&other)
 }
 
 // holdWithNeighbor is dedup_hold_neighbors.
-func (m *memory) holdWithNeighbor(found *row, r *ledger.Registration, reason string) string {
+func (m *Ledger) holdWithNeighbor(found *Row, r *ledger.Registration, reason string) string {
 	if !m.note(versionOf(found, r, r.TenantFlow+" "+r.Keys[0].Key)) {
 		return ledger.ReasonRepeated
 	}

@@ -1,4 +1,4 @@
-package try
+package memledger
 
 import (
 	"dedupledger/internal/core/docalias"
@@ -11,15 +11,18 @@ func isFile(r *ledger.Registration) bool { return len(r.Keys) > 0 && docalias.Is
 func transferOf(r *ledger.Registration) string { return r.TenantFlow + " " + r.Document.Envelope }
 
 // rowOfTransfer is dedup_match_transfers: the row that an earlier file with r's transport ID has, or nil.
-func (m *memory) rowOfTransfer(r *ledger.Registration) *row {
+func (m *Ledger) rowOfTransfer(r *ledger.Registration) *Row {
 	if !isFile(r) {
 		return nil
 	}
-	return m.transfers[m.digest(&ledger.Key{Key: transferOf(r)})]
+	if row := m.transfers[m.digest(&ledger.Key{Key: transferOf(r)})]; m.isLive(row) {
+		return row
+	}
+	return nil
 }
 
 // noteTransfer remembers a file that has made or met the row of its contents.
-func (m *memory) noteTransfer(of *row, r *ledger.Registration) {
+func (m *Ledger) noteTransfer(of *Row, r *ledger.Registration) {
 	if !isFile(r) || r.Document.Envelope == "" {
 		return
 	}
@@ -34,14 +37,14 @@ func senderOf(r *ledger.Registration) docalias.Sender {
 	return docalias.SenderOn(r.TenantFlow, r.Document.Sender, r.Document.Envelope)
 }
 
-func (m *memory) noteFirstSender(made *row, r *ledger.Registration) {
+func (m *Ledger) noteFirstSender(made *Row, r *ledger.Registration) {
 	if r.Document.Kind == docalias.OnceFile {
 		m.senders[made] = senderOf(r)
 	}
 }
 
 // equalFile is dedup_equal_files: it reports whether a file with a known key needs a review.
-func (m *memory) equalFile(of *row, r *ledger.Registration) bool {
+func (m *Ledger) equalFile(of *Row, r *ledger.Registration) bool {
 	known := func(text string) bool {
 		_, is := m.keys[m.digestOf(version{of: of, envelope: text})]
 		return is

@@ -1,0 +1,77 @@
+package memledger
+
+import "dedupledger/ledger"
+
+// Met is where a record has been registered. It is empty for a record without a key.
+type Met struct {
+	Row   *Row // made, matched, or of the record's neighbor
+	Key   int  // the index of the key that led to it
+	First *Row // the first row that this key already had, in whichever window; or nil
+}
+
+// Register is dedup_register for one record. It overwrites res with what ledger.JudgeResult needs,
+// and may change r as Match does.
+func (m *Ledger) Register(r *ledger.Registration, res *ledger.Result) (met Met) {
+	*res = ledger.Result{}
+	if len(r.Keys) == 0 {
+		return met
+	}
+
+	met.Row, met.Key = m.Match(r)
+	met.First = m.first(&r.Keys[met.Key])
+	if met.Row != nil {
+		m.duplicate(met.Row, r, met.Key, res)
+		return met
+	}
+
+	if neighbor, reason := m.neighborOf(r); neighbor != nil {
+		met.Row = neighbor
+		res.Entry = m.entry(neighbor, r)
+		res.Drift = m.holdWithNeighbor(neighbor, r, reason)
+		return met
+	}
+
+	met.Row = m.insert(r)
+	res.Entry.Origin, res.Inserted = r.Origin, true
+	return met
+}
+
+// duplicate fills in the result of a record whose nth key has found a row.
+func (m *Ledger) duplicate(found *Row, r *ledger.Registration, nth int, res *ledger.Result) {
+	res.Entry = m.entry(found, r)
+	if nth > 0 || found.primary != m.digest(&r.Keys[0]).short() {
+		res.Matched = r.Keys[nth].Key
+	}
+	res.Drift = m.onDrift(found, r, nth, res)
+	if res.Matched == "" {
+		res.Drift = m.afterWindow(found, r, res.Drift)
+	}
+}
+
+// Match is dedup_match_aliases. It returns the row of the first known key, and that key's index.
+// A later key takes precedence if only its message has the record's payload, and otherwise the
+// alias document does. It may change r; see meetIssuers.
+func (m *Ledger) Match(r *ledger.Registration) (found *Row, nth int) {
+	m.meetIssuers(r)
+	if found, nth = m.Find(r, r.Keys); found == nil {
+		return m.rowOfTransfer(r), 0
+	}
+	if nth == len(r.Keys)-1 || m.hasPayload(found, r) {
+		return found, nth
+	}
+	for i := nth + 1; i < len(r.Keys); i++ {
+		if other, _ := m.Find(r, r.Keys[i:i+1]); other != nil && m.hasPayload(other, r) {
+			return other, i
+		} else if other != nil && other != found && isDocument(r.Keys[i]) {
+			found, nth = other, i
+		}
+	}
+	return found, nth
+}
+
+// Grows reports whether registering r may increase Size.
+func (m *Ledger) Grows(r *ledger.Registration) bool {
+	found, nth := m.Find(r, r.Keys)
+	mayDeliverChanges := r.OnDrift.Passes() || r.Observe || r.Document.Kind != ""
+	return len(r.Keys) > 0 && (found == nil || nth > 0 || mayDeliverChanges)
+}
