@@ -36,7 +36,8 @@ func TestATenantAndABareIDSelectDeliveriesFromBeforeASeparation(t *testing.T) {
 	withoutFixedScope := regexp.MustCompile(`(?m)^ *scope_from:.*\n`).ReplaceAllString(s.configText(t), "")
 	edited := strings.Replace(withoutFixedScope, topics.TopicScope(s.topic).String(), "*:*", 1)
 	require.NoError(t, os.WriteFile(s.config, []byte(edited), 0o600))
-	s.shell(t, 0, "dedup config activate --reason separate")
+	require.Contains(t, s.shell(t, 1, "dedup config activate --reason separate"), "--accept "+s.topic)
+	s.shell(t, 0, "dedup config activate --reason separate --accept "+s.topic)
 	s.shell(t, 0, "dedup topics separate "+s.topic+" --reason separate")
 	f = s.start(t, 0)
 	s.server = f.url

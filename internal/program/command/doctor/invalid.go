@@ -114,7 +114,8 @@ func Fix(code string) string {
 	family, _, _ := strings.Cut(code, ".")
 	byCode := map[string]string{
 		topics.CodeScopeMalformed: "The records do not name tenant:flow. Correct their producer. Only if the record key means something else and all records are one tenant's, " +
-			"give the topic a fixed scope with dedup init TOPIC --scope TENANT:CHANNEL, topics.scopes or topics.scope_from: [topic]; dedup try TOPIC shows how.",
+			"give the topic a fixed scope with dedup init TOPIC --scope TENANT:CHANNEL, topics.scopes or topics.scope_from: [topic]; " +
+			"dedup try TOPIC shows how. Activate that with --accept TOPIC.",
 		topics.CodeTenantMissing:  "The records have no tenant where their topic's entry in topics.ids expects one. Correct their producer, or tenant in that entry.",
 		topics.CodeTenantMismatch: "The records name another tenant than their topic. Correct the producer or topics.tenant_from_topic.",
 		topics.CodeFlowUnknown:    "No rule matches the records' scope. Add one under flows.",

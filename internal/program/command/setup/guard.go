@@ -62,7 +62,15 @@ func (u *InUse) filtered() (names []string) {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-// Guard keeps an entry of topics.ids from becoming active if it would lose or double messages.
+// mayHaveKeys is false for a topic that was empty so far. A running filter starts on a new topic at once,
+// also between `dedup init --scope` and its activation. A stale position may be older than the topic's records.
+func (u *InUse) mayHaveKeys(topic string) bool {
+	return slices.ContainsFunc(u.Positions, func(p ledger.PartitionState) bool {
+		return p.Topic == topic && (p.Decided.Offset > 0 || p.Stale)
+	})
+}
+
+// Guard keeps an entry of topics.ids, or a topic's new scope, from becoming active if it would lose or double messages.
 type Guard struct {
 	ReadLatest ReadLatest
 	ReadInUse  func(context.Context, *config.Config) (InUse, error)

@@ -29,12 +29,13 @@ func movesOf(c *config.Config, used *InUse) (refusals []refusal, err error) {
 		was, wasListed := entries[topic]
 		is, isListed := c.Entry(topic)
 		before := scopesUnder(was, stored, topic)
+		after := scopesUnder(is, c.InputKeyRules(), topic)
 		switch {
 		case wasListed && !isListed:
 			refusals = append(refusals, refusal{topic, "the file lacks its entry " + was.String() + ". " + withoutEntry(underLedger(c, used.Rules), router, topic, filtered)})
-		case isListed && stored != nil && before != scopesUnder(is, nil, topic):
-			refusals = append(refusals, refusal{topic, fmt.Sprintf("it has been filtered with %s, and would get %s. "+
-				"Resends of earlier messages would pass until `dedup topics separate` has moved their keys.", before, scopesUnder(is, nil, topic))})
+		case stored != nil && before != after && (isListed || router.IsRaw(topic) && used.mayHaveKeys(topic)):
+			why := fmt.Sprintf("it has been filtered with %s, and would get %s. Resends of earlier messages would pass", before, after)
+			refusals = append(refusals, refusal{topic, why + untilSeparated(c, router, is, topic) + "."})
 		}
 	}
 
@@ -75,11 +76,21 @@ func narrowedPattern(c *config.Config, topic string, filtered []string) string {
 	return `, as in '^raw-ingest\.(` + strings.Join(others, "|") + `)$'`
 }
 
-// scopesUnder says how an entry, or else the stored rules, give a topic's records their scopes.
-func scopesUnder(e rules.Entry, stored rules.KeyRules, topic string) string {
+// untilSeparated names the remedy, if there is one: that command finds a record's new scope only by an
+// entry or in the record key.
+func untilSeparated(c *config.Config, router *topics.Router, e rules.Entry, topic string) string {
+	inRecordKey := router.NamesScope(topic) && slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromKey)
+	if e.Tenant == "" && !inRecordKey {
+		return ""
+	}
+	return " until `dedup topics separate` has moved their keys"
+}
+
+// scopesUnder says how an entry, or else the settings among the key rules, give a topic's records their scopes.
+func scopesUnder(e rules.Entry, settings rules.KeyRules, topic string) string {
 	tenant := string(e.Tenant)
 	flow := e.FlowOf(topic)
-	if scope, fixed := storedScope(stored, topic); fixed && e.ID.Extractor == "" {
+	if scope, fixed := fixedScope(settings, topic); fixed && e.ID.Extractor == "" {
 		return "the scope " + scope.String()
 	}
 	switch e.Tenant {
@@ -90,4 +101,26 @@ func scopesUnder(e rules.Entry, stored rules.KeyRules, topic string) string {
 	default:
 		return "the tenant " + tenant + " and the flow " + flow
 	}
+}
+
+// fixedScope returns the scope that topics.scopes or topics.scope_from gives a topic under some key rules.
+func fixedScope(settings rules.KeyRules, topic string) (scope topics.Scope, fixed bool) {
+	for _, pair := range settings.Outside(rules.Scopes) {
+		if text, is := strings.CutPrefix(pair, topic+"="); is {
+			scope, _ = topics.ParseScope(text) // it was validated
+			return scope, true
+		}
+	}
+
+	scope = topics.TopicScope(topic)
+	for _, text := range settings.Outside(rules.TenantFromTopic) {
+		pattern, err := regexp.Compile(text)
+		if err != nil {
+			return topics.Scope{}, false
+		}
+		if match := pattern.FindStringSubmatch(topic); len(match) > 1 {
+			scope.Tenant = match[1]
+		}
+	}
+	return scope, slices.Contains(settings.Outside(rules.ScopeFrom), topics.ScopeFromTopic)
 }

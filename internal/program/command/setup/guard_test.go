@@ -67,6 +67,68 @@ func TestARenamedTopicMustShareTheOldKeys(t *testing.T) {
 	}
 }
 
+func TestAFilteredTopicKeepsItsFixedScope(t *testing.T) {
+	t.Parallel()
+	const topic = "raw-ingest.acme.sftp"
+	type edit func(*config.Config)
+	inRecords := func(*config.Config) {}
+	inHeader := func(c *config.Config) { c.Topics.ScopeFrom = []string{topics.ScopeFromHeader} }
+	byName := func(c *config.Config) { c.Topics.ScopeFrom = []string{topics.ScopeFromTopic} }
+	notRead := func(c *config.Config) { c.Topics.Names.Raw = `^raw-ingest\.(other)$` }
+	listed := func(name, scope string) edit {
+		return func(c *config.Config) { c.Topics.Scopes = map[string]string{name: scope} }
+	}
+	tenantByName := func(pattern string) edit {
+		return func(c *config.Config) {
+			byName(c)
+			c.Topics.Names.TenantFromTopic = pattern
+		}
+	}
+	edited := func(e edit) *config.Config {
+		c := config.Default()
+		e(c)
+		return c
+	}
+
+	for name, x := range map[string]struct {
+		was, is edit
+		says    string // "": it passes
+	}{
+		"another scope":           {listed(topic, "acme:sftp"), listed(topic, "acme:as2"), "acme:sftp, and would get the scope acme:as2.* would pass[.]"},
+		"a first scope":           {inRecords, listed(topic, "acme:sftp"), "each record names, and would get the scope acme:sftp"},
+		"no scope any more":       {listed(topic, "acme:sftp"), inRecords, "acme:sftp.*dedup topics separate"},
+		"to the topic's name":     {inRecords, byName, "would get the scope default:" + topic},
+		"from the topic's name":   {byName, inHeader, "default:" + topic + ".* would pass[.]"},
+		"a tenant from the name":  {byName, tenantByName(`^raw-ingest\.([^.]+)\.`), "would get the scope acme:" + topic},
+		"the same tenant":         {tenantByName(`^raw-ingest\.([^.]+)\.`), tenantByName(`^raw-ingest\.(\w+)`), ""},
+		"the name, spelled out":   {byName, listed(topic, "default:"+topic), ""},
+		"the tenant, spelled out": {tenantByName(`^raw-ingest\.([^.]+)\.`), listed(topic, "acme:"+topic), ""},
+		"an unfiltered topic":     {listed("idle", "acme:sftp"), listed("idle", "acme:as2"), ""},
+		"a removed topic":         {listed(topic, "acme:sftp"), notRead, ""},
+		"another place":           {inRecords, inHeader, ""},
+	} {
+		used := inUseBy(t, edited(x.was), topic)
+		guard := guardOf(t, used, Trial{}, nil)
+		require.NoError(t, guard.Check(t.Context(), edited(x.is)), "%s, while the topic is empty", name)
+
+		used.Positions[0].Stale = true
+		require.Equal(t, x.says == "", guard.Check(t.Context(), edited(x.is)) == nil, "%s, after a restore", name)
+
+		used.Positions[0].Stale = false
+		used.Positions[0].Decided.Offset = 1
+		err := guard.Check(t.Context(), edited(x.is))
+		if x.says == "" {
+			require.NoError(t, err, name)
+			continue
+		}
+		require.ErrorIs(t, err, ErrRefused, name)
+		require.Regexp(t, x.says, err.Error(), name)
+
+		guard.Accept = []string{topic}
+		require.NoError(t, guard.Check(t.Context(), edited(x.is)), name)
+	}
+}
+
 func TestARenameInOneStepMustShareTheOldKeys(t *testing.T) {
 	t.Parallel()
 	used := inUseBy(t, withEntries(map[string]string{"a": "{id: /id, tenant: /shop}"}), "a")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dedupledger/internal/base/setting"
@@ -120,22 +119,10 @@ func (k *keying) former(topic string) *rules.Entry {
 	if e, stored := k.stored.Entries()[topic]; stored {
 		return &e
 	}
-	if scope, fixed := storedScope(k.stored, topic); fixed && scope.Tenant == topics.DefaultTenant && len(k.sampler.offsets[topic]) > 0 {
+	if scope, fixed := fixedScope(k.stored, topic); fixed && scope.Tenant == topics.DefaultTenant && len(k.sampler.offsets[topic]) > 0 {
 		return &rules.Entry{Tenant: topics.TenantNone, Flow: scope.Flow}
 	}
 	return k.wanted.formerEntry(k.c, topic)
-}
-
-// storedScope returns the scope that topics.scopes or topics.scope_from gives a topic in stored rules.
-func storedScope(stored rules.KeyRules, topic string) (scope topics.Scope, fixed bool) {
-	for _, pair := range stored.Outside(rules.Scopes) {
-		if text, is := strings.CutPrefix(pair, topic+"="); is {
-			scope, _ = topics.ParseScope(text) // it was validated
-			return scope, true
-		}
-	}
-	byName := slices.Contains(stored.Outside(rules.ScopeFrom), topics.ScopeFromTopic) && stored.Outside(rules.TenantFromTopic) == nil
-	return topics.TopicScope(topic), byName
 }
 
 // hasFixedScope reports whether a topic has a fixed scope with a rule for this ID, as earlier releases
