@@ -24,6 +24,7 @@ func TestInitRefusesBadArguments(t *testing.T) {
 		"orders --window 1d":                     "--window needs --id",
 		"orders --scope-from key":                "--scope-from needs --id",
 		"orders --id /id --scope-from tenant":    "write key",
+		"orders --id /id --scope-from topic":     "--tenant none",
 		"orders --id debezium --scope-from key":  "uses the record key",
 		"--kafka http://a":                       "--kafka: write host:port",
 		"--kafka a:99999":                        "--kafka: write host or host:port",

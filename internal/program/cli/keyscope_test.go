@@ -47,7 +47,7 @@ func TestTryTakesScopesFromRecordsOnlyOnARawIngestTopic(t *testing.T) {
 		"raw-ingest.b --id content":                        {apart, 2},
 		"raw-ingest.b --id record-key":                     {together, 2},
 		"raw-ingest.b --id debezium":                       {together, 0},
-		"raw-ingest.b --id /messageId --scope-from topic":  {together, 1},
+		"raw-ingest.b --id /messageId --tenant none":       {together, 1},
 		"raw-ingest.b":                                     {apart, 0},
 		"raw-ingest.mixed --id /messageId":                 {apart, 2},
 		"raw-ingest.plain --id /messageId":                 {together, 2},

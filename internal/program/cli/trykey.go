@@ -30,7 +30,7 @@ func (f *topicFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.flow, "flow", "", "`NAME` of the flow, unless the records name theirs (default: the topic's name)")
 	flags.StringVar(&f.window, "window", "", "`DURATION` for which an ID holds back resends (default 30d)")
 	flags.StringVar(&f.into, "into", "", "the clean `TOPIC`; if another listed topic writes to it, its tenant and flow are the defaults")
-	flags.StringVar(&f.scopeFrom, "scope-from", "", "`SOURCE` key says that each record key is tenant:flow; topic means --tenant none")
+	flags.StringVar(&f.scopeFrom, "scope-from", "", "`SOURCE` key says that each record key is tenant:flow")
 	flags.StringSliceVar(&f.hashIgnore, "hash-ignore", nil, "`POINTERS` of the fields that a retry sets anew; they become the hash_ignore of the topic's flow")
 	flags.StringVar(&f.checkIgnore, "check-ignore", "", "`PLACES` about which the check asks nothing, such as a header that a retry sets anew; join them with commas")
 	flags.StringVar(&f.registry, "schema-registry", "", "`URL` of the Schema Registry, for Avro values")

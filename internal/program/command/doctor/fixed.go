@@ -32,9 +32,6 @@ func (c *Changelog) Judge() (fs Findings) {
 	)
 	all := slices.Concat(c.Flow.Extractors, c.Flow.Aliases)
 	switch {
-	case c.followsOldRecipe():
-		fs.add(Warn, areaRules, "set extractors: [debezium], remove on_drift and hash_ignore, and run dedup config activate (docs/engineer/add-a-topic.md#debezium)",
-			"%s looks like a Debezium topic keyed by its rows: after a connector's restart, repeated tombstones can delete live rows", c.Topic)
 	case !strings.Contains(c.Settings["cleanup.policy"], "compact"):
 	case slices.Contains(all, msgkey.RecordKey):
 		fs.add(Warn, areaRules, eventID, "%s is compacted and keyed by the record key"+held, c.Topic)
@@ -50,12 +47,6 @@ func (c *Changelog) Judge() (fs Findings) {
 		fs.add(Warn, areaRules, "check it with dedup try "+c.Topic+" --id ID", "%s is compacted: if its key names an entity, not an event, updates are held", c.Topic)
 	}
 	return fs
-}
-
-// followsOldRecipe recognises the rule that release 0.3.0 recommended for Debezium.
-func (c *Changelog) followsOldRecipe() bool {
-	return slices.Contains(c.Flow.Extractors, msgkey.RecordKey) &&
-		slices.ContainsFunc(c.Flow.HashIgnore, func(path string) bool { return strings.HasSuffix(path, "/ts_ms") })
 }
 
 // judgeChangelogs reports the rules and settings that have no effect, and checks the topics with a

@@ -49,14 +49,9 @@ func TestChangelogs(t *testing.T) {
 	}
 }
 
-func TestTheOldDebeziumRecipeIsToldTheNewOne(t *testing.T) {
+func TestADebeziumTopicThatIsCompactedLateIsSound(t *testing.T) {
 	t.Parallel()
-	log := Changelog{Topic: "t", Flow: flowWith(t, "record_key", "pass")}
-	require.Empty(t, log.Judge())
-	log.Flow.HashIgnore = []string{"/payload/ts_ms", "/payload/source/sequence"}
-	require.Contains(t, log.Judge()[0].Repair, "extractors: [debezium]")
-
-	log = Changelog{Flow: flowWith(t, "debezium", "review"), Settings: map[string]string{"cleanup.policy": "compact", "min.compaction.lag.ms": "604800000"}}
+	log := Changelog{Flow: flowWith(t, "debezium", "review"), Settings: map[string]string{"cleanup.policy": "compact", "min.compaction.lag.ms": "604800000"}}
 	require.Empty(t, log.Judge())
 }
 

@@ -23,12 +23,10 @@ type Wanted struct {
 // SetScopeFrom reads --scope-from, after the other flags.
 func (w *Wanted) SetScopeFrom(from string) error {
 	switch {
-	case from != topics.ScopeFromKey && from != topics.ScopeFromTopic:
-		return fmt.Errorf("%.100q: write key if each record key is tenant:flow, or topic for one scope", from)
+	case from != topics.ScopeFromKey:
+		return fmt.Errorf("%.100q: write key if each record key is tenant:flow; for one scope, give --tenant none instead", from)
 	case w.Tenant != "":
 		return errors.New("--tenant says that already; give only one of them")
-	case from == topics.ScopeFromTopic:
-		w.Tenant = topics.TenantNone
 	case usesRecordKey(w.ID):
 		return errors.New("this ID uses the record key to identify a message, so that cannot be its scope; choose a field or a header")
 	default:
