@@ -163,7 +163,7 @@ func upkeep(term *terminal) {
 	term.drained()
 	term.delivered("clean.as2", 1)
 
-	term.run("kafka-configs.sh --bootstrap-server kafka-1:9092 --alter --entity-type topics --entity-name raw-ingest.as2 --add-config retention.ms=1209600000")
+	term.run("kafka-configs.sh --bootstrap-server kafka-1:9092 --alter --entity-type topics --entity-name raw-ingest.as2 --add-config retention.ms=5184000000")
 	term.run("kafka-topics.sh --bootstrap-server kafka-1:9092 --describe --under-min-isr-partitions")
 	term.run("kafka-topics.sh --bootstrap-server kafka-1:9092 --alter --topic clean.as2 --partitions 24")
 	term.run("export DEDUP_TOPICS_DUPLICATES='duplicates.{tenant}' DEDUP_TOPICS_DEAD_LETTER='dead-letter.{tenant}'")
