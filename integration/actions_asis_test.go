@@ -53,6 +53,7 @@ func TestReleaseAsIs(t *testing.T) {
 	require.Equal(t, []string{archive, lot}, d.received())
 	require.Len(t, d.openItems(), 7, "the refused ones")
 	require.Equal(t, 2, ask[int](t, d.bundle, "select count(*) from dedup_action where (kind, actor, detail->>'asIs') = ('release', 'maria', 'true')"))
+	require.NotContains(t, d.try(t, nil, "doctor").stdout, "imports", "the tenant's only rows are those of its releases")
 	d.shows("released it", "explain", first)
 	d.shows("a.7z", "explain", first, "-o", "html")
 

@@ -12,8 +12,9 @@ import (
 
 const areaTenants = "tenants"
 
-// A scope has no gate while only imports have written to it. An erasure leaves the tenant's scopes,
-// so an erased tenant counts only if it has had traffic or an import of documents since.
+// A scope has no gate while only imports and releases have written to it. A dead letter sets none, so
+// the counts show that traffic. An erasure leaves the tenant's scopes, so an erased tenant counts only
+// if it has had traffic or an import of documents since.
 const tenantsSQL = `
 with last_action as (
     select distinct on (tenant) tenant, kind
@@ -27,11 +28,12 @@ with last_action as (
     where max_window > 0
     group by 1
 )
-select t.tenant, t.has_gate
+select t.tenant, t.has_gate or c.has_counts
 from tenants t
+cross join lateral (
+    select exists (select from dedup_hour h where h.scope >= t.tenant || ':' and h.scope < t.tenant || ';') as has_counts) c
 left join last_action a on a.tenant = t.tenant
-where a.kind is distinct from 'tenant.erase'
-   or exists (select from dedup_hour h where h.scope >= t.tenant || ':' and h.scope < t.tenant || ';')`
+where a.kind is distinct from 'tenant.erase' or c.has_counts`
 
 // Tenants tells for each tenant with keys in the ledger whether it has had traffic, or only imports.
 type Tenants map[string]bool
