@@ -39,6 +39,9 @@ func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 			}
 			problem = s.authorize(&x.client, role, hc)
 		}
+		if problem == nil {
+			problem = normalizeQuery(r.URL, hc.Operation().Parameters)
+		}
 		if problem != nil {
 			if r.ContentLength != 0 { // net/http reads the body before it responds
 				_ = hc.SetReadDeadline(time.Now().Add(rejectedBodyTimeout))
@@ -55,7 +58,6 @@ func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 			return
 		}
 		defer s.bodies.add(c.Name, -held)
-		normalizeQuery(r.URL, hc.Operation().Parameters)
 		next(hc)
 	}
 }

@@ -16,6 +16,7 @@ func TestNoParameterIsIgnored(t *testing.T) {
 	for query, says := range map[string]string{
 		"tenant=": "query.tenant: must not be empty", "until": "query.until: must not be empty", "tenant=acme&tenant=beta": "given twice",
 		"tenant=%zz": "not URL-encoded", "tenant=acme;flow=as2": "not URL-encoded",
+		"tenant=acme&flow=beta:as2": "query.flow: names another tenant",
 	} {
 		a := b.get(t, "/v1/hours?"+query)
 		requireProblem(t, a, client.CodeQueryMalformed)

@@ -25,8 +25,7 @@ func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*output[c
 	c, o := clientOf(ctx), readObject(in.RawBody, "body")
 	o.allowOnly("tenant", "flow", "partner", "status", "reasonCode", "key", "feed", "type", "blocking", "since", "until", "reason")
 	var q ReviewInput
-	q.Tenant = o.optional("tenant", ledger.MaxTenantName)
-	q.Flow = o.optional("flow", 40)
+	q.Tenant, q.Flow = o.tenantAndFlow()
 	q.Partner = o.optional("partner", 200)
 	q.Status = o.optional("status", 7)
 	q.Reason = o.optional("reasonCode", 2000)

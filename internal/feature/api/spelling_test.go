@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
 )
 
 func TestBodySpellings(t *testing.T) {
@@ -46,4 +48,19 @@ func TestKeyAcceptsAnyMediaType(t *testing.T) {
 		New(cfg).ServeHTTP(w, r)
 		require.Equal(t, http.StatusOK, w.Code, "%s: %s", mediaType, w.Body)
 	}
+}
+
+// A dismissal must close what the list with the same filter has shown.
+func TestAFiltersFlowMayNameItsTenant(t *testing.T) {
+	t.Parallel()
+	reviews := &fakeReviews{}
+	b := setup(t, func(c *Config) { c.Console.Reviews = reviews })
+	require.Equal(t, http.StatusOK, b.send(t, "GET", "/v1/review/counts?flow=acme:orders", "auditor", "").status)
+	requireProblem(t, b.send(t, "GET", "/v1/review/counts?flow=beta:orders", "auditor", ""), client.CodeScopeForbidden)
+
+	const rest = `"flow":"acme:orders","until":"2026-11-29T14:02:11Z","reason":"x"}`
+	requireProblem(t, b.send(t, "POST", "/v1/review/dismiss", "all", `{"tenant":"beta",`+rest), client.CodeQueryMalformed)
+	require.Equal(t, http.StatusOK, b.send(t, "POST", "/v1/review/dismiss", "all", `{`+rest).status)
+	f := reviews.dismissal.Filter
+	require.Equal(t, []any{"orders", true, false}, []any{f.Flow, f.Tenants.MayTenant("acme"), f.Tenants.MayTenant("beta")})
 }
