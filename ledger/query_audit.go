@@ -114,6 +114,9 @@ type LoopsQuery struct {
 	Scope         string
 	Flow          string // the flow on which the duplicates arrived
 	MinDuplicates int64
+	// Largest asks for those with the most duplicates, in place of the newest. There is no next page,
+	// because a loop that grows meanwhile would be on none.
+	Largest bool
 	Span
 	Page
 }

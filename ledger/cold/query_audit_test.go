@@ -282,6 +282,7 @@ func TestLoops(t *testing.T) {
 	require.Equal(t, []string{"t2:as2 often 20", "t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"*"}, MinDuplicates: 20}))
 	require.Equal(t, []string{"t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"*"}, MinDuplicates: 21}))
 	require.Equal(t, []string{"t1:as2 twice 2", "t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"t1"}, MinDuplicates: 2}))
+	require.Equal(t, []string{"t1:as2 often 25"}, ask(ledger.LoopsQuery{Tenants: tenants{"*"}, MinDuplicates: 2, Largest: true}), "although it is the oldest")
 	require.Empty(t, ask(ledger.LoopsQuery{Tenants: tenants{"t1"}, MinDuplicates: math.MaxInt64}))
 	_, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{"t1"}})
 	require.ErrorIs(t, err, ledger.ErrQuery)
@@ -298,6 +299,9 @@ func TestLoops(t *testing.T) {
 		running, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{tenant}, Flow: "as2", Span: since, MinDuplicates: 20})
 		require.NoError(t, err)
 		require.Len(t, running.Items, want, tenant)
+		for _, l := range running.Items {
+			require.Equal(t, "gateway", l.SourceService)
+		}
 	}
 }
 

@@ -24,6 +24,7 @@ type sightingsInput struct {
 	GroupBy    string `query:"groupBy" enum:"key" doc:"key: list keys with at least minRepeats duplicates. Cannot be combined with status, state or reason"`
 	MinRepeats int64  `query:"minRepeats" minimum:"1" doc:"requires groupBy; default 20"`
 	Flow       string `query:"flow" maxLength:"40" doc:"requires groupBy: only loops on this flow"`
+	Order      string `query:"order" enum:"newest,largest" doc:"requires groupBy; default newest. largest: the loops with the most duplicates, as one page"`
 	MessageInput
 	SpanInput
 	PageInput
@@ -85,7 +86,12 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*output[cli
 		delivered = slices.DeleteFunc(delivery.Events, in.excludes)
 	}
 	if in.GroupBy != "" {
-		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Flow: in.Flow, Span: span, Page: in.page(), MinDuplicates: in.MinRepeats})
+		return s.loops(ctx, in, &ledger.LoopsQuery{
+			Tenants: tenants, Scope: scope, Flow: in.Flow, Span: span, Page: in.page(), MinDuplicates: in.MinRepeats, Largest: in.Order == "largest",
+		})
+	}
+	if in.Order != "" {
+		return nil, invalidField(client.CodeQueryMalformed, "query.order", "requires groupBy=key")
 	}
 	if in.MinRepeats != 0 {
 		return nil, invalidField(client.CodeQueryMalformed, "query.minRepeats", "requires groupBy=key")

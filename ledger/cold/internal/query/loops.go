@@ -18,20 +18,37 @@ const UsualSenderSQL = `mode() within group (order by ` + SenderSQL + `)`
 
 // Finds candidates by their stored events. $14: scope, null is any; $15: minimum events.
 // Cursor: $16 time, $17 scope, $18 key. From $20 duplicates on, only the row tells how many were held.
-var loopsSQL = `
+func loopsSQL(largest bool) string {
+	size := `0`
+	if largest {
+		size = rowDuplicatesSQL
+	}
+	return `
 select c.scope, c.key, c.first, coalesce(e.source, ''), coalesce(e.sender, ''), coalesce(e.received, interval '0'),
        coalesce(e.name, '')
-from (select * from (` + frequentRowsSQL + `) c
+from (select c.*, ` + size + ` as size from (` + frequentRowsSQL + `) c
       where ($14::text is null or c.scope = $14)
         and ($16::timestamptz is null or c.first < $16 or c.first = $16 and (c.scope, c.key) > ($17, $18))
-      order by c.first desc, c.scope, c.key offset 0) c
+      order by size desc, c.first desc, c.scope, c.key offset 0) c
 cross join lateral (
     select (array_agg(d.source_service order by d.seen_at desc))[1] as source, ` + UsualSenderSQL + ` as sender,
            (array_agg(d.source_name order by d.seen_at desc))[1] as name,
            (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
     from ` + rowEventsSQL + `
     having count(*) >= $15 and (count(*) filter (where ` + Held + `) >= $15 or max(d.retry_number) >= $20)) e
-order by c.first desc, c.scope, c.key limit $19`
+order by c.size desc, c.first desc, c.scope, c.key limit $19`
+}
+
+// rowDuplicatesSQL counts the duplicates of the row c, like loopRowSQL.
+const rowDuplicatesSQL = `coalesce((
+    select d.retry_count - ` + VersionsSQL + ` from dedup_ledger d
+    where d.h = dedup_digest(c.scope, c.key) and d.scope = c.scope and d.key = c.key and d.first_seen_at = c.first), 0)`
+
+// lastSourceSQL returns the producer of a row's latest stored duplicate. $1, $2, $3: its scope, key and time.
+var lastSourceSQL = `
+select coalesce((select d.source_service from dedup_sighting d
+                 where d.scope = $1 and d.key = $2 and d.row_key is null and d.row_first_seen_at = $3 and ` + seenSince("$3") + `
+                 order by d.seen_at desc limit 1), '')`
 
 const loopRowSQL = `
 select d.flow, d.retry_count - v.n, d.drift_count - v.n, d.last_seen_at, d.closed_at is null and d.expires_at > clock_timestamp()
@@ -61,6 +78,9 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 	if q.MinDuplicates < 1 {
 		return nil, fmt.Errorf("%w: the minimum number of duplicates must be at least 1", ledger.ErrQuery)
 	}
+	if q.Largest && q.Cursor != "" {
+		return nil, fmt.Errorf("%w: the largest loops are one page, and have no cursor", ledger.ErrQuery)
+	}
 	g, err := newPager(q.Page, 2, "loops"+q.Flow, q.Scope, q.MinDuplicates)
 	if err != nil {
 		return nil, err
@@ -84,8 +104,12 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 		slices.SortStableFunc(all, func(a, b looping) int {
 			return cmp.Or(b.FirstSeenAt.Compare(a.FirstSeenAt), cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Key, b.Key))
 		})
-		all, answer.Next = cut(g, all, func(last *looping) string { return g.next(last.FirstSeenAt, last.Scope, last.Key) })
 		answer.Searched = g.searched()
+		if q.Largest {
+			answer.Items, err = largestLoops(ctx, s, q, g, all)
+			return err
+		}
+		all, answer.Next = cut(g, all, func(last *looping) string { return g.next(last.FirstSeenAt, last.Scope, last.Key) })
 		answer.Items, err = loopsOf(ctx, s, q, g, all)
 		return err
 	})
@@ -93,6 +117,13 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 		return nil, err
 	}
 	return answer, nil
+}
+
+// largestLoops confirms all candidates before it chooses, because only their rows have their sizes.
+func largestLoops(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, all []looping) ([]ledger.Loop, error) {
+	loops, err := loopsOf(ctx, s, q, g, all)
+	slices.SortStableFunc(loops, func(a, b ledger.Loop) int { return cmp.Compare(b.Duplicates, a.Duplicates) })
+	return loops[:min(len(loops), g.limit)], err
 }
 
 func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
@@ -110,7 +141,7 @@ func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery,
 	if g.begun {
 		at = micro(g.At)
 	}
-	return collect(ctx, s, readLooping, loopsSQL, slices.Concat(args, frequent, []any{OrNull(q.Scope), least, at, g.key(0), g.key(1), g.limit + 1, r.KeepPerKey})...)
+	return collect(ctx, s, readLooping, loopsSQL(q.Largest), slices.Concat(args, frequent, []any{OrNull(q.Scope), least, at, g.key(0), g.key(1), g.limit + 1, r.KeepPerKey})...)
 }
 
 // withOlderLoops adds the keys that the monitor watches. A key stores only its first duplicates, so
@@ -146,6 +177,9 @@ func loopsOf(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, al
 		c := &all[i]
 		if c.Delivered != nil {
 			continue
+		}
+		if c.least > 0 { // no event in the range has named its producer
+			batch.Queue(lastSourceSQL, c.Scope, c.Key, c.FirstSeenAt).QueryRow(func(row pgx.Row) error { return row.Scan(&c.SourceService) })
 		}
 		h := ledger.Key{Scope: c.Scope, Key: c.Key}.Digest()
 		batch.Queue(loopRowSQL, h, c.Scope, c.Key, c.FirstSeenAt, micro(g.Since), max(q.MinDuplicates, c.least)).Query(func(rows pgx.Rows) error {

@@ -30,13 +30,13 @@ where a.doc->>'place' = 'counts' and a.doc#>>'{feed,empty}' is null
   and not exists (select from dedup_content_answer(a.account, a.feed, c.contents) o where o.answer <> 'none')`
 
 // $4: tenants, $5: scope, each null for any. The cursor: $6 time, $7 scope, $8 key. $9: limit. $10: flow, or null.
-// The row is the loop's newest copy.
+// $11: whether the largest come first. The row is the loop's newest copy.
 const deliveredLoopsSQL = rowColumns + `, c.key, c.copies, c.first, coalesce(c.received, interval '0')
 from (select * from (` + DeliveredLoopsSQL + `) c
       where ($4::text[] is null or split_part(c.scope, ':', 1) = any($4)) and ($5::text is null or c.scope = $5)
         and ($10::text is null or c.flow = $10)
         and ($6::timestamptz is null or c.first < $6 or c.first = $6 and (c.scope, c.key) > ($7, $8))
-      order by c.first desc, c.scope, c.key limit $9) c,
+      order by case when $11 then c.copies end desc, c.first desc, c.scope, c.key limit $9) c,
      lateral (select d.* from dedup_ledger d
               where d.feed = c.feed and d.first_seen_at = c.last and d.canonical_sha256 = c.contents and ` + byAnswerSQL + `
               order by d.origin_offset desc limit 1) d`
@@ -60,7 +60,7 @@ func deliveredLoops(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pa
 		return newest, err
 	}
 	rows, err := collect(ctx, s, read, deliveredLoopsSQL,
-		micro(g.Since), micro(g.Till), q.MinDuplicates, names, OrNull(q.Scope), at, g.key(0), g.key(1), g.limit+1, OrNull(q.Flow))
+		micro(g.Since), micro(g.Till), q.MinDuplicates, names, OrNull(q.Scope), at, g.key(0), g.key(1), g.limit+1, OrNull(q.Flow), q.Largest)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}

@@ -7,11 +7,12 @@ import { hub, hubLearned } from "../hub.js";
 import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
-import { listing } from "../table.js";
+import { listing, loaded } from "../table.js";
 import { badge, button, card, code, empty, fileName, filters, heading, idColumn, link, messageLink, notice, partyColumns, sentBy, sourceName, time } from "../ui.js";
 import { flowTable } from "./flows.js";
 
 const SECONDS = 30;
+const MAX_LOOPS = 100;
 
 /** @param {View} view */
 export async function overview(view) {
@@ -23,7 +24,7 @@ export async function overview(view) {
     "div",
     "pair",
     card("Waiting for review", live(SECONDS, newest, openItems), link(url("/review", { tenant, flow }), "Open the queue")),
-    card("Retry loops", loops(view.me, range, tenant, flow), partnersLink(tenant, flow)),
+    card("Retry loops", loops(view.me, range, tenant, flow), partnersLink({ tenant, flow, range: view.query.range })),
   );
   return [
     heading("Overview", `Outcomes of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow" }), range.tabs),
@@ -34,10 +35,10 @@ export async function overview(view) {
   ];
 }
 
-/** The page does not wait for this link, because it must show the filter's state while PostgreSQL hangs. @param {string} [tenant] @param {string} [flow] */
-function partnersLink(tenant, flow) {
+/** The page does not wait for this link, because it must show the filter's state while PostgreSQL hangs. @param {Params} filter */
+function partnersLink(filter) {
   const slot = h("div", "slot");
-  hubLearned().then(() => fill(slot, hub.senders && link(url("/partners", { tenant, flow, sort: "loops" }), "By partner")));
+  hubLearned().then(() => fill(slot, hub.senders && link(url("/partners", { ...filter, sort: "loops" }), "By partner")));
   return slot;
 }
 
@@ -75,7 +76,7 @@ function openItems([{ items }, counts]) {
 /** A file's key is only a hash, so its loop goes by its name. @param {Api["LoopItem"]} loop */
 function loopLink(loop) {
   const { scope, key } = loop;
-  if (!key.startsWith("file:")) return messageLink(loop);
+  if (!key.startsWith("file:")) return [messageLink(loop), sentBy(loop)];
   return link(url("/m", { scope, key }), [fileName(loop.sourceName || "An unnamed file"), sentBy(loop)]);
 }
 
@@ -90,20 +91,23 @@ function deliveredLoop(me, loop, file) {
 
 /** @param {Api["Identity"]} me @param {import("../chart.js").Range} range @param {string} [tenant] @param {string} [flow] */
 function loops(me, range, tenant, flow) {
-  const source = async (cursor = "") => {
-    const { groups = [], next } = await get("/v1/sightings", { tenant, flow, groupBy: "key", since: range.since(), limit: 5, cursor });
-    return { items: groups, next };
-  };
+  async function largest() {
+    const { groups = [] } = await get("/v1/sightings", { tenant, flow, groupBy: "key", order: "largest", since: range.since(), limit: MAX_LOOPS });
+    return groups;
+  }
   /** @type {Column<Api["LoopItem"]>[]} */
   const columns = [
     { name: "Scope", kind: "csv", value: (l) => l.scope },
     idColumn((/** @type {Api["LoopItem"]} */ l) => l),
-    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [l.delivered ? deliveredLoop(me, l, l.delivered) : loopLink(l), h("small", {}, `${scopeName(l.scope, l.flow)} · first processed `, time(l.firstSeenAt))] },
+    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [l.delivered ? deliveredLoop(me, l, l.delivered) : loopLink(l), l.sourceService && h("small", {}, "Producer: ", h("bdi", {}, l.sourceService)), h("small", {}, `${scopeName(l.scope, l.flow)} · first processed `, time(l.firstSeenAt))] },
     ...partyColumns((/** @type {Api["LoopItem"]} */ l) => l),
     { name: "Source", kind: "csv", value: (l) => l.sourceService },
     { name: "Duplicates", kind: "number", value: (l) => l.repeats },
     { name: "Every", kind: "number", value: (l) => duration(l.intervalSeconds) },
   ];
   const none = empty("ok", "No retry loops", `Messages that have looped in the last ${range.label} appear here, from 20 resends on.`);
-  return live(SECONDS, source, (first) => listing("retry-loops", source, columns, none, { first }));
+  return live(SECONDS, largest, async (all) => [
+    all.length === MAX_LOOPS && notice("info", `These are the ${MAX_LOOPS} largest loops. Choose a tenant or a flow to see others.`),
+    await listing("retry-loops", loaded(all, 5), columns, none),
+  ]);
 }
