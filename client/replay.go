@@ -30,6 +30,7 @@ type ReplaySelection struct {
 type ReplayRequest struct {
 	ID string `json:"id,omitempty" nullable:"true" pattern:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$" doc:"each record is sent once per ID; default: derived from the selection and the reason"`
 	ReplaySelection
+	Last   string `json:"last,omitempty" nullable:"true" example:"1h" doc:"instead of since: a period before the first start. The same request later is then the same replay, as with dedup replay --since 1h"`
 	Rate   int    `json:"rate,omitempty" nullable:"true" minimum:"0" doc:"records per second; default: unlimited"`
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"clean topic was deleted" doc:"why you are doing this, for the audit log"`
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"count the records without sending them"`
@@ -50,6 +51,9 @@ type ReplayCounts struct {
 	LeftOut  int64 `json:"leftOut,omitempty" required:"false" doc:"not sent, because they were delivered in the period, but their raw records have timestamps outside it"`
 }
 
+// Sent counts the records that a replay sends.
+func (c *ReplayCounts) Sent() int64 { return c.New + c.Released }
+
 // Replay is the state of a replay.
 type Replay struct {
 	_ struct{} `additionalProperties:"true"`
@@ -68,6 +72,9 @@ type Replay struct {
 
 	Shortfall string `json:"shortfall,omitempty" doc:"why a finished replay or dry run has sent less than it was asked for"`
 	Repeated  bool   `json:"repeated,omitempty" doc:"in the answer to a start: this replay was done before, so nothing is sent"`
+	Overlap   string `json:"overlap,omitempty" doc:"in the answer to a first start or its dry run: the earlier replay that has sent records of this range to the same topic"`
+
+	SentBefore int64 `json:"sentBefore,omitempty" doc:"in the dry run of an unfinished replay: how many of the counted records it has sent already"`
 }
 
 // ReplayList is the response of GET /v1/replays.
@@ -80,4 +87,5 @@ type ReplayList struct {
 // CancelRequest is the body of POST /v1/replays/{id}/cancel.
 type CancelRequest struct {
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"wrong range" doc:"why you are doing this, for the audit log"`
+	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"return the replay without stopping it"`
 }

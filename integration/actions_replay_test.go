@@ -26,7 +26,7 @@ func TestSecondIncidentGetsItsOwnReplay(t *testing.T) {
 	}
 	again := replay("INC-1")
 	require.Equal(t, 1, again.code, "it would leave b out")
-	require.Contains(t, again.stderr, "--offsets 0:1-1")
+	require.Contains(t, again.stderr, "offsets 0:1-1")
 	require.Equal(t, "a a b a b", o.cleanValues(t))
 
 	o.asOwner(t, `update dedup_replay set doc = jsonb_set(doc, '{startedAt}', to_jsonb(now() - interval '1 day'))`)

@@ -32,5 +32,8 @@ func TestARepeatedReplayNamesNewerRecords(t *testing.T) {
 	require.Equal(t, true, repeated["repeated"])
 	require.Contains(t, repeated["shortfall"], "newer records: 2")
 	require.NotContains(t, post("/v1/replays/timed/resume", client.ResumeRequest{Reason: "INC-9"}), "shortfall", "its range is fixed")
+
+	request.DryRun = true
+	require.Equal(t, repeated, post("/v1/replays", request), "a dry run says what the request would")
 	require.Len(t, f.committedIn(t, f.clean[0]), 4)
 }

@@ -74,9 +74,10 @@ test("a search shows IDs as they were written, the exact one first", async () =>
 
 test("a replay that matches nothing says so, and is in its tenant's audit log", async () => {
   await replay("odrers");
+  await page.locator("dialog").getByText("no record in the range matches").waitFor();
   assert.deepEqual(await photograph(page, "replay-dialog"), []);
   await page.getByRole("button", { name: "Start replay" }).click();
-  await page.getByText("Replay of-odrers is").waitFor();
+  await page.getByText("Replay of-odrers is incomplete").waitFor();
 
   await page.goto("/actions?tenant=acme");
   await page.getByText("no record in the range matches").waitFor();

@@ -231,6 +231,7 @@ type ReplayStatus struct {
 	Rate       int    `json:"rate"`
 	Background bool   `json:"background"` // a filter runs it, not a command
 	Leased     bool   `json:"leased"`
+	Overlap    string `json:"-"` // as in client.Replay
 }
 
 // Receipts are the contents of offsets [From, To) of the operator topic.

@@ -3,7 +3,6 @@ package actions
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/core/acl"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -38,13 +38,16 @@ func (s *Service) StartReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 		return r, err
 	}
 	event := &ledger.Action{Actor: q.Actor, Kind: state.KindReplay, Reason: q.Reason}
-	if err != nil {
-		event.Detail = map[string]any{"outcome": client.ReplayFailed, "error": err.Error()}
+	if err != nil { // the selection puts the event into its tenant's log
+		event.Detail = map[string]any{"outcome": client.ReplayFailed, "error": err.Error(), "selection": q.Selection}
 	} else {
 		event.Target = r.Selection.Topic
 		event.Detail = map[string]any{"outcome": "started", "id": r.ID, "selection": r.Selected()}
 		s.wake()
 	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopGrace) // the request may have failed by its time limit
+	defer cancel()
 	_, auditErr := s.cfg.Store.Record(ctx, ledger.Key{}, event)
 	return r, cmp.Or(err, auditErr)
 }
@@ -54,6 +57,12 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 	if !replayID.MatchString(id) {
 		return nil, invalid("replay ID %.100q: use 1 to 64 characters from A-Z a-z 0-9 . _ -, starting with a letter or digit", id)
 	}
+	tenant, flow, err := review.SplitFlow(q.Selection.Tenant, q.Selection.Flow)
+	if err != nil {
+		return nil, invalid("the flow %v", err)
+	}
+	q.Selection.Tenant, q.Selection.Flow = tenant, flow
+
 	sel, err := parseSelection(&q.Selection, s.cfg.Router)
 	if err != nil {
 		return nil, err
@@ -78,8 +87,8 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 		}
 	} else {
 		err = s.planReplay(ctx, &r.Replay, sel)
-		if err == nil && q.ID == "" {
-			err = s.refuseOverlap(ctx, &r.Replay, sel)
+		if err == nil {
+			r.Overlap, err = s.checkOverlap(ctx, &r.Replay, sel, q.ID != "")
 		}
 	}
 	if err != nil || q.DryRun || r.Finished {
@@ -91,7 +100,11 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 	if snap, err = s.cfg.Store.Snapshot(ctx, state.Query{Replay: id}); err != nil {
 		return nil, err
 	}
-	return sameReplay(snap, &r.Replay) // another operator may have been first
+	stored, err := sameReplay(snap, &r.Replay) // another operator may have been first
+	if err == nil {
+		stored.Overlap = r.Overlap
+	}
+	return stored, err
 }
 
 // sameReplay returns the stored replay, which must have the selection of want.
@@ -101,8 +114,7 @@ func sameReplay(snap *state.Snapshot, want *state.Replay) (*state.ReplayStatus, 
 	}
 	r := &snap.Replays[0]
 	if r.Fingerprint != want.Fingerprint && Fingerprint(r.Selected()) != want.Fingerprint {
-		first, _ := json.Marshal(r.Selected()) // only strings and a boolean
-		return nil, refuse(client.CodeActionConflict, "replay %s was started with other arguments: %s; repeat those or choose another ID", r.ID, first)
+		return nil, refuse(client.CodeActionConflict, "replay %s was started with other arguments: %s; repeat those or choose another ID", r.ID, inWords(r.Selected()))
 	}
 	return r, nil
 }
@@ -208,7 +220,7 @@ func (s *Service) Replays(ctx context.Context) ([]client.Replay, error) {
 	}
 	all := make([]client.Replay, len(snap.Replays))
 	for i := range all {
-		all[i] = *View(&snap.Replays[i])
+		all[i] = *viewAmong(&snap.Replays[i], snap.Replays)
 	}
 	return all, nil
 }
@@ -219,7 +231,15 @@ func (s *Service) Replay(ctx context.Context, id string) (*client.Replay, error)
 	if err != nil {
 		return nil, err
 	}
-	return View(r), nil
+	if !awaitsFilter(r) {
+		return View(r), nil
+	}
+
+	running, err := s.cfg.Store.Snapshot(ctx, state.Query{Replays: true})
+	if err != nil {
+		return nil, err
+	}
+	return viewAmong(r, running.Replays), nil
 }
 
 // CancelReplay stops a replay after its current transaction.
@@ -236,16 +256,35 @@ func (s *Service) CancelReplay(ctx context.Context, id string, o Operator) (*cli
 // AwaitsFilter is the note of a replay that no process is running.
 const AwaitsFilter = "Waiting for a filter (`dedup run`) to take up this replay."
 
-// View converts a stored replay to its API form.
+func awaitsFilter(r *state.ReplayStatus) bool {
+	return r.State == client.ReplayRunning && r.Background && !r.Leased
+}
+
+// viewAmong adds to View what a replay waits for.
+func viewAmong(r *state.ReplayStatus, all []state.ReplayStatus) *client.Replay {
+	v := View(r)
+	if !awaitsFilter(r) {
+		return v
+	}
+
+	note := AwaitsFilter
+	for i := range all {
+		if other := &all[i]; other.State == client.ReplayRunning && other.Background && other.Leased && other.ID != r.ID {
+			note = fmt.Sprintf("Waiting for replay %s to end, because a filter runs one replay at a time.", other.ID)
+		}
+	}
+	v.Notes = slices.Concat(v.Notes, []string{note})
+	return v
+}
+
+// View converts a stored replay to its API form. It does not say what the replay waits for, because no
+// filter can have taken it up in the moment of its start.
 func View(r *state.ReplayStatus) *client.Replay {
 	v := &client.Replay{
 		ID: r.ID, ReplaySelection: *r.Selected(), State: r.State, Actor: r.Actor, Reason: r.Reason,
-		StartedAt: client.Time(r.StartedAt), Counts: r.Counts, Notes: r.Notes, Error: r.Error,
+		StartedAt: client.Time(r.StartedAt), Counts: r.Counts, Notes: r.Notes, Error: r.Error, Overlap: r.Overlap,
 	}
-	switch idle := r.State == client.ReplayRunning && !r.Leased; {
-	case idle && r.Background:
-		v.Notes = slices.Concat(v.Notes, []string{AwaitsFilter})
-	case idle:
+	if r.State == client.ReplayRunning && !r.Leased && !r.Background {
 		v.State = client.ReplayInterrupted
 	}
 	for _, x := range r.Ranges {

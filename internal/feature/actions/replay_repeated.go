@@ -11,24 +11,62 @@ import (
 	"dedupledger/internal/core/state"
 )
 
-// refuseOverlap stops a new replay that could send what an unfinished one has sent, or will send.
-// Its operator has most likely mistyped the command that resumes that one.
-func (s *Service) refuseOverlap(ctx context.Context, r *state.Replay, sel *selection) error {
+// checkOverlap names the newest replay that has sent records which a new one could send again. Unless the
+// new one has its own ID, it refuses to overlap an unfinished one: its operator has most likely mistyped
+// the command that resumes that.
+func (s *Service) checkOverlap(ctx context.Context, r *state.Replay, sel *selection, hasOwnID bool) (overlap string, err error) {
 	snap, err := s.cfg.Store.Snapshot(ctx, state.Query{Replays: true})
 	if err != nil {
-		return err
+		return "", err
 	}
 	for i := range snap.Replays {
-		other := &snap.Replays[i]
-		if other.Finished || other.TopicID != r.TopicID || !rangesMeet(other.Ranges, r.Ranges) || !filtersMeet(other.Selected(), r.Selected()) {
-			continue
-		}
-		if theirs, err := parseSelection(other.Selected(), s.cfg.Router); err == nil && theirs.to == sel.to && timesMeet(theirs, sel) {
-			return refuse(client.CodeActionConflict, "replay %[1]s is unfinished, and this one would send some of its records again. "+
-				"Resume it with dedup replay --id %[1]s --reason WHY, or give this one its own ID", other.ID)
+		switch other := &snap.Replays[i].Replay; {
+		case !s.overlaps(other, r, sel):
+		case !other.Finished && !hasOwnID:
+			return "", refuse(client.CodeActionConflict, "replay %s is unfinished, and this one would send some of its records again. "+
+				"Resume it by its ID, or give this one its own ID", other.ID)
+		case overlap == "" && other.Counts.Sent() > 0:
+			overlap = fmt.Sprintf("replay %s (%s, %s) has already sent records of this range to %s, and this one does not leave them out",
+				other.ID, other.Actor, other.StartedAt.UTC().Format(time.RFC3339), sel.to)
 		}
 	}
-	return nil
+	return overlap, nil
+}
+
+func (s *Service) overlaps(other, r *state.Replay, sel *selection) bool {
+	if other.TopicID != r.TopicID || !rangesMeet(other.Ranges, r.Ranges) || !filtersMeet(other.Selected(), r.Selected()) {
+		return false
+	}
+	theirs, err := parseSelection(other.Selected(), s.cfg.Router)
+	return err == nil && theirs.to == sel.to && timesMeet(theirs, sel)
+}
+
+// inWords describes a selection for the command line and the console alike.
+func inWords(s *client.ReplaySelection) string {
+	var parts []string
+	for _, part := range [][2]string{
+		{"topic", s.Topic},
+		{"from", s.Since},
+		{"until", s.Until},
+		{"offsets", strings.Join(s.Offsets, ",")},
+		{"tenant", s.Tenant},
+		{"flow", s.Flow},
+		{"key", s.Key},
+		{"partner", s.Partner},
+		{"type", s.Type},
+		{"to the topic", s.ToTopic},
+	} {
+		if part[1] != "" {
+			parts = append(parts, part[0]+" "+part[1])
+		}
+	}
+	if s.NewID {
+		parts = append(parts, "with new dedup-ids")
+	}
+	if s.Again {
+		parts = append(parts, `with the option "again"`)
+	}
+	return strings.Join(parts, ", ")
 }
 
 func rangesMeet(some, others []state.Range) bool {
@@ -67,20 +105,20 @@ func (s *Service) RefuseNewer(ctx context.Context, done *state.ReplayStatus, q *
 		return err
 	}
 
-	instead := "--since " + typed.Since
+	instead := "start at " + typed.Since
 	if !endMoved {
 		rest.Ranges = beyond(rest.Ranges, done.Ranges)
-		instead = "--offsets " + offsetsOf(rest.Ranges) + " in place of the times"
+		instead = "the offsets " + offsetsOf(rest.Ranges) + " in place of the times"
 	}
 	if !slices.ContainsFunc(rest.Ranges, unread) {
 		return nil
 	}
 	counted, err := s.CountReplay(ctx, rest, progress)
-	if err != nil || counted.Counts.New+counted.Counts.Released == 0 {
+	if err != nil || counted.Counts.Sent() == 0 {
 		return err
 	}
 	return refuse(client.CodeActionConflict, "replay %s is done, but the selection now has newer records: %d. Nothing was sent. To send only those, give another ID and %s",
-		done.ID, counted.Counts.New+counted.Counts.Released, instead)
+		done.ID, counted.Counts.Sent(), instead)
 }
 
 // beyond returns the parts of ranges that follow those of an earlier replay.

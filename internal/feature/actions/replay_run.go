@@ -178,7 +178,8 @@ func (s *Service) CountReplay(ctx context.Context, r *state.ReplayStatus, progre
 		return nil, err
 	}
 	err = s.read(ctx, r.Replay, releasesIn(snap), nil, func(st step) error {
-		v = View(&state.ReplayStatus{Replay: st.after, State: client.ReplayDryRun})
+		v = View(&state.ReplayStatus{Replay: st.after, State: client.ReplayDryRun, Overlap: r.Overlap})
+		v.SentBefore = r.Counts.Sent()
 		progress(v)
 		return nil
 	}, scanBatch)

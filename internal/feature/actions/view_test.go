@@ -13,7 +13,13 @@ func TestReplaySaysThatNoFilterRunsIt(t *testing.T) {
 	t.Parallel()
 	var r state.ReplayStatus
 	r.State, r.Background = client.ReplayRunning, true
-	require.Equal(t, []string{AwaitsFilter}, View(&r).Notes)
-	r.Leased = true
-	require.Empty(t, View(&r).Notes)
+	require.Empty(t, View(&r).Notes, "the answer to its start")
+	require.Equal(t, []string{AwaitsFilter}, viewAmong(&r, nil).Notes)
+
+	sending := r
+	sending.ID = "INC-1"
+	sending.Leased = true
+	all := []state.ReplayStatus{sending, r}
+	require.Empty(t, viewAmong(&sending, all).Notes)
+	require.Contains(t, viewAmong(&r, all).Notes[0], "INC-1")
 }

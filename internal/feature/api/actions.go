@@ -70,7 +70,7 @@ func (s *server) action(ctx context.Context, in *actionInput) (*output[client.Ac
 	return &output[client.Action]{Body: actionOf(a)}, nil
 }
 
-// hideSharedReplay removes what can name or count other tenants from a replay that the caller shares with them.
+// hideSharedReplay removes what can name or count other tenants from a replay's event.
 func hideSharedReplay(c *auth.Client, a *ledger.AuditEvent) {
 	if a.Kind != "replay" || c.AllTenants() {
 		return
@@ -81,10 +81,20 @@ func hideSharedReplay(c *auth.Client, a *ledger.AuditEvent) {
 	}
 	err := json.Unmarshal(a.Detail, &detail)
 	if tenant := detail.Selection.Tenant; err == nil && !strings.ContainsAny(tenant, "*?[{") && tenant != "" {
-		return // the ledger has matched that tenant
+		a.Detail = withoutError(a.Detail) // the ledger has matched that tenant
+		return
 	}
 
 	a.Target = ""
 	a.Reason = "a replay of several tenants"
 	a.Detail = fmt.Appendf(nil, `{"outcome":%q}`, detail.Outcome)
+}
+
+// withoutError removes why a replay has failed. That can describe another replay, or its records.
+func withoutError(detail []byte) []byte {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(detail, &members) // the caller has parsed it
+	delete(members, "error")
+	rest, _ := json.Marshal(members) // each member is valid JSON
+	return rest
 }

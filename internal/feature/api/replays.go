@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"dedupledger/client"
+	"dedupledger/internal/base/setting"
 	"dedupledger/internal/config/auth"
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/core/state"
@@ -93,8 +94,7 @@ func (s *server) replay(ctx context.Context, in *replayInput) (*output[*client.R
 
 func (s *server) cancelReplay(ctx context.Context, in *replayActionInput) (*output[*client.Replay], error) {
 	o := readObject(in.RawBody, "body")
-	o.allowOnly("reason")
-	who := actions.Operator{Actor: actor(clientOf(ctx)), Reason: o.reason()}
+	who := o.operator(clientOf(ctx))
 	if p := o.problem(); p != nil {
 		return nil, p
 	}
@@ -103,8 +103,7 @@ func (s *server) cancelReplay(ctx context.Context, in *replayActionInput) (*outp
 
 func (s *server) resumeReplay(ctx context.Context, in *replayActionInput) (*output[*client.Replay], error) {
 	o := readObject(in.RawBody, "body")
-	o.allowOnly("reason", "rate")
-	q := &actions.ReplayRequest{Actor: actor(clientOf(ctx)), Reason: o.reason(), ID: in.ID, Rate: o.rate(), Background: true}
+	q := &actions.ReplayRequest{Operator: o.operator(clientOf(ctx), "rate"), ID: in.ID, Rate: o.rate(), Background: true}
 	if p := o.problem(); p != nil {
 		return nil, p
 	}
@@ -137,7 +136,7 @@ func (s *server) runReplay(ctx context.Context, q *actions.ReplayRequest) (*outp
 		switch {
 		case err != nil:
 			return nil, err
-		case q.DryRun:
+		case q.DryRun && !r.Finished:
 			return s.cfg.Actions.CountReplay(ctx, r, func(*client.Replay) {})
 		}
 		view := actions.View(r)
@@ -166,7 +165,7 @@ func (s *server) newerRecords(ctx context.Context, done *state.ReplayStatus, q *
 func (o *object) replay(c *auth.Client) *actions.ReplayRequest {
 	const limit = 300
 	q := &actions.ReplayRequest{
-		Operator: o.operator(c, "id", "topic", "since", "until", "offsets", "tenant", "flow", "key", "partner", "type", "toTopic", "newId", "again", "rate"),
+		Operator: o.operator(c, "id", "topic", "since", "last", "until", "offsets", "tenant", "flow", "key", "partner", "type", "toTopic", "newId", "again", "rate"),
 		ID:       o.optional("id", limit), Background: true,
 		Selection: client.ReplaySelection{
 			Topic: o.optional("topic", limit), Since: o.optional("since", limit), Until: o.optional("until", limit),
@@ -180,8 +179,29 @@ func (o *object) replay(c *auth.Client) *actions.ReplayRequest {
 			o.addError(client.CodeQueryMalformed, "offsets", "must be at most 1000 strings such as 3:100-250", nil)
 		}
 	}
-	q.Rate, q.Fingerprint = o.rate(), actions.Fingerprint(&q.Selection)
+	q.Rate = o.rate()
+	q.Fingerprint = actions.Fingerprint(&q.Selection)
+	if last := o.optional("last", limit); last != "" {
+		o.startBefore(q, last)
+	}
 	return q
+}
+
+// startBefore lets a replay's range start a period before now. The fingerprint has the period as it was
+// typed, like a command's, so that the same request later is the same replay.
+func (o *object) startBefore(q *actions.ReplayRequest, last string) {
+	period, err := setting.Duration(last)
+	switch {
+	case err != nil:
+		o.addError(client.CodeQueryMalformed, "last", "must be a period such as 90m or 30d", last)
+	case q.Selection.Since != "":
+		o.addError(client.CodeQueryMalformed, "last", "cannot be combined with a start time", last)
+	}
+
+	typed := q.Selection
+	typed.Since = last
+	q.Fingerprint = actions.Fingerprint(&typed)
+	q.Selection.Since = time.Now().Add(-period).UTC().Format(time.RFC3339Nano)
 }
 
 func (o *object) rate() int {

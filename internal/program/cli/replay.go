@@ -163,6 +163,10 @@ func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*clien
 		return nil, err
 	}
 
+	if started.Overlap != "" {
+		r.p.note("%s", started.Overlap)
+	}
+
 	bar := &replayBar{p: r.p}
 	defer bar.end()
 	switch {
@@ -202,7 +206,10 @@ func printReplay(w io.Writer, v *client.Replay, repeated bool) error {
 	if n.Released > 0 {
 		lines = slices.Insert(lines, 2, fmt.Sprintf("corrections and releases %d (%s)", n.Released, sent))
 	}
-	if !v.NewID && n.New+n.Released > 0 {
+	if v.SentBefore > 0 {
+		lines = append(lines, fmt.Sprintf("of those, %d were sent earlier, and are not sent again", v.SentBefore))
+	}
+	if !v.NewID && n.Sent() > 0 {
 		lines = append(lines, "consumers that deduplicate by dedup-id skip the records they already have, unless you use --new-id",
 			"a consumer processes any record whose dedup-id it has never stored, such as one from before it switched to clean")
 	}
