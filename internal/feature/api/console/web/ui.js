@@ -1,6 +1,7 @@
 import { fill, formValues, h, icon } from "./dom.js";
+import { applyFilters, keptList } from "./filtering.js";
 import { decoded, idOf, senderOf, timestamp, written } from "./format.js";
-import { go, here, openFile, url } from "./navigation.js";
+import { here, openFile, url } from "./navigation.js";
 import { tenantPicker } from "./suggest.js";
 
 /** @param {Child} title @param {Child} subtitle @param {...Child} tools */
@@ -178,26 +179,18 @@ export const choice = (name, value, ...label) => h("label", "choice", h("input",
 /** Inputs that set URL parameters. @param {View} view @param {Record<string, string>} labels by parameter @param {string} action */
 export function filters({ me, query }, labels, action = "Filter") {
   const names = Object.keys(labels).filter((name) => name !== "tenant" || !me.tenant);
-  const inputs = names.map((name) => input({ name, value: query[name] ?? "", placeholder: labels[name], ariaLabel: labels[name] }));
-  const blank = Object.fromEntries([...names, "at", "row"].map((name) => [name, ""]));
-  const clear = names.some((name) => query[name]) && link(here(blank), "Clear", "button quiet");
-  let changed = false;
-  /** @param {Record<string, string>} values */
-  function apply(values) {
-    changed = false;
-    go(here({ ...blank, ...values }));
-  }
-  const element = form("filters", apply, inputs, h("button", "button", action), clear);
-  element.onchange = ({ target }) => {
-    changed = true;
-    if (target instanceof HTMLSelectElement || target === document.activeElement) element.requestSubmit();
-  };
-  // A typed value applies when the focus leaves the form. A new page on the way to the next field would take its keys.
-  element.addEventListener("focusout", ({ relatedTarget }) => {
-    const stays = relatedTarget instanceof Node && element.contains(relatedTarget);
-    if (changed && !stays) element.requestSubmit();
-  });
+  const inputs = names.map((name) => keptList(name) ?? input({ name, value: query[name] ?? "", placeholder: labels[name], ariaLabel: labels[name] }));
+  const blank = Object.fromEntries([...Object.keys(labels), "at", "row"].map((name) => [name, ""]));
+  const clear = Object.keys(labels).some((name) => query[name]) && link(here(blank), "Clear", "button quiet");
+  const element = h("form", "filters", inputs, h("button", "button", action), clear);
+  applyFilters(element, () => ({ ...blank, ...withTenantOfFlow(formValues(element)) }));
   return names.length > 0 && element;
+}
+
+/** Moves the tenant of a flow that is written as tenant:flow to its own field. @param {Record<string, string>} values */
+function withTenantOfFlow(values) {
+  const [, tenant, flow] = /^(.+):([^:]+)$/.exec(values.flow ?? "") ?? [];
+  return flow ? { ...values, tenant, flow } : values;
 }
 
 /** @param {string} className @param {(values: Record<string, string>) => unknown} submit @param {...Child} children */
