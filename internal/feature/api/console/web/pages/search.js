@@ -29,22 +29,26 @@ export async function search(view) {
   );
   const ediExamples = ["Try an invoice number such as ", code("RE-2026-0042"), ", a control number such as ", code("77001"), ", a file name, a Message-ID, or ", code("order-*"), "."];
   const examples = hub.documents ? ediExamples : ["Try a message's ID, such as ", code("order-17"), " or ", code("order-*"), ", or a ", code("dedup-id"), "."];
+  const record = RECORD_ADDRESS.test(query.q ?? "") ? recordAt(query.q) : undefined;
   return [
     heading("Search", "Was this message here before?"),
     h("div", "card column", criteria, dropZone(file, "It is looked up by its keys and its hash, and not stored.")),
     query.file && !file && notice("info", "A link cannot carry a file. Drop it again."),
-    RECORD_ADDRESS.test(query.q ?? "") && later(recordAt(query.q)),
-    query.q || file ? later(results(view), "Searching…") : empty("search", "Search by what you know", examples),
+    record && later(record.then(({ found }) => found)),
+    query.q || file ? later(results(view, record), "Searching…") : empty("search", "Search by what you know", examples),
   ];
 }
 
-/** An invoice number such as RE/2026/42 looks like an address, so both are tried. @param {string} [place] */
+/**
+ * An invoice number such as RE/2026/42 looks like an address, so both are tried.
+ * @param {string} [place] @returns {Promise<{found?: Child, whyNot?: string}>}
+ */
 async function recordAt(place) {
   try {
     const explanation = await get("/v1/explain", { place });
-    return notice("ok", "Record ", recordLink(place), " ", badge(explanation.place?.status), " ", messageLink(explanation));
+    return { found: notice("ok", "Record ", recordLink(place), " ", badge(explanation.place?.status), " ", messageLink(explanation)) };
   } catch (error) {
-    return notice("info", "As a record address: ", error instanceof Error && error.message);
+    return { whyNot: error instanceof Error ? error.message : String(error) };
   }
 }
 
@@ -55,8 +59,8 @@ function instant(day, hours) {
   return new Date(Date.parse(day) + hours * HOUR).toISOString();
 }
 
-/** @param {View} view */
-async function results({ me, query: { q = "", tenant, from, to, archive, thorough }, file }) {
+/** @param {View} view @param {ReturnType<typeof recordAt>} [record] if the text can be its address */
+async function results({ me, query: { q = "", tenant, from, to, archive, thorough }, file }, record) {
   const common = { tenant, since: instant(from, 0), until: instant(to, 24), archive, thorough };
   if (from && to && from > to) return notice("FAIL", "The first day is after the last day.");
   const found = file && (await upload("/v1/file-keys", {}, file));
@@ -84,7 +88,12 @@ async function results({ me, query: { q = "", tenant, from, to, archive, thoroug
   const { delivery } = pages[0].searched;
   const [rows, held] = await Promise.all([listing("search", exactFirst(accepted, q, delivery), columns(archive, found?.sha256), null), listing("copies", exactFirst(copies, q, delivery), copyColumns(archive, found?.sha256), null)]);
   const ediAdvice = " Find EDIFACT and X12 by control number. Batches that were not split are searched only in part: by their first few document numbers.";
-  const none = empty("search", "Nothing found", `Try an earlier first day, or include the archive.${hub.documents ? ediAdvice : ""}`);
+  const address = rows || held ? undefined : await record;
+  if (address?.found) return null;
+  const none = [
+    empty("search", "Nothing found", `Try an earlier first day, or include the archive.${hub.documents ? ediAdvice : ""}`),
+    address && notice("info", "As a record address: ", address.whyNot),
+  ];
   const reject = file && found && (rows ?? held) && rejectFileButton(me, { sha256: found.sha256, fileName: file.name, tenant });
   return [card("Results", [coverage, unsearched, rows ?? (held ? notice("info", "No first copy matches, but these copies arrived.") : none)], reject), held && card("Resends and dead letters", held, rows && h("span", "muted", "Open a key for its identical resends too"))];
 }
