@@ -139,6 +139,7 @@ type TopicLine struct {
 	Clean    string `json:"clean" doc:"its clean topic"`
 
 	Tenant  string       `json:"tenant" doc:"where its records have their tenant"`
+	ScopeIn string       `json:"scopeIn,omitempty" doc:"where each record names its tenant:flow, if it does: record-key or header:NAME"`
 	Flow    string       `json:"flow,omitempty" doc:"the flow of all its records"`
 	Scope   string       `json:"scope,omitempty" doc:"the tenant:flow of all its records"`
 	Windows []FlowWindow `json:"windows" nullable:"false" doc:"of its scope, or else of a flow that has no rule of its own"`

@@ -17,7 +17,8 @@ func (c *Client) KeyOf(ctx context.Context, query url.Values, header http.Header
 	return upload[KeyReport](ctx, c, &request{path: "/v1/key", query: query, header: header, body: message})
 }
 
-// TryFlow is KeyOf for a caller with the read role (POST /v1/flows/try).
+// TryFlow is KeyOf for a caller with the read role (POST /v1/flows/try). With a topic and no scope in
+// query, it decodes a whole record as the filter would. Its headers are then those in query.
 func (c *Client) TryFlow(ctx context.Context, query url.Values, header http.Header, message []byte) (*KeyReport, error) {
 	return upload[KeyReport](ctx, c, &request{path: "/v1/flows/try", query: query, header: header, body: message})
 }

@@ -4,7 +4,8 @@ package client
 type Flow struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Scope       string        `json:"scope"`
+	Scope       string        `json:"scope" doc:"empty if only a topic was named, and its records have several"`
+	Unused      bool          `json:"unused,omitempty" doc:"no message has had this tenant:flow, and no topic is fixed to it, so it may be mistyped"`
 	Key         string        `json:"key,omitempty" doc:"the requested key"`
 	Topic       string        `json:"topic,omitempty" doc:"the raw topic for which the settings hold"`
 	Topics      []string      `json:"topics,omitempty" nullable:"false" doc:"the flow's raw topics"`
@@ -36,8 +37,8 @@ type KeyReport struct {
 	Size           int      `json:"size" doc:"bytes"`
 	ControlNumbers []string `json:"controlNumbers,omitempty" nullable:"false" doc:"control numbers, if the file holds several interchanges"`
 
-	Note string   `json:"note,omitempty" doc:"present if the request named no scope, and the rules make another key"`
-	Flow *KeyFlow `json:"flow,omitempty" doc:"present if the request named a scope"`
+	Note string   `json:"note,omitempty" doc:"present if the request named no scope, and the rules make another key; or why a tried record passes unchecked"`
+	Flow *KeyFlow `json:"flow,omitempty" doc:"present if the request named a scope, or the tried record has one"`
 }
 
 // KeyFlow is the result of applying a flow's rules to a message.

@@ -38,7 +38,7 @@ test("each topic has its ID, tenant, window and clean topic, also before its fir
   assert.deepEqual(await photograph(page, "topics"), []);
 
   await page.getByRole("link", { name: fixture.empty }).click();
-  assert.match(await tryMessage(page, { Value: '{"no":7}', "Record key": "door-1" }), /Its key is.*door-1.*Window\s+12d/s);
+  assert.match(await tryMessage(page, { Value: '{"no":7}', Headers: "tenant-id: acme", "Record key": "door-1" }), /Its key is.*door-1.*Window\s+12d/s);
   assert.deepEqual([...(await violations(page)), ...(await photograph(page, "topic"))], []);
 });
 
@@ -70,7 +70,7 @@ test("a tenant learns of no other tenant's topic", async () => {
   const text = await textOf(await visit("acme", "/flows"));
   assert.ok(text.includes(fixture.shop));
   assert.doesNotMatch(text, /beta|gamma|empty/);
-  assert.match(await textOf(await visit("acme", `/flows?scope=acme:orders&topic=${fixture.beta}`)), /names no topic of this flow/);
+  assert.match(await textOf(await visit("acme", `/flows?scope=acme:orders&topic=${fixture.beta}`)), /names no raw topic that this client can see/);
 });
 
 test("a replay of all tenants is in the audit log of each that it has sent to", async () => {

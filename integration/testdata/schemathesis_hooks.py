@@ -10,9 +10,11 @@ from schemathesis.openapi.checks import RejectedPositiveData
 BEYOND_A_SCHEMA = [
     # Parameters that exclude or need each other.
     r"one of q, key|must have either places|needs place, sha256, or|cannot be combined with (scope|status|format|q, key)|required unless scope|requires (place|groupBy)",
-    r"query\.topic: needs scope",
+    r"query\.topic: needs scope|required unless topic|names another tenant than the filter's",
+    # Each line is a header.
+    r"query\.headers: must have each header",
     # The configuration says which topics there are.
-    r"\.topic: names no topic that this hub filters",
+    r"\.topic: names no (topic that this hub filters|raw topic that this client can see)",
     # The attempt comes in the body or in a header, and format=json needs a header.
     r"send the attempt that registered|differs from attempt in the body|header\.x-dedup-pointers",
     # The limit depends on since, until and by together.
@@ -26,7 +28,7 @@ BEYOND_A_SCHEMA = [
 ]
 
 # A selection is free text, checked against the configuration and the other fields.
-BAD_SELECTION = r"is not a raw topic|cannot replay to|give either a time range|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode|partner|status): "
+BAD_SELECTION = r"is not a raw topic|cannot replay to|give either a time range|\.(topic|toTopic|since|last|until|tenant|flow|key|cursor|reasonCode|partner|status): "
 
 # A replay's range must be in order and hold records; its globs and key have a grammar of their own.
 BAD_REPLAY = r"reversed|is named twice|has no partition|the range is empty|tenant or flow: |the key is blank"

@@ -63,8 +63,9 @@ func (s *server) consoleRoutes() {
 	}, auth.RoleOperate, s.doctor, http.StatusUnprocessableEntity)
 	handle(s, &huma.Operation{
 		OperationID: "tryFlow", Method: http.MethodPost, Path: "/v1/flows/try", Summary: "Try a message against a flow's rules",
-		Description: "The same as POST /v1/key, for clients with the role read.",
-	}, auth.RoleRead, s.key, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
+		Description: "With topic and without scope, it decodes a whole record as the filter would: the body is its value, and recordKey and headers are the rest. " +
+			"The record's own tenant and flow then apply. Nothing is stored. Otherwise it is the same as POST /v1/key, for clients with the role read.",
+	}, auth.RoleRead, s.try, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	s.api.OpenAPI().Paths["/v1/flows/try"].Post.RequestBody.Required = false
 }
 

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"dedupledger/client"
 	"dedupledger/internal/config"
 	"dedupledger/internal/config/auth"
@@ -24,8 +26,8 @@ type ConsoleLedger interface {
 	FlowTopics(ctx context.Context, tenants ledger.Tenants, scopes []string) (map[string][]string, error)
 }
 
-// anyName stands for a tenant or flow that has no rule of its own.
-const anyName = "any"
+// anyName stands for a tenant or flow that has no rule of its own. No answer shows it.
+const anyName = "_any"
 
 func (s *server) topicLines(ctx context.Context, _ *struct{}) (*output[client.TopicLines], error) {
 	c := clientOf(ctx)
@@ -38,17 +40,54 @@ func (s *server) topicLines(ctx context.Context, _ *struct{}) (*output[client.To
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	tenant, _ := c.OnlyTenant()
 	for _, l := range s.cfg.Console.TopicLines(s.cfg.Flows.Set, used...) {
 		route, err := s.cfg.Flows.Router.Route(l.Topic)
 		if err != nil { // the line that stands for all other topics
 			continue
 		}
-		if c.AllTenants() || slices.Contains(used, l.Topic) || route.Fixed() && c.MayTenant(route.Scope.Tenant) {
-			out.Body.Items = append(out.Body.Items, s.lineOf(&l, route, tenant))
+		if maySee(c, route, used) {
+			out.Body.Items = append(out.Body.Items, s.lineOf(c, &l, route))
 		}
 	}
 	return out, nil
+}
+
+// maySee reports whether the caller may learn of a raw topic. used are the topics of its messages.
+func maySee(c *auth.Client, route *topics.Route, used []string) bool {
+	return c.AllTenants() || slices.Contains(used, route.Raw) || route.Fixed() && c.MayTenant(route.Scope.Tenant)
+}
+
+// visibleRoute has one answer for a topic that is not filtered, and for one that the caller may not see.
+func (s *server) visibleRoute(ctx context.Context, topic string) (*topics.Route, *Problem) {
+	c := clientOf(ctx)
+	var used []string
+	if !c.AllTenants() {
+		var err error
+		used, err = s.topicsInUse(ctx)
+		if err != nil {
+			return nil, s.queryProblem(ctx, err)
+		}
+	}
+
+	_, notFiltered := s.cfg.Flows.On(topic)
+	route, err := s.cfg.Flows.Router.Route(topic)
+	if notFiltered != nil || err != nil || !maySee(c, route, used) {
+		return nil, invalidField(client.CodeQueryMalformed, "query.topic", "names no raw topic that this client can see")
+	}
+	return route, nil
+}
+
+// typicalScope returns the scope of the caller's records in a topic. If they can have several, it is one
+// that stands for those without rules of their own.
+func typicalScope(c *auth.Client, route *topics.Route) (scope topics.Scope, isOnlyOne bool) {
+	if route.Fixed() {
+		return route.Scope, true
+	}
+	tenant := route.Tenant
+	if only, is := c.OnlyTenant(); is {
+		tenant = only
+	}
+	return topics.Scope{Tenant: cmp.Or(tenant, anyName), Flow: cmp.Or(route.Flow, anyName)}, tenant != "" && route.Flow != ""
 }
 
 func (s *server) topicsInUse(ctx context.Context) ([]string, error) {
@@ -64,8 +103,8 @@ func (s *server) topicsInUse(ctx context.Context) ([]string, error) {
 	return slices.Concat(slices.Collect(maps.Values(used))...), err
 }
 
-// lineOf adds the tenant and the windows. tenant is the caller's, or "".
-func (s *server) lineOf(l *config.TopicLine, route *topics.Route, tenant string) client.TopicLine {
+// lineOf adds the tenant and the windows.
+func (s *server) lineOf(c *auth.Client, l *config.TopicLine, route *topics.Route) client.TopicLine {
 	line := client.TopicLine{
 		Topic: l.Topic, Listed: l.Listed, ID: l.ID, Compared: l.Compared, Clean: l.Clean,
 		Tenant: config.TenantOf(route), Flow: cmp.Or(route.Scope.Flow, route.Flow),
@@ -73,10 +112,21 @@ func (s *server) lineOf(l *config.TopicLine, route *topics.Route, tenant string)
 	if route.Fixed() {
 		line.Scope = route.Scope.String()
 	}
+	if route.NamesScope() {
+		line.ScopeIn = scopeIn(s.cfg.Flows.Input)
+	}
 
-	typical := cmp.Or(route.Tenant, tenant, anyName) + ":" + cmp.Or(route.Flow, anyName)
-	line.Windows = s.windowsOn(l.Topic, cmp.Or(line.Scope, typical))
+	typical, _ := typicalScope(c, route)
+	line.Windows = s.windowsOn(l.Topic, typical.String())
 	return line
+}
+
+// scopeIn returns a place from which the filter reads a record's tenant:flow.
+func scopeIn(input topics.Input) string {
+	if readsKey := len(input.Scope(&kgo.Record{Key: []byte("a:b")})) > 0; readsKey {
+		return string(topics.TenantRecordKey)
+	}
+	return "header:" + input.Name(topics.HeaderScope)
 }
 
 // usedTopics returns, by tenant:flow, the raw topics that have had its messages. scopes is nil for all of the caller's.

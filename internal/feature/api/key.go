@@ -15,13 +15,18 @@ import (
 	"dedupledger/internal/feature/audit/explain"
 )
 
-type keyInput struct {
+// KeyInput holds the parameters of /v1/key.
+type KeyInput struct {
 	Scope     string `query:"scope" example:"acme:as2" doc:"use this flow's extractors and options, and show each result. Cannot be combined with format or lenient"`
 	Topic     string `query:"topic" example:"raw-ingest.shop" doc:"with scope: the message's raw topic, whose entry in topics.ids says where the ID is"`
 	RecordKey string `query:"recordKey" maxLength:"4096" doc:"the Kafka record key, if it is part of the ID. If the topic expects tenant:flow there, any other text gives scope.malformed"`
 	Format    string `query:"format" example:"edifact" doc:"an extractor, or auto (default): the dedup-key header, then format detection"`
 	Lenient   bool   `query:"lenient" doc:"skip trailer checks, like a rule with lenient: true"`
-	RawBody   []byte `contentType:"application/octet-stream"`
+}
+
+type keyInput struct {
+	KeyInput
+	RawBody []byte `contentType:"application/octet-stream"`
 }
 
 type keyOutput struct{ Body *client.KeyReport }
@@ -38,7 +43,11 @@ func (s *server) keyRoute() {
 }
 
 func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
-	header := withRecordKey(recordHeaders(requestInfoOf(ctx).header), in.RecordKey)
+	return s.keyWith(ctx, in, recordHeaders(requestInfoOf(ctx).header))
+}
+
+func (s *server) keyWith(ctx context.Context, in *keyInput, header explain.Headers) (*keyOutput, error) {
+	header = withRecordKey(header, in.RecordKey)
 	release, busy := s.awaitUnpacking(ctx, in.RawBody, header)
 	if busy != nil {
 		return nil, busy

@@ -27,6 +27,7 @@ const topicUsage = "take the ID from where this raw `TOPIC` has it (topics.ids)"
 type keyFlags struct {
 	format, scope string
 	hash, topic   string
+	recordKey     string
 	headers       []string
 	lenient       bool
 }
@@ -43,6 +44,8 @@ func newKey(p *program) *cobra.Command {
 			"Without --scope no rules apply: no preset, splitting or with_date. With --scope it applies that\n" +
 			"flow's rules and shows every extractor tried, each key field with its header or byte offset (from\n" +
 			"0), aliases, hashes and the source of each setting.\n\n" +
+			"With --topic alone, each file is the value of a record in that raw topic, and the filter's own decoder\n" +
+			"reads it. The tenant and the flow then come from the record: add its --record-key and each --header.\n\n" +
 			"--hash body adds that payload hash, or raw if the mode cannot read the file. gzip, .p7m and\n" +
 			"Factur-X PDFs are opened. A file above topics.max_record_bytes is refused.\n\n" +
 			"--format json and xml read their paths from --header x-dedup-pointers='/order/id /seller'.",
@@ -50,6 +53,7 @@ func newKey(p *program) *cobra.Command {
 			"  dedup key --format as2 --header Message-ID='<1@x>' --header AS2-From=ACME message.bin\n" +
 			"  dedup key --hash body invoice.pdf resend.xml\n" +
 			"  dedup key -o jsonl inbox/*.edi\n" +
+			"  dedup key --topic payments --header tenant-id=acme payment.json\n" +
 			"  dedup key --scope acme:as4 --header content-type='multipart/related' message.mime -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underAsk, opens: opensNone, formats: outputTable + " " + outputJSON + " " + outputLines},
 		Args:        arguments(atLeastOneFile),
@@ -57,10 +61,12 @@ func newKey(p *program) *cobra.Command {
 			switch {
 			case f.scope != "" && (f.lenient || c.Flags().Changed("format")):
 				return usage(c, errors.New("--scope uses the flow's extractors and options: omit --format and --lenient"))
-			case f.scope == "" && f.topic != "":
-				return usage(c, errors.New("--topic needs --scope TENANT:FLOW"))
+			case f.recordKey != "" && (f.topic == "" || f.scope != ""):
+				return usage(c, errors.New("--record-key needs --topic, without --scope"))
 			case f.scope != "" && f.hash != "":
 				return usage(c, errors.New("--scope shows the flow's own hash: omit --hash"))
+			case f.topic != "" && (f.lenient || c.Flags().Changed("format") || f.hash != ""):
+				return usage(c, errors.New("--topic uses the filter's rules: omit --format, --lenient and --hash"))
 			case p.output == outputJSON && len(args) > 1:
 				return usage(c, fmt.Errorf("--output json takes one file, got %d: use -o jsonl", len(args)))
 			}
@@ -86,17 +92,21 @@ func newKey(p *program) *cobra.Command {
 	c.Flags().BoolVar(&f.lenient, "lenient", false, "skip trailer validation, like a rule with lenient: true")
 	c.Flags().StringVar(&f.hash, "hash", "", "also print the payload hash of this `MODE`: "+strings.Join(msgkey.ModeNames(), ", "))
 	c.Flags().StringVar(&f.scope, "scope", "", "apply and explain the rules of this `TENANT:FLOW`")
-	c.Flags().StringVar(&f.topic, "topic", "", "with --scope: "+topicUsage)
+	c.Flags().StringVar(&f.topic, "topic", "", topicUsage+"; without --scope, also the tenant and the flow")
+	c.Flags().StringVar(&f.recordKey, "record-key", "", "with --topic: the Kafka record's `KEY`")
 	return c
 }
 
-// extractor returns the extraction function selected by --scope or --format.
+// extractor returns the extraction function selected by --scope, --topic or --format.
 func (p *program) extractor(c *cobra.Command, f *keyFlags, header headerFunc) (func([]byte) *client.KeyReport, error) {
 	if f.scope != "" {
 		if err := oneFlow(c, []string{f.scope}); err != nil {
 			return nil, usage(c, fmt.Errorf("--scope: %w", err))
 		}
 		return p.flowExtractor(c, f, header)
+	}
+	if f.topic != "" {
+		return p.recordExtractor(c, f)
 	}
 	extract, err := f.extract(header)
 	if err != nil {

@@ -134,7 +134,12 @@ func (f Flows) Note(key string, value []byte, header Headers) string {
 // The flow must match a rule.
 func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.KeyReport {
 	renamed := func(name string, back int) ([]byte, bool) { return header(f.Input.Name(name), back) }
-	t := rules.NewKeyer(f.Set).OnTopic(f.topic).Try(scope, value, renamed)
+	return f.keyOf(scope, value, renamed)
+}
+
+// keyOf takes the headers by the filter's own names.
+func (f Flows) keyOf(scope topics.Scope, value []byte, header Headers) *client.KeyReport {
+	t := rules.NewKeyer(f.Set).OnTopic(f.topic).Try(scope, value, header)
 	var first msgkey.Found
 	flow := &client.KeyFlow{Scope: scope.String(), LedgerScope: t.Keyed.Key.Scope, Aliases: append([]string{}, t.Keyed.Aliases...), HashMode: t.Keyed.HashMode}
 	for i := range t.Chain {

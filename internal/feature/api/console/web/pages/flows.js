@@ -2,6 +2,7 @@ import { get } from "../api.js";
 import { countsOf, LABELS, outcomesIn, outcomesOf, stack } from "../chart.js";
 import { h } from "../dom.js";
 import { hoursAgo, percent, scopeName, written } from "../format.js";
+import { loadNames } from "../hub.js";
 import { live } from "../live.js";
 import { here, url } from "../navigation.js";
 import { remedy } from "../retries.js";
@@ -13,6 +14,7 @@ import { trial } from "./trial.js";
 
 const SECONDS = 30;
 const MAX_SCOPES = 500; // of /v1/totals
+const UNUSED = "No message has had this flow.";
 
 /** @param {View} view */
 export async function flows(view) {
@@ -87,12 +89,13 @@ export async function flowTable({ scopes, windows }, withWindows) {
   ];
 }
 
-/** A flow on one of its topics, or a topic with a flow that stands for its records. @param {View} view */
+/** A flow on one of its topics, or a topic with the rules of its typical flow. @param {View} view */
 async function flow(view) {
-  const { items } = await get("/v1/flows/topics");
-  const asked = items.find((t) => t.topic === view.query.topic);
-  const typical = asked && (asked.scope ?? `${view.me.tenant ?? "any"}:${asked.flow ?? "any"}`);
-  const { scope, topic, topics = [], ledgerScope, settings } = await get("/v1/flows", { scope: view.query.scope || typical, topic: view.query.topic });
+  const asked = { scope: view.query.scope, topic: view.query.topic };
+  const [{ items }, { scope, unused, topic, topics = [], ledgerScope, settings }] = await Promise.all([get("/v1/flows/topics"), get("/v1/flows", asked)]);
+  const mayBeMistyped = Boolean(unused && asked.scope);
+  if (mayBeMistyped && !view.query.preview) return unknownFlow(view, scope);
+
   const line = items.find((t) => t.topic === topic);
   const [tenant, flow] = scope.split(":");
   /** @type {Column<Api["Setting"]>[]} */
@@ -102,21 +105,36 @@ async function flow(view) {
     { name: "Value", value: (s) => String(s.value), cell: (s) => code([s.value].flat().join(", ") || "–") },
     { name: "Set by", value: (s) => s.from, cell: (s) => h("span", "muted", s.rule === "topics.ids" ? "the topic's entry" : [s.from, " ", code(s.match)]) },
   ];
-  const isOneFlow = Boolean(view.query.scope || line?.scope);
-  const title = isOneFlow
+  const title = scope
     ? heading(written(scope), `Keys are unique within ${written(ledgerScope)}`, link(url("/", { tenant, flow, range: "30d" }), "Show traffic", "button"))
     : heading(topic, "The rules of a flow that has none of its own. Name a flow to see its rules", filters(view, { scope: "tenant:flow" }, "Open"));
   const choice = topics.length > 1 && tabs("Raw topic", topics.map((name) => [name, here({ topic: name }), name === topic]));
   const about = line && facts({ "Raw topic": line.topic, "ID from": idCell(line), Tenant: line.tenant, "Clean topic": line.clean });
+  const noRules = empty("flows", "No rules", "Each flow needs a rule of its own here.");
   return [
     title,
-    isOneFlow && warnings(tenant),
+    mayBeMistyped && notice("warn", UNUSED, " These are the rules that it would get."),
+    scope && warnings(tenant),
     about && card("Topic", about, choice),
     h(
       "div",
       "pair start",
-      h("div", "cards", trial({ scope, topic }, isOneFlow, view.file), remedy(), snippets(isOneFlow ? scope : "TENANT:FLOW", line?.clean)),
-      card("Effective rules", h("div", "rules", await listing("rules", loaded(settings, 100), columns, null))),
+      h("div", "cards", trial(scope, topic, line, view.file), remedy(), snippets(scope || "TENANT:FLOW", line?.clean)),
+      card("Effective rules", h("div", "rules", await listing("rules", loaded(settings, 100), columns, noRules))),
     ),
+  ];
+}
+
+/** Offers the flows that share the tenant or the name of one that may be mistyped. @param {View} view @param {string} scope */
+async function unknownFlow(view, scope) {
+  const [tenant, flow] = scope.toLowerCase().split(":");
+  const { scopes } = await loadNames();
+  const near = scopes.filter((other) => other.toLowerCase().startsWith(`${tenant}:`) || other.toLowerCase().endsWith(`:${flow}`));
+  /** @type {Column<string>[]} */
+  const columns = [{ name: "Flow", kind: "wide", value: (other) => other, cell: (other) => link(url("/flows", { scope: other }), written(other)) }];
+  return [
+    heading(written(scope), "An unknown flow", filters(view, { scope: "tenant:flow" }, "Open")),
+    notice("warn", UNUSED, " Check its spelling, or see the ", link(here({ preview: true }), "rules that it would get"), "."),
+    near.length > 0 && card("Flows with this tenant or name", await listing("flows", loaded(near), columns, null)),
   ];
 }
