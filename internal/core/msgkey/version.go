@@ -8,20 +8,21 @@ type Version int
 
 // The versions. README.md lists their differences.
 const (
-	Version1 Version = 1
-	Version2 Version = 2
-	Version3 Version = 3
-	Version4 Version = 4
-	Version5 Version = 5
-	Version6 Version = 6
-	Version7 Version = 7
-	Version8 Version = 8
-	Version9 Version = 9
+	Version1  Version = 1
+	Version2  Version = 2
+	Version3  Version = 3
+	Version4  Version = 4
+	Version5  Version = 5
+	Version6  Version = 6
+	Version7  Version = 7
+	Version8  Version = 8
+	Version9  Version = 9
+	Version10 Version = 10
 )
 
 // CurrentVersion returns the version of new ledgers, which changes between releases. To make keys
 // for an existing ledger, name its version instead.
-func CurrentVersion() Version { return Version9 }
+func CurrentVersion() Version { return Version10 }
 
 // Sellers returns the version's default order of seller identifiers.
 func (v Version) Sellers() []Seller {

@@ -15,30 +15,27 @@ import (
 // These marks stand among the key globs for the records that a key version may read differently from
 // the one before. They match no key: such a record names them itself. Ledgers store them.
 const (
-	ChangedByVersion7 = "key version 7"
-	ChangedByVersion8 = "key version 8"
-	ChangedByVersion9 = "key version 9"
+	ChangedByVersion7  = "key version 7"
+	ChangedByVersion8  = "key version 8"
+	ChangedByVersion9  = "key version 9"
+	ChangedByVersion10 = "key version 10"
 )
 
-// IsVersionMark tells those marks from the glob of a rule.
-func IsVersionMark(keyGlob string) bool {
-	return keyGlob == ChangedByVersion7 || keyGlob == ChangedByVersion8 || keyGlob == ChangedByVersion9
+// versionMarks returns the marks, oldest first. A record with one of them also needs all before it.
+func versionMarks() []string {
+	return []string{ChangedByVersion7, ChangedByVersion8, ChangedByVersion9, ChangedByVersion10}
 }
+
+// IsVersionMark tells those marks from the glob of a rule.
+func IsVersionMark(keyGlob string) bool { return slices.Contains(versionMarks(), keyGlob) }
 
 // markOfMove returns the mark of the records that must be looked up after a move between key versions.
 // It returns "" if the version stays, or if all records must be.
 func markOfMove(from, to msgkey.Version) string {
-	switch {
-	case from >= to:
+	if from >= to || from < msgkey.Version6 {
 		return ""
-	case from == msgkey.Version6: // it covers the records of the later marks
-		return ChangedByVersion7
-	case from == msgkey.Version7:
-		return ChangedByVersion8
-	case from == msgkey.Version8:
-		return ChangedByVersion9
 	}
-	return ""
+	return versionMarks()[from-msgkey.Version6]
 }
 
 // noteVersionChanges gives a record its marks.
