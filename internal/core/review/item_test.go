@@ -33,6 +33,31 @@ func TestAGroupsAdviceFitsItsItems(t *testing.T) {
 	}
 }
 
+func TestWhichReleasesSendPaymentsAgain(t *testing.T) {
+	t.Parallel()
+	const (
+		changed, other = "hash.body/4", ledger.ReasonOtherDocument
+		pain           = "document:A/-/pain.001/RUN-2//9"
+	)
+	for _, c := range []struct {
+		ledger.RecordEvent
+		byContent, want bool
+	}{
+		{Key: "document:A/B/PAYMUL:452/7/2026/9", Reason: changed, want: true},
+		{Key: "document:A/B/820/7//00", Reason: ledger.ReasonRepeated, want: true},
+		{Key: "edifact:A/B/1/flow:as2", Aliases: "body:A/B/PAYMUL/0a", Reason: other, want: true},
+		{Key: "idoc:A/B/PAYEXT/7/flow:as2", Reason: changed, want: true},
+		{Key: "hdr:run-1", Reason: changed, byContent: true, want: true},
+		{Key: pain, Matched: "hdr:run-1/flow:as2", Reason: other, want: true},
+		{Key: "hdr:run-1", Reason: changed},
+		{Key: "document:A/B/INVOIC:380/820/2026/9", Reason: changed},
+		{Key: "edifact:A/B/1", Aliases: "document:A/B/PAYMUL/8/2026/9", Reason: other}, // a counter was reset
+		{Key: pain, Reason: ledger.ReasonRejected},
+	} {
+		require.Equal(t, c.want, review.ResendsPayments(&c.RecordEvent, c.byContent), "%s: %s", c.Key, c.Reason)
+	}
+}
+
 func TestAPartnerIsShownAsItCanBeTyped(t *testing.T) {
 	t.Parallel()
 	for stored, shown := range map[string]string{

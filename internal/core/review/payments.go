@@ -18,23 +18,37 @@ const ChangedPayments = "This is a payment file, and a release sends all its pay
 // paymentsInGroup ends the advice for a reason's group, if it holds such a file.
 const paymentsInGroup = " Open each payment file first, because its release sends all its payments again."
 
-// paymentTypes are the built-in types whose files hold a whole payment run.
-var paymentTypes = []string{"nacha", "pain.001", "pain.008"}
-
-// IsChangedPaymentFile reports whether a held copy is another version of a known payment file.
+// IsChangedPaymentFile reports whether a held copy may be another version of a known payment file.
 func IsChangedPaymentFile(x *ledger.RecordEvent) bool {
-	return isPaymentFile(x) && sendsAnotherVersion(cmp.Or(x.Reason, Changed))
+	return isPaymentFile(x) && mayBeChangedCopy(x)
 }
 
-// ResendsPayments reports whether the release of a DRIFT sends a known payment run once more. That
-// includes a resend of the changed file, which has no item of its own.
-func ResendsPayments(x *ledger.RecordEvent) bool {
-	return IsChangedPaymentFile(x) || isPaymentFile(x) && x.Reason == ledger.ReasonRepeated
+// ResendsPayments reports whether the release of a DRIFT may send a known payment run once more. That
+// includes a resend of the changed file, which has no item of its own. byContent says that the payload
+// orders payments, which a producer's ID or a declared type's name does not show.
+func ResendsPayments(x *ledger.RecordEvent, byContent bool) bool {
+	return (byContent || isPaymentFile(x)) && (mayBeChangedCopy(x) || x.Reason == ledger.ReasonRepeated)
 }
 
+// mayBeChangedCopy includes another document under a used ID, unless its own number tells it from the
+// first and only a control number has joined them.
+func mayBeChangedCopy(x *ledger.RecordEvent) bool {
+	if x.Reason != ledger.ReasonOtherDocument {
+		return sendsAnotherVersion(cmp.Or(x.Reason, Changed))
+	}
+	hasNumber := DocumentNumbers(DocumentKey(x)) != nil
+	return !hasNumber || IsProducerID(cmp.Or(x.Matched, x.Key))
+}
+
+// isPaymentFile goes by the type that a key names: that of a document, of an unnumbered message's body, or of an IDoc.
 func isPaymentFile(x *ledger.RecordEvent) bool {
-	document, _ := docalias.Parse(DocumentKey(x))
-	return slices.Contains(paymentTypes, document.Type)
+	const typeField = 2 // after the sender and the recipient
+
+	return slices.ContainsFunc(append(strings.Fields(x.Aliases), x.Key), func(key string) bool {
+		fields := strings.Split(key, "/")
+		namesType := docalias.Is(key) || strings.HasPrefix(key, docalias.BodyPrefix) || strings.HasPrefix(key, "idoc:")
+		return namesType && len(fields) > typeField && docalias.OrdersPayments(fields[typeField])
+	})
 }
 
 // sendsAnotherVersion reports whether a release for this reason sends a known document once more.

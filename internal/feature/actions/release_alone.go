@@ -6,14 +6,18 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
+	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
 // checkAlone marks a release that may have an invoice or a payment paid twice, and refuses it among others.
-func checkAlone(q *Request, h *held, r *state.Resend) error {
-	caution := cautionOfDrift(&h.out)
-	if q.Kind != state.KindRelease || h.out.Verdict != ledger.Drift || caution == "" {
+func (s *Service) checkAlone(q *Request, h *held, payload []byte, r *state.Resend) error {
+	if q.Kind != state.KindRelease || h.out.Verdict != ledger.Drift {
+		return nil
+	}
+	caution := cautionOfDrift(&h.out, rules.OrdersPayments(s.readerOf(r), payload))
+	if caution == "" {
 		return nil
 	}
 	r.Caution = caution
@@ -24,10 +28,10 @@ func checkAlone(q *Request, h *held, r *state.Resend) error {
 }
 
 // cautionOfDrift returns a code for which review.OnlyAlone holds, or "".
-func cautionOfDrift(out *topics.Output) string {
-	x := &ledger.RecordEvent{Key: out.Key, Aliases: strings.Join(out.Aliases, " "), Reason: out.Reason}
+func cautionOfDrift(out *topics.Output, ordersPayments bool) string {
+	x := &ledger.RecordEvent{Key: out.Key, Aliases: strings.Join(out.Aliases, " "), Matched: out.Matched, Reason: out.Reason}
 	switch {
-	case review.ResendsPayments(x):
+	case review.ResendsPayments(x, ordersPayments):
 		return client.CautionPayment
 	case out.Reason == ledger.ReasonOtherFlow:
 		return client.CautionOtherFlow

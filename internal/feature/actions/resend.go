@@ -220,7 +220,7 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item, erased state.
 		it.DeliveredAt, _, err = s.checkPart(ctx, rec, it.Resend)
 	}
 	if err == nil && it.Repeats == uuid.Nil {
-		err = checkAlone(q, h, &it.Resend)
+		err = s.checkAlone(q, h, rec.Value, &it.Resend)
 	}
 	return err
 }

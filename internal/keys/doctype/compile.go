@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/core/msgkey"
 )
 
@@ -45,6 +46,11 @@ type field []string
 
 // Numbered reports whether the type's documents have a number.
 func (t *Type) Numbered() bool { return len(t.number) > 0 || t == idocInvoice || t.isNACHA() }
+
+// OrdersPayments reports whether the receiver moves money for each of the type's files that it gets.
+func (t *Type) OrdersPayments() bool {
+	return t.Value("payments") == "true" || docalias.OrdersPayments(t.Name)
+}
 
 // CheckClass returns why the type cannot have a class, or "".
 func (t *Type) CheckClass(class string) string {
@@ -108,10 +114,13 @@ func (c *compiler) checkSettings() {
 		c.report("name", c.Name, "is reserved; choose another name")
 	}
 
-	for _, name := range []string{"name", "class"} {
+	for _, name := range []string{"name", "class", "payments"} {
 		if len(c.Settings[name]) > 1 {
 			c.report(name, "", "write one value, not a list")
 		}
+	}
+	if value := c.Value("payments"); c.has("payments") && value != "true" && value != "false" {
+		c.report("payments", value, "write true or false")
 	}
 	for _, name := range []string{"issuer", "series", "date", "change", "new_ids"} {
 		if c.has(name) && !c.has("number") {

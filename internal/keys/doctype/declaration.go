@@ -25,7 +25,7 @@ const (
 func SettingNames() []string {
 	return []string{
 		"name", "match", "root", "namespace", "members", "starts_with", "class",
-		"issuer", "series", "number", "date", "change", "ignore", "new_ids", "accounts",
+		"issuer", "series", "number", "date", "change", "ignore", "new_ids", "accounts", "payments",
 	}
 }
 

@@ -100,7 +100,7 @@ func (s *Set) otherSettings(whole KeyRules) (others KeyRules) {
 	for _, r := range whole {
 		makesKeys := func(name string, _ []string) bool {
 			if isType(r) {
-				return name != typeAccounts
+				return !makesNoKey(name)
 			}
 			choosesLedgerScope := name == "mode" && s.preset.Hub && r.Key == "" // observed channels have their own
 			return choosesLedgerScope || slices.Contains(keySettings(), name)

@@ -13,13 +13,15 @@ import (
 // typePrefix keeps the settings of a type apart from those of rules, which also have a namespace.
 const typePrefix = "type."
 
-// typeAccounts is the only setting of a type that makes no key.
-const typeAccounts = typePrefix + "accounts"
+// makesNoKey reports whether a stored setting of a type only informs a review.
+func makesNoKey(name string) bool {
+	return name == typePrefix+"accounts" || name == typePrefix+"payments"
+}
 
 // typeRule is a declaration's entry in the key rules.
 func typeRule(d doctype.Declaration) KeyRule {
 	r := wholeType(d)
-	delete(r.Set, typeAccounts)
+	maps.DeleteFunc(r.Set, func(name string, _ []string) bool { return makesNoKey(name) })
 	return r
 }
 
