@@ -29,6 +29,7 @@ type Watcher struct {
 	OffChannel func(c *config.Config, set *rules.Set, scope string) []string
 
 	unsent, temporary, excluded waitingFiles
+	stalled                     stalls
 
 	polling stopwatch
 	acked   map[files.Version]bool // of the claimed files
@@ -60,7 +61,7 @@ func (w *Watcher) poll(ctx context.Context) error {
 	w.polling.Store(time.Now().UnixMilli())
 	defer w.polling.Store(0)
 
-	settled := w.settled()
+	settled := w.settled(time.Now())
 	if err := w.connect(ctx); err != nil {
 		return clients.ExplainKafka(w.Config.Kafka, err)
 	}
@@ -81,9 +82,9 @@ func (w *Watcher) poll(ctx context.Context) error {
 
 // settled returns, by folder, the files that are as the last scan saw them. Their own times would
 // not do: clients preserve them, and a file server has another clock.
-func (w *Watcher) settled() map[string][]files.Version {
+func (w *Watcher) settled(now time.Time) map[string][]files.Version {
 	found, checked := map[string][]files.Version{}, 0
-	if time.Now().After(w.recheck) {
+	if now.After(w.recheck) {
 		if found, checked = w.Grown(); len(found) == 0 {
 			w.recheck = time.Now().Add(time.Duration(checked) * 2 * time.Millisecond) // keeps the checks below 1 % of a core
 		}
@@ -96,10 +97,12 @@ func (w *Watcher) settled() map[string][]files.Version {
 	w.excluded.update(left.Excluded)
 
 	unsent, _ := w.Scan(w.Sending()) // sendClaimed reports the error
+	stalled := stalls{}
 	for folder, list := range found {
 		unsent = append(unsent, list...)
-		found[folder] = slices.DeleteFunc(list, func(v files.Version) bool { return w.unsent.since[v] == 0 })
+		found[folder] = w.ready(folder, list, now, stalled)
 	}
+	w.stalled = stalled
 	w.unsent.update(unsent)
 	return found
 }
