@@ -81,6 +81,7 @@ type Registration struct {
 	HashMode        string   // HashRaw, or the mode of CanonicalSHA256
 	InsertedRow     uint64   // see msgkey.Message.InsertedRow; it is not stored
 	LogPosition     uint64   // see msgkey.Message.LogPosition; nor is this
+	SharedPosition  uint64   // see msgkey.Message.SharedPosition; nor is this
 	HashRevised     bool     // release 0.3.0 may have hashed it otherwise, so it never corrects a row of that time
 
 	// The settings of its flow.

@@ -31,12 +31,13 @@ type Keyed struct {
 	// Aliases are the record's other canonical keys. They share Key's scope and window.
 	Aliases []string
 
-	// HashMode, CanonicalSHA256, HashRevised, InsertedRow and LogPosition are as in Registration.
+	// HashMode, CanonicalSHA256, HashRevised, InsertedRow and the positions are as in Registration.
 	HashRevised     bool
 	HashMode        string
 	CanonicalSHA256 [32]byte
 	InsertedRow     uint64
 	LogPosition     uint64
+	SharedPosition  uint64
 
 	// Observe sends records to the clean topic whatever their verdict (mode: observe).
 	Observe bool

@@ -33,6 +33,9 @@ func InOrder(rec *kgo.Record, r *ledger.Registration) bool {
 	if !Concerns(r) || !hasPrefix(r, scheme) || hasPrefix(r, snapshot) {
 		return false
 	}
+	if hasPrefix(r, message) && r.LogPosition != 0 { // it outdates no row, and its time may be that of its reading
+		return false
+	}
 	run, _ := topics.Last(rec.Headers, headerRun)
 	return len(run) > 0
 }

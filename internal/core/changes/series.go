@@ -22,13 +22,21 @@ type series struct {
 	place, run string // the position in that log; the connector's headerRun
 	first      string // the key that it began with
 	whole      bool   // the Stream has had the change before it
-	counts     map[string]int
-	last       map[uint64]change // by row
-	rows       map[string]uint64 // the first that was inserted, by key; or a change's number, by key and position
-	file       uint64            // the binlog file of the last change with a GTID
+	tally
+	rows map[string]uint64 // the first that was inserted, by key; or a change's number, by key and position
+	file uint64            // the binlog file of the last change with a GTID
+
+	position   uint64 // that change's SharedPosition
+	atPosition tally  // of the changes since the position was another
 }
 
-// change is what a series remembers of a database row's last change.
+// tally counts how often each change was made.
+type tally struct {
+	counts map[string]int
+	last   map[uint64]change // by row
+}
+
+// change is what a tally remembers of a database row's last change.
 type change struct {
 	key, run string
 	payload  [32]byte
@@ -47,7 +55,7 @@ func (s *series) number(rec *kgo.Record, row uint64, r *ledger.Registration, kno
 	if restarted {
 		s.run = string(run)
 	}
-	switch place := key[len(deletion):placeEnd]; {
+	switch place := placeOf(r); {
 	case place != s.place:
 		s.whole, s.place = s.place != "", place
 		s.begin(key)
@@ -55,7 +63,7 @@ func (s *series) number(rec *kgo.Record, row uint64, r *ledger.Registration, kno
 		s.begin(key)
 	}
 	if r.LogPosition != 0 {
-		return s.numberPositions(r, s.whole || knowsAll)
+		return s.numberPositions(row, r, s.whole || knowsAll)
 	}
 	if r.InsertedRow != 0 {
 		return s.tellRowsApart(r, s.whole || knowsAll)
@@ -63,24 +71,30 @@ func (s *series) number(rec *kgo.Record, row uint64, r *ledger.Registration, kno
 	if s.run == "" || hasPrefix(r, snapshot) {
 		return true
 	}
-	// The row's last change comes again in a producer's retry, with identical bytes, or in a new run.
-	if last := s.last[row]; last.key != key || last.run == s.run && last.payload != r.PayloadSHA256 {
-		s.counts[key]++
-	}
-	s.last[row] = change{key, s.run, r.PayloadSHA256}
+	n := s.add(row, change{key, s.run, r.PayloadSHA256})
 	if !s.whole && !knowsAll {
 		return false
 	}
-	if n := s.counts[key]; n > 1 {
+	if n > 1 {
 		r.Keys[0].Key = derive(key, strconv.Itoa(n))
 	}
 	return true
 }
 
+// placeOf returns what the changes of one series have in common. The key of a change without a GTID may
+// be a hash of its whole envelope, which does not show its position.
+func placeOf(r *ledger.Registration) string {
+	if r.SharedPosition != 0 && r.LogPosition == 0 {
+		return strconv.FormatUint(r.SharedPosition, 16)
+	}
+	return r.Keys[0].Key[len(deletion):placeEnd]
+}
+
 // numberPositions is for a transaction with a GTID, which can make one change twice. Each further binlog
 // position of a key gets the next number. A repeat from the same file has the same positions, and one
-// from another file is treated like a new run.
-func (s *series) numberPositions(r *ledger.Registration, complete bool) bool {
+// from another file is treated like a new run. A compressed transaction has one position for all its
+// changes, so those are counted within it.
+func (s *series) numberPositions(row uint64, r *ledger.Registration, complete bool) bool {
 	key := r.Keys[0].Key
 	file := r.LogPosition >> 32
 	if file != s.file && key == s.first {
@@ -89,6 +103,16 @@ func (s *series) numberPositions(r *ledger.Registration, complete bool) bool {
 	s.file = file
 
 	at := key + " " + strconv.FormatUint(r.LogPosition, 16)
+	if r.SharedPosition != s.position {
+		s.position = r.SharedPosition
+		s.atPosition.reset()
+	}
+	if s.position != 0 {
+		if n := s.atPosition.add(row, change{at, s.run, r.PayloadSHA256}); n > 1 {
+			at += " " + strconv.Itoa(n)
+		}
+	}
+
 	if s.rows[at] == 0 {
 		s.counts[key]++
 		s.rows[at] = uint64(s.counts[key]) //nolint:gosec // it is positive
@@ -118,11 +142,33 @@ func derive(key, by string) string {
 }
 
 func (s *series) begin(key string) {
-	const small = 8 // clearing a map takes as long as the map has ever been large
-	if s.first = key; s.counts == nil || len(s.counts)+len(s.rows) > small {
-		s.counts, s.last, s.rows = map[string]int{}, map[uint64]change{}, map[string]uint64{}
+	s.first = key
+	s.rows = emptied(s.rows)
+	s.reset()
+	s.atPosition.reset()
+}
+
+// add returns how often a change has been made by now.
+func (t *tally) add(row uint64, c change) int {
+	// The row's last change comes again in a producer's retry, with identical bytes, or in a new run.
+	if last := t.last[row]; last.key != c.key || last.run == c.run && last.payload != c.payload {
+		t.counts[c.key]++
 	}
-	clear(s.counts)
-	clear(s.last)
-	clear(s.rows)
+	t.last[row] = c
+	return t.counts[c.key]
+}
+
+func (t *tally) reset() {
+	t.counts = emptied(t.counts)
+	t.last = emptied(t.last)
+}
+
+// emptied keeps only a small map, because clearing one takes as long as it has ever been large.
+func emptied[K comparable, V any](m map[K]V) map[K]V {
+	const small = 8
+	if m == nil || len(m) > small {
+		return map[K]V{}
+	}
+	clear(m)
+	return m
 }

@@ -28,6 +28,7 @@ const (
 
 	scheme    = "debezium:"
 	deletion  = scheme + "d/"
+	message   = scheme + "m/"
 	snapshot  = scheme + "r/"
 	tombstone = scheme + "x/"
 	placeEnd  = len(deletion) + 16 // the first half of the hash is that of the place

@@ -30,6 +30,7 @@ var restartFields = ignored{
 // From version 4, the row images count only where the place in the log does not identify the change,
 // because a connector may read them anew. Where it does, the first half of the hash is that of the place.
 // From version 9, a GTID is such a place, but the row images still count.
+// From version 10, a message outside a transaction is known by its LSN.
 func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 	memo := m.kept.memo()
 	if !memo.takes(p.data) {
@@ -73,6 +74,10 @@ func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 			place.write(w, &memo.jsonIndex, event)
 			return true
 		}
+		if with.v10() && place.isLoneMessage(op) {
+			place.writeMessage(w, &memo.jsonIndex, event)
+			return true
+		}
 		f := jsonWriter{Writer: w, jsonIndex: memo.jsonIndex, ignored: skipped, next: event.first, order: memo.order}
 		f.at = event.at
 		ok := f.write(skipped.all(), 0)
@@ -85,7 +90,7 @@ func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if place.identifies(op) {
 		of := place.sum()
 		copy(sum[:8], of[:])
-		if run, _ := m.header("__debezium.context.runid"); op == 'c' && len(run) == 0 {
+		if op == 'c' && !m.namesRun() {
 			image := sha256.Sum256(memo.written(event, "after"))
 			m.row = binary.BigEndian.Uint64(image[:])
 		}
@@ -96,7 +101,10 @@ func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 		transaction := sha256.Sum256(gtid)
 		copy(sum[:8], transaction[:])
 		m.position = memo.binlogPosition(event)
-		m.rekeyed = true
+		m.rekeyed = Version9
+	}
+	if with.v10() {
+		m.notePosition(&memo.jsonIndex, event, &place, op)
 	}
 	var stack [64]byte
 	return newFound(string(hex.AppendEncode(append(append(stack[:0], Debezium+":"...), op, '/'), sum[:16]))), "", true

@@ -18,8 +18,10 @@ var placeFields = [...]string{"connector", "name", "ts_ms", "lsn", "txId", "ord"
 // Indexes of placeFields. From placeTable on they name the table, and not the place.
 const (
 	placeConnector = 0
+	placeName      = 1
 	placeTime      = 2
 	placeLSN       = 3
+	placeTxID      = 4
 	placeOrdinal   = 5
 	placeTxn       = 7
 	placeTable     = 8
@@ -62,17 +64,40 @@ func (x *jsonIndex) written(object jsonPlace, name string) []byte {
 // others. A snapshot has no place of its own. Other connectors are not known to give one: MySQL's
 // compressed transactions, for example, have one binlog position for all their changes.
 func (p *logPlace) identifies(op byte) bool {
-	if p.snapshot || op != 'c' && op != 'u' && op != 'd' {
+	if !p.changesRow(op) {
 		return false
 	}
-	positive := func(n int) bool { return len(p.fields[n]) > 0 && p.fields[n][0] >= '1' && p.fields[n][0] <= '9' }
 	switch string(p.fields[placeConnector]) {
 	case `"postgresql"`:
-		return positive(placeLSN)
+		return p.positive(placeLSN)
 	case `"mongodb"`:
-		return positive(placeTime) && positive(placeOrdinal)
+		return p.positive(placeTime) && p.positive(placeOrdinal)
 	}
 	return false
+}
+
+// changesRow reports whether an event is an insert, update or delete that was read from the log.
+func (p *logPlace) changesRow(op byte) bool {
+	return !p.snapshot && (op == 'c' || op == 'u' || op == 'd')
+}
+
+func (p *logPlace) positive(n int) bool {
+	return len(p.fields[n]) > 0 && p.fields[n][0] >= '1' && p.fields[n][0] <= '9'
+}
+
+// isMessage reports whether an event comes from pg_logical_emit_message. No two of those have one LSN.
+func (p *logPlace) isMessage(op byte) bool {
+	return op == 'm' && string(p.fields[placeConnector]) == `"postgresql"` && p.positive(placeLSN)
+}
+
+// isLoneMessage reports whether such a message is outside a transaction. It then has no commit time,
+// and the connector writes another time after each start.
+func (p *logPlace) isLoneMessage(op byte) bool { return p.isMessage(op) && !p.positive(placeTxID) }
+
+// writeMessage adds a lone message to a hash. Its content counts too, because a restored server uses LSNs again.
+func (p *logPlace) writeMessage(w *bufio.Writer, x *jsonIndex, event jsonPlace) {
+	_, _ = w.Write(appendSized(w.AvailableBuffer(), [][]byte{p.fields[placeName], p.fields[placeLSN]}))
+	_, _ = w.Write(x.written(event, "message"))
 }
 
 // write adds the place to a hash. All changes of a MongoDB transaction share one, so it adds what the

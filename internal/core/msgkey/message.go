@@ -26,15 +26,22 @@ type Message struct {
 	remarked bool // the last body hash had remarks
 	row      uint64
 	position uint64
-	rekeyed  bool
+	shared   uint64
+	rekeyed  Version
 }
 
 // LogPosition returns where a Debezium change stands in its server's binlog, if its key has the GTID in
-// place of that. The upper half is a hash of the file, and the lower of the place in it. Otherwise it is 0.
+// place of that. The upper half is a hash of the file, and the lower of the place in it. A message in
+// PostgreSQL's log has a hash of its LSN. Otherwise it is 0.
 func (m *Message) LogPosition() uint64 { return m.position }
 
-// RekeyedByVersion9 reports whether version 8 has given the message another key than the last extraction.
-func (m *Message) RekeyedByVersion9() bool { return m.rekeyed }
+// SharedPosition returns a hash of a Debezium change's position in its source's log, which the other
+// changes of its transaction may have too. It is 0 before version 10, if the connector does not name
+// its run, and for PostgreSQL and MongoDB, whose keys start with their position.
+func (m *Message) SharedPosition() uint64 { return m.shared }
+
+// RekeyedBy returns the latest version from 9 on that has changed the key of the last extraction, or 0.
+func (m *Message) RekeyedBy() Version { return m.rekeyed }
 
 // InsertedRow returns a hash of the row that a Debezium change inserts, if its key leaves the row out
 // and the connector does not name its run. Otherwise it is 0.

@@ -77,7 +77,7 @@ func (m *Message) keyHeader(with *settings, i int) ([]byte, Code) {
 	if _, several := m.headerBack(with.keyHeaders[i], 1); several && with.v9() {
 		if exact, found := m.header(HeaderExact + with.KeyHeaders[i]); found && !bytes.Equal(exact, value) {
 			value = exact
-			m.rekeyed = true
+			m.rekeyed = Version9
 		}
 	}
 

@@ -42,6 +42,8 @@ func (s *settings) v5() bool { return s.Version >= Version5 }
 
 func (s *settings) v9() bool { return s.Version >= Version9 }
 
+func (s *settings) v10() bool { return s.Version >= Version10 }
+
 // prepare cleans a value and detects its format.
 func (s *settings) prepare(value []byte) payload {
 	switch {

@@ -167,6 +167,7 @@ func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input,
 	r.HashRevised = keyed.HashRevised
 	r.InsertedRow = keyed.InsertedRow
 	r.LogPosition = keyed.LogPosition
+	r.SharedPosition = keyed.SharedPosition
 	r.OnDrift = keyed.OnDrift
 	r.RecordClock = keyed.RecordClock
 

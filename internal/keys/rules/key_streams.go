@@ -64,6 +64,7 @@ func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string,
 		if f.with.Version >= msgkey.Version4 {
 			keyed.HashMode, keyed.InsertedRow = changes.HashMode, m.InsertedRow()
 			keyed.LogPosition = m.LogPosition()
+			keyed.SharedPosition = m.SharedPosition()
 		}
 		return
 	}

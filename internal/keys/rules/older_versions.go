@@ -40,7 +40,11 @@ func markOfMove(from, to msgkey.Version) string {
 
 // noteVersionChanges gives a record its marks.
 func (f *Flow) noteVersionChanges(keyed *ledger.Keyed, m *msgkey.Message, c *content) {
-	if m.RekeyedByVersion9() || c.opened.HasLinks && f.set.version >= msgkey.Version9 {
+	if m.RekeyedBy() == msgkey.Version10 {
+		keyed.KeyGlobs = append(keyed.KeyGlobs, versionMarks()...)
+		return
+	}
+	if m.RekeyedBy() == msgkey.Version9 || c.opened.HasLinks && f.set.version >= msgkey.Version9 {
 		keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion7, ChangedByVersion8, ChangedByVersion9)
 		return
 	}
