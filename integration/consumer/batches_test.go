@@ -78,22 +78,21 @@ func TestEachDocumentOfABatchGetsItsVerdict(t *testing.T) {
 }
 
 //suite:full
-func TestAnUnsplitBatchThatRepeatsAPartIsHeld(t *testing.T) {
+func TestABatchInRawIsADeadLetterThatARedriveSplits(t *testing.T) {
 	t.Parallel()
 	h := initBatchHub(t, "--split")
+	require.Contains(t, h.said, h.intake)
+	require.NotContains(t, h.said, "write to "+h.documents)
 	h.start(t)
 	h.send(t, h.intake, edifactBatch(1, "A=1", "B=1"))
 	h.expect(t, "NEW", "NEW")
-	for _, file := range [][]byte{edifactBatch(1, "A=1", "B=1"), edifactBatch(2, "C=1", "B=1"), edifactBatch(3, "D=1", "A=1")} {
-		h.send(t, h.documents, file)
-		require.Contains(t, h.fails(t, "release", placeOf(h.expect(t, "DRIFT")[0]), "--reason=repeats a part", h.server()), "--again")
-	}
-	h.send(t, h.intake, edifactBatch(4, "C=1", "D=1"))
-	h.expect(t, "NEW", "NEW")
-	h.send(t, h.documents, edifactBatch(5, "E=1", "F=1"))
-	h.expect(t, "NEW")
-	h.send(t, h.intake, edifactBatch(6, "E=1"))
-	h.expect(t, "DRIFT")
+
+	h.send(t, h.documents, edifactBatch(2, "C=1", "B=1"))
+	dead := h.expect(t, "container.multiple_documents")[0]
+	h.run(t, "redrive", placeOf(dead), "--reason=it has bypassed the stage", h.server())
+	h.expect(t, "NEW", "SEEN")
+	h.send(t, h.intake, edifactBatch(3, "C=1"))
+	h.expect(t, "SEEN")
 }
 
 //suite:full

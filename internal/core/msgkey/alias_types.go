@@ -136,6 +136,8 @@ var (
 	x12Created  = strings.Fields("097 102 168")                                                             // 374: created, issued, released
 	orderKinds  = map[string]string{"BK": docalias.Blanket, "BE": docalias.Blanket, "RL": docalias.Release} // by BEG02
 
+	acknowledgements = strings.Fields("997 999 CONTRL")
+
 	// The codes of all formats: 1225, 353, 473, 558, UBL's status and cXML's operation.
 	originalCodes = []string{"", "9", "00", "07", "N", "NoStatus", "new"}
 	partialCodes  = strings.Fields("2 3 4 19 20 21 33 36 02 04 Revised")

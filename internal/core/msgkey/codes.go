@@ -195,7 +195,7 @@ const (
 
 // Codes of the packages that key version 6 opens under preset: hub.
 const (
-	ContainerMultipleDocuments Code = "container.multiple_documents" // a package of several documents has not passed the split stage
+	ContainerMultipleDocuments Code = "container.multiple_documents" // a package of several documents, or an EDIFACT or X12 batch, has not passed the split stage
 	ContainerTooManyFiles      Code = "container.too_many_files"     // a package has more than 10,000 members or parts
 	MIMEBroken                 Code = "mime.broken"                  // the message is cut off, or a part cannot be decoded
 	ZipBroken                  Code = "zip.broken"                   // the container is damaged

@@ -40,10 +40,13 @@ func edifact(data []byte, with *settings) (Found, Code) {
 	if code = s.checkTrailer(data, u.key[u.field:], with); code != "" {
 		return Found{}, code
 	}
+	messages := 0
 	if with.EDIFACTMessages || with.edifactGroups() {
-		u.key = s.appendMessages(u.key, data, with)
+		u.key, messages = s.appendMessages(u.key, data, with)
 	}
-	return newInterchange(u.key, u.suffix(with), u.date), ""
+	found := newInterchange(u.key, u.suffix(with), u.date)
+	found.Batch = messages > 1
+	return found, ""
 }
 
 // service adds what keys and hashes read to the tokenizer.
@@ -220,12 +223,12 @@ func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
 // appendMessages adds a field for every UNH: 0062, the message reference
 // number, and 0065, the message type. ISO 9735: 0062 with S009 is unique within
 // its group, so version 2 also adds a field for every UNG.
-func (s *service) appendMessages(key, data []byte, with *settings) []byte {
+func (s *service) appendMessages(key, data []byte, with *settings) (_ []byte, messages int) {
 	for {
 		data = s.SkipBlanks(s.skipUserSegments(data))
 		end, ok := s.SegmentEnd(data)
 		if !ok {
-			return key
+			return key, messages
 		}
 
 		switch tag, _ := s.Tag(data); {
@@ -233,6 +236,7 @@ func (s *service) appendMessages(key, data []byte, with *settings) []byte {
 			key = s.appendGroup(key, data[:end+1])
 		case string(tag[:]) == "UNH" && with.EDIFACTMessages:
 			key = s.appendMessage(key, data[:end+1])
+			messages++
 		}
 		data = data[end+1:]
 	}

@@ -4,6 +4,7 @@ package msgkey
 type Found struct {
 	Key       string // canonical, at most MaxKey characters, without a date
 	Extractor string // name of the extractor that gave it, never "auto"
+	Batch     bool   // the key names several EDIFACT messages or X12 transaction sets
 
 	full   string // the key before the 200-character rule
 	date   string // encoded interchange date; only if dated

@@ -25,6 +25,8 @@ type Identity struct {
 
 	// Report is a hash of a message that reports a state. With its envelope, that identifies it.
 	Report string
+	// Acknowledges marks a report on another interchange. Each channel numbers those by itself.
+	Acknowledges bool
 	// Body is a key for the content of a message without a number, or of claims without theirs, if repeating it would do harm.
 	Body string
 
@@ -83,9 +85,10 @@ func identifyInterchange(data []byte, own *Found, with *settings) Identity {
 		return Identity{}
 	}
 	var id Identity
-	class := with.classOf(lone.kind, new(documentTypes[lone.kind]))
+	class := with.classOf(lone.kind, &lone.of)
 	if class == classState {
 		id.Report = lone.body
+		id.Acknowledges = slices.Contains(acknowledgements, lone.kind)
 	}
 	isTimedCallOff := lone.timed && slices.Contains(callOffs, lone.kind)
 	if class == classMoney || slices.Contains(postings, lone.kind) || isTimedCallOff {
@@ -109,6 +112,7 @@ func (c *contents) identity() Identity {
 // loneBody describes the message of an interchange that has only one.
 type loneBody struct {
 	kind, body string
+	of         documentType
 	timed      bool // it says at what time of day it was made
 }
 
@@ -117,7 +121,7 @@ func (c *contents) loneMessage(*settings) (lone loneBody, ok bool) {
 		if lone.body != "" {
 			return false
 		}
-		lone = loneBody{kind: d.kind, body: c.hashMessage(s, body, false, false)}
+		lone = loneBody{kind: d.kind, of: documentTypes[d.kind], body: c.hashMessage(s, body, false, false)}
 		for tag, segment := range s.Segments(&body) {
 			if endsHeading(tag) {
 				break
@@ -138,6 +142,7 @@ func (c *contents) loneSet(with *settings) (lone loneBody, ok bool) {
 			return nil, false
 		}
 		lone = loneBody{kind: h.field(head(st, maxDocumentHeader), 1), body: c.hashSet(h, separatorsOf(c.data), body, &x12Layout{}, false)}
+		lone.of = h.typeOfSet(lone.kind, body, with)
 		for segment, rest := st, body; len(rest) > 0 && !h.is(segment, "LIN") && slices.Contains(callOffs, lone.kind); {
 			segment, rest = h.cut(bytes.TrimLeft(rest, outerBlanks))
 			if dtm := head(segment, maxDocumentHeader); h.is(dtm, "DTM") && slices.Contains(x12Created, h.field(dtm, 1)) {

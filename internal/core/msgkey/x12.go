@@ -29,16 +29,20 @@ func x12(data []byte, with *settings) (Found, Code) {
 	var stack [256]byte
 	var date [32]byte
 	key := h.key(stack[:0])
+	sets := 0
 	if with.X12Level != X12Interchange {
 		for segment := range h.levels(body, with.X12Level) {
 			if h.is(segment, "GS") {
 				key = h.appendElements(key, segment, 1, 2, 3, 6) // X12.6 §3.9.1 identifies a group by them
 			} else {
 				key = h.appendElements(key, segment, 1, 2)
+				sets++
 			}
 		}
 	}
-	return newInterchange(key, h.suffix(), appendPart(date[:0], h.date)), ""
+	found := newInterchange(key, h.suffix(), appendPart(date[:0], h.date))
+	found.Batch = sets > 1
+	return found, ""
 }
 
 // key appends both parties with their qualifiers, and the control number. An ID has no blanks on

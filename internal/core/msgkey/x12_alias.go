@@ -16,7 +16,7 @@ func (c *contents) readX12(with *settings) (numbered bool) {
 	var table *translation // made for the first set that needs it
 	return eachSet(c.data, with, func(h *isa, in group, st, body []byte) ([]byte, bool) {
 		kind := h.field(head(st, maxDocumentHeader), 1)
-		t := documentTypes[kind]
+		t := h.typeOfSet(kind, body, with)
 		d := typedDocument{class: with.classOf(kind, &t), effect: docalias.Other}
 		if d.class == classState {
 			return body, true
@@ -44,6 +44,25 @@ func (c *contents) readX12(with *settings) (numbered bool) {
 		}
 		return body, c.add(&d)
 	})
+}
+
+// Roster is the X12 set that enrols the members of a health plan.
+const Roster = "834"
+
+// typeOfSet returns the type of a transaction set. From version 10 a full roster reports a state: its
+// members can go from A to B and back.
+func (h *isa) typeOfSet(kind string, body []byte, with *settings) documentType {
+	const action = 8 // of BGN: 2 lists changes, 4 all members to verify, and RX all members to replace
+
+	t := documentTypes[kind]
+	if kind != Roster || !with.v10() {
+		return t
+	}
+	segment, _ := h.cut(bytes.TrimLeft(body, outerBlanks))
+	if code := h.field(head(segment, maxDocumentHeader), action); h.is(segment, "BGN") && (code == "4" || code == "RX") {
+		t.class = classState
+	}
+	return t
 }
 
 // readIdentity reads a set's beginning segment and its issuer, at most up to its first line item.

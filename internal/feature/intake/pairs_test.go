@@ -3,6 +3,7 @@ package intake
 import (
 	"context"
 	"crypto/sha256"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"dedupledger/internal/dev/testwrap"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // deliveries is a ledger that has delivered these payloads, under whatever key.
@@ -72,4 +74,32 @@ func TestADocumentKeepsTheFilesThatItWasDeliveredWith(t *testing.T) {
 	require.Equal(t, []string{paired[0], invoice, hours}, partsAfter(invoice), "the change is new")
 	require.Equal(t, paired, partsAfter(invoice, paired[1]), "the invoice has come in both ways")
 	require.Equal(t, []string{change, paired[1], drawing}, partsAfter(drawing, hours), "both documents were held")
+}
+
+func TestThePartsOfAMailThatIsFetchedTwiceHaveOneTransferID(t *testing.T) {
+	t.Parallel()
+	p := newPlanner(t, rules.Rule{}, emptyLedger{})
+	p.Rules = movedFromVersion7(t)
+	idOf := func(header, list string) string {
+		mail := header + "\nContent-Type: multipart/mixed; boundary=b\n\n"
+		for i, file := range []string{testwrap.Invoice(1, "A"), testwrap.Invoice(2, "B"), list} {
+			mail += fmt.Sprintf("--b\nContent-Disposition: attachment; filename=%c.dat\n\n%s\n", 'x'+i, file)
+		}
+		rec := fileOf("acme:edi")
+		rec.Value = []byte(mail + "--b--\n")
+
+		f, err := p.Plan(t.Context(), rec, "intake/0/0")
+		require.NoError(t, err)
+		parts := slices.Collect(f.Records())
+		require.Len(t, parts, 3)
+		id, _ := topics.Last(parts[2].Headers, topics.HeaderTransferID)
+		return string(id)
+	}
+
+	first := idOf("Message-ID: <1@a>", "a;1")
+	require.NotEmpty(t, first)
+	require.Equal(t, first, idOf("Received: by mx2\nMessage-ID: <1@a>", "a;1"))
+	require.NotEqual(t, first, idOf("Message-ID: <2@a>", "a;1"))
+	require.NotEqual(t, first, idOf("Message-ID: <1@a>", "a;2"))
+	require.Empty(t, idOf("Subject: no ID", "a;1"))
 }

@@ -1,13 +1,16 @@
 package intake
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/feed"
 	"dedupledger/internal/keys/rules"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
@@ -77,7 +80,7 @@ func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *Fil
 	f.twoForms = cut.TwoForms
 	f.held = cut.Held
 	if cut.Package {
-		f.packageID = as4ID(rec.Value, f.lookup(p.Input))
+		f.packageID = cmp.Or(as4ID(rec.Value, f.lookup(p.Input)), mailID(rec.Value, flow.Reader().Version()))
 	}
 	if cut.Code != "" {
 		f.held = maxWork // it may have been unpacked up to the limit
@@ -101,6 +104,25 @@ func as4ID(value []byte, header split.Lookup) string {
 	chain, _ := msgkey.Options{Version: msgkey.Version6}.NewChain(msgkey.AS4) // a known name
 	found, _ := chain.Extract(&msgkey.Message{Value: value, Header: header})
 	return found.Key
+}
+
+// mailID returns the transport ID of a mail from key version 10, or "". Only its body counts as its
+// content, because each fetch may add to its header.
+func mailID(value []byte, version msgkey.Version) string {
+	if version < msgkey.Version10 || msgkey.Sniff(value) != msgkey.FormatMIME {
+		return ""
+	}
+
+	body := value
+	for line := range bytes.Lines(value) {
+		body = body[len(line):]
+		if len(bytes.TrimRight(line, "\r\n")) == 0 {
+			break
+		}
+	}
+	digest := sha256.Sum256(body)
+	id, _ := feed.MailID(value, digest[:])
+	return id
 }
 
 // Preview decides on a file as if the ledger were empty, for `dedup try`.

@@ -132,7 +132,7 @@ func (c *candidates) add(ctx context.Context, it *topics.Decoded, r *ledger.Regi
 	if r.Reason != "" || ofOtherTenant(r, it.Registration) {
 		return
 	}
-	if covers(it.Registration.Keys, keyed) && samePreset(it.Registration, r) {
+	if covers(it.Registration.Keys, keyed) && samePreset(it.Registration, r) && !hadOtherTransportID(it.Registration, keyed) {
 		c.addOlderPackage(it, r)
 		return
 	}
@@ -320,6 +320,11 @@ func hasPrimaryKey(keys []ledger.Key, key ledger.Key) bool {
 func covers(keys []ledger.Key, keyed *ledger.Keyed) bool {
 	missing := func(alias string) bool { return !hasKey(keys, alias) }
 	return hasPrimaryKey(keys, keyed.Key) && !slices.ContainsFunc(keyed.Aliases, missing)
+}
+
+// hadOtherTransportID reports whether a look-up is for the retry of a file whose transport ID is another today.
+func hadOtherTransportID(own *ledger.Registration, lookup *ledger.Keyed) bool {
+	return lookup.Fallback && docalias.IsFile(lookup.Key.Key) && lookup.Document.Envelope != own.Document.Envelope
 }
 
 // samePreset is false if preset: hub or its key version has changed how a record is hashed or judged.

@@ -2,6 +2,8 @@ package feed
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"net/mail"
 	"strings"
 
@@ -34,13 +36,8 @@ func senderIn(header Headers, names ...string) (sender string) {
 
 // MailSender returns the From address of a mail as a key's field, or "".
 func MailSender(value []byte) string {
-	const maxHeader = 64 << 10
-
-	if bytes.HasPrefix(value, []byte("From ")) { // the first line of a mail in an mbox file
-		_, value, _ = bytes.Cut(value, []byte("\n"))
-	}
-	message, err := mail.ReadMessage(bytes.NewReader(value[:min(len(value), maxHeader)]))
-	if err != nil {
+	message := readMail(value)
+	if message == nil {
 		return ""
 	}
 
@@ -50,4 +47,32 @@ func MailSender(value []byte) string {
 		return ""
 	}
 	return docalias.SenderField([]byte(strings.ToLower(address.Address)))
+}
+
+// MailPrefix starts the transport ID of a mail.
+const MailPrefix = "mail:"
+
+// MailID returns the transport ID of a mail whose files have a digest, or "" if it has no Message-ID.
+// Some programs use one Message-ID for all their mails, so the sender, the date and the content count too.
+// closed reports whether the mail is of a kind that shows if it is cut off.
+func MailID(value, digest []byte) (id string, closed bool) {
+	message := readMail(value)
+	if message == nil || message.Header.Get("Message-Id") == "" {
+		return "", false
+	}
+
+	header := message.Header
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %x", header.Get("Message-Id"), header.Get("From"), header.Get("Date"), digest))
+	return fmt.Sprintf("%s%.16x", MailPrefix, sum), strings.HasPrefix(strings.ToLower(header.Get("Content-Type")), "multipart/")
+}
+
+// readMail reads only the header. It returns nil if there is none.
+func readMail(value []byte) *mail.Message {
+	const maxHeader = 64 << 10
+
+	if bytes.HasPrefix(value, []byte("From ")) { // the first line of a mail in an mbox file
+		_, value, _ = bytes.Cut(value, []byte("\n"))
+	}
+	message, _ := mail.ReadMessage(bytes.NewReader(value[:min(len(value), maxHeader)]))
+	return message
 }

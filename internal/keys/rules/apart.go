@@ -17,6 +17,9 @@ type Traffic map[string]bool
 func (t Traffic) Add(set *Set, scope topics.Scope, value []byte) {
 	if name := scope.String(); !t[name] {
 		keyed := NewKeyer(set).WholeKey(scope, value, func(string, int) ([]byte, bool) { return nil, false })
+		if keyed.Code != "" && keyed.Previous != nil { // a batch, which the stage will split
+			keyed = *keyed.Previous
+		}
 		numbered := slices.ContainsFunc(append(keyed.Aliases, keyed.Key.Key), ledger.HasNumber)
 		if scheme, _, _ := strings.Cut(keyed.Key.Key, ":"); numbered || scheme == msgkey.EDIFACT || scheme == msgkey.X12 {
 			t[name] = numbered

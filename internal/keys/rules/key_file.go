@@ -14,6 +14,7 @@ import (
 	"dedupledger/internal/keys/anyfile"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/doctype"
+	"dedupledger/internal/keys/feed"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -91,7 +92,7 @@ func contentsOf(c *content) ([sha256.Size]byte, msgkey.Code) {
 // keyContents returns the keys of an unknown file whose contents have the hash sum.
 func (f *Flow) keyContents(m *msgkey.Message, found *msgkey.Found, c *content, sum [sha256.Size]byte) ledger.Keyed {
 	key := fileKey(sum)
-	id := f.transportID(m, found)
+	id := f.preferMailID(f.transportID(m, found), m, c, sum)
 
 	byKey := f.choose(f.chosen, key, f.keyed)
 	d := f.decision(f.choose(byKey, id, f.keyed))
@@ -128,6 +129,25 @@ func (f *Flow) keyByTransfer(keyed *ledger.Keyed) {
 
 func fileKey(sum [sha256.Size]byte) string { return docalias.FilePrefix + hex.EncodeToString(sum[:]) }
 
+// transferPrefix starts a transport ID from the header dedup-transfer-id.
+const transferPrefix = "transfer:"
+
+// preferMailID returns a mail's own transport ID in place of id, from key version 10. A mail that is
+// fetched twice becomes two uploads, so its own ID also outranks theirs. That of an upload stays if
+// the mail may be cut off, because it leads the whole mail to the row of its half.
+func (f *Flow) preferMailID(id string, m *msgkey.Message, c *content, sum [sha256.Size]byte) string {
+	isUpload := strings.HasPrefix(id, transferPrefix)
+	if f.with.Version < msgkey.Version10 || id != "" && !isUpload || !slices.Contains(c.opened.Wrappers, container.MIME) {
+		return id
+	}
+
+	own, closed := feed.MailID(m.Value, slices.Concat(sum[:], c.opened.Supplements))
+	if own == "" || isUpload && !closed {
+		return id
+	}
+	return own
+}
+
 // transportID returns the ID under which a sender repeats one transmission, or "". A file's name is
 // none, because partners use one name every day.
 func (f *Flow) transportID(m *msgkey.Message, found *msgkey.Found) string {
@@ -145,7 +165,7 @@ func (f *Flow) transportID(m *msgkey.Message, found *msgkey.Found) string {
 	if len(claim) == 0 {
 		return ""
 	}
-	id := "transfer:" + url.QueryEscape(string(claim))
+	id := transferPrefix + url.QueryEscape(string(claim))
 	if part, _ := split.PositionOf(m.Header); part > 0 {
 		id += fmt.Sprintf(":%d:%d", split.Number(m.Header, split.HeaderParent), part)
 	}

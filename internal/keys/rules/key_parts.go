@@ -114,7 +114,7 @@ const maxLinked = 200
 
 // linkDocuments makes an unsplit batch DRIFT if one of its documents has passed as a part. Each is
 // looked up. A record has room for only two aliases, so only the first is also registered, which
-// finds a part in the same chunk.
+// finds a part in the same chunk. From key version 10, a hub with the preset and the stage refuses the batch.
 func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
 	at := slices.IndexFunc(keyed.Aliases, NamesBatch)
 	if s.preset.Hub && NamesBatch(keyed.Key.Key) {

@@ -5,10 +5,12 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 )
 
@@ -16,7 +18,8 @@ import (
 const flowField = "/flow:"
 
 // shareUnnumbered makes a payment without a number, an IDoc, or a TRADACOMS, VDA or HL7 message a
-// resend on the tenant's other channels, if its control number and its content are both equal.
+// resend on the tenant's other channels, if its control number and its content are both equal. From key
+// version 10 it does so for a report of a state.
 //
 // The message moves to the channels' ledger scope, so that one lock covers both copies. A partner may
 // count each channel by itself, so the control number then names its flow, and only an alias of the
@@ -30,6 +33,9 @@ func (f *Flow) shareUnnumbered(keyed *ledger.Keyed, m *msgkey.Message, found *ms
 
 	keys := append([]string{keyed.Key.Key}, keyed.Aliases...)
 	control := slices.IndexFunc(keys, hasOnlyControlNumber)
+	if f.sharesReport(found, c) {
+		control = 0
+	}
 	isPayment := c.Body != "" && c.Report == ""
 	if control < 0 && !isPayment {
 		return
@@ -39,7 +45,11 @@ func (f *Flow) shareUnnumbered(keyed *ledger.Keyed, m *msgkey.Message, found *ms
 		if control < 0 || len(keyed.Aliases) == ledger.MaxAliases {
 			return
 		}
-		keys = append(keys, contentAlias(keys[control], cmp.Or(keyed.CanonicalSHA256, sha256.Sum256(m.Value))))
+		alias := contentAlias(keys[control], cmp.Or(keyed.CanonicalSHA256, sha256.Sum256(m.Value)))
+		if c.Report != "" {
+			alias += repeatField(m.Header)
+		}
+		keys = append(keys, alias)
 	}
 
 	for i, key := range keys {
@@ -54,6 +64,19 @@ func (f *Flow) shareUnnumbered(keyed *ledger.Keyed, m *msgkey.Message, found *ms
 	keyed.Key.Key = keys[0]
 	keyed.Aliases = keys[1:]
 	lookFirst(keyed, plain)
+}
+
+// sharesReport reports whether the primary key is that of a report which counts on all channels.
+func (f *Flow) sharesReport(found *msgkey.Found, c *content) bool {
+	return f.with.Version >= msgkey.Version10 && c.Report != "" && !c.Acknowledges && found.Extractor == c.own.Extractor
+}
+
+// repeatField keeps the parts of one batch apart whose envelopes and contents are equal.
+func repeatField(header split.Lookup) string {
+	if header == nil || split.Number(header, split.HeaderRepeat) == 0 {
+		return ""
+	}
+	return "/part:" + strconv.Itoa(split.Number(header, split.HeaderRepeat))
 }
 
 func (f *Flow) withFlow(key string) string {
@@ -89,5 +112,6 @@ func contentAlias(key string, content [sha256.Size]byte) string {
 // namesFlow reports whether shareUnnumbered has made a primary key.
 func namesFlow(key string) bool {
 	isControlNumber := hasOnlyControlNumber(key) || ledger.NamesEnvelope(key)
-	return isControlNumber && strings.Contains(key, flowField)
+	isUBLReport := strings.HasPrefix(key, msgkey.UBL+":") && !ledger.IsDocumentKey(key)
+	return (isControlNumber || isUBLReport) && strings.Contains(key, flowField)
 }

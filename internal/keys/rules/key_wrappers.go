@@ -47,7 +47,16 @@ func (f *Flow) hasConfiguredKey(value []byte) bool {
 
 // read runs the flow's extractors, and under the preset fills c. A document in a wrapper becomes
 // m.Enclosed, or replaces the value of m. opensAs is as in reading.
-func (f *Flow) read(m *msgkey.Message, c *content, opensAs msgkey.Version) (found msgkey.Found, code msgkey.Code) {
+func (f *Flow) read(m *msgkey.Message, c *content, opensAs msgkey.Version) (msgkey.Found, msgkey.Code) {
+	value := m.Value
+	found, code := f.readDocument(m, c, opensAs)
+	if f.refusesBatch(c, value, m.Header) {
+		c.opened.Several = true
+	}
+	return found, code
+}
+
+func (f *Flow) readDocument(m *msgkey.Message, c *content, opensAs msgkey.Version) (found msgkey.Found, code msgkey.Code) {
 	version := max(f.with.Version, opensAs)
 	if !f.ownKeys || version < msgkey.Version6 {
 		return f.readWithoutPackages(m, c, opensAs)
@@ -184,6 +193,10 @@ func unwrap(m *msgkey.Message) {
 // keyPackage is the result for several documents that have reached the filter in one package. whole
 // has the keys of the package itself. Under formats: all they only find a copy that has passed before.
 func (f *Flow) keyPackage(whole ledger.Keyed, found *msgkey.Found, c *content) ledger.Keyed {
+	if c.own.Batch && c.opened.Code == "" { // no wrapper has several files
+		return f.keyBatch(whole)
+	}
+
 	passes := whole.Code == "" || whole.Unkeyed
 	exemptFromSplitting := f.set.preset.Splits && !f.Splits()
 	hasChosenKey := isSendersID(found) || !ledger.NamesEnvelope(found.Key)

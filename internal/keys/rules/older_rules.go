@@ -15,14 +15,16 @@ import (
 // addOlder adds the look-ups of rows that other key rules have made. A hub whose rules have never changed has none.
 func (k Keyer) addOlder(keyed *ledger.Keyed, read *reading, of topics.Scope, value []byte, header split.Lookup) {
 	if keyed.Code != "" {
+		k.linkRefusedBatch(keyed, of, value, header)
 		return
 	}
 	if k.set.followsVersion3() {
 		addFormer(keyed, read)
 	}
 	k.linkUnsplit(keyed, of, value, header)
-	if k.set.active != nil {
+	if k.set.active != nil && !k.set.narrowToResends(keyed, read.topic, of, value, header) {
 		k.set.keepHolding(keyed, read, of, value, header)
+		k.set.linkMailTransfer(keyed)
 	}
 }
 

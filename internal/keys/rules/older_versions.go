@@ -1,12 +1,16 @@
 package rules
 
 import (
+	"crypto/sha256"
 	"slices"
+	"strings"
 
+	"dedupledger/internal/core/docalias"
 	"dedupledger/internal/core/msgkey"
 	"dedupledger/internal/keys/container"
 	"dedupledger/internal/keys/decode"
 	"dedupledger/internal/keys/doctype"
+	"dedupledger/internal/keys/feed"
 	"dedupledger/internal/keys/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -40,7 +44,7 @@ func markOfMove(from, to msgkey.Version) string {
 
 // noteVersionChanges gives a record its marks.
 func (f *Flow) noteVersionChanges(keyed *ledger.Keyed, m *msgkey.Message, c *content) {
-	if m.RekeyedBy() == msgkey.Version10 {
+	if f.set.version >= msgkey.Version10 && readOtherwiseByVersion9(keyed, m) {
 		keyed.KeyGlobs = append(keyed.KeyGlobs, versionMarks()...)
 		return
 	}
@@ -57,6 +61,43 @@ func (f *Flow) noteVersionChanges(keyed *ledger.Keyed, m *msgkey.Message, c *con
 		keyed.KeyGlobs = append(keyed.KeyGlobs, ChangedByVersion8)
 	}
 }
+
+// readOtherwiseByVersion9 reports whether a record may have had another key or transport ID. A report
+// that the channels now share looks for its old key by itself.
+func readOtherwiseByVersion9(keyed *ledger.Keyed, m *msgkey.Message) bool {
+	isMail := strings.HasPrefix(keyed.Document.Envelope, feed.MailPrefix)
+	return m.RekeyedBy() == msgkey.Version10 || keyed.Facts.Type == msgkey.Roster || isMail
+}
+
+// narrowToResends lets the row of a roster from before key version 10 hold only identical bytes. was is a
+// record under the replaced rules s. It reports false if that is no such roster.
+//
+//	the full roster A passes under version 9, and then B
+//	the hub moves, and A comes under a new control number. It must pass, although it has the old row's hash
+func (s *Set) narrowToResends(was *ledger.Keyed, topic string, of topics.Scope, value []byte, header split.Lookup) bool {
+	if !s.precedes(msgkey.Version10) || was.Facts.Type != msgkey.Roster {
+		return false
+	}
+	today := s.active.keyRecord(&reading{topic: topic, noHash: true}, of, value, header)
+	if today.Code != "" || docalias.Is(today.Key.Key) || slices.ContainsFunc(today.Aliases, docalias.Is) {
+		return false
+	}
+
+	was.HashMode = ledger.HashRaw
+	was.CanonicalSHA256 = [sha256.Size]byte{}
+	was.Observe = today.Observe // s has the mode of its own time
+	return true
+}
+
+// linkMailTransfer lets a mail be retried under the transfer ID that it had before key version 10.
+func (s *Set) linkMailTransfer(was *ledger.Keyed) {
+	if s.precedes(msgkey.Version10) && strings.HasPrefix(was.Document.Envelope, transferPrefix) {
+		lookFirst(was, asFallback(*was))
+	}
+}
+
+// precedes reports whether s are replaced rules from before a key version that the ledger has reached.
+func (s *Set) precedes(v msgkey.Version) bool { return s.version < v && s.active.version >= v }
 
 // readAsByVersion6 reports whether a record is a bare document that all versions since 6 key and hash alike.
 func readAsByVersion6(facts *ledger.Facts) bool {
