@@ -23,7 +23,7 @@ type ActivateOptions struct {
 	Actor  string
 	Reason string
 	DryRun bool
-	// Force accepts that duplicates can pass.
+	// Force accepts that duplicates can pass, and that batches in raw become dead letters.
 	Force bool
 	// KeepVersion leaves a ledger in use on its key version.
 	KeepVersion bool
@@ -35,6 +35,8 @@ type ActivateOptions struct {
 	ItemsToCompare int64
 	// Held, if set, lets topics wait for the items of their wrong keys.
 	Held Held
+	// Batches, if set, keeps a ledger from key version 10 while batches are written to raw.
+	Batches BatchFinder
 	// Say receives progress messages.
 	Say func(format string, args ...any)
 }
@@ -62,6 +64,8 @@ type Activation struct {
 	// KeyVersion and WasKeyVersion are set if the ledger moves to another key version.
 	KeyVersion    int `json:"keyVersion,omitempty"`
 	WasKeyVersion int `json:"wasKeyVersion,omitempty"`
+	// RawBatches are the scopes whose unsplit batches keep the ledger from key version 10.
+	RawBatches []string `json:"unsplitBatches,omitempty"`
 	// Added is set if the change alters no key.
 	Added rules.Additions `json:"added,omitzero"`
 	// WrongKeys are the topics and scopes whose replaced keys this activation declares wrong.
@@ -141,7 +145,15 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if version, _ := theirs.Version(); keepsVersion && version < msgkey.Version3 {
 		return ours.keepEarlyVersion(&active)
 	}
-	ours, err = ours.replacing(&active, keepsVersion)
+	rawBatches, err := o.scopesWithRawBatches(ctx, set, theirs)
+	if err != nil {
+		return nil, err
+	}
+	if len(rawBatches) > 0 {
+		ours, err = ours.atVersion9(theirs)
+	} else {
+		ours, err = ours.replacing(&active, keepsVersion)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -151,6 +163,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	}
 
 	out := &Activation{Fingerprint: ours.Fingerprint, Was: active.Fingerprint, dryRun: o.DryRun}
+	out.RawBatches = rawBatches
 	out.binds = !theirs.HasBindingFile()
 	out.ItemsToCompare = o.ItemsToCompare
 	if !keepsVersion || theirs.ObeysInvalid() {

@@ -47,6 +47,7 @@ func (a *Activation) Print(w io.Writer) error {
 			"Keys sent in dedup-key are always found. Rules with `key` were not evaluated per key.")
 	}
 	a.printLookup(t)
+	a.printRawBatches(t)
 	a.printHeld(t)
 	if len(a.Omitted) > 0 {
 		_, _ = fmt.Fprintf(t, "warning: this configuration will not filter %s; to keep a topic, list it in topics.ids or match it with topics.raw\n", someOf(a.Omitted))
@@ -68,6 +69,7 @@ func (a *Activation) printSameKeys(w io.Writer) error {
 	for _, d := range a.OtherDifferences {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
+	a.printRawBatches(t)
 	a.printStoredWindows(t)
 	a.printMoved(t)
 	if a.otherFile || a.changesMore() {

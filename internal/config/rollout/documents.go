@@ -92,10 +92,18 @@ const version9 = `Version 9 changes this:
   One whose source has no log position or commit time is the dead letter debezium.no_position.
   If a record has an ID's header in several cases, the one that is written as in the configuration counts.`
 
+const version10 = `Version 10 changes this:
+  Equal Debezium changes at one position within one run of the connector all pass, as in a compressed transaction of MySQL.
+  A message of pg_logical_emit_message outside a transaction is known by its LSN.
+Under preset: hub, it also changes this:
+  A batch that is written to raw is the dead letter container.multiple_documents, which a redrive splits.
+  A report with a known control number and content is a resend on every channel, and a full 834 roster is such a report.
+  A mail with a known Message-ID, sender, date and content is a resend.`
+
 // printVersionChanges says what each key version after 4 changes, as far as the ledger was older.
 func (a *Activation) printVersionChanges(w io.Writer) {
-	for i, changes := range []string{version5, version6, version7, version8, version9} {
-		if a.WasKeyVersion < int(msgkey.Version5)+i {
+	for i, changes := range []string{version5, version6, version7, version8, version9, version10} {
+		if version := int(msgkey.Version5) + i; a.WasKeyVersion < version && version <= a.KeyVersion {
 			_, _ = fmt.Fprintln(w, changes)
 		}
 	}

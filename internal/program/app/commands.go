@@ -43,6 +43,7 @@ func Activate(ctx context.Context, o rollout.ActivateOptions) (*rollout.Activati
 	}
 	o.ItemsToCompare = items
 	o.Held = l
+	o.Batches = l.ScopesWithBatches
 
 	out, err := rollout.Activate(ctx, l, set, &ours, o)
 	if err != nil {

@@ -34,7 +34,8 @@ func newConfigActivate(p *program) *cobra.Command {
 			"pass. --wrong-keys says the same of other replaced keys, also after their activation. Their topics\n" +
 			"then wait until the open items of those keys are decided; the command prints the release that sends them.\n\n" +
 			"It refuses a topic that another installation has filtered into the same clean topic.\n\n" +
-			"It also moves a ledger to the latest key version, unless you give --keep-key-version.\n\n" +
+			"It also moves a ledger to the latest key version, unless you give --keep-key-version. It stops at\n" +
+			"version 9 if batches have bypassed the split stage in the last 7 days, unless you give --force.\n\n" +
 			"Needs postgres.url and all the rules. With kafka.brokers it also writes the receipt that keeps the\n" +
 			"activation across a restore of PostgreSQL; otherwise a running filter does.",
 		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml\n" +
@@ -84,7 +85,7 @@ func newConfigActivate(p *program) *cobra.Command {
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().StringArrayVar(&o.WrongKeys, "wrong-keys", nil, "declare the replaced keys of a topic, or of a tenant:flow `GLOB`, wrong, so that they hold back no distinct record; repeatable")
-	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: beyond 8 replaced sets of rules for the same match and key")
+	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: beyond 8 replaced sets of rules for the same match and key; also move to key version 10 while batches are written to raw")
 	c.Flags().BoolVar(&o.KeepVersion, "keep-key-version", false, "leave the ledger on its key version")
 	addAccept(c, &accept)
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")

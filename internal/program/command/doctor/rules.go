@@ -60,6 +60,8 @@ func (r *Rules) Judge() (fs Findings) {
 			faults = "under the preset separates some attachments from their documents, and passes NACHA runs that come again with new numbers"
 		} else if r.Version == int(msgkey.Version8) {
 			faults = "passes Debezium's repeats after a failover of MySQL, holds changes without a log position, and confuses headers that differ in case"
+		} else if r.Version == int(msgkey.Version9) {
+			faults = "holds some changes of MySQL's compressed transactions, and under the preset passes invoices of unsplit batches and reports on a second channel twice"
 		}
 		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/operator/older-hubs.md#key-versions)",
 			"the ledger uses key version %d, which %s; version %d does not", r.Version, faults, msgkey.CurrentVersion())

@@ -110,12 +110,16 @@ func (i *Init) describeUse(router *topics.Router, topic string) {
 	if place := i.placeOfID(id); place != "" {
 		needs = append(needs, "the message ID in "+place)
 	}
+	takesFiles := id.Extractor == "" && !i.hasOwnKeys()
 	producers := "producers write to " + topic
+	if intake := router.Intake(topic); takesFiles && intake != "" { // a batch in raw would be a dead letter
+		producers = "producers write to " + intake
+	}
 	if len(needs) > 0 {
 		producers += ", with " + strings.Join(needs, " and ")
 	}
 	i.Progress("%s", producers)
-	if id.Extractor == "" && !i.hasOwnKeys() {
+	if takesFiles {
 		i.Progress("EDI files need no message ID; other records have theirs in %s", i.placeOfID(rules.ID{Extractor: msgkey.Header}))
 	}
 	i.Progress("consumers read %s, with isolation.level=read_committed; with librdkafka they also set enable.auto.offset.store=false, "+
