@@ -94,6 +94,7 @@ func fatturaKey(v []Field, with *settings) (Found, Code) {
 			seller = byName(slices.Concat(v[11:14]...))
 		}
 	}
+	issued := with.dayOfIssue(dates)
 	fields := []Field{kinds, seller, numbers, dates}
 	if len(seller) != 2 || !with.identifyInvoice(fields) {
 		return Found{}, FatturaPAMissingField
@@ -104,7 +105,9 @@ func fatturaKey(v []Field, with *settings) (Found, Code) {
 	if issuedByBuyer {
 		fields = append(fields, buyer)
 	}
-	return newKey(FatturaPA, fields...), ""
+	f := newKey(FatturaPA, fields...)
+	f.issued = issued
+	return f, ""
 }
 
 // ksefKey builds ksef:{type}/{issuer's NIP}/{number}/{date}. The buyer issues a
@@ -119,10 +122,22 @@ func ksefKey(v []Field, with *settings) (Found, Code) {
 			fields[1] = byName(v[name])
 		}
 	}
+	issued := with.dayOfIssue(fields[3])
 	if !with.identifyInvoice(fields) {
 		return Found{}, KSeFMissingField
 	}
-	return newKey(KSeF, fields...), ""
+	f := newKey(KSeF, fields...)
+	f.issued = issued
+	return f, ""
+}
+
+// dayOfIssue returns Found.issued from key version 10. A lot has none.
+func (s *settings) dayOfIssue(dates Field) string {
+	if s.Version < Version10 || len(dates) != 1 {
+		return ""
+	}
+	day, _ := isoDate(dates[0])
+	return day
 }
 
 // identifyInvoice normalizes type, seller, number and date in place, and reports whether

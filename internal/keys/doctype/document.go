@@ -25,6 +25,7 @@ type Document struct {
 	value    []byte
 	alias    docalias.Alias // without what depends on the class
 	date     string         // as the file has it
+	invoice  msgkey.Invoice
 	isChange bool
 }
 
@@ -53,6 +54,7 @@ func (t *Type) document(value []byte, found values) *Document {
 		Number:    docalias.Field(number[last]),
 		Year:      yearOf(d.date),
 	}
+	d.invoice = t.invoiceOf(issuer, series, number, d.date)
 	d.isChange = slices.ContainsFunc(t.change, found.declares)
 	return d
 }

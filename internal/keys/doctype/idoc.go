@@ -33,7 +33,7 @@ type idocField struct {
 
 // idocSegments has the fields that identify an invoice. The first of each segment is its qualifier.
 var idocSegments = map[string][]idocField{
-	"EDK01": {{}, {"BSART", 79, 83}, {"BELNR", 83, 118}},
+	"EDK01": {{}, {"BSART", 79, 83}, {"BELNR", 83, 118}, {"EIGENUINR", 59, 79}},
 	"EDK02": {{"QUALF", 0, 3}, {"BELNR", 3, 38}, {"DATUM", 44, 52}},
 	"EDK03": {{"IDDAT", 0, 3}, {"DATUM", 3, 11}},
 	"EDKA1": {{"PARVW", 0, 3}, {"PARTN", 3, 20}, {"LIFNR", 20, 37}},
@@ -93,6 +93,9 @@ func ReadIDoc(value []byte, key string) *Document {
 	d.date = cmp.Or(r.found["EDK02/009/DATUM"], r.found["EDK03/026/DATUM"], r.found["EDK03/012/DATUM"])
 	if len(control) > 4 {
 		d.alias.Rest = "/" + control[4]
+	} else { // it is no test
+		vat, series := r.found["EDK01//EIGENUINR"], cmp.Or(r.found["EDK01//BSART"], "INVO")
+		d.invoice = idocInvoice.invoiceOf([]string{vat}, []string{series}, []string{number}, d.date)
 	}
 	return d
 }
@@ -104,7 +107,7 @@ type idocReader struct {
 	depth   int
 	segment string
 	field   int       // the index of the open one
-	fields  [3][]byte // of the open segment
+	fields  [4][]byte // of the open segment
 }
 
 // The depths in /INVOIC02/IDOC/E1EDK01/BELNR.
