@@ -48,7 +48,7 @@ func CacheEntriesOf(registrations []Registration, results []Result) []CacheEntry
 // key a duplicate matched.
 func aliasesMet(r *Registration, res *Result) []Key {
 	if res.Entry.Origin == r.Origin {
-		return r.Keys[1:]
+		return r.MatchingKeys()[1:] // another record may have the key of an enclosed PDF
 	}
 	if res.Matched != "" && res.Matched != res.Entry.Key {
 		return []Key{{Key: res.Matched}}

@@ -20,6 +20,21 @@ func (r *Registration) IsHeldEmptyFile() bool {
 	return len(r.Keys) == 0 && r.Reason == ReasonFeedRepeats
 }
 
+// Encloses reports whether one of a package's keys is that of a PDF in it. The package stores that key if it is
+// free, so that the PDF is known when it comes alone. It never matches by it: many packages share the terms of sale.
+func (r *Registration) Encloses(key int) bool {
+	return r.Document.Package && key > 0 && docalias.IsFile(r.Keys[key].Key)
+}
+
+// MatchingKeys returns the keys by which a record is matched. Those that it encloses come last, and are left out.
+func (r *Registration) MatchingKeys() []Key {
+	n := len(r.Keys)
+	for r.Encloses(n - 1) {
+		n--
+	}
+	return r.Keys[:n]
+}
+
 // CopyKey returns the key that a file without a number gets if it is delivered although it equals an earlier
 // one. Its resends have the same. Any other record has none, and neither has a file that reports a state.
 func (r *Registration) CopyKey() string {

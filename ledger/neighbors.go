@@ -2,9 +2,9 @@ package ledger
 
 import "time"
 
-// A numbered document without a row may still have been delivered: over another flow of its tenant, or
-// with a date in the year before or after. That delivery's row is its neighbor. The document is held
-// with that row for a review, and its release gives it a row of its own.
+// A numbered document without a row may still have been delivered: over another flow of its tenant,
+// with a date in the year before or after, or to another recipient. That delivery's row is its neighbor.
+// The document is held with that row for a review, and its release gives it a row of its own.
 
 // ReprintDays is how far the dates of neighbors in two years may lie apart, as in dedup_neighbor_of. A
 // partner that starts its numbers anew each year takes about twelve months to reach one again.
@@ -12,7 +12,7 @@ const ReprintDays = 60
 
 // IsNeighborReason reports whether a record was held with its neighbor, like dedup_neighbor_reason.
 func IsNeighborReason(reason string) bool {
-	return reason == ReasonOtherFlow || reason == ReasonOtherYear
+	return reason == ReasonOtherFlow || reason == ReasonOtherYear || reason == ReasonOtherRecipient
 }
 
 // HasPeers reports whether a record is compared with its tenant's other flows. One that has moved

@@ -31,18 +31,20 @@ func (v Verdict) String() string {
 
 // Reason codes of duplicates. ReasonAlias applies only if no other does.
 const (
-	ReasonAlias         = "alias"                // SEEN through an alias, or DRIFT through one under hash: raw
-	ReasonNotComparable = "hash.not_comparable"  // DRIFT: the bytes differ and the copies were hashed in different modes, so only a review can tell whether that matters
-	ReasonReverted      = "drift.reverted"       // DRIFT: the message goes back to an earlier version, in a new envelope or after a release. It may equal the first copy
-	ReasonRejected      = "drift.rejected"       // DRIFT: the consumer has rejected this version, which had needed a release, has a later one, or came before the rejection; or it has rejected all versions. It may equal the first copy. A rejected delivery's own review item has this code too
-	ReasonLate          = "drift.late"           // DRIFT: a declared change is over five minutes older than the last delivered version, which came on another partition
-	ReasonAfterWindow   = "drift.after_window"   // DRIFT: its timestamp is a whole window after the first copy's, so it may be a new message. It may equal the first copy, and needs a review whatever on_drift says
-	ReasonOtherDocument = "drift.other_document" // DRIFT: another document has reused a control number or transport ID. It needs a review whatever on_drift says
-	ReasonOtherFlow     = "drift.other_flow"     // DRIFT: the document has come over another flow of its tenant, and one of the two is no channel. It may equal that copy, and needs a review whatever on_drift says
-	ReasonOtherYear     = "drift.other_year"     // DRIFT: an invoice or payment has come with this number and a date in the year before or after, within 60 days. It needs a review whatever on_drift says
-	ReasonOtherSyntax   = "drift.other_syntax"   // DRIFT: a delivered invoice has come again over the same amount, as CII in place of UBL or the reverse
-	ReasonSameBody      = "drift.same_body"      // DRIFT: a payment without a number, a stock adjustment, a call-off, a batch of claims or an IDoc has come again in another envelope. It needs a review whatever on_drift says
-	ReasonEqualFile     = "drift.equal_file"     // DRIFT: a file without a number equals an earlier one, and no transport ID shows that it is a resend. It needs a review whatever on_drift says, until its feed has an answer
+	ReasonAlias          = "alias"                 // SEEN through an alias, or DRIFT through one under hash: raw
+	ReasonNotComparable  = "hash.not_comparable"   // DRIFT: the bytes differ and the copies were hashed in different modes, so only a review can tell whether that matters
+	ReasonReverted       = "drift.reverted"        // DRIFT: the message goes back to an earlier version, in a new envelope or after a release. It may equal the first copy
+	ReasonRejected       = "drift.rejected"        // DRIFT: the consumer has rejected this version, which had needed a release, has a later one, or came before the rejection; or it has rejected all versions. It may equal the first copy. A rejected delivery's own review item has this code too
+	ReasonLate           = "drift.late"            // DRIFT: a declared change is over five minutes older than the last delivered version, which came on another partition
+	ReasonAfterWindow    = "drift.after_window"    // DRIFT: its timestamp is a whole window after the first copy's, so it may be a new message. Or a document has come again after its built-in window, with a date before that window's end. It may equal the first copy, and needs a review whatever on_drift says
+	ReasonOtherDocument  = "drift.other_document"  // DRIFT: another document has reused a control number or transport ID. It needs a review whatever on_drift says
+	ReasonOtherFlow      = "drift.other_flow"      // DRIFT: the document has come over another flow of its tenant, and one of the two is no channel. It may equal that copy, and needs a review whatever on_drift says
+	ReasonOtherYear      = "drift.other_year"      // DRIFT: an invoice or payment has come with this number and a date in the year before or after, within 60 days. It needs a review whatever on_drift says
+	ReasonSameInvoice    = "drift.same_invoice"    // DRIFT: an invoice with this seller's VAT ID, number and year has come in another format, or from another sender with other content. It needs a review, except under on_drift: drop
+	ReasonOtherRecipient = "drift.other_recipient" // DRIFT: an invoice with this seller's VAT ID, number and year has come for another recipient ID. It may equal that copy, and needs a review whatever on_drift says
+	ReasonOtherSyntax    = "drift.other_syntax"    // DRIFT: a delivered invoice has come again over the same amount, as CII in place of UBL or the reverse
+	ReasonSameBody       = "drift.same_body"       // DRIFT: a payment without a number, a stock adjustment, a call-off, a batch of claims or an IDoc has come again in another envelope. It needs a review whatever on_drift says
+	ReasonEqualFile      = "drift.equal_file"      // DRIFT: a file without a number equals an earlier one, perhaps but for its last line end, or a PDF of an earlier package, and no transport ID shows that it is a resend. It needs a review whatever on_drift says, until its feed has an answer
 )
 
 // Reason codes of a DRIFT that opens no review item. They replace any other reason.

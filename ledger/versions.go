@@ -42,10 +42,13 @@ type Document struct {
 	Feed   string // the ID that a file without a number shares with those of its sender, name and beginning
 	State  bool   // its type says that the file reports a state; it is not stored
 
+	Package bool // its aliases that are keys of files belong to its PDFs; see Registration.Encloses
+
 	Date string // as 2026-12-28, if its key has that year
 
 	// These say where else to look if the document has no row; see neighbors.go. They are not stored.
 	OtherYear string // its key in the year before or after, if that is within ReprintDays of Date
+	Issued    string // its date, if it has a built-in window: a row that has ended since then counts too
 	Peers     string // patterns of its tenant's flows, as "-test +*"; the first that matches decides. "" means none
 }
 

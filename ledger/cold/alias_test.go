@@ -18,6 +18,15 @@ func as(offset int64, payload, key string, aliases ...string) rec {
 	return rec{offset: offset, key: key, aliases: aliases, payload: payload}
 }
 
+// enclosing is a package with PDFs.
+func enclosing(offset int64, key string, pdfs ...string) rec {
+	r := as(offset, key, key, pdfs...)
+	r.doc.Package = true
+	return r
+}
+
+const pdf1, pdf2, pdf3 = "file:sha256:1", "file:sha256:2", "file:sha256:3"
+
 // aliasCases are records in their order, what each comes to, by which key, and
 // what is live at the end: a row's key and the key it is an alias of.
 var aliasCases = []struct {
@@ -55,6 +64,12 @@ var aliasCases = []struct {
 		[]rec{as(0, "x", "p1", "a1"), as(1, "x", "p2", "a1", "a2"), as(2, "x", "p3", "a2"), as(3, "y", "p4", "a2"), as(4, "x", "p2", "a1"), as(5, "x", "p1", "a2")},
 		[]string{"NEW", "SEEN alias p1 by a1", "NEW", "DRIFT alias p3 by a2", "SEEN alias p1 by a1", "SEEN p1"},
 		"a1>p1 a2>p3 p1 p3",
+	},
+	{
+		"a package takes the keys of its PDFs that are free, and matches by none",
+		[]rec{as(0, "x", pdf1), enclosing(1, "p1", pdf1, pdf2), enclosing(2, "p2", pdf2, pdf3), as(3, "y", pdf2), as(4, "x", pdf1)},
+		[]string{"NEW", "NEW", "NEW", "DRIFT alias p1 by " + pdf2, "SEEN " + pdf1},
+		pdf1 + " " + pdf2 + ">p1 " + pdf3 + ">p2 p1 p2",
 	},
 	{
 		"another scope is another key",

@@ -23,13 +23,14 @@ func isPlain(calls []ledger.Request) bool {
 		return false
 	}
 	c := &calls[0]
-	if len(c.Keys) == 1 && docalias.IsFile(c.Keys[0].Key) { // its transport ID may be known
+	if len(c.Keys) > 0 && docalias.IsFile(c.Keys[0].Key) { // its transport ID may be known
 		return false
 	}
 	if c.Document.Feed != "" { // its feed may have an answer
 		return false
 	}
-	return len(c.Keys) == 1 && c.Origin.Ingress == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.LockWait == 0 &&
+	isNamedInvoice := c.ByDocument && c.Document.Kind != "" && len(c.Keys) == 2 && docalias.IsInvoiceName(c.Keys[1].Key)
+	return (len(c.Keys) == 1 || isNamedInvoice) && c.Origin.Ingress == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.LockWait == 0 &&
 		(c.ByDocument || c.AllowedIngress != "both" && !c.Shared)
 }
 

@@ -57,6 +57,8 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.optional(document.Feed)
 	c.optional(k.copyKey(ref))
 	k.addNeighborFields(c, ref)
+	c.optional(document.Issued)
+	c.bool(r.Encloses(ref.key))
 
 	c.end()
 }

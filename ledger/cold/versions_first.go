@@ -92,6 +92,9 @@ func (l *Ledger) versionOf(ctx context.Context, r *state.Resend) (uuid.UUID, err
 			names.add(r.Scope, docalias.YearBefore(key), &r.FirstSeenAt)
 		}
 	}
+	if docalias.IsInvoiceName(r.Matched) && slices.Contains(r.Document.Keys, r.Matched) { // in another form
+		names.add(r.Scope, r.Matched, &r.FirstSeenAt)
+	}
 	for _, key := range keys {
 		if names.add(r.Document.Scope, key, &r.FirstSeenAt); ledger.HasNumber(key) {
 			names.add(r.Document.Scope, key, nil)

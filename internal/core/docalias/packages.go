@@ -1,7 +1,5 @@
 package docalias
 
-import "strings"
-
 // Package describes a numbered document that came with something else, from key version 7. Each field
 // has the first 64 bits of a hash, or 0 if there is nothing of its kind. Hashes are compared only
 // among the copies of one document, so that is enough.
@@ -64,9 +62,4 @@ func Covers(delivered, resent [32]byte) bool {
 	sameOrNone := func(word, before uint64) bool { return word == 0 || word == before }
 	return isForm(has.Document) && sameOrNone(has.SecondForm, had.SecondForm) &&
 		sameOrNone(has.Attachments, had.Attachments) && sameOrNone(has.Accounts, had.Accounts)
-}
-
-// IsSecondForm reports whether an alias of a numbered document is the key of its Factur-X PDF.
-func IsSecondForm(alias string) bool {
-	return strings.HasPrefix(alias, "inv:") && !strings.Contains(alias, "/flow:")
 }

@@ -28,6 +28,8 @@ var advices = []struct {
 }{
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number or transport ID", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
+	{codes(ledger.ReasonSameInvoice), Advice{"The same invoice in another format, or from another sender", "The receiver has an invoice with this seller and number. Compare the amounts and bank accounts. Dismiss it unless it is a correction, or the receiver could not read the first one. If the partner always sends both, an engineer can end such reviews with on_drift: drop."}},
+	{codes(ledger.ReasonOtherRecipient), Advice{"The same invoice for another recipient", "Dismiss it if both IDs lead to one receiver. Release it if the first copy was misrouted, after comparing the bank accounts."}},
 	{codes(ledger.ReasonOtherFlow), Advice{"The same document over another flow", "Dismiss it if both flows lead to one receiver, and release it otherwise. An engineer can end such reviews with the setting channels or separate_flows."}},
 	{codes(ledger.ReasonOtherYear), Advice{"The same number, dated in another year", "Dismiss it if it is the same invoice with a new date. Release it if the partner has started its numbers anew."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, claim or other document. Release it if so, and dismiss it if it is a resend."}},
@@ -36,7 +38,7 @@ var advices = []struct {
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "A mere resend closes by itself soon after an activation of the rules. If it stays, open it to compare the two copies. " + compareFirst}},
 	{codes(`hash\..*`), Advice{"Same key or number, different content", compareFirst}},
-	{codes(ledger.ReasonAfterWindow), Advice{"The same ID, a whole window later", "Release it if the sender uses its IDs again, as for an hourly status, and dismiss it if it is a resend."}},
+	{codes(ledger.ReasonAfterWindow), Advice{"The same ID or number, a whole window later", "Release it if the sender uses its IDs or numbers again, as for an hourly status, and dismiss it if it is a resend."}},
 	{codes(ledger.ReasonLate), Advice{"Overtaken by a newer version", "The partner sent this change before the version that the receiver has now. Dismiss it if that version replaces or cancels it. A release makes it the last version."}},
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Ask the partner which version counts. Release it if a change or a cancellation was taken back, and dismiss it if it is a late resend."}},
 	{codes(ledger.ReasonRejected), Advice{"A version that the receiver has rejected", "Release it if the cause of the rejection is fixed. First check that the receiver has no later version, which it would replace."}},

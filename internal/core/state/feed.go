@@ -41,7 +41,7 @@ func (r *Resend) DescribeFile(reg ledger.Registration) {
 
 	// Keep the key under which the file was held. A retry of Tuesday's upload is held under B, while its
 	// contents give A, which is the row of Monday's message.
-	if docalias.IsFile(d.Keys[0]) && docalias.IsFile(r.Key) && d.Scope == r.Scope {
+	if docalias.IsFile(d.Keys[0]) && docalias.IsFile(r.Key) && d.Scope == r.Scope && d.Keys[0] != r.Key {
 		d.Keys = []string{r.Key}
 	}
 

@@ -76,7 +76,8 @@ func (s *Service) identify(h *held, r *state.Resend) {
 	if h.Kind == topics.KindDuplicates {
 		r.Original, r.FirstSeenAt, r.ExpiresAt = h.original(r.Scope), h.out.FirstSeenAt, h.out.ExpiresAt
 		r.Matched, r.Reverts = h.out.Matched, h.out.Reason == ledger.ReasonReverted
-		r.EqualFile = slices.Contains([]string{ledger.ReasonEqualFile, ledger.ReasonFeedRepeats, ledger.ReasonAfterWindow}, h.out.Reason)
+		reusesID := h.out.Reason == ledger.ReasonAfterWindow && !ledger.HasNumber(r.Key) // a document gets a row of its own
+		r.EqualFile = reusesID || h.out.Reason == ledger.ReasonEqualFile || h.out.Reason == ledger.ReasonFeedRepeats
 		r.SameBody = h.out.Reason == ledger.ReasonSameBody
 		r.HeldKeys = append([]string{h.out.Matched}, h.out.Aliases...)
 		if h.out.Reason != ledger.ReasonOtherDocument && (ledger.IsDocumentKey(r.Key) || slices.ContainsFunc(r.HeldKeys, ledger.IsDocumentKey)) {

@@ -107,8 +107,10 @@ func (m *Ledger) rewrapped(of *Row, r *ledger.Registration) bool {
 	}
 
 	bare := docalias.Bare(r.CanonicalSHA256)
-	if last := r.Keys[len(r.Keys)-1].Key; strings.HasPrefix(last, docalias.BarePrefix) {
-		bare = last
+	for _, k := range r.Keys {
+		if strings.HasPrefix(k.Key, docalias.BarePrefix) {
+			bare = k.Key
+		}
 	}
 	newDocument := m.note(version{of: of, envelope: bare})
 	first := versionOf(of, r, bare)
@@ -155,8 +157,12 @@ func (m *Ledger) onDrift(found *Row, r *ledger.Registration, nth int, res *ledge
 	other := m.otherDocument(found, r, nth, res)
 	v := versionOf(found, r, "")
 	translated := !other && !reverts && on != ledger.DriftDrop && m.otherSyntax(found, r.Document.Kind)
-	if m.rewrapped(found, r) || other || translated || on == ledger.DriftReport {
+	sameInvoice := isSameInvoice(r, res)
+	if m.rewrapped(found, r) || other || translated || sameInvoice || on == ledger.DriftReport {
 		on = ledger.DriftReview
+	}
+	if sameInvoice && r.OnDrift == ledger.DriftDrop {
+		on = ledger.DriftDrop
 	}
 	item := v
 	if reverts {
@@ -173,9 +179,10 @@ func (m *Ledger) onDrift(found *Row, r *ledger.Registration, nth int, res *ledge
 		code = ledger.ReasonCorrection
 	case reverts:
 		code = ledger.ReasonReverted
+	case sameInvoice:
+		code = ledger.ReasonSameInvoice
 	case translated:
 		code = ledger.ReasonOtherSyntax
-	case other && r.Document.Kind != "" && docalias.IsSecondForm(r.Keys[nth].Key):
 	case strings.HasPrefix(r.Keys[nth].Key, docalias.BodyPrefix):
 		code = ledger.ReasonSameBody
 	case r.OnDrift == ledger.DriftReport && reason != ledger.ReasonNotComparable,

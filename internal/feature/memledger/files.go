@@ -1,6 +1,8 @@
 package memledger
 
 import (
+	"encoding/hex"
+
 	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
@@ -60,4 +62,25 @@ func (m *Ledger) equalFile(of *Row, r *ledger.Registration) bool {
 
 	newText := !m.hasPayload(of, r) && m.note(versionOf(of, r, "changed")) // as of a mail with the same attachment
 	return !resend && !newText
+}
+
+// sameContents is dedup_equal_files for a file that an alias has led to a row. It returns ledger.Result.Drift.
+func (m *Ledger) sameContents(of *Row, r *ledger.Registration) string {
+	key, id := r.Keys[0].Key, r.Document.Envelope
+	again := func(text string) bool { return !m.note(version{of: of, envelope: key + " " + text}) }
+
+	resend := id != "" && (again(transferOf(r)) || of.envelope == m.shortText(id))
+	if r.Document.Kind == docalias.OnceFile {
+		resend = again(senderOf(r).ID()) || !senderOf(r).Differs(m.senders[of])
+	}
+	if id != "" && m.rowOfTransfer(r) == nil {
+		m.transfers[m.digest(&ledger.Key{Key: transferOf(r)})] = of
+	}
+
+	onlyContents := key == docalias.FilePrefix+hex.EncodeToString(r.CanonicalSHA256[:])
+	newText := !onlyContents && m.note(versionOf(of, r, "changed"))
+	if resend && !newText {
+		return ledger.ReasonRepeated
+	}
+	return ledger.ReasonEqualFile
 }

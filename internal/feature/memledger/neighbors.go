@@ -3,6 +3,7 @@ package memledger
 import (
 	"slices"
 
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
 
@@ -10,12 +11,15 @@ import (
 type numbered struct {
 	date     string
 	hasPeers bool
+
+	documentType, recipients uint32 // short digests of an invoice's docalias.Addressee
 }
 
 // noteNumbered keeps what neighborOf needs of a NEW record.
 func (m *Ledger) noteNumbered(made *Row, r *ledger.Registration) {
-	if r.HasPeers() || r.Document.OtherYear != "" {
-		m.numbered[made] = numbered{r.Document.Date, r.HasPeers()}
+	if r.HasPeers() || r.Document.OtherYear != "" || invoiceName(r) != "" {
+		documentType, recipients := docalias.Addressee(r.Keys[0].Key)
+		m.numbered[made] = numbered{r.Document.Date, r.HasPeers(), m.shortText(documentType), m.shortText(recipients)}
 	}
 	scope := r.Keys[0].Scope
 	tenant := ledger.Tenant(scope)
@@ -35,19 +39,41 @@ func (m *Ledger) neighborOf(r *ledger.Registration) (found *Row, reason string) 
 		scopes = append(scopes, m.peers[ledger.Tenant(r.TenantFlow)]...)
 	}
 
-	for _, key := range []string{own.Key, r.Document.OtherYear} {
+	for _, key := range []string{own.Key, invoiceName(r), r.Document.OtherYear} {
 		for _, scope := range scopes {
 			found = m.firstOfAnyIssuer(ledger.Key{Scope: scope, Key: key})
 			switch other, known := m.numbered[found]; {
 			case !known, scope != own.Scope && !other.hasPeers:
-			case key == own.Key && scope != own.Scope:
+			case key != r.Document.OtherYear && scope != own.Scope:
 				return found, ledger.ReasonOtherFlow
-			case key != own.Key && ledger.NearInTime(other.date, r.Document.Date):
+			case key == r.Document.OtherYear && ledger.NearInTime(other.date, r.Document.Date):
 				return found, ledger.ReasonOtherYear
 			}
 		}
 	}
 	return nil, ""
+}
+
+// invoiceName is dedup_invoice_name.
+func invoiceName(r *ledger.Registration) string {
+	for _, alias := range r.Keys[1:] {
+		if docalias.IsInvoiceName(alias.Key) {
+			return alias.Key
+		}
+	}
+	return ""
+}
+
+// isSameInvoice is dedup_same_invoice.
+func isSameInvoice(r *ledger.Registration, res *ledger.Result) bool {
+	return r.Document.Kind != "" && docalias.IsInvoiceName(res.Matched)
+}
+
+// otherRecipient is dedup_other_recipient for an invoice and the row that its name has found.
+func (m *Ledger) otherRecipient(found *Row, r *ledger.Registration) bool {
+	first := m.numbered[found]
+	documentType, recipients := docalias.Addressee(r.Keys[0].Key)
+	return first.documentType == m.shortText(documentType) && first.recipients != m.shortText(recipients)
 }
 
 // firstOfAnyIssuer is first for a key that may add or omit its issuer.

@@ -42,9 +42,16 @@ func (m *Ledger) duplicate(found *Row, r *ledger.Registration, nth int, res *led
 	if nth > 0 || found.primary != m.digest(&r.Keys[0]).short() {
 		res.Matched = r.Keys[nth].Key
 	}
-	res.Drift = m.onDrift(found, r, nth, res)
-	if res.Matched == "" {
-		res.Drift = m.afterWindow(found, r, res.Drift)
+
+	switch {
+	case res.Matched == "":
+		res.Drift = m.afterWindow(found, r, m.onDrift(found, r, nth, res))
+	case isSameInvoice(r, res) && m.otherRecipient(found, r):
+		res.Drift = m.holdWithNeighbor(found, r, ledger.ReasonOtherRecipient)
+	case isFile(r) && m.first(&r.Keys[nth]) == found: // and not by its transport ID
+		res.Drift = m.sameContents(found, r)
+	default:
+		res.Drift = m.onDrift(found, r, nth, res)
 	}
 }
 
@@ -53,13 +60,14 @@ func (m *Ledger) duplicate(found *Row, r *ledger.Registration, nth int, res *led
 // alias document does. It may change r; see meetIssuers.
 func (m *Ledger) Match(r *ledger.Registration) (found *Row, nth int) {
 	m.meetIssuers(r)
-	if found, nth = m.Find(r, r.Keys); found == nil {
+	keys := r.MatchingKeys()
+	if found, nth = m.Find(r, keys); found == nil {
 		return m.rowOfTransfer(r), 0
 	}
-	if nth == len(r.Keys)-1 || m.hasPayload(found, r) {
+	if nth == len(keys)-1 || m.hasPayload(found, r) {
 		return found, nth
 	}
-	for i := nth + 1; i < len(r.Keys); i++ {
+	for i := nth + 1; i < len(keys); i++ {
 		if other, _ := m.Find(r, r.Keys[i:i+1]); other != nil && m.hasPayload(other, r) {
 			return other, i
 		} else if other != nil && other != found && isDocument(r.Keys[i]) {
@@ -71,7 +79,7 @@ func (m *Ledger) Match(r *ledger.Registration) (found *Row, nth int) {
 
 // Grows reports whether registering r may increase Size.
 func (m *Ledger) Grows(r *ledger.Registration) bool {
-	found, nth := m.Find(r, r.Keys)
+	found, nth := m.Find(r, r.MatchingKeys())
 	mayDeliverChanges := r.OnDrift.Passes() || r.Observe || r.Document.Kind != ""
 	return len(r.Keys) > 0 && (found == nil || nth > 0 || mayDeliverChanges)
 }

@@ -174,6 +174,9 @@ func (m *Ledger) insert(r *ledger.Registration) *Row {
 			m.keys[d] = m.rows
 			continue
 		}
+		if r.Encloses(i) { // that PDF's key stays with the first
+			continue
+		}
 		rows := m.rowsOf(d)
 		place, _ := m.place(r, rows)
 		m.windows[d] = slices.Insert(rows, place, m.rows)

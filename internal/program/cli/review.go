@@ -69,7 +69,8 @@ func checkReasonCode(c *cobra.Command, code string) error {
 		topics.CodeFedByAPI, topics.CodeFlowUnknown, topics.CodeRecordTooLarge,
 		topics.CodeOutputRejected, topics.CodeLedgerRejected, ledger.ReasonAlias, ledger.ReasonReverted, ledger.ReasonRejected, ledger.ReasonOtherDocument,
 		ledger.ReasonOtherSyntax, ledger.ReasonSameBody, ledger.ReasonEqualFile, ledger.ReasonLate, ledger.ReasonAfterWindow, review.Changed,
-		ledger.ReasonOtherFlow, ledger.ReasonOtherYear, topics.CodeFileTooLarge, topics.CodeFileUnreadable, topics.CodeForwardedID,
+		ledger.ReasonOtherFlow, ledger.ReasonOtherYear, ledger.ReasonSameInvoice, ledger.ReasonOtherRecipient,
+		topics.CodeFileTooLarge, topics.CodeFileUnreadable, topics.CodeForwardedID,
 	})
 	if slices.Contains(known, code) || slices.Contains(msgkey.Codes(), msgkey.Code(code)) || strings.HasPrefix(code, "hash.") {
 		return nil

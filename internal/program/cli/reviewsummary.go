@@ -46,7 +46,8 @@ func (s *summaries) change(ctx context.Context, x *client.ReviewItem) string {
 		s.unread = fmt.Errorf("not every change could be read: %w", err)
 		return x.Summary
 	case x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonRejected, x.Reason == ledger.ReasonLate, x.Reason == ledger.ReasonAfterWindow,
-		x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonOtherSyntax, ledger.IsNeighborReason(x.Reason): // no comparison shows these
+		x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonOtherSyntax, x.Reason == ledger.ReasonSameInvoice,
+		ledger.IsNeighborReason(x.Reason): // no comparison shows these
 		return x.Summary + ". " + cmp.Or(d.Summary, strings.Join(d.Notes, " "))
 	case x.Reason == ledger.ReasonEqualFile:
 	case x.Reason != ledger.ReasonOtherDocument:

@@ -1,8 +1,8 @@
--- Registers one API document with one key, if it is new or an equal copy that needs no decision. That saves the
+-- Registers one API document, if it is new or an equal copy that needs no decision. That saves the
 -- steps of dedup_register that search and pair many lines. The scope may have any ingress, and keeps it.
 -- A file without a number must not come here: its transport ID or the answer for its feed may decide.
 --
---   p_keep, p_lines  as in dedup_register, with one line
+--   p_keep, p_lines  as in dedup_register, with one record. An invoice may have its other name as an alias.
 --   p_named          the client may retry with this attempt ID
 --
 --   at               the registration time. If it is null, nothing was written, and the caller uses dedup_call
@@ -19,6 +19,7 @@ as $$
 declare
     c_kept   constant interval := interval '14 days'; -- as in dedup_retries
     l        constant dedup_line := p_lines[1];
+    name     constant dedup_line := p_lines[2]; -- null without an alias
     v_gate   constant smallint := dedup_caller(array[l.scope], '{both}');
     v_window integer;
     v_at     timestamptz;
@@ -54,24 +55,32 @@ begin
 
     v_from := v_at - greatest(make_interval(secs => v_window), c_kept) - interval '1 hour';
     if is_new then
-        is_new := cardinality(dedup_candidates(array[l.scope], array[l.key], array[l.h], v_from, 'infinity')) = 0;
+        is_new := cardinality(case
+            when name.key is null then dedup_candidates(array[l.scope], array[l.key], array[l.h], v_from, 'infinity')
+            else dedup_candidates(
+                array[l.scope, l.scope], array[l.key, name.key], array[l.h, name.h], v_from, 'infinity') end) = 0;
     end if;
 
     if is_new and l.kind is not null and dedup_match_neighbors(v_at, p_lines, null, '{}') is not null then
         return;
     end if;
 
+    if is_new and l.issued is not null and (dedup_find_ended(v_at, p_lines, '{}')).late is not null then
+        return;
+    end if;
+
     if is_new then
         insert into dedup_ledger (
-            h, scope, key, first_seen_at, last_seen_at, expires_at,
+            h, scope, key, alias_of, first_seen_at, last_seen_at, expires_at,
             origin_gate, origin_offset, origin_client, origin_attempt,
             payload_sha256, canonical_sha256, hash_mode, source_service, flow,
             document_kind, envelope, file_hash, source_name, sent_by, feed, document_date)
-        values (
-            l.h, l.scope, l.key, v_at, v_at, v_at + make_interval(secs => l.seconds),
+        select
+            x.h, l.scope, x.key, x.alias_of, v_at, v_at, v_at + make_interval(secs => l.seconds),
             v_gate, l."offset", l.client, l.attempt,
             l.payload, l.canonical, l.mode, l.source, split_part(l.account, ':', 2),
-            l.kind, l.envelope, decode(l.file, 'hex'), l.source_name, l.sent_by, l.feed, l.dated::date);
+            l.kind, x.envelope, decode(x.file, 'hex'), x.source_name, x.sent_by, x.feed, l.dated::date
+        from unnest(p_lines) x;
     else
         stored := dedup_store_copy(p_keep, v_at, v_from, p_lines, p_named);
         if stored is null then

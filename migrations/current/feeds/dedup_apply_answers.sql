@@ -23,10 +23,15 @@ declare
 begin
     select array_agg(x.n order by x.n), array_agg(x.again order by x.n) into v_visit, v_again
     from (select v.ordinality as n, v.fresh and v.reason = 'drift.equal_file' as asks,
-                 v.line > min(v.line) over (partition by v.head, p_lines[v.line].feed) as again
+                 v.line > min(v.line) over (partition by v.head, p_lines[v.line].key, p_lines[v.line].feed)
+                     as again
           from unnest(verdicts) with ordinality v
-          where v.row_key is null and p_lines[v.line].copy_key is not null
-            and p_lines[v.line].canonical = coalesce(p_stored[v.hit].canonical, p_lines[v.head].canonical)) x
+          where p_lines[v.line].copy_key is not null and case
+              when v.row_key is null
+              then p_lines[v.line].canonical = coalesce(p_stored[v.hit].canonical, p_lines[v.head].canonical)
+              -- An alias has led it to its row.
+              else v.reason in ('drift.equal_file', 'drift.repeated', 'feed.repeats')
+                   and dedup_only_contents(p_lines[v.line]) end) x
     where x.asks;
     if v_visit is null then
         return;
@@ -63,6 +68,10 @@ begin
             if v_answer = 'repeats' then
                 v_holds := v_again[i] or dedup_feed_had(this, p_stored[verdict.hit], p_lines[verdict.head]);
             end if;
+        end if;
+
+        if v_holds and verdict.row_key is not null then -- see dedup_equal_files
+            v_holds := dedup_nothing_stands(this.scope, verdict.row_key, verdict.row_first) is null;
         end if;
 
         if v_answer = 'counts' then

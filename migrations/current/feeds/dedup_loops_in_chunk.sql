@@ -13,7 +13,8 @@ declare
     n         integer;
 begin
     foreach v in array p_verdicts loop
-        v_uploads[v.line] := v.status = 'NEW' or v.row_key is null and dedup_is_upload(v.reason);
+        v_uploads[v.line] := v.status = 'NEW' or v.reason in ('drift.equal_file', 'feed.repeats')
+            or v.row_key is null and dedup_is_upload(v.reason);
     end loop;
 
     foreach n in array array(

@@ -14,7 +14,7 @@ begin
     perform
     from (select s.* from dedup_sighting s where s.feed = p_line.feed and s.seen_at >= v_since
           order by s.seen_at desc offset 0) s
-    where s.row_key is null and dedup_is_upload(s.reason)
+    where (s.reason in ('drift.equal_file', 'feed.repeats') or s.row_key is null and dedup_is_upload(s.reason))
       and coalesce(s.canonical_sha256 = p_line.canonical, s.key = p_line.key) -- a held copy's event has no hash
       and coalesce(s.record_time, s.seen_at) between v_from and v_to
     limit 1;

@@ -1,4 +1,4 @@
--- Says whether a file that equals the first copy of its row is known to be a resend.
+-- Says whether a file that has the contents of its row's first copy is known to be a resend.
 --
 --   A file of an unknown type (kind 'file') is a resend if an earlier upload had its transport ID.
 --   A file of the class once (kind 'file.once') is a resend if an earlier upload had its sender.
@@ -34,8 +34,8 @@ begin
         return not dedup_other_sender(
             v_flow, p_line.sent_by, p_line.envelope, v_first_flow, v_first_sender, v_first_id
         ) or exists (
-            select from dedup_row_events(p_line.scope, p_line.key, p_row.first_seen_at) e
-            where e.reason = 'drift.equal_file'
+            select from dedup_row_events(p_line.scope, p_row.key, p_row.first_seen_at) e
+            where e.reason = 'drift.equal_file' and e.key = p_line.key
               and dedup_sender_id((e.event).flow, (e.event).sent_by, (e.event).envelope)
                   = dedup_sender_id(v_flow, p_line.sent_by, p_line.envelope));
     end if;
@@ -46,7 +46,7 @@ begin
         select from dedup_transfers(
             array[p_line.envelope], p_row.first_seen_at - interval '1 hour', p_at + interval '1 hour') t
         where (t.scope, t.flow, t.key) = (p_line.scope, v_flow, p_line.key)
-          and (t.row_key, t.row_first) = (p_line.key, p_row.first_seen_at)
+          and (t.row_key, t.row_first) = (p_row.key, p_row.first_seen_at)
           -- The copy was an upload: it has a reason of dedup_is_upload, or was a changed copy (hash.…).
           and (t.reason in ('drift.equal_file', 'drift.rejected', 'correction', 'feed.repeats')
                or t.reason like 'hash.%')

@@ -32,7 +32,7 @@ begin
     select array_agg(x.line order by x.line), array_agg(x.id_head order by x.line) into v_files, v_id_heads
     from (select l.line, case when l.envelope in (select unnest(v_reused))
                               then min(l.line) over (partition by l.scope, l.account, l.envelope) end as id_head
-          from unnest(p_lines) l where dedup_is_file(l.kind) and l.head is not null) x;
+          from unnest(p_lines) l where dedup_is_file(l.kind) and l.head is not null and l.alias_of is null) x;
 
     foreach v_match in array matches loop
         v_by_line[v_match.line] := v_match;
@@ -60,10 +60,12 @@ begin
         if v_by_id[v_id].hit > 0 and exists (
             select from dedup_event_of(
                 this.scope, this.key, this.payload, this.topic, this.partition, this.epoch, this."offset") e
-            where e.row_key = v_by_id[v_id].matched)
+            where e.row_key = v_by_id[v_id].matched and e.matched is distinct from v_match.matched)
         then
             v_own := null;
         elsif v_match.hit > 0 then
+            v_own := v_match;
+        elsif v_match.matched is not null and v_by_line[v_match.head].line is null then -- an alias of a NEW line
             v_own := v_match;
         else
             if v_by_id[v_id].hit is null or this.kind = 'file.copy' then -- whose contents are not new

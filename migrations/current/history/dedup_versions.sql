@@ -72,7 +72,9 @@ begin
                s.document_kind, s.flow,
                s.origin_gate, s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset,
                s.key::text || string_to_array(s.aliases, ' '), s.record_time, s.envelope, s.source_name,
-               null, false, (s.reason in ('drift.other_document', 'drift.equal_file', 'drift.other_year')) is true
+               null, false,
+               (s.reason in ('drift.other_document', 'drift.equal_file', 'drift.other_year', 'drift.other_recipient'))
+                   is true
         from (select s.* from dedup_sighting s -- by the index dedup_sighting_version
               where coalesce(s.row_key, s.key) || ' ' || s.scope = p_key || ' ' || p_scope
                 and s.seen_at >= p_first - interval '1 hour'

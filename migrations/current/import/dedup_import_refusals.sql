@@ -19,7 +19,7 @@ declare
 begin
     for x in
         select l.line, c_ended as state from unnest(p_lines) l
-        where (l.h in (select unnest(p_found))) is true and exists (
+        where (l.h in (select unnest(p_found))) is true and l.enclosed is not true and exists (
             select from dedup_ledger d
             where d.h = l.h and d.scope = l.scope and dedup_same_document(d.key, l.key)
               and (d.closed_at is not null or d.expires_at <= p_at)

@@ -12,6 +12,7 @@ as $$
 declare
     v_oldest  constant timestamptz := p_at - interval '31 days'; -- as in dedup_live_rows
     v_until   constant timestamptz := dedup_horizon(p_at);
+    v_aliases constant text[] := case when p_own <> p_other then dedup_aliases(p_lines) end;
     v_from    timestamptz;
 
     -- The keys to look up, each with its line and scope.
@@ -24,6 +25,7 @@ declare
     v_chunk   bigint[]; -- the digests of the lines
     v_found   text[] := array_fill(null::text, array[cardinality(p_lines)]);
     v_met     text;
+    same_year boolean;
     this      dedup_line;
     n         integer;
 begin
@@ -38,7 +40,9 @@ begin
             and p_heads[(z).line] is distinct from 0
           offset 0) l,
          unnest(p_own, p_peers, p_other) o (own, peers, scope),
-         lateral (values (l.key, l.h), (l.other_year, l.other_year_h)) k (key, h)
+         -- An invoice's other name has found no row in its own scope.
+         lateral (select case when o.scope <> l.scope then dedup_invoice_name(v_aliases[l.line]) end) name (key),
+         lateral (values (l.key, l.h), (l.other_year, l.other_year_h), (name.key, null)) k (key, h)
     where o.own = l.scope and o.peers is not distinct from l.peers
       and k.key is not null and (o.scope, k.key) <> (l.scope, l.key);
     if v_lines is null then
@@ -58,13 +62,15 @@ begin
         continue when v_found[this.line] is not null;
         continue when p_heads[this.line] > 0 and v_found[p_heads[this.line]] is null; -- its own key gets a row
 
+        same_year := v_keys[n] is distinct from this.other_year;
+
         -- A row from before its date was stored counts as dated on its arrival.
         select d.key into v_met
         from dedup_ledger d
         where d.h = v_digests[n] and d.first_seen_at >= v_from and d.first_seen_at < v_until
           and d.scope = v_scopes[n] and dedup_same_document(d.key, v_keys[n]) and d.document_kind is not null
           and d.closed_at is null and d.expires_at > greatest(dedup_window_start(this.record_time, p_at), v_oldest)
-          and dedup_neighbor_of(this, v_keys[n] = this.key, d.scope, d.flow, coalesce(
+          and dedup_neighbor_of(this, same_year, d.scope, d.flow, coalesce(
                   d.document_date, (dedup_window_start(d.record_time, d.first_seen_at) at time zone 'UTC')::date))
           and not exists (select from dedup_in_gap(d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset))
           and dedup_nothing_stands(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) is null
@@ -77,7 +83,7 @@ begin
                  lateral (select (p_lines[i]).*) e
             where e.line < this.line and p_heads[e.line] is null and v_found[e.line] is null and e.held_as is null
               and e.scope = v_scopes[n] and dedup_same_document(e.key, v_keys[n]) and e.kind is not null
-              and dedup_neighbor_of(this, v_keys[n] = this.key, e.scope, split_part(e.account, ':', 2), e.dated::date)
+              and dedup_neighbor_of(this, same_year, e.scope, split_part(e.account, ':', 2), e.dated::date)
             limit 1;
         end if;
         v_found[this.line] := v_scopes[n] || ' ' || v_met;

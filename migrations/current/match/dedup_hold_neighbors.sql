@@ -1,5 +1,5 @@
--- Holds the lines that dedup_match_neighbors has led to another row, whatever their payload and on_drift. Each
--- payload opens one review item on each flow.
+-- Holds the lines that dedup_match_neighbors has led to another row, and those of dedup_mark_neighbors, whatever
+-- their payload and on_drift. Each payload opens one review item on each flow.
 create or replace function dedup_hold_neighbors(p_gate smallint, p_lines dedup_line[], p_verdicts dedup_verdict[])
 returns dedup_verdict[]
 language plpgsql volatile
@@ -22,7 +22,8 @@ begin
         v_reason := null;
         if not v.fresh then -- a redelivery keeps its verdict
             select e.reason into v_reason from dedup_event_at(l.topic, l.partition, l."offset") e
-            where e.origin_epoch = l.epoch and (dedup_neighbor_reason(e.reason) or e.reason = 'drift.repeated');
+            where e.origin_epoch = l.epoch
+              and (dedup_neighbor_reason(e.reason) or e.reason in (l.held_as, 'drift.repeated'));
         end if;
 
         -- As in dedup_review_once, an item from the API does not stand in for a Kafka record.
@@ -31,7 +32,7 @@ begin
             from dedup_equal_drifts(l.scope, dedup_row_key(l, v), v.row_first, l.payload, l.mode, l.canonical) e,
                  lateral (select s.flow from dedup_sighting s
                           where s.ctid = e.place and s.seen_at = e.seen_at offset 0) s
-            where dedup_neighbor_reason(e.reason) and e.key = l.key
+            where (dedup_neighbor_reason(e.reason) or e.reason = l.held_as) and e.key = l.key
               and s.flow = split_part(l.account, ':', 2)
               and (e.state in ('open', 'dismissed') or e.delivered_as = 'observed' and l.observed)
               and (e.gate = dedup_gate_kafka() or p_gate <> dedup_gate_kafka())))

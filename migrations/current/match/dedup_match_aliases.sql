@@ -11,6 +11,8 @@
 -- That includes what earlier lines are about to deliver, by on_drift or observe mode.
 -- If neither has it, the alias document takes precedence: the record is a version of that message.
 --
+-- A package never matches by the key of a PDF that it encloses, because many packages share the terms of sale.
+--
 -- Only keys that are stored or occur twice are visited; a record without such a key is NEW.
 create or replace function dedup_match_aliases(
     p_gate smallint, p_lines dedup_line[], p_redelivered boolean[], p_live dedup_row[], p_expired dedup_row[],
@@ -90,7 +92,7 @@ begin
         v_match := coalesce(v_earlier[v_line], row(v_line, null, 0, null)::dedup_match);
         for n in v_from .. case when v_match.hit = 0 then v_to else 0 end loop
             v_key := v_heads[n];
-            continue when v_key is null or v_hit[v_key] + v_taker[v_key] = 0;
+            continue when v_key is null or v_hit[v_key] + v_taker[v_key] = 0 or p_lines[v_keys[n]].enclosed;
             v_other := row(v_line, v_taker[v_key], v_hit[v_key], null);
 
             if v_match.head is not null then
@@ -142,7 +144,9 @@ begin
             matches := matches || v_match;
         else -- a NEW record takes its keys
             foreach v_key in array v_heads[v_from : v_to] loop
-                v_taker[v_key] := v_line;
+                if v_hit[v_key] + v_taker[v_key] = 0 then -- that of an enclosed PDF may be taken
+                    v_taker[v_key] := v_line;
+                end if;
             end loop;
         end if;
     end loop;

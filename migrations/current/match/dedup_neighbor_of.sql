@@ -1,7 +1,7 @@
 -- Says whether a delivery that has a line's number is its neighbor. 60 is ledger.ReprintDays.
 -- The planner inlines it.
 --
---   p_same_year      it has the line's own key, and not the other year's
+--   p_same_year      it has a key of the line, and not that of the other year
 --   p_scope, p_flow  where its row is, and how it came
 --   p_date           its document's date
 create or replace function dedup_neighbor_of(

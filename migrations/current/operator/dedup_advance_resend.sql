@@ -27,6 +27,8 @@ declare
     v_queued  constant timestamptz := (
         select r.queued_at from dedup_resend r where r.id = (p_doc->>'id')::uuid and (r.state = 'queued') is true);
     v_row_key text;
+    v_late    boolean;     -- the copy is a document that came after its row had ended
+    v_shared  text;        -- the alias that has led it to its neighbor
     v_own_row timestamptz; -- of a copy that is held with its neighbor: when its own key got a row
     v_held    jsonb;
     v_event   record; -- of the held copy; its fields are null if it has none
@@ -74,13 +76,15 @@ begin
         v_matched);
 
     -- A copy that is held with its neighbor is another document, so only its own key counts from here on.
-    if dedup_neighbor_reason(v_event.reason) and p_doc ? 'document' then
+    v_late := v_event.reason = 'drift.after_window' and not p_doc ? 'equalFile' and dedup_numbered(p_doc->>'key');
+    if (dedup_neighbor_reason(v_event.reason) or v_late) and p_doc ? 'document' then
+        v_shared := p_doc->>'matched';
         v_scope := p_doc#>>'{document,scope}';
         v_row_key := p_doc#>>'{document,keys,0}';
         select coalesce(min(d.alias_of), v_row_key), max(d.first_seen_at) into v_row_key, v_own_row
         from dedup_rows_since(v_scope, v_row_key, p_doc) d
         where d.closed_at is null and d.expires_at > clock_timestamp();
-        v_first := coalesce(v_own_row, v_first);
+        v_first := coalesce(v_own_row, case when v_late then v_event.seen_at else v_first end);
         p_doc := p_doc - 'matched' || jsonb_build_object('scope', v_scope, 'firstSeenAt', v_first);
         v_held := v_held || '{"neighbor": true}';
     end if;
@@ -90,8 +94,9 @@ begin
     end if;
 
     -- 3. An equal file is a message of its own, unless an import has given the file's row a number since. Then the
-    -- copy is a resend of that document.
-    if p_doc ? 'equalFile' and p_doc->>'key' like 'file:%' and dedup_numbered(v_row_key) then
+    -- copy is a resend of that document. A PDF that has matched an alias was only enclosed with one.
+    if p_doc ? 'equalFile' and p_doc->>'key' like 'file:%' and dedup_numbered(v_row_key)
+       and v_event.matched is null then
         if not p_doc ? 'again' and dedup_nothing_stands(v_scope, v_row_key, v_first) is null then
             p_doc := p_doc - 'equalFile';
         end if;
@@ -115,7 +120,10 @@ begin
     -- 4. Has an equal payload gone to clean?
     with copy_keys (scope, key) as (
         select v_scope, k from unnest(array[p_doc->>'key', v_row_key]) k
-        union select p_doc#>>'{document,scope}', jsonb_array_elements_text(p_doc#>'{document,keys}')
+        union
+        select p_doc#>>'{document,scope}', k.key
+        from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n)
+        where k.n = 1 or (k.key not like 'file:%' and k.key is distinct from v_shared) -- other messages have those
         union select o->>'scope', o->>'key' from jsonb_array_elements(p_doc#>'{document,elsewhere}') o
     ), messages as (
         -- The copy's own row,

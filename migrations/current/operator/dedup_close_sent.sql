@@ -52,7 +52,7 @@ begin
                 coalesce(sent.doc#>>'{document,mode}', v_event.mode),
                 coalesce(decode(sent.doc#>>'{document,canonical}', 'hex'), v_event.canonical)) x
             where s.ctid = x.place and s.seen_at = x.seen_at and s.state in ('open', 'dismissed')
-              and coalesce(s.reason, '') not in ('drift.equal_file', 'drift.after_window', 'drift.other_flow')
+              and not dedup_own_message(s.reason)
               -- A change back that came after the release is still to be decided.
               and (s.reason is distinct from 'drift.reverted' or s.seen_at < (sent.doc->>'sentAt')::timestamptz);
         end if;

@@ -11,6 +11,7 @@ declare
     v_keys   constant dedup_output_key[] := dedup_learn_keys(p_outputs);
     v_stored bigint[];
     v_known  integer[] := '{}';
+    v_taken  bigint[];
     turn     record;
 begin
     if cardinality(v_keys) = 0 then
@@ -34,7 +35,10 @@ begin
         order by x.nth
     loop
         if turn.contested is not null then
-            perform dedup_displace(p_now, p_outputs, turn.contested);
+            v_taken := dedup_learn_taken(p_outputs, turn.contested);
+            turn.keys := array(select k from unnest(turn.keys) k where k.h <> all(v_taken));
+            perform dedup_displace(
+                p_now, p_outputs, array(select k from unnest(turn.contested) k where k.h <> all(v_taken)));
         end if;
         perform dedup_learn_insert_rows(p_now, p_outputs, turn.keys, p_retries, p_drifts);
     end loop;

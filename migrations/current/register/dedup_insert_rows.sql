@@ -14,6 +14,7 @@ declare
     v_new   boolean[] := array_fill(true, array[cardinality(p_lines)]);
     v_retry bigint[] := array_fill(0::bigint, array[cardinality(p_lines)]);
     v_drift bigint[] := v_retry;
+    n       integer;
 begin
     foreach v in array p_verdicts loop
         v_new[v.line] := false;
@@ -22,6 +23,12 @@ begin
             v_drift[v.head] := v_drift[v.head] + (v.status = 'DRIFT')::integer;
         end if;
     end loop;
+
+    if p_lines[cardinality(p_lines)].alias_of is not null then
+        foreach n in array dedup_taken_aliases(p_lines, v_new) loop
+            p_lines[n].head := null;
+        end loop;
+    end if;
 
     insert into dedup_ledger (
         h, scope, key, alias_of,

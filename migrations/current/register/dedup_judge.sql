@@ -5,6 +5,8 @@
 --   DRIFT    any other record that has a row
 --   INVALID  it has no key, and so no head
 --
+-- A file of dedup_same_contents is drift.repeated, until dedup_equal_files has decided.
+--
 -- A Kafka tombstone gets none, so it is counted as NEW; a held one is SEEN without a row, like a held empty file.
 -- For p_firsts, see dedup_record_windows.
 create or replace function dedup_judge(
@@ -22,6 +24,7 @@ declare
     v_reason   text;
     v_fresh    boolean;
     v_adds     boolean;
+    v_aliases  text[]; -- null until it is needed
     v_verdicts dedup_verdict[] := '{}';
 begin
     foreach m in array p_matches loop
@@ -63,6 +66,13 @@ begin
         v_verdicts := v_verdicts || row(
             m.line, m.head, m.hit, v_adds, m.matched, v_fresh, v_status, v_reason,
             r.first_seen_at, nullif(r.key, l.key))::dedup_verdict;
+
+        if m.matched like 'file:%' then
+            v_aliases := coalesce(v_aliases, dedup_other_line_ends(p_lines));
+            if dedup_same_contents(l, v_verdicts[cardinality(v_verdicts)], v_aliases[m.line]) then
+                v_verdicts[cardinality(v_verdicts)].reason := 'drift.repeated';
+            end if;
+        end if;
     end loop;
 
     return v_verdicts;

@@ -59,7 +59,8 @@ declare
     v_since       timestamptz;
     v_mixed       boolean;
     v_changed     dedup_line[]; -- the lines, if a step has changed any
-    v_met_rows    dedup_row[];  -- from dedup_meet_issuers
+    v_met_rows    dedup_row[];  -- from dedup_meet_issuers and dedup_find_ended
+    v_late        integer[];      -- from dedup_find_ended
     v_aliases     boolean;        -- several keys may lead to one row
     v_files       boolean;        -- a line is a file without a number
     v_matches     dedup_match[];   -- which line is compared with which row
@@ -118,6 +119,15 @@ begin
         end if;
     end if;
 
+    if not p_plain then
+        select * into v_late, v_changed, v_met_rows from dedup_find_ended(at, p_lines, stored);
+        if v_late is not null then
+            p_lines := v_changed;
+            stored := v_met_rows;
+            v_aliases := true;
+        end if;
+    end if;
+
     if v_aliases or cardinality(v_expired) > 0 then
         select * into stored, v_matches from dedup_match_aliases(p_gate, p_lines, v_redelivered, stored, v_expired);
     else
@@ -138,6 +148,13 @@ begin
     end if;
     if v_rekeyed is null and not p_plain then
         v_rekeyed := dedup_match_neighbors(at, p_lines, v_redelivered, verdicts);
+    end if;
+
+    if v_aliases and not p_plain and cardinality(verdicts) > 0 and v_rekeyed is null then
+        v_changed := dedup_mark_neighbors(at, p_lines, stored, verdicts, v_late);
+        if v_changed is not null then
+            p_lines := v_changed;
+        end if;
     end if;
 
     -- 4. Decide what becomes of changed payloads, and of equal files.

@@ -89,7 +89,7 @@ begin
               select from dedup_rejected(dedup_delivery(l.topic, l.partition, l."offset", null), l.payload))
 
           -- An equal file, or a copy from a later window or another flow, may be a message of its own.
-          and coalesce(s.reason, '') not in ('drift.equal_file', 'drift.after_window', 'drift.other_flow')
+          and not dedup_own_message(s.reason)
 
           -- A change back always has a payload that its own row has delivered.
           and (s.reason is distinct from 'drift.reverted'

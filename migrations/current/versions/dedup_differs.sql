@@ -19,8 +19,8 @@ as $$
         -- A document under its own key.
         when p_facts.other_document and p_verdict.matched like 'body:%' then
             row('drift.same_body', false)::public.dedup_difference
-        when p_facts.other_document and p_verdict.matched like 'inv:%' and p_verdict.matched not like '%/flow:%' then
-            row(p_verdict.reason, false)::public.dedup_difference -- its Factur-X PDF has come before
+        when public.dedup_same_invoice(p_line, p_verdict) then
+            row('drift.same_invoice', false)::public.dedup_difference
         when p_facts.other_document then
             row('drift.other_document', false)::public.dedup_difference
         when p_gone.delivered then

@@ -14,6 +14,11 @@ create or replace function dedup_flow_wants(
 language sql volatile
 as $$
     select case
+        -- Two formats never have one hash, so on_drift: pass would deliver each invoice in both.
+        when p_difference.reason = 'drift.same_invoice' and p_line.on_drift = 'drop'
+             and p_gone.only_observed is not true then 'drop'
+        when p_difference.reason = 'drift.same_invoice' then 'review'
+
         -- Dropping another document would lose it, and passing it would leave it without a row.
         when p_facts.other_document then 'review'
 

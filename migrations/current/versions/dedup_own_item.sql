@@ -6,5 +6,5 @@ language sql immutable
 as $$
     select coalesce(
         p_reason in ('drift.reverted', 'drift.rejected', 'drift.equal_file', 'drift.after_window',
-                     'drift.other_flow', 'drift.other_year'), false)
+                     'drift.other_flow', 'drift.other_year', 'drift.other_recipient'), false)
 $$;

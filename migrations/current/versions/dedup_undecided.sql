@@ -2,7 +2,8 @@
 --
 -- Returns their indexes into p_verdicts. Every DRIFT is among them. A SEEN is among them if the consumer has
 -- rejected a delivery of its row, if it may be a change back to the first version, or if only channels in observe
--- mode have sent that version. The lines of dedup_hold_neighbors never are.
+-- mode have sent that version. The lines of dedup_hold_neighbors never are, nor are the files that dedup_judge has
+-- called repeats.
 create or replace function dedup_undecided(
     p_lines dedup_line[], p_stored dedup_row[], p_verdicts dedup_verdict[],
     p_rejected_rows integer[], p_reverts boolean
@@ -17,7 +18,8 @@ begin
             select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'
         )
         select v.ordinality from unnest(p_verdicts) with ordinality v
-        where v.status = 'DRIFT' and p_lines[v.line].held_as is null or v.status = 'SEEN' and case
+        where v.status = 'DRIFT' and p_lines[v.line].held_as is null and v.reason is distinct from 'drift.repeated'
+           or v.status = 'SEEN' and case
             when p_lines[v.line].held_as is not null then false
             -- The first version was only observed.
             when p_reverts and p_lines[v.line].observed_flows is not null and v.hit in (table changed_before)

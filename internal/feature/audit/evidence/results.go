@@ -80,6 +80,10 @@ func describeRepeat(x *ledger.RecordEvent, original *arrival) (result, detail st
 		detail = "It came over another flow than " + of + "."
 	case x.Reason == ledger.ReasonOtherYear:
 		detail = "It is dated in another year than " + of + "."
+	case x.Reason == ledger.ReasonSameInvoice:
+		detail = "It has another format or sender than " + of + "."
+	case x.Reason == ledger.ReasonOtherRecipient:
+		detail = "It names another recipient than " + of + "."
 	case x.Reason == ledger.ReasonEqualFile:
 		detail = "The same content as " + of + ", in another transmission."
 	case x.Reason == ledger.ReasonSameBody:

@@ -122,7 +122,7 @@ func recordedDrift(x *ledger.RecordEvent, reg *ledger.Registration, row *ledger.
 		return ""
 	case x.Reason == ledger.ReasonAfterWindow, x.Reason == ledger.ReasonRepeated, x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonOtherDocument,
 		x.Reason == ledger.ReasonOtherSyntax, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonEqualFile, x.Reason == ledger.ReasonLate,
-		ledger.IsNeighborReason(x.Reason),
+		x.Reason == ledger.ReasonSameInvoice, ledger.IsNeighborReason(x.Reason),
 		x.Reason == ledger.ReasonCorrection && (docalias.IsOriginal(reg.Document.Kind) || reg.Document.Kind == docalias.Shipment),
 		x.Reason == ledger.ReasonDropped && reg.OnDrift == ledger.DriftDrop,
 		x.Reason == ledger.ReasonCorrection && reg.OnDrift.Passes() && reason != ledger.ReasonNotComparable:

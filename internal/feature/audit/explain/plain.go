@@ -131,14 +131,16 @@ func (p *Report) Summary() string {
 	}
 	if x.Verdict == ledger.Drift {
 		difference = cmp.Or(map[string]string{
-			ledger.ReasonNotComparable: "This copy's " + contents + " differs. The rules have changed since, so its content could not be compared.",
-			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
-			ledger.ReasonLate:          "A newer version was passed on before this change.",
-			ledger.ReasonAfterWindow:   "This copy was written a whole window later, so it may be a new message.",
-			ledger.ReasonOtherFlow:     "This copy came over another flow, which may lead to another receiver.",
-			ledger.ReasonOtherYear:     "This copy is dated in another year.",
-			ledger.ReasonRepeated:      "This copy repeats an earlier one.",
-			ledger.ReasonSameBody:      "Only this copy's envelope or batch number differs.",
+			ledger.ReasonNotComparable:  "This copy's " + contents + " differs. The rules have changed since, so its content could not be compared.",
+			ledger.ReasonReverted:       "A change was passed on later, and this copy takes it back.",
+			ledger.ReasonLate:           "A newer version was passed on before this change.",
+			ledger.ReasonAfterWindow:    "This copy was written a whole window later, so it may be a new message.",
+			ledger.ReasonOtherFlow:      "This copy came over another flow, which may lead to another receiver.",
+			ledger.ReasonOtherYear:      "This copy is dated in another year.",
+			ledger.ReasonSameInvoice:    "This copy has another format or sender.",
+			ledger.ReasonOtherRecipient: "This copy names another recipient.",
+			ledger.ReasonRepeated:       "This copy repeats an earlier one.",
+			ledger.ReasonSameBody:       "Only this copy's envelope or batch number differs.",
 		}[x.Reason], "This copy's "+contents+" differs.")
 	}
 	return strings.TrimSpace("A message with the same "+identifier+" was accepted on "+plainTime(x.RowFirstSeenAt)+". "+difference+" "+Fate(x)) + heldByObserved(x)

@@ -102,6 +102,10 @@ func (d *Document) printChanges(w io.Writer) {
 		format = "  %s is %s, with the same content as %s\n"
 	case ledger.ReasonOtherYear:
 		format = "  %s is %s again, dated in another year than %s\n"
+	case ledger.ReasonSameInvoice:
+		format = "  %s is %s again, in another format or from another sender than %s\n"
+	case ledger.ReasonOtherRecipient:
+		format = "  %s is %s again, for another recipient than %s\n"
 	case ledger.ReasonReverted:
 		format = "  %s takes %s of %s back to an earlier version\n"
 	}

@@ -52,9 +52,14 @@ export function messageName({ document, sourceName = "", partner = "", scope }) 
 /** Whether a held copy shares only a control number with its original. @param {{reason?: string}} copy */
 export const isOtherDocument = ({ reason }) => reason === "drift.other_document";
 
-/** What to call a copy that may equal the delivered one, and is held for its flow or its date. @param {{reason?: string}} copy */
+/** What to call a copy that may equal the delivered one, and is held for its flow, date, parties or format. @param {{reason?: string}} copy */
 export const neighborTitle = ({ reason }) =>
-  new Map([["drift.other_flow", "The same document over another flow"], ["drift.other_year", "The same number, dated in another year"]]).get(reason ?? "");
+  new Map([
+    ["drift.other_flow", "The same document over another flow"],
+    ["drift.other_year", "The same number, dated in another year"],
+    ["drift.other_recipient", "The same invoice for another recipient"],
+    ["drift.same_invoice", "The same invoice in another format, or from another sender"],
+  ]).get(reason ?? "");
 
 /** The names that producers wrote for the tenants that are stored under a hash. hub.js fills it. @type {Map<string, string>} */
 export const writtenTenants = new Map();
