@@ -5,6 +5,7 @@ package anyfile
 import (
 	"bytes"
 	"crypto/sha256"
+	"hash"
 	"slices"
 
 	"dedupledger/internal/core/msgkey"
@@ -89,7 +90,9 @@ func OnlyUnknown(code msgkey.Code) bool {
 }
 
 // sumOfBytes leaves out what a transfer in text mode changes: the byte order mark and the kind of line end.
-func sumOfBytes(file []byte) [sha256.Size]byte {
+func sumOfBytes(file []byte) [sha256.Size]byte { return [sha256.Size]byte(hashOfBytes(file).Sum(nil)) }
+
+func hashOfBytes(file []byte) hash.Hash {
 	if isText(file) {
 		file = bytes.TrimPrefix(file, []byte("\uFEFF"))
 		if bytes.IndexByte(file, '\r') >= 0 { // ReplaceAll would copy every file
@@ -100,7 +103,24 @@ func sumOfBytes(file []byte) [sha256.Size]byte {
 	h := sha256.New()
 	_, _ = h.Write([]byte("file\x00")) // a hash returns no error
 	_, _ = h.Write(file)
-	return [sha256.Size]byte(h.Sum(nil))
+	return h
+}
+
+// LineEndSums returns the sums of a text without and with its last line end. One of them is its own, unless
+// it has a canonical form. It reports false for a binary file, and for one that has nothing else.
+func LineEndSums(file []byte) (without, with [sha256.Size]byte, ok bool) {
+	body, ended := bytes.CutSuffix(file, []byte("\n"))
+	if ended {
+		body = bytes.TrimSuffix(body, []byte("\r"))
+	}
+	if len(body) == 0 || !isText(body) {
+		return without, with, false
+	}
+
+	h := hashOfBytes(body)
+	without = [sha256.Size]byte(h.Sum(nil))
+	_, _ = h.Write([]byte("\n")) // a hash returns no error
+	return without, [sha256.Size]byte(h.Sum(nil)), true
 }
 
 func isText(file []byte) bool { return bytes.IndexByte(file, 0) < 0 }

@@ -62,6 +62,7 @@ func (k Keyer) KeyMessage(s topics.Scope, m *msgkey.Message) (keyed ledger.Keyed
 	if k.enforcing {
 		enforce(&keyed)
 	}
+	set.addFileAliases(&keyed, &read)
 	return keyed
 }
 
@@ -103,7 +104,8 @@ type reading struct {
 	number   string // the key that asEnvelope has replaced, or ""
 
 	files         [][]byte // as in container.Contents
-	hasCompanions bool     // more counts than one file
+	items         []container.Item
+	hasCompanions bool // more counts than one file
 }
 
 func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header split.Lookup) (keyed ledger.Keyed) {
@@ -141,6 +143,7 @@ func (s *Set) keyRecord(read *reading, of topics.Scope, value []byte, header spl
 
 	keyed = flow.keyContent(read, m, &found, code, &c)
 	read.noteFiles(&c)
+	read.items = c.opened.Items
 	flow.addFeed(&keyed, value, m, &c)
 	if c.opened.Several {
 		keyed = flow.keyPackage(keyed, &found, &c)

@@ -24,6 +24,8 @@ type content struct {
 	idoc    string       // the key of an IDoc
 	damage  msgkey.Code  // why no other key may stand in: it would hold back the complete document
 
+	invoiceName string // see msgkey.Chain.InvoiceName
+
 	opened     container.Contents    // from key version 6, unless one of Go's formats has read the record itself
 	place      container.Place       // of the document in that case
 	companions *container.Companions // of the enclosed document, from key version 7
@@ -60,6 +62,9 @@ func (f *Flow) identify(m *msgkey.Message, found *msgkey.Found, code msgkey.Code
 	case code == "":
 		c.decided = f.Decide(c.own.FullKey())
 		c.Identity = f.formats.WithClasses(c.decided.Classes).Identify(m, &c.own)
+		if c.Money && c.Key != "" {
+			c.invoiceName = f.formats.InvoiceName(m, &c.own)
+		}
 	}
 	return c
 }
@@ -84,7 +89,7 @@ func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found
 	d.Window, d.LedgerScope = documentWindow(c, &f.set.rules[byNumber.window].Rule, d.WindowRule), f.LedgerScopeOf(key)
 	keyed := f.keyedAs(key, &d)
 	keyed.Document = ledger.Document{Kind: c.Kind, Number: c.Number, Envelope: f.envelopeOf(m, found, c), Observed: f.observed}
-	f.addNeighbors(&keyed.Document, c)
+	f.addNeighbors(&keyed.Document, c, f.set.rules[byNumber.window].At == builtinPlace())
 	read.identity, read.money = c.Key, c.Money
 	if read.envelope = c.own.FullKey(); !read.noHash {
 		f.addDocumentHash(&keyed, m, c)
@@ -104,6 +109,7 @@ func (f *Flow) keyDocument(read *reading, m *msgkey.Message, found *msgkey.Found
 	}
 	f.addBody(&keyed, m, found, c)
 	f.addBareHash(&keyed, m, c)
+	f.addInvoiceName(&keyed, c)
 	return keyed
 }
 

@@ -12,15 +12,22 @@ import (
 )
 
 // addNeighbors says where else the ledger looks for a numbered document that has no row.
-func (f *Flow) addNeighbors(d *ledger.Document, c *content) {
+func (f *Flow) addNeighbors(d *ledger.Document, c *content, hasBuiltinWindow bool) {
 	d.Peers = f.peers
 
 	year, before, after := splitAtYear(c.Key)
 	date, isDate := parseDay(c.Date)
-	if !isDate || date.Year() != year {
+	if !isDate {
 		return
 	}
-	d.Date = date.Format(time.DateOnly)
+	day := date.Format(time.DateOnly)
+	if hasBuiltinWindow && !f.RecordClock { // whoever sets a window says that numbers are used again after it
+		d.Issued = day
+	}
+	if date.Year() != year {
+		return
+	}
+	d.Date = day
 	if f.set.version < msgkey.Version9 {
 		return
 	}

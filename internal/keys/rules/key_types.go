@@ -50,6 +50,9 @@ func (f *Flow) identifyNumbered(d *doctype.Document, class string, document *msg
 		d.DropYear()
 	}
 	c.Identity = d.Identity(class)
+	if c.Money {
+		c.invoiceName = f.formats.NameOf(d.Invoice())
+	}
 	if c.Key == "" || c.idoc == "" {
 		return
 	}
