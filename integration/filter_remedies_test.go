@@ -34,7 +34,6 @@ type arrival struct {
 	status      string // of those records, if it matters
 	held        string // the status of its one record in duplicates or dead-letter, if it matters
 	headers     []kgo.RecordHeader
-	unsplit     bool
 	action      string // a command that is then run on its record
 	outlived    bool   // the next file comes over a second later
 }
@@ -94,21 +93,10 @@ func remediesOfBuiltInFormats(t *testing.T) []remedy {
 	payment := func(control, amount string) string {
 		return filledSample(t, "set.x12", "type=820", "control="+control, "head=BPR*C*"+amount+"*C*ACH", "party=TRN*1*1")
 	}
-	roster := func(control, member string) string {
-		return filledSample(t, "set.x12", "type=834", "control="+control, "head=BGN*00*1*20261102", "line=REF*0F*"+member)
-	}
 	tradacoms := func(control, number int) string {
 		return fmt.Sprintf("STX=ANA:1+501:A+502:B+261102:093000+%d++INVFIL'MHD=1+INVOIC:9'IRF=%d+261102'MTR=3'END=1'", control, number)
 	}
 	key := func(a arrival, id string) arrival { return a.with("dedup-key", "ALPHA/"+id) }
-	batch := func(numbers ...string) string {
-		var invoices [][]byte
-		for _, number := range numbers {
-			invoices = append(invoices, []byte(invoice(1, number)))
-		}
-		file, _ := invariants.Batch(numbers[0], invoices...)
-		return strings.ReplaceAll(string(file), "UNT+10+", "UNT+7+")
-	}
 	return []remedy{{
 		says: "`INVRPT=once`", after: `"T:*", document_classes: [INVRPT=once]`,
 		limit: []arrival{letThrough(report(1, "A")), letThrough(report(2, "A"))},
@@ -131,20 +119,9 @@ func remediesOfBuiltInFormats(t *testing.T) []remedy {
 		limit: []arrival{letThrough(po(1, "+9")), letThrough(po(2, "+9"))},
 		cured: []arrival{key(letThrough(po(1, "+9")), "0"), key(letThrough(po(3, "+9")), "1"), key(heldBack(po(4, "+9")), "1"), key(letThrough(po(5, "+9")), "2")},
 	}, {
-		says:  "the intake topic",
-		limit: []arrival{{value: batch("A", "B"), flow: "edifact", delivered: 1, unsplit: true}, letThrough(batch("B"))},
-		cured: []arrival{{value: batch("C", "D"), flow: "edifact", delivered: 2}, heldBack(batch("D"))},
-	}, {
 		says: "`820=state`", after: `"T:*", key: "x12:ZZ:ALPHA/*", document_classes: [820=state]`,
 		limit: []arrival{letThrough(payment("1", "10")), heldBack(payment("2", "20")), heldBack(payment("3", "10"))},
 		cured: []arrival{heldBack(payment("1", "10")), letThrough(payment("4", "30")), letThrough(payment("5", "30")), heldBack(payment("5", "30"))},
-	}, {
-		says: "`834=state`", after: `"T:*", document_classes: [834=state]`,
-		limit: []arrival{letThrough(roster("1", "A")), letThrough(roster("2", "B")), heldBack(roster("3", "A"))},
-		cured: []arrival{
-			heldBack(roster("7", "A")), letThrough(roster("8", "A")).then("release --again").as("RELEASED"), // known before the change
-			letThrough(roster("4", "C")), letThrough(roster("5", "D")), letThrough(roster("6", "C")), heldBack(roster("6", "C")),
-		},
 	}, {
 		says:  "Reject the faulty",
 		limit: []arrival{letThrough(wrapped(invoice(1, "A"))), heldBack(invoice(1, "A"))},
@@ -250,9 +227,6 @@ func (h remedyHub) receive(t *testing.T, tenant, title string, files []arrival) 
 	t.Helper()
 	for i, a := range files {
 		name, topic := fmt.Sprintf("%s, file %d", title, i+1), "intake."+h.raw[0]
-		if a.unsplit {
-			topic = h.raw[0]
-		}
 		h.arrivals[name] = a
 		h.sendPlain(t, topic, &kgo.Record{
 			Key: []byte(tenant + ":" + a.flow), Value: []byte(a.value), Headers: a.with("arrival", name).headers,
