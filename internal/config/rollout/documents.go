@@ -97,6 +97,7 @@ const version10 = `Version 10 changes this:
   A message of pg_logical_emit_message outside a transaction is known by its LSN.
 Under preset: hub, it also changes this:
   A batch that is written to raw is the dead letter container.multiple_documents, which a redrive splits.
+  An invoice that comes again in another format or for another recipient goes to review, as does a PDF that has come in a package.
   A report with a known control number and content is a resend on every channel, and a full 834 roster is such a report.
   A mail with a known Message-ID, sender, date and content is a resend.`
 
