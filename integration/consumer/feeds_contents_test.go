@@ -164,8 +164,8 @@ func (h *feedHub) aMailShowsItsAttachments(tenant string) {
 	require.Equal(h.t, []client.FirstLines{{Format: "text", Beginning: "item;price #", Lines: []string{"item;price 2027", "A1;9⟨U+202E⟩"}}}, preview.Files)
 
 	h.answer(equal, client.AnswerCounts)
-	for range 2 { // a mail has no transport ID, so nothing marks the second as a retry
-		h.expect(counted, mailRecord(tenant, "2.fetcher", "prices-2.csv", "item;price 2027\nA1;9\u202e\n"))
+	for _, want := range []string{counted, retried} { // the same mail is fetched twice
+		h.expect(want, mailRecord(tenant, "5.fetcher", "prices-3.csv", "item;price 2027\nA1;9\u202e\n"))
 	}
 
 	h.expect(firstCopy, mailRecord(tenant, "3.fetcher", "scan-1.bin", "\x00\x01scan"))

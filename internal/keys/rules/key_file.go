@@ -141,7 +141,8 @@ func (f *Flow) preferMailID(id string, m *msgkey.Message, c *content, sum [sha25
 		return id
 	}
 
-	own, closed := feed.MailID(m.Value, slices.Concat(sum[:], c.opened.Supplements))
+	content := fmt.Appendf(nil, "%x %x %q", sum, c.opened.Supplements, feed.AttachmentNames(&c.opened))
+	own, closed := feed.MailID(m.Value, content)
 	if own == "" || isUpload && !closed {
 		return id
 	}

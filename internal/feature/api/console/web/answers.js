@@ -6,11 +6,11 @@ import { choice } from "./ui.js";
 /** Each answer's name, what it suits, and its risk. */
 const answers = {
   content: {
-    counts: ["Deliver each copy of this file", "Right for a file that says “nothing today”, or a trigger.", "If this is an order, each resend is delivered, also a mail that is fetched twice."],
+    counts: ["Deliver each copy of this file", "Right for a file that says “nothing today”, or a trigger.", "If this is an order, each resend is delivered."],
     repeats: ["Hold the copies of this file", "Right for a loop. It ends with a pause of more than six hours.", "An equal new order that comes during the loop is held."],
   },
   wide: {
-    counts: ["Each one counts", "Deliver them. Right for a list or a report.", "If the partner resends an order, it is delivered again. So is a mail that is fetched twice."],
+    counts: ["Each one counts", "Deliver them. Right for a list or a report.", "If the partner resends an order, it is delivered again."],
     repeats: ["They are repeats", "Hold them. Right for files that each carry their own number.", "A new order with the same lines is held, and so is a list that returns to an earlier state. Nobody is told."],
   },
   empty: {
