@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
+	"sync"
 )
 
 // dropUndefinedSQL drops the ledger's functions that this transaction has not written: those
@@ -45,7 +47,10 @@ func functions() []function {
 }
 
 // AppFunctions returns the names of the functions that a process must be allowed to call.
-func AppFunctions() []string {
+func AppFunctions() []string { return slices.Clone(appFunctions()) }
+
+//nolint:gochecknoglobals // a constant, for which all files must be read
+var appFunctions = sync.OnceValue(func() []string {
 	var names []string
 	for _, f := range functions() {
 		if !strings.Contains(f.source, ownerOnly) {
@@ -53,7 +58,7 @@ func AppFunctions() []string {
 		}
 	}
 	return names
-}
+})
 
 // functionStatements returns the statements that replace the ledger's functions by those of current/.
 func functionStatements() []Statement {

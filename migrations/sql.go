@@ -19,12 +19,10 @@ var files embed.FS
 var after string
 
 // Version is the newest migration: the schema this program works with.
+// Every start calls it often, so it only counts the files; sources checks their numbers.
 func Version() int64 {
-	all, err := sources()
-	if err != nil || len(all) == 0 {
-		return 0
-	}
-	return all[len(all)-1].Version
+	entries, _ := files.ReadDir("sql") // it is embedded
+	return int64(len(entries))
 }
 
 // Source is one migration as it is embedded.
