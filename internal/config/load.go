@@ -103,6 +103,10 @@ func (l *loader) fromEnvironment(environ []string) []Warning {
 	var warnings []Warning
 	for _, variable := range environ {
 		name, value, _ := strings.Cut(variable, "=")
+		if !strings.HasPrefix(name, "DEDUP_") {
+			continue
+		}
+
 		at := setting.Place{Name: name}
 		i := slices.IndexFunc(l.keys, func(k key) bool { return k.env() == name })
 		switch {
@@ -112,7 +116,7 @@ func (l *loader) fromEnvironment(environ []string) []Warning {
 			warnings = append(warnings, Warning{at, "ignored: flows can be set only in the file"})
 		case name == "DEDUP_DOCUMENT_TYPES":
 			warnings = append(warnings, Warning{at, "ignored: document_types can be set only in the file"})
-		case strings.HasPrefix(name, "DEDUP_") && !isNonSetting(name):
+		case !isNonSetting(name):
 			warnings = append(warnings, Warning{at, "ignored: no setting has this name"})
 		}
 	}
