@@ -269,15 +269,18 @@ func Sniffed() []string {
 }
 
 // sniffedExtractors returns auto's extractors in a version.
-func sniffedExtractors(v Version) (sniffed []extractor) {
-	for _, x := range extractors {
-		switch {
+func sniffedExtractors(v Version) (sniffed []*extractor) {
+	for i := range extractors {
+		switch x := &extractors[i]; {
 		case x.since > v, x.onlyNamed:
 		case x.format != Unknown:
 			sniffed = append(sniffed, x)
 		case x.name == AS4:
-			x.utf16, x.format, x.also = XMLEncoding, FormatXML, FormatMIME
-			sniffed = append(sniffed, x)
+			as4 := *x
+			as4.utf16 = XMLEncoding
+			as4.format = FormatXML
+			as4.also = FormatMIME
+			sniffed = append(sniffed, &as4)
 		}
 	}
 	return sniffed
@@ -289,8 +292,7 @@ func fromSniffed(m *Message, p payload, with *settings) (Found, Code, bool) {
 		return Found{}, code, code != KeyNotFound
 	}
 	reason := KeyNotFound
-	for i := range with.sniffed {
-		x := &with.sniffed[i]
+	for _, x := range with.sniffed {
 		if !x.reads(p.format) {
 			continue
 		}

@@ -132,7 +132,7 @@ func (e *OptionError) Error() string { return fmt.Sprintf("%s %q: %s", e.Option,
 type settings struct {
 	Options
 
-	sniffed     []extractor // what auto chooses from
+	sniffed     []*extractor // what auto chooses from
 	filePattern *regexp.Regexp
 	pointers    []pointer
 	paths       *pathQuery
