@@ -3,6 +3,7 @@ package api
 import (
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -34,13 +35,22 @@ func TestRate(t *testing.T) {
 	require.Nil(t, l.take(&auth.Client{Name: "slow", Rate: 5}, 5))
 	require.NotNil(t, l.take(&auth.Client{Name: "slow", Rate: 5}, 1))
 	require.Nil(t, l.take(&auth.Client{Name: "tiny", Rate: 0.1}, 1))
+}
 
-	b := setup(t)
-	for range 3 {
+// The clock is synctest's, so the allowance grows only while the test sleeps.
+func TestALimitedRequestIsNotRegistered(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := setup(t)
+		for range 3 {
+			require.Equal(t, http.StatusOK, b.check(t, "slow", requestBody(t)).status)
+		}
+		requireProblem(t, b.check(t, "slow", requestBody(t)), client.CodeRateLimited)
+		require.Len(t, b.ledger.chunks, 3)
+
+		time.Sleep(time.Second)
 		require.Equal(t, http.StatusOK, b.check(t, "slow", requestBody(t)).status)
-	}
-	requireProblem(t, b.check(t, "slow", requestBody(t)), client.CodeRateLimited)
-	require.Len(t, b.ledger.chunks, 3)
+	})
 }
 
 // TestLimitsOfTheConfiguration: what is configured is the limit, to the byte and item.
