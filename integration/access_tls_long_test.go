@@ -5,20 +5,23 @@ package integration
 import (
 	"os"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/keys/rules"
 )
 
-// loggedFailure matches a line of the log by its level and attributes, whatever its words.
-var loggedFailure = regexp.MustCompile(`.* level=(ERROR|WARN .* error=).*`)
+// loggedFailure matches a line of the log by its level, whatever its words.
+var loggedFailure = regexp.MustCompile(`.* level=(ERROR|WARN) .*`)
 
 // TestConnectionsAge: connections to Kafka and PostgreSQL give way to new ones
-// all the time, and nobody notices: no session is built anew, and no failure
-// is logged.
+// all the time, and nobody notices: no session is built anew, and nothing is
+// logged as a warning or an error.
 func TestConnectionsAge(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
@@ -28,7 +31,8 @@ func TestConnectionsAge(t *testing.T) {
 		log, err := os.ReadFile(f.log)
 		require.NoError(t, err)
 		require.Contains(t, string(log), " level=INFO ", "the log has another format")
-		return loggedFailure.FindAllString(string(log), -1)
+		adviceOnTheLoad := func(line string) bool { return strings.Contains(line, rules.EnvelopeAlone) }
+		return slices.DeleteFunc(loggedFailure.FindAllString(string(log), -1), adviceOnTheLoad)
 	}
 	atStart := failures()
 	l := b.startLoad(t, rng, "a", 8)
@@ -54,7 +58,7 @@ func TestConnectionsAge(t *testing.T) {
 	rebuilt, err := f.metric(t.Context(), "dedup_session_rebuilds_total")
 	require.NoError(t, err)
 	require.Zero(t, rebuilt)
-	require.Equal(t, atStart, failures())
+	require.ElementsMatch(t, atStart, failures())
 	f.term(t)
 	b.checkStopped(t)
 }

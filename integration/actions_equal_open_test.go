@@ -80,7 +80,7 @@ func TestItemsThatAnActivationLeavesOpen(t *testing.T) {
 	require.NotContains(t, o.activate(t, "--dry-run"), "open review item", "they are not read again")
 }
 
-// Only what a person has activated closes an item, and only while the process agrees.
+// Only what a person has activated closes an item.
 //
 //suite:full
 func TestAnEditByRestartClosesNoItem(t *testing.T) {
@@ -94,11 +94,25 @@ func TestAnEditByRestartClosesNoItem(t *testing.T) {
 	o.f.term(t)
 	o.activate(t)
 
-	// A filter of an older release activated its whole file, if that added a rule for a flow without keys.
-	o.edit(t, `orders", `+ignoresNothing, `orders", `+ignoresTime+"}\n"+`  - {match: "new:orders", extractors: [content]`)
-	o.command(t, []string{"DEDUP_ACTOR=dedup run"}, "config", "activate")
+	// A start activates a rule for a flow without keys.
+	const activations = `select array(select doc->>'actor' from dedup_decision where kind = 'config.activate' order by doc->>'at' desc)`
+	earlier := ask[[]string](t, o.bundle, activations)
+	o.edit(t, "flows:\n", "flows:\n"+`  - {match: "new:orders", extractors: [content]}`+"\n")
+	o.start(t, 0).term(t)
+	actors := ask[[]string](t, o.bundle, activations)
+	require.Len(t, actors, len(earlier)+1)
+
+	// It activates none if the file also has an edit.
+	o.edit(t, "flows:\n", "flows:\n"+`  - {match: "newer:orders", extractors: [content]}`+"\n")
+	o.edit(t, ignoresNothing, ignoresTime)
 	o.f = o.start(t, 0)
-	require.EqualValues(t, 1, o.sumOf(t, `select count(*) from dedup_action where actor = 'dedup run'`))
+	require.Equal(t, actors, ask[[]string](t, o.bundle, activations))
+	require.Equal(t, []string{before}, o.openItems(t))
+	o.f.term(t)
+
+	// A filter of an older release did, under the same name as today's.
+	o.command(t, []string{"DEDUP_ACTOR=" + actors[0]}, "config", "activate")
+	o.f = o.start(t, 0)
 	later := o.feed(t, stampedOrder("after", 1, 2))[0].String()
 	o.awaitSQL(t, `select count(*) = 2 and bool_and(hash_rules = 'body/1') from dedup_comparison`)
 	require.ElementsMatch(t, []string{before, later}, o.openItems(t))

@@ -115,7 +115,7 @@ func TestDoctorFindsKeysThatRecoveryFoundDelivered(t *testing.T) {
 //suite:full
 func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 3})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 4})
 	f := b.start(t, 0, withoutRedis()...)
 	backup := b.copyData(t, pg)
 	b.submit(t, distinctOrders("a", 10)...)
@@ -125,12 +125,15 @@ func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
 	b.deleteRecords(t, b.clean[0], 0, 1)
 	b.resendRaw(t, in(1, distinctOrders("a", 10)[1:]...)...)
 	b.resendRaw(t, in(2, order("beta:edifact", "a1", 5), keyed("acme:other", "a1", []byte("plain")))...)
+	b.resendRaw(t, in(3, order("acme:other", "a1", 5))...) // repeats a lost order on another flow
 
 	f = b.launch(t, 0, withoutRedis()...)
 	b.awaitSQL(t, `select w_offset = 2 from dedup_position where not intake and partition = 2`)
+	for _, waiting := range []int{1, 3} {
+		f.awaitLog(t, fmt.Sprintf(`partition=%d awaited="%s/0 (outputs_gone)"`, waiting, b.raw[0]))
+	}
 	b.awaitWaitOrClean(t, f, 9+2)
 	b.requireClean(t, 9+2)
-	f.awaitLog(t, fmt.Sprintf(`awaited="%s/0 (outputs_gone)"`, b.raw[0]))
 	b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where not intake and partition = 0`)
 	require.Contains(t, b.try(t, withoutRedis(), "doctor").stdout, "dedup repair "+b.raw[0]+"/0 --accept-gap")
 	b.act(t, 0, "recovers from the remaining outputs", withoutRedis(), "repair", b.raw[0]+"/0", "--accept-gap")
