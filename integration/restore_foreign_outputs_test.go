@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -74,21 +75,38 @@ func withoutTopicID(records []*kgo.Record) []*kgo.Record {
 func (b *bundle) awaitDrained(t *testing.T) {
 	t.Helper()
 	b.awaitParts(t)
-	until(t, "the raw topic is drained", func(ctx context.Context) (bool, error) { return b.isDrained(ctx, t) })
+	pool, err := pgxpool.New(t.Context(), b.db.AdminURL) // a connection costs more than a query
+	require.NoError(t, err)
+	defer pool.Close()
+	until(t, "the raw topic is drained", func(ctx context.Context) (drained bool, err error) {
+		topic, total, err := b.rawEnds(ctx)
+		if err != nil {
+			return false, err
+		}
+		err = pool.QueryRow(ctx, drainedSQL, topic, total).Scan(&drained)
+		return drained, err
+	})
 }
+
+const drainedSQL = `select coalesce(sum(w_offset), -1)::bigint = $2 from dedup_position where topic_id = $1`
 
 func (b *bundle) isDrained(ctx context.Context, t *testing.T) (bool, error) {
 	t.Helper()
+	topic, total, err := b.rawEnds(ctx)
+	return err == nil && ask[bool](t, b, drainedSQL, topic, total), err
+}
+
+// rawEnds returns the first raw topic's ID, and the sum of its end offsets.
+func (b *bundle) rawEnds(ctx context.Context) (topic [16]byte, total int64, err error) {
 	topics, err := b.admin.ListTopics(ctx, b.raw[0])
 	if err != nil {
-		return false, err
+		return topic, 0, err
 	}
 	ends, err := b.admin.ListEndOffsets(ctx, b.raw[0])
-	var total int64
 	for _, end := range ends[b.raw[0]] {
 		total += end.Offset
 	}
-	return total == b.sumOf(t, `select coalesce(sum(w_offset), -1)::bigint from dedup_position where topic_id = $1`, [16]byte(topics[b.raw[0]].ID)), err
+	return topics[b.raw[0]].ID, total, err
 }
 
 func (b *bundle) requireClean(t *testing.T, want int) {
