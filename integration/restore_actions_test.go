@@ -61,7 +61,7 @@ func TestActionsSurviveARestore(t *testing.T) {
 func compareAcrossARestore(t *testing.T, cases []restoreCase) {
 	t.Helper()
 	flows := readsX12 + "\n" + `- {match: "acme:sftp", lenient: false}`
-	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 1, Flows: flows, Unprepared: true})
+	b, pg := bundleOnOwnPostgres(t, setup{Hub: true, Partitions: 1, Flows: flows, NoTopics: true})
 	o := operate(t, b, true)
 	o.allow(t, devservices.UserFilter, acl.Entry{Resource: acl.Topic, Name: acl.Named("intake." + o.raw[0]), Operation: acl.Write})
 	h := &restoredHub{rejectingHub: rejectingHub{o, t}, secret: o.ledgerSecret(t)}

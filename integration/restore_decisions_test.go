@@ -120,7 +120,7 @@ func TestRestoreKeepsAnActivation(t *testing.T) {
 //suite:full
 func TestRestoreToAnEmptyLedgerKeepsAnActivation(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Flows: readsEDIFACT, Unprepared: true})
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Flows: readsEDIFACT, NoTopics: true})
 	o := operate(t, b, true)
 	backup := o.copyData(t, pg)
 	require.Zero(t, o.sumOf(t, `select count(fingerprint) from dedup_meta`))
@@ -144,7 +144,7 @@ func TestRestoreToAnEmptyLedgerKeepsTheFirstRules(t *testing.T) {
 	for name, activatesFirst := range map[string]bool{"an activation": true, "a start": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Flows: readsEDIFACT, Unprepared: true})
+			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Flows: readsEDIFACT, NoTopics: true})
 			o := operate(t, b, true)
 			backup := o.copyData(t, pg)
 

@@ -13,7 +13,15 @@ import (
 // bundleOnOwnPostgres is a bundle with a PostgreSQL server that no other test uses.
 func bundleOnOwnPostgres(t *testing.T, s setup) (*bundle, *devservices.Postgres) {
 	t.Helper()
-	pg, err := shared.services.StartPostgres(t.Context(), "shared_buffers=32MB")
+	start := shared.services.StartPostgres
+	if shared.services.Native() && !s.Unprepared {
+		server, err := shared.server()
+		require.NoError(t, err)
+		start = server.Copy
+		s.HasLedger = true
+	}
+
+	pg, err := start(t.Context(), "shared_buffers=32MB")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, pg.Close()) })
 	s.Postgres = pg

@@ -31,7 +31,9 @@ type operated struct {
 // Without ready, the operator topic and its ACLs are missing.
 func operate(t *testing.T, b *bundle, ready bool) *operated {
 	t.Helper()
-	b.migrate(t)
+	if b.unprepared {
+		b.migrate(t)
+	}
 	if !ready {
 		b.ensureTopics(t)
 	}

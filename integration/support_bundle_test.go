@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
 	"dedupledger/internal/dev/rig"
@@ -38,6 +39,7 @@ type setup struct {
 	Restricted string   // host:port where that Kafka holds the program to its rights
 	Redis      string   // host:port instead of the run's Redis
 	Postgres   *devservices.Postgres
+	HasLedger  bool // Postgres is a copy of shared.server
 	Unprepared bool // neither migrated nor topics made
 	NoTopics   bool // only migrated
 	Ungranted  bool // the filter has no rights on Kafka yet
@@ -62,6 +64,7 @@ type bundle struct {
 	config      string // path of dedup.yaml
 	dir         string
 	db          *devservices.Database
+	unprepared  bool // its database began without a ledger
 
 	client *kgo.Client // produces
 	admin  *kadm.Client
@@ -81,7 +84,7 @@ func newBundle(t *testing.T, s setup) *bundle {
 		id: string(id), group: id.Group(), redisPrefix: id.RedisPrefix(),
 		duplicates: id.Duplicates(), deadLetter: id.DeadLetter(),
 		partitions: max(s.Partitions, 0), dir: t.TempDir(), brokers: shared.services.KafkaBrokers,
-		restricted: shared.services.KafkaRestricted, hub: s.Hub,
+		restricted: shared.services.KafkaRestricted, hub: s.Hub, unprepared: s.Unprepared,
 	}
 	if b.partitions == 0 {
 		b.partitions = 4
@@ -104,7 +107,7 @@ func newBundle(t *testing.T, s setup) *bundle {
 	t.Cleanup(func() { b.deleteTopics(t) })
 	b.createDatabase(t, s)
 	b.writeConfig(t, s)
-	if !s.Unprepared && s.Postgres != nil {
+	if !s.Unprepared && s.Postgres != nil && !s.HasLedger {
 		b.migrate(t)
 	}
 	if !s.Unprepared && !s.NoTopics {
@@ -141,9 +144,14 @@ func (b *bundle) deleteTopics(t *testing.T) {
 func (b *bundle) createDatabase(t *testing.T, s setup) {
 	t.Helper()
 	create := shared.template.Copy
-	if s.Postgres != nil {
+	switch {
+	case s.HasLedger:
+		create = func(ctx context.Context, name string) (*devservices.Database, error) {
+			return ledgerdb.Claim(ctx, s.Postgres, name)
+		}
+	case s.Postgres != nil:
 		create = s.Postgres.CreateDatabase
-	} else if s.Unprepared {
+	case s.Unprepared:
 		create = shared.services.CreateDatabase
 	}
 	db, err := create(t.Context(), "dedup_"+b.id)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -24,6 +25,7 @@ var shared *suite
 type suite struct {
 	services *devservices.Services
 	template *ledgerdb.Template
+	server   func() (*ledgerdb.Server, error) // prepares it, once
 	proxied  kafkaProxy
 	binary   func() (string, error) // builds the program, once
 }
@@ -89,7 +91,8 @@ func newSuite(ctx context.Context) (*suite, error) {
 	if err != nil {
 		return nil, errors.Join(err, services.Close())
 	}
-	return &suite{services: services, template: template, binary: program.Path}, nil
+	server := sync.OnceValues(func() (*ledgerdb.Server, error) { return ledgerdb.NewServer(ctx, services, migrateWithProgram) })
+	return &suite{services: services, template: template, server: server, binary: program.Path}, nil
 }
 
 // migrateWithProgram does not call package migrations, because a mutant changes only the program's SQL.

@@ -34,15 +34,19 @@ func (t *Template) Copy(ctx context.Context, name string) (*devservices.Database
 	if err != nil {
 		return nil, err
 	}
+	return db, renewLedgerID(ctx, db)
+}
+
+func renewLedgerID(ctx context.Context, db *devservices.Database) error {
 	conn, err := pgx.Connect(ctx, db.OwnerURL)
 	if err != nil {
-		return nil, fmt.Errorf("connecting to database %s: %w", name, err)
+		return fmt.Errorf("connecting to database %s: %w", db.Name, err)
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	if _, err := conn.Exec(ctx, "update dedup_meta set ledger_id = gen_random_uuid()"); err != nil {
-		return nil, fmt.Errorf("giving database %s its ledger ID: %w", name, err)
+		return fmt.Errorf("giving database %s its ledger ID: %w", db.Name, err)
 	}
-	return db, nil
+	return nil
 }
 
 // Drop removes the template and leaves the copies.
