@@ -11,6 +11,8 @@ type ChangedAccounts struct {
 
 	Items  []ReviewItem `json:"items" nullable:"false" doc:"oldest first"`
 	Capped bool         `json:"capped" doc:"only the oldest 1000 changed copies that match were checked"`
+
+	Unchecked int `json:"unchecked,omitempty" doc:"copies that limit has left for a later request"`
 }
 
 // ChangedAccounts returns the open items whose bank account or payee has changed (GET /v1/review/accounts).

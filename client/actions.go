@@ -12,7 +12,7 @@ const (
 // StateNone is the ExpectState of a copy that has no review item.
 const StateNone = "none"
 
-// CodeActionStale means 409: the item no longer has the state in expectState. The detail says who decided what.
+// CodeActionStale means 409: the item no longer has the state in expectState, or somebody has decided since unchangedSince. The detail says who decided what.
 const CodeActionStale = "action.stale"
 
 // CodeActionUnavailable means 503: the action lacks a topic or an ACL.
@@ -35,6 +35,8 @@ type ReleaseRequest struct {
 
 	ExpectState string `json:"expectState,omitempty" nullable:"true" enum:"open,dismissed,released,redriven,none" doc:"the state in which the caller saw each item; if it has changed, the result is action.stale"`
 	AsIs        bool   `json:"asIs,omitempty" nullable:"true" doc:"the places are dead letters that the hub cannot open or split. The documents inside are neither checked nor remembered"`
+
+	UnchangedSince string `json:"unchangedSince,omitempty" nullable:"true" format:"date-time" doc:"when the caller looked, from GET /v1/review/time. If somebody else has released a copy of the message, rejected a delivery of it or reopened it since, the result is action.stale"`
 }
 
 // RedriveRequest is the body of POST /v1/redrive. It has either Places or ReasonCode.
@@ -88,6 +90,8 @@ type ReopenRequest struct {
 	Key    string `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" example:"order-1" doc:"dedup key; a non-canonical key becomes hdr:<encoded>"`
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"partner will resend" doc:"why you are doing this, for the audit log"`
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+
+	UnchangedSince string `json:"unchangedSince,omitempty" nullable:"true" format:"date-time" doc:"when the caller looked, from GET /v1/review/time. If somebody else has released a copy of the message, rejected a delivery of it or reopened it, or a new window has begun, since, the result is action.stale"`
 }
 
 // Reopening describes the window that POST /v1/reopen ended.

@@ -41,6 +41,8 @@ type FeedAnswer struct {
 	Contents      string `json:"contents,omitempty" doc:"the hash of the one content that it covers; absent for a wide answer"`
 	LastDecidedAt *Time  `json:"lastDecidedAt,omitempty" doc:"when it last delivered or held a file"`
 	Forgotten     bool   `json:"forgotten,omitempty" doc:"it no longer applies; actor, reason and at say who forgot it"`
+
+	Settled int64 `json:"settled,omitempty" doc:"files that waited for this answer, and were dismissed or released with it; decided counts only later ones"`
 }
 
 // FeedAnswerPage is a response of GET /v1/feeds.
@@ -84,6 +86,8 @@ type AnswerRequest struct {
 	ThisContent bool `json:"thisContent,omitempty" nullable:"true" doc:"cover only copies of this file. repeats then holds a copy that comes within six hours of the one before. place may also be a copy that an answer has delivered"`
 
 	ExpectAnswer string `json:"expectAnswer,omitempty" nullable:"true" enum:"counts,repeats,none" doc:"the answer that the caller saw, from before of a dry run. If the opposite of answer was given since, the result is action.stale"`
+
+	UnchangedSince string `json:"unchangedSince,omitempty" nullable:"true" format:"date-time" doc:"when the caller looked, from GET /v1/review/time. If somebody else has answered about the file, or decided an item that this answer covers, since, the result is action.stale"`
 }
 
 // ForgetRequest is the body of POST /v1/feeds/forget.
@@ -93,6 +97,8 @@ type ForgetRequest struct {
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 
 	Only string `json:"only,omitempty" pattern:"^(wide|[0-9a-f]{64})$" doc:"forget only the wide answer, or the answer with these contents; default: all of the feed"`
+
+	UnchangedSince string `json:"unchangedSince,omitempty" nullable:"true" format:"date-time" doc:"when the caller looked, from GET /v1/review/time. If somebody else has given or forgotten such an answer since, the result is action.stale"`
 }
 
 // Coverage says which files of a sender and a flow a wide answer covers.

@@ -15,6 +15,8 @@ type RejectRequest struct {
 	SHA256   string `json:"sha256,omitempty" nullable:"true" pattern:"^([0-9a-fA-F]{64})?$" doc:"in place of the headers: the hash of the delivered or imported file"`
 	FileName string `json:"fileName,omitempty" nullable:"true" maxLength:"300" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"with sha256: a dedup-id in this name decides among several deliveries"`
 	Tenant   string `json:"tenant,omitempty" nullable:"true" maxLength:"200" doc:"with sha256: look only at this tenant's deliveries"`
+
+	UnchangedSince string `json:"unchangedSince,omitempty" nullable:"true" format:"date-time" doc:"when the caller looked, from GET /v1/review/time. If somebody else has released a copy of the message, rejected a delivery of it or reopened it since, the result is action.stale"`
 }
 
 // RejectResponse describes the delivery that POST /v1/reject took back.

@@ -15,6 +15,8 @@ type ReviewItem struct {
 	Summary  string `json:"summary" doc:"why it was held, without reading the payload"`
 
 	Copies int64 `json:"copies,omitempty" doc:"in GET /v1/review/feeds: the feed's open items that match, including this one"`
+
+	Revision int64 `json:"revision,omitempty" doc:"in GET /v1/review and /v1/review/accounts: grows when another version of the message is delivered or rejected, after which GET /v1/diff may differ"`
 }
 
 // ReviewPage is a response of GET /v1/review and GET /v1/partners/messages.
@@ -176,6 +178,7 @@ func (c *Client) ArchivedMonths(ctx context.Context) (*ArchivedMonths, error) {
 type ResumeRequest struct {
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"consumer is ready" doc:"why you are doing this, for the audit log"`
 	Rate   int    `json:"rate,omitempty" nullable:"true" minimum:"0" doc:"records per second; default: as before"`
+	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"count the records without sending them"`
 }
 
 // ResumeReplay continues a cancelled, failed or interrupted replay where it stopped.

@@ -32,6 +32,7 @@ type Answer struct {
 	Forgotten    bool       // then Answer is what it was, and Actor, Reason and At say who forgot it
 	Decided      int64      // files
 	LastDecided  *time.Time // nil without any
+	Settled      int64      // files that waited for it, and were dismissed or released with it
 
 	// Replaces, if set when the answer is stored, is the one that its author has read, or NoAnswer.
 	Replaces string `db:"-"`

@@ -126,7 +126,7 @@ func heed(r *state.Resend, held *state.Held) (deliveredAt time.Time, err error) 
 	r.Neighbor = held.Neighbor
 	r.Caution = held.Caution
 	if r.ExpectState != "" && r.ExpectState != cmp.Or(held.State, client.StateNone) {
-		return held.DeliveredAt, Stale(held.State, held.By)
+		return time.Time{}, staleItem(r, held) // Again would not send it either
 	}
 	if held.How == "" {
 		return time.Time{}, nil
@@ -134,26 +134,48 @@ func heed(r *state.Resend, held *state.Held) (deliveredAt time.Time, err error) 
 	if held.How == howBehind {
 		return time.Time{}, errBehind()
 	}
-	const once, anyway = "; release --again sends it once more", "; if this copy must go to clean anyway, use release --again"
-	text := map[string]string{
-		"original":   "this payload went to clean as a NEW record at %s" + once,
-		"correction": "this payload went to clean as a correction at %s" + once,
-		"observed":   "this payload went to clean in observe mode at %s" + once,
-		"release":    "this payload went to clean by a release at %s" + once,
-		"unknown":    "this payload may have gone to clean at %s: that record was hashed under other rules and can no longer be read, so ask the receiver" + anyway,
-		"later":      "a newer version, or the delivered one again, arrived at %s, which the consumer has and this copy would replace" + anyway,
-		"document":   "another copy of this document was delivered at %s, through clean or the API, and may have the same content" + anyway,
-		"current":    "this payload went to clean at %s, and the consumer has rejected the change that followed" + once,
-		"reopened":   "the key was reopened at %s, so the partner's resend will pass too" + anyway,
-		"repeated":   "this rejected payload went to clean again at %s" + once,
-		"replaced":   "a replacement, correction or cancellation of this rejected version went to clean at %s" + anyway,
-		"followed":   "a later version went to clean at %s, which this rejected one may undo" + anyway,
-		"ended":      "the key's window ended at %s, so the partner's resend passes too, or has passed" + anyway,
+
+	fact, remedy := obstacle(held)
+	return held.DeliveredAt, &RefusedError{client.CodeActionConflict, fact + "; " + remedy}
+}
+
+// obstacle says what stands against a release, and how to send it nevertheless.
+func obstacle(held *state.Held) (fact, remedy string) {
+	const once, anyway = "release --again sends it once more", "if this copy must go to clean anyway, use release --again"
+	words := map[string]struct{ fact, remedy string }{
+		"original":   {"this payload went to clean as a NEW record at %s", once},
+		"correction": {"this payload went to clean as a correction at %s", once},
+		"observed":   {"this payload went to clean in observe mode at %s", once},
+		"release":    {"this payload went to clean by a release at %s", once},
+		"unknown":    {"this payload may have gone to clean at %s: that record was hashed under other rules and can no longer be read, so ask the receiver", anyway},
+		"later":      {"a newer version, or the delivered one again, arrived at %s, which the consumer has and this copy would replace", anyway},
+		"document":   {"another copy of this document was delivered at %s, through clean or the API, and may have the same content", anyway},
+		"current":    {"this payload went to clean at %s, and the consumer has rejected the change that followed", once},
+		"reopened":   {"the key was reopened at %s, so the partner's resend will pass too", anyway},
+		"repeated":   {"this rejected payload went to clean again at %s", once},
+		"replaced":   {"a replacement, correction or cancellation of this rejected version went to clean at %s", anyway},
+		"followed":   {"a later version went to clean at %s, which this rejected one may undo", anyway},
+		"ended":      {"the key's window ended at %s, so the partner's resend passes too, or has passed", anyway},
 	}[held.How]
+
+	fact = fmt.Sprintf(words.fact, held.DeliveredAt.UTC().Format(time.RFC3339))
 	if held.ChangeBack {
-		text = "this may be a change back, because another version has followed: " + text
+		fact = "this may be a change back, because another version has followed: " + fact
 	}
-	return held.DeliveredAt, &RefusedError{client.CodeActionConflict, fmt.Sprintf(text, held.DeliveredAt.UTC().Format(time.RFC3339))}
+	return fact, words.remedy
+}
+
+// staleItem is Stale, but also explains an item that a delivery has closed, and no person.
+func staleItem(r *state.Resend, held *state.Held) *RefusedError {
+	switch {
+	case held.By.Actor != "", held.State == ledger.ActOpen:
+	case held.How != "" && held.How != howBehind && (held.State != "" || r.Repeats != uuid.Nil):
+		fact, _ := obstacle(held)
+		return &RefusedError{client.CodeActionStale, "the item is closed: " + fact}
+	case held.State == "" && r.Repeats != uuid.Nil:
+		return &RefusedError{client.CodeActionStale, "the item is closed, because the partner's resend or a later version was delivered or waits for review"}
+	}
+	return Stale(held.State, held.By)
 }
 
 // Stale refuses an action whose author saw another state of the item than the one that by has set.

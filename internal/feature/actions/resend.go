@@ -34,10 +34,28 @@ type Request struct {
 
 	ExpectState   string // of each record's review item, if set
 	WriteToSource bool   // redrive to a topic with a fixed scope
+
+	// Veto, if set, may give an error to each item that is neither queued nor sent, before any is queued.
+	Veto func(context.Context, []*Item) error
 }
 
 func (q *Request) maySee(scope string) bool {
 	return q.Tenants.AllTenants() || scope != "" && scope != ledger.UnreadableScope && q.Tenants.MayTenant(ledger.Tenant(scope))
+}
+
+// veto includes the items that only Again would send, because somebody's decision may be the cause.
+func (q *Request) veto(ctx context.Context, items []Item) error {
+	if q.Veto == nil {
+		return nil
+	}
+
+	var due []*Item
+	for i := range items {
+		if it := &items[i]; it.State == "" && (it.Err == nil || !it.DeliveredAt.IsZero()) {
+			due = append(due, it)
+		}
+	}
+	return q.Veto(ctx, due)
 }
 
 func (q *Request) step() string {
@@ -75,6 +93,9 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 	items := s.forPage().plan(confirmed, q, erased)
 	// A record that was sent stays sent, even if it could not be sent now.
 	if err := s.refresh(confirmed, items, state.Queued, state.Sent); err != nil {
+		return nil, err
+	}
+	if err := q.veto(confirmed, items); err != nil {
 		return nil, err
 	}
 	fresh := unsent(items)

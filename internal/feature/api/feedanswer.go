@@ -37,7 +37,7 @@ func (s *server) answerRoutes() {
 	handle(s, &huma.Operation{
 		OperationID: "forgetAnswer", Method: http.MethodPost, Path: "/v1/feeds/forget", Summary: "Remove the answers for a feed, or one of them",
 		Description: "The feed's next equal or empty file gets a review item.",
-	}, auth.RoleOperate, s.forgetAnswer, bodyFailures(http.StatusNotFound, http.StatusGatewayTimeout)...)
+	}, auth.RoleOperate, s.forgetAnswer, bodyFailures(http.StatusNotFound, http.StatusConflict, http.StatusGatewayTimeout)...)
 	documentBody[client.ForgetRequest](s, "/v1/feeds/forget")
 }
 
@@ -63,7 +63,8 @@ func (o *object) feed(required bool) string {
 
 func (s *server) answerFeed(ctx context.Context, in *actionBody) (*output[client.AnswerResponse], error) {
 	o := readObject(in.RawBody, "body")
-	who := o.operator(clientOf(ctx), "place", "answer", "thisContent", "expectAnswer")
+	who := o.operator(clientOf(ctx), "place", "answer", "thisContent", "expectAnswer", "unchangedSince")
+	view := o.view(who)
 	place := o.optional("place", 300)
 	thisContent := o.boolean("thisContent")
 	answer, _ := o.text("answer")
@@ -83,9 +84,9 @@ func (s *server) answerFeed(ctx context.Context, in *actionBody) (*output[client
 	a := file.Question(thisContent)
 	a.Answer = answer
 	a.Replaces = expected
-	done, err := s.storeAnswer(context.WithoutCancel(ctx), file, item, &a, who)
+	done, err := s.storeAnswer(context.WithoutCancel(ctx), file, item, &a, who, view)
 	if errors.Is(err, review.ErrAnswered) { // the second try reads that answer, and names it
-		done, err = s.storeAnswer(context.WithoutCancel(ctx), file, item, &a, who)
+		done, err = s.storeAnswer(context.WithoutCancel(ctx), file, item, &a, who, view)
 	}
 	if problem, is := errors.AsType[*Problem](err); is {
 		return nil, problem
@@ -146,9 +147,12 @@ func subjectOf(report *explain.Report) *review.Subject {
 }
 
 // storeAnswer stores an answer unless it is in force already, and deals with the files that wait.
-func (s *server) storeAnswer(ctx context.Context, file *review.Subject, item *ledger.RecordEvent, a *review.Answer, who actions.Operator) (*client.AnswerResponse, error) {
+func (s *server) storeAnswer(ctx context.Context, file *review.Subject, item *ledger.RecordEvent, a *review.Answer, who actions.Operator, view *review.View) (*client.AnswerResponse, error) {
 	before, err := s.answerTo(ctx, a)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.refuseChangedFeed(ctx, view, file, a); err != nil {
 		return nil, err
 	}
 	if err := s.refuseSecondAnswer(ctx, file, item, a, &before); err != nil {
@@ -268,7 +272,8 @@ func (s *server) dismissAll(ctx context.Context, d *review.Dismissal, done *clie
 
 func (s *server) forgetAnswer(ctx context.Context, in *actionBody) (*output[client.AnswerResponse], error) {
 	o := readObject(in.RawBody, "body")
-	who := o.operator(clientOf(ctx), "feed", "only")
+	who := o.operator(clientOf(ctx), "feed", "only", "unchangedSince")
+	view := o.view(who)
 	feed := o.feed(true)
 	only, isOne := o.text("only")
 	if isOne && !oneAnswer.MatchString(only) && !o.hasError("only") {
@@ -278,11 +283,20 @@ func (s *server) forgetAnswer(ctx context.Context, in *actionBody) (*output[clie
 		return nil, problem
 	}
 
-	answers, err := s.answersOf(ctx, feed)
+	chosen := func(a *review.Answer) bool { return !isOne || only == cmp.Or(a.Contents, onlyWide) }
+	err := s.refuseChangedAnswers(ctx, view, feed, chosen)
+	if problem, is := errors.AsType[*Problem](err); is {
+		return nil, problem
+	}
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	answers = slices.DeleteFunc(answers, func(a review.Answer) bool { return isOne && only != cmp.Or(a.Contents, onlyWide) })
+
+	answers, err := s.answersOf(ctx, feed, false)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	answers = slices.DeleteFunc(answers, func(a review.Answer) bool { return !chosen(&a) })
 	if len(answers) == 0 {
 		return nil, newProblem(client.CodeNotFound, "No feed of your tenants has such an answer under this ID.")
 	}

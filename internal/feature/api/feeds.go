@@ -102,13 +102,13 @@ func feedAnswerOf(a *review.Answer) client.FeedAnswer {
 	return client.FeedAnswer{
 		Contents: a.Contents, Forgotten: a.Forgotten, LastDecidedAt: (*client.Time)(a.LastDecided),
 		Feed: a.Feed, Scope: a.Scope, Sender: review.SourceName(a.Sender), Name: review.SourceName(a.Name), Empty: a.Empty,
-		Answer: a.Answer, Actor: a.Actor, Reason: a.Reason, At: client.Time(a.At), Decided: a.Decided,
+		Answer: a.Answer, Actor: a.Actor, Reason: a.Reason, At: client.Time(a.At), Decided: a.Decided, Settled: a.Settled,
 	}
 }
 
-// answersOf returns the answers in force for a feed of the caller's, the wide one first.
-func (s *server) answersOf(ctx context.Context, feed string) (all []review.Answer, err error) {
-	q := &review.AnswersQuery{Tenants: clientOf(ctx), Feed: feed, Limit: ledger.MaxPage}
+// answersOf returns the answers in force for a feed of the caller's, or the forgotten ones. The wide one is first.
+func (s *server) answersOf(ctx context.Context, feed string, forgotten bool) (all []review.Answer, err error) {
+	q := &review.AnswersQuery{Tenants: clientOf(ctx), Feed: feed, Forgotten: forgotten, Limit: ledger.MaxPage}
 	for {
 		page, err := s.cfg.Console.Feeds.Answers(ctx, q)
 		if err != nil {
@@ -140,7 +140,7 @@ func (s *server) heldFiles(ctx context.Context, in *heldFilesInput) (*output[cli
 }
 
 func (s *server) feed(ctx context.Context, in *FeedInput) (*output[client.Feed], error) {
-	answers, err := s.answersOf(ctx, in.Feed)
+	answers, err := s.answersOf(ctx, in.Feed, false)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}

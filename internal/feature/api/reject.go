@@ -16,7 +16,9 @@ import (
 	"dedupledger/internal/base/wait"
 	"dedupledger/internal/config/auth"
 	"dedupledger/internal/core/msgkey"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
+	"dedupledger/internal/feature/actions"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/ledger"
 )
@@ -30,14 +32,22 @@ func (s *server) rejectRoute() {
 }
 
 func (s *server) reject(ctx context.Context, in *actionBody) (*output[client.RejectResponse], error) {
-	r, problem := s.readRejection(ctx, readObject(in.RawBody, "body"))
+	o := readObject(in.RawBody, "body")
+	who := o.operator(clientOf(ctx), "scope", "key", "id", "replayId", "place", "sha256", "fileName", "tenant", "unchangedSince")
+	view := o.view(who)
+	r, problem := s.readRejection(ctx, o, who)
 	if problem != nil {
 		return nil, problem
 	}
 	// A disconnect must not separate the rejection from its tombstone.
 	work, stop := context.WithTimeout(context.WithoutCancel(ctx), commitWait+s.cfg.CallTimeout)
 	defer stop()
-	done, err := onceCommitted(work, func(ctx context.Context) (*state.RejectionResult, error) { return s.cfg.Reject(ctx, r) })
+	done, err := onceCommitted(work, func(ctx context.Context) (*state.RejectionResult, error) {
+		if err := s.refuseChangedDelivery(ctx, view, *r); err != nil {
+			return nil, err
+		}
+		return s.cfg.Reject(ctx, r)
+	})
 	if problem = s.rejectProblem(ctx, err); !r.DryRun {
 		s.countAction(state.KindReject, problem)
 	}
@@ -57,6 +67,20 @@ func (s *server) reject(ctx context.Context, in *actionBody) (*output[client.Rej
 	return out, nil
 }
 
+// refuseChangedDelivery finds the delivery's row by a dry run, and returns a *Problem if it has changed since the view.
+func (s *server) refuseChangedDelivery(ctx context.Context, v *review.View, r state.Rejection) error {
+	if v.At.IsZero() {
+		return nil
+	}
+
+	r.DryRun = true
+	found, err := s.cfg.Reject(ctx, &r)
+	if err != nil {
+		return err
+	}
+	return s.refuseChangedMessage(ctx, v, &found.Row)
+}
+
 // onceCommitted repeats an action while the filter has yet to store that it has committed the record.
 func onceCommitted[T any](ctx context.Context, act func(context.Context) (T, error)) (T, error) {
 	return retry.DoValue(ctx, wait.AtMost(commitWait, retry.NewConstant(200*time.Millisecond)), func(ctx context.Context) (T, error) {
@@ -68,9 +92,8 @@ func onceCommitted[T any](ctx context.Context, act func(context.Context) (T, err
 	})
 }
 
-func (s *server) readRejection(ctx context.Context, o *object) (*state.Rejection, *Problem) {
+func (s *server) readRejection(ctx context.Context, o *object, who actions.Operator) (*state.Rejection, *Problem) {
 	c := clientOf(ctx)
-	who := o.operator(c, "scope", "key", "id", "replayId", "place", "sha256", "fileName", "tenant")
 	r := &state.Rejection{Actor: who.Actor, Reason: who.Reason, DryRun: who.DryRun, Key: o.optional("key", msgkey.MaxKey), ReplayID: o.optional("replayId", 200)}
 	scope, id, place := o.optional("scope", 81), o.optional("id", 36), o.optional("place", 300)
 	hash := o.optional("sha256", 64)
@@ -133,6 +156,9 @@ func (s *server) identify(ctx context.Context, place string, r *state.Rejection)
 }
 
 func (s *server) rejectProblem(ctx context.Context, err error) *Problem {
+	if problem, is := errors.AsType[*Problem](err); is {
+		return problem
+	}
 	if several, is := errors.AsType[*state.SeveralDeliveriesError](err); is {
 		return severalDeliveries(several.Addresses)
 	}

@@ -9,8 +9,10 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 func (s *server) reopenRoute() {
@@ -23,7 +25,8 @@ func (s *server) reopenRoute() {
 
 func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reopening], error) {
 	c, o := clientOf(ctx), readObject(in.RawBody, "body")
-	who := o.operator(c, "scope", "key")
+	who := o.operator(c, "scope", "key", "unchangedSince")
+	view := o.view(who)
 	scope, resolved, problem := s.resolveItem(c, item{scope: o.scope(), key: o.key()}, o)
 	if problem != nil && o.code != "" {
 		return nil, problem
@@ -35,21 +38,10 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reo
 	work, stop := context.WithTimeout(context.WithoutCancel(ctx), commitWait+s.cfg.CallTimeout)
 	defer stop()
 	done, err := onceCommitted(work, func(ctx context.Context) (*ledger.Reopened, error) {
-		done, err := s.cfg.Reopen(ctx, r)
-		for _, other := range s.documentScopes(scope, r.Key.Key) {
-			if errors.Is(err, ledger.ErrNotFound) && ledger.IsDocumentKey(r.Key.Key) { // any other key is another message there
-				r.Key.Scope = other
-				r.Reserved = false
-				done, err = s.cfg.Reopen(ctx, r)
-			}
+		if err := s.refuseChangedWindow(ctx, view, scope, *r); err != nil {
+			return nil, err
 		}
-		if row, shared := s.sharedUnnumbered(scope, r.Key.Key); shared && errors.Is(err, ledger.ErrNotFound) {
-			other := *r
-			other.Key = row
-			other.Reserved = false
-			done, err = s.cfg.Reopen(ctx, &other)
-		}
-		return done, err
+		return s.reopenIn(ctx, scope, r)
 	})
 	if p := s.acted(ctx, state.KindReopen, who, r.Key, "", s.reopenProblem(ctx, err)); p != nil {
 		return nil, p
@@ -68,7 +60,50 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*output[client.Reo
 	return out, nil
 }
 
+// reopenIn tries each ledger scope in which a flow may have the key.
+func (s *server) reopenIn(ctx context.Context, scope topics.Scope, r *ledger.Reopening) (*ledger.Reopened, error) {
+	done, err := s.cfg.Reopen(ctx, r)
+	for _, other := range s.documentScopes(scope, r.Key.Key) {
+		if errors.Is(err, ledger.ErrNotFound) && ledger.IsDocumentKey(r.Key.Key) { // any other key is another message there
+			r.Key.Scope = other
+			r.Reserved = false
+			done, err = s.cfg.Reopen(ctx, r)
+		}
+	}
+	if row, shared := s.sharedUnnumbered(scope, r.Key.Key); shared && errors.Is(err, ledger.ErrNotFound) {
+		other := *r
+		other.Key = row
+		other.Reserved = false
+		done, err = s.cfg.Reopen(ctx, &other)
+	}
+	return done, err
+}
+
+// refuseChangedWindow finds the key's row by a dry run, and returns a *Problem if it has changed since the view.
+func (s *server) refuseChangedWindow(ctx context.Context, v *review.View, scope topics.Scope, r ledger.Reopening) error {
+	if v.At.IsZero() {
+		return nil
+	}
+
+	r.DryRun = true
+	found, err := s.reopenIn(ctx, scope, &r)
+	if err != nil {
+		return err
+	}
+	row := &found.Rows[0]
+	if err := s.refuseChangedMessage(ctx, v, row); err != nil {
+		return err
+	}
+	if row.FirstSeenAt.After(v.At) {
+		return newProblem(client.CodeActionStale, "Nothing was changed: a new copy was accepted at "+client.Time(row.FirstSeenAt).String()+".")
+	}
+	return nil
+}
+
 func (s *server) reopenProblem(ctx context.Context, err error) *Problem {
+	if problem, is := errors.AsType[*Problem](err); is {
+		return problem
+	}
 	switch {
 	case err == nil:
 		return nil

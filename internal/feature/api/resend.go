@@ -81,10 +81,12 @@ func (o *object) expectState() string {
 
 func (s *server) release(ctx context.Context, in *actionBody) (*resendOutput, error) {
 	o := readObject(in.RawBody, "body")
-	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256", "again", "asIs", "expectState"), Places: o.places()}
+	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256", "again", "asIs", "expectState", "unchangedSince"), Places: o.places()}
 	q.Again, q.ExpectState = o.boolean("again"), o.expectState()
 	q.AsIs = o.boolean("asIs")
 	q.Bulk = len(q.Places) > 1
+	view := o.view(q.Operator)
+	q.Veto = func(ctx context.Context, items []*actions.Item) error { return s.refuseChangedItems(ctx, view, items) }
 	hash, given := o.text("expectSha256")
 	if p := o.problem(); p != nil {
 		return nil, p
@@ -226,13 +228,17 @@ func resendResult(it *actions.Item) client.ResendResult {
 	return r
 }
 
-// acted counts an action and audits it if it failed with p, which it returns.
+// acted counts an action and audits it if it failed with p, which it returns. A stale request was about
+// a state that no longer exists, so it is no attempt at today's.
 func (s *server) acted(ctx context.Context, kind string, o actions.Operator, key ledger.Key, place string, p *Problem) *Problem {
 	if o.DryRun {
 		return p
 	}
 	if s.countAction(kind, p); p == nil {
 		return nil
+	}
+	if p.Code == client.CodeActionStale {
+		return p
 	}
 	detail := map[string]string{"outcome": state.Failed, "code": p.Code, "error": p.Detail}
 	if _, err := s.cfg.Record.Record(ctx, key, &ledger.Action{Actor: o.Actor, Kind: kind, Target: place, Reason: o.Reason, Detail: detail}); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -23,6 +24,11 @@ type Reviews interface {
 	Substitute(context.Context, ledger.Tenants, *ledger.RecordAddress) (review.Substitute, error)
 	Partners(context.Context, *review.PartnersQuery) (*review.Partners, error)
 	Names(context.Context, ledger.Tenants) (*review.Names, error)
+
+	Now(context.Context) (time.Time, error)
+	MissedOfMessages(context.Context, *review.View, []review.Message) ([]*review.Decision, error)
+	MissedOfFeed(context.Context, *review.View, *review.Answer) (*review.Decision, error)
+	Revisions(context.Context, []ledger.RecordEvent) ([]int64, error)
 }
 
 // PartnerInput selects the messages of tenants, a flow and a partner.
@@ -66,6 +72,7 @@ func (s *server) reviewRoutes() {
 	}, auth.RoleRead, s.reviewCounts, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	s.dismissMatchingRoute()
 	s.changedAccountsRoute()
+	s.timeRoute()
 	s.feedRoutes()
 }
 
@@ -102,7 +109,30 @@ func (s *server) review(ctx context.Context, in *reviewInput) (*output[client.Re
 	if problem != nil {
 		return nil, problem
 	}
-	return s.reviewPage(ctx, &review.ItemsQuery{Filter: f, Page: in.page(), Newest: in.Order == "newest"})
+
+	page, _, err := s.openItems(ctx, &review.ItemsQuery{Filter: f, Page: in.page(), Newest: in.Order == "newest"})
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	return page, nil
+}
+
+// openItems returns a page of the queue with its revisions, and the events of its items.
+func (s *server) openItems(ctx context.Context, q *review.ItemsQuery) (*output[client.ReviewPage], *ledger.RecordEvents, error) {
+	events, err := s.cfg.Console.Reviews.Items(ctx, q)
+	if err != nil {
+		return nil, nil, err
+	}
+	revisions, err := s.cfg.Console.Reviews.Revisions(ctx, events.Items)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	page := s.itemsPage(events)
+	for i, revision := range revisions {
+		page.Body.Items[i].Revision = revision
+	}
+	return page, events, nil
 }
 
 func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*output[client.ReviewPage], error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -13,7 +14,16 @@ import (
 )
 
 // fakeReviews has no items, and keeps the last dismissal.
-type fakeReviews struct{ dismissal *review.Dismissal }
+type fakeReviews struct {
+	Reviews
+	dismissal *review.Dismissal
+}
+
+func (*fakeReviews) Now(context.Context) (time.Time, error) { return time.Time{}, nil }
+
+func (*fakeReviews) Revisions(context.Context, []ledger.RecordEvent) ([]int64, error) {
+	return nil, nil
+}
 
 func (*fakeReviews) Items(context.Context, *review.ItemsQuery) (*ledger.RecordEvents, error) {
 	return &ledger.RecordEvents{}, nil

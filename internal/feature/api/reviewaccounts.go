@@ -25,23 +25,34 @@ const (
 // several times a minute. It only orders the queue: a release checks again.
 type knownAccounts struct {
 	mu      sync.Mutex
-	changed map[ledger.Origin]bool
+	changed map[comparedCopy]bool
 }
 
-func (k *knownAccounts) get(o ledger.Origin) (changed, known bool) {
+// comparedCopy is a held copy, and the revision of what it was compared with.
+type comparedCopy struct {
+	origin   ledger.Origin
+	revision int64
+}
+
+func (k *knownAccounts) get(c comparedCopy) (changed, known bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	changed, known = k.changed[o]
+	changed, known = k.changed[c]
 	return changed, known
 }
 
-func (k *knownAccounts) put(o ledger.Origin, changed bool) {
+func (k *knownAccounts) put(c comparedCopy, changed bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.changed == nil || len(k.changed) >= maxKnownAccounts {
-		k.changed = map[ledger.Origin]bool{}
+		k.changed = map[comparedCopy]bool{}
 	}
-	k.changed[o] = changed
+	k.changed[c] = changed
+}
+
+type accountsInput struct {
+	ReviewInput
+	Limit int `query:"limit" minimum:"1" maximum:"1000" default:"1000" doc:"compare only the oldest so many copies. The result also has later ones that an earlier request has compared"`
 }
 
 func (s *server) changedAccountsRoute() {
@@ -52,54 +63,64 @@ func (s *server) changedAccountsRoute() {
 	}, auth.RoleRead, s.changedAccounts, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
-func (s *server) changedAccounts(ctx context.Context, in *ReviewInput) (*output[client.ChangedAccounts], error) {
+func (s *server) changedAccounts(ctx context.Context, in *accountsInput) (*output[client.ChangedAccounts], error) {
 	in.Section = "changes"
-	f, problem := s.reviewFilter(in, clientOf(ctx))
+	f, problem := s.reviewFilter(&in.ReviewInput, clientOf(ctx))
 	if problem != nil {
 		return nil, problem
 	}
 	reading, cancel := context.WithTimeout(records.KeepBatches(ctx), accountsTime)
 	defer cancel()
 
-	var found []ledger.RecordEvent
+	out := client.ChangedAccounts{Items: []client.ReviewItem{}}
 	q := &review.ItemsQuery{Filter: f, Limit: ledger.MaxPage}
-	for range maxAccountChecks / ledger.MaxPage {
-		page, err := s.cfg.Console.Reviews.Items(ctx, q)
+	for first := 0; first < maxAccountChecks; first += ledger.MaxPage {
+		page, events, err := s.openItems(ctx, q)
 		if err != nil {
 			return nil, s.queryProblem(ctx, err)
 		}
-		for i := range page.Items {
-			changed, err := s.hasChangedAccount(reading, &page.Items[i])
-			if err != nil {
+		for i := range events.Items {
+			item := &page.Body.Items[i]
+			changed, known, err := s.hasChangedAccount(reading, &events.Items[i], item.Revision, first+i < in.Limit)
+			switch {
+			case err != nil:
 				return nil, newProblem(client.CodeRecordsUnavailable, "Not every bank account could be checked just now.")
-			}
-			if changed {
-				found = append(found, page.Items[i])
+			case !known:
+				out.Unchecked++
+			case changed:
+				out.Items = append(out.Items, *item)
 			}
 		}
-		if q.Page.Cursor = page.Next; page.Next == "" {
+
+		q.Cursor = events.Next
+		if q.Cursor == "" {
 			break
 		}
 	}
 
-	listed := s.itemsPage(&ledger.RecordEvents{Items: found})
-	return &output[client.ChangedAccounts]{client.ChangedAccounts{Items: listed.Body.Items, Capped: q.Page.Cursor != ""}}, nil
+	out.Capped = q.Cursor != ""
+	return &output[client.ChangedAccounts]{out}, nil
 }
 
 // hasChangedAccount fails only if a retry may tell more.
-func (s *server) hasChangedAccount(ctx context.Context, item *ledger.RecordEvent) (bool, error) {
+func (s *server) hasChangedAccount(ctx context.Context, item *ledger.RecordEvent, revision int64, mayCompare bool) (changed, known bool, err error) {
 	o := item.Origin
-	if changed, known := s.accounts.get(o); known || o.Ingress != ledger.IngressKafka || s.cfg.Actions == nil {
-		return changed, nil
+	if o.Ingress != ledger.IngressKafka || s.cfg.Actions == nil {
+		return false, true, nil
 	}
+	compared := comparedCopy{o, revision}
+	if changed, known = s.accounts.get(compared); known || !mayCompare {
+		return changed, known, nil
+	}
+
 	raw := topics.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}
 	result, err := s.compareWithOriginal(ctx, raw, item)
 	if isOutage(ctx, err) {
-		return false, err
+		return false, false, err
 	}
-	changed := result.Bank == client.BankChanged
-	s.accounts.put(o, changed)
-	return changed, nil
+	changed = result.Bank == client.BankChanged
+	s.accounts.put(compared, changed)
+	return changed, true, nil
 }
 
 // isOutage reports whether a comparison has failed for a cause that will pass.

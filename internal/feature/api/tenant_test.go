@@ -46,6 +46,7 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/review/accounts":           {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/review/counts":             {"?tenant=beta", "", client.CodeScopeForbidden},
 		"POST /v1/review/dismiss":           {"", `{"tenant":"beta","until":"2026-11-29T14:02:11Z","reason":"x"}`, client.CodeScopeForbidden},
+		"GET /v1/review/time":               {"", "", "own data"},
 		"GET /v1/review/feeds":              {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/feeds":                     {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/feeds/files":               {"?feed=5d41402abc4b2a76", "", client.CodeNotFound},

@@ -40,6 +40,7 @@ func (f *actionFlags) storeAnswer(c *cobra.Command, server *apiClient, places []
 	req.Place = places[0]
 	req.Reason = f.why()
 	req.DryRun = f.dry
+	req.UnchangedSince = f.since
 	done, err := server.AnswerFeed(c.Context(), &req)
 	if err != nil {
 		return nil, err

@@ -49,6 +49,7 @@ func newDismiss(p *program) *cobra.Command {
 	c.Flags().BoolVar(&d.thisContent, "this-content", false, "with --always, hold only the copies of this file, while its loop lasts")
 	d.filter.add(c, p)
 	d.addExpect(c)
+	d.addUnchanged(c, "with --always, fail if somebody else has decided about the files")
 	d.add(c)
 	return c
 }
@@ -66,6 +67,8 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 		return usage(c, errors.New("a filter selects only open items; --expect-state needs places"))
 	case d.thisContent && !d.always:
 		return usage(c, errThisContent)
+	case d.since != "" && !d.always:
+		return usage(c, errors.New("--unchanged-since needs --always; otherwise use --expect-state"))
 	case d.reason == "" && !d.dry:
 		return usage(c, errors.New("--reason is required"))
 	}

@@ -28,8 +28,11 @@ func newFeeds(p *program) *cobra.Command {
 		head:    []string{"FEED", "SCOPE", "SENDER", "FILES", "ANSWER", "DECIDED", "BY", "AT", "REASON", "LAST DECIDED", "CONTENTS"},
 		columns: answerColumns + contentColumns,
 		row: func(a *client.FeedAnswer) []string {
-			decided := strconv.FormatInt(a.Decided, 10)
+			decided := strconv.FormatInt(a.Decided+a.Settled, 10)
 			last := "-"
+			if a.Settled > 0 {
+				last = a.At.String()
+			}
 			if a.LastDecidedAt != nil {
 				last = a.LastDecidedAt.String()
 			}
@@ -145,7 +148,7 @@ func newFeedsForget(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			done, err := server.ForgetAnswer(c.Context(), &client.ForgetRequest{Feed: args[0], Only: only, Reason: flags.why(), DryRun: flags.dry})
+			done, err := server.ForgetAnswer(c.Context(), &client.ForgetRequest{Feed: args[0], Only: only, Reason: flags.why(), DryRun: flags.dry, UnchangedSince: flags.since})
 			if err != nil {
 				return err
 			}
@@ -167,6 +170,7 @@ func newFeedsForget(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&only, "only", "", "forget only one `ANSWER`: wide, or the contents that dedup feeds -o json prints")
+	flags.addUnchanged(c, "fail if somebody else has changed such an answer")
 	flags.add(c)
 	return c
 }

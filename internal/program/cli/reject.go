@@ -35,7 +35,7 @@ func newReject(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			request := &client.RejectRequest{Tenant: tenant, Reason: f.why(), DryRun: f.dry}
+			request := &client.RejectRequest{Tenant: tenant, Reason: f.why(), DryRun: f.dry, UnchangedSince: f.since}
 			if err := nameDelivery(request, args[0]); err != nil {
 				return usage(c, err)
 			}
@@ -50,6 +50,7 @@ func newReject(p *program) *cobra.Command {
 			}, "state action id place scope key item", r)
 		},
 	}
+	f.addUnchanged(c, "fail if somebody else has decided about the message")
 	f.add(c)
 	c.Flags().StringVar(&tenant, "tenant", "", "look for FILE only among the deliveries of this `TENANT`")
 	return c

@@ -76,6 +76,7 @@ func newRelease(p *program) *cobra.Command {
 	c.Flags().StringVar(&r.others, "others", "", "with --always, `WHAT` to do with the other waiting files that it covers: send, dismiss (only copies of this file) or keep (default: ask on a terminal, or keep)")
 	r.filter.add(c, p)
 	r.addExpect(c)
+	r.addUnchanged(c, "fail if somebody else has decided about the message")
 	r.add(c)
 	return c
 }
@@ -200,7 +201,7 @@ func oldestFirst(items []client.ReviewItem) (places []string) {
 
 func (r *releaseCommand) request(places []string, dry bool) resendCall {
 	return func(ctx context.Context, server *apiClient) (*client.ResendResponse, error) {
-		answer, err := server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: r.sha256, Again: r.again, AsIs: r.asIs, ExpectState: r.expect, Reason: r.why(), DryRun: dry})
+		answer, err := server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: r.sha256, Again: r.again, AsIs: r.asIs, ExpectState: r.expect, UnchangedSince: r.since, Reason: r.why(), DryRun: dry})
 		if err == nil && len(answer.Items) != len(places) {
 			err = fmt.Errorf("the server answered for %d of %d records", len(answer.Items), len(places))
 		}

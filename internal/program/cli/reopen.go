@@ -28,7 +28,7 @@ func newReopen(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r, err := server.Reopen(c.Context(), &client.ReopenRequest{Scope: storedScope(args[0]), Key: args[1], Reason: f.why(), DryRun: f.dry})
+			r, err := server.Reopen(c.Context(), &client.ReopenRequest{Scope: storedScope(args[0]), Key: args[1], Reason: f.why(), DryRun: f.dry, UnchangedSince: f.since})
 			if err != nil {
 				return err
 			}
@@ -44,6 +44,7 @@ func newReopen(p *program) *cobra.Command {
 			}, "state action scope key firstSeenAt expiresAt", r)
 		},
 	}
+	f.addUnchanged(c, "fail if somebody else has decided about the message")
 	f.add(c)
 	return c
 }

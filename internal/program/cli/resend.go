@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/time/rate"
@@ -32,6 +33,16 @@ type actionFlags struct {
 	reason string
 	dry    bool
 	expect string
+	since  string // RFC 3339
+}
+
+// addUnchanged is for the actions that rest on more than the state of one item.
+func (f *actionFlags) addUnchanged(c *cobra.Command, usage string) {
+	c.Flags().Func("unchanged-since", usage+" since this `TIME` or age", func(text string) error {
+		at, err := parseTimeOrAge(text, time.Now())
+		f.since = at.Format(time.RFC3339Nano)
+		return err
+	})
 }
 
 // addExpect is for the actions on review items.

@@ -44,6 +44,14 @@ from dedup_sighting s
 where a.answer = 'repeats' and s.feed = a.feed and s.seen_at >= a.at and s.reason = '` + ledger.ReasonFeedRepeats + `'
 group by s.scope, s.key, s.row_first_seen_at`
 
+// The files that waited for the answer a, and that its author then closed for the same reason: their hash, and when.
+// A redriven file is decided anew, so decidedFilesSQL has it.
+const settledFilesSQL = `
+select s.canonical_sha256 as contents, x.at
+from dedup_sighting s, lateral (select x.* from dedup_action x where x.id = s.action offset 0) x
+where s.feed = a.feed and s.seen_at < a.at and s.state in ('dismissed', 'released')
+  and x.at >= a.at and (x.actor, x.reason) = (a.doc->>'actor', a.doc->>'reason')`
+
 // When the files f got an answer of their own that says the same as the wide answer a, or else infinity.
 const outrankedSQL = `
 select coalesce((
@@ -59,14 +67,17 @@ offset 0`
 const answersSQL = `
 select a.feed, a.scope, a.contents, coalesce(a.doc#>>'{feed,sender}', ''), coalesce(a.doc#>>'{feed,name}', ''),
        a.doc#>>'{feed,empty}' is not null, a.answer, a.doc->>'actor', a.doc->>'reason', a.at, a.forgotten,
-       decided.files, decided.last
+       decided.files, decided.last, settled.files
 from (select * from (` + lastAnswersSQL + `) a
       where a.answer <> '` + review.NoAnswer + `' and (a.contents = '' or not $5) and a.forgotten = $6
         and (a.scope, a.feed, a.contents) > ($7, $8, $9)
       order by a.scope, a.feed, a.contents limit $10) a,
      lateral (select count(*) as files, max(t) as last
               from (` + decidedFilesSQL + `) f, lateral (` + outrankedSQL + `) outranked, unnest(f.times) t
-              where not a.forgotten and a.contents in ('', encode(f.contents, 'hex')) and t < outranked.since) decided
+              where not a.forgotten and a.contents in ('', encode(f.contents, 'hex')) and t < outranked.since) decided,
+     lateral (select count(*) as files
+              from (` + settledFilesSQL + `) f, lateral (` + outrankedSQL + `) outranked
+              where not a.forgotten and a.contents in ('', encode(f.contents, 'hex')) and f.at < outranked.since) settled
 order by a.scope, a.feed, a.contents`
 
 // Answers lists answers by scope, feed and contents.
