@@ -5,11 +5,16 @@ package integration
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
 	"dedupledger/internal/dev/testwrap"
@@ -32,7 +37,7 @@ func (d desk) requirePaymentsStayOpen(payments, other string) {
 	require.Contains(t, d.decide(0, "release", payments, "--dry-run"), "payment file")
 }
 
-// TestWhatAClerkConfirmsHappens runs browser/confirm.test.js.
+// TestWhatAClerkConfirmsHappens runs browser/confirm.test.js and browser/changed.test.js.
 func TestWhatAClerkConfirmsHappens(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -61,4 +66,69 @@ func TestWhatAClerkConfirmsHappens(t *testing.T) {
 		totals = append(totals, order.Total)
 	}
 	require.Equal(t, []int{2, 0, 150, 120, 2}, totals)
+
+	d.requireDecisionsRestOnWhatWasShown(overVAN)
+}
+
+// requireDecisionsRestOnWhatWasShown gives each of two clerks the same cases. A place is named "CLERK CASE".
+func (d desk) requireDecisionsRestOnWhatWasShown(overVAN string) {
+	t := d.t
+	fixture := map[string]string{"server": d.f.url, "overVAN": overVAN}
+	clerks := []string{"maria", "anna"}
+	var files, names []string
+	for _, clerk := range clerks {
+		for _, feed := range []string{"released", "dismissed", "same", "loop"} {
+			for i := range 3 {
+				files = append(files, clerk+"-"+feed+"/list.csv", "item;note\nA-100;"+clerk+" "+feed+"\n")
+				names = append(names, fmt.Sprintf("%s %s %d", clerk, feed, i))
+			}
+		}
+	}
+	for i, sent := range d.upload(files...) {
+		fixture[names[i]] = sent.Place
+	}
+
+	longID := "order-" + strings.Repeat("x", 150)
+	for _, clerk := range clerks {
+		scope := "acme:" + clerk
+		refund := func(account string) message { return keyed(scope, "refund", fmt.Appendf(nil, `{"iban":%q}`, account)) }
+		at := d.feed(t, orderWithTotal(scope, longID, 100), orderWithTotal(scope, longID, 120), orderWithTotal(scope, longID, 150),
+			orderWithTotal(scope, "parcel", 1), orderWithTotal(scope, "resent", 1), refund(usualAccount), refund(otherAccount))
+		for i, name := range []string{"100", "120", "150", "parcel", "resent", "refund", "account"} {
+			fixture[clerk+" "+name] = at[i].String()
+		}
+	}
+
+	partner := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		m := orderWithTotal("acme:"+strings.TrimPrefix(r.URL.Path, "/"), "resent", 1)
+		resend := &kgo.Record{Topic: d.raw[0], Key: []byte(m.Key), Value: m.Value, Headers: m.Headers}
+		assert.NoError(t, d.client.ProduceSync(r.Context(), resend).FirstErr())
+	}))
+	defer partner.Close()
+	fixture["partner"] = partner.URL
+
+	d.requireOnlyThePageIsChecked()
+	start, before := "--unchanged-since="+time.Now().Format(time.RFC3339Nano), len(d.received())
+	browse(t, "changed.test.js", fixture)
+
+	const byEachColleague = 7 // three files, 150 twice, the parcel again, and the partner's resend
+	require.Len(t, d.received(), before+len(clerks)*byEachColleague)
+	for _, command := range [][]string{
+		{"release", fixture["maria 120"], "--again"},
+		{"release", fixture["maria dismissed 1"], "--always"},
+		{"dismiss", fixture["maria released 1"], "--always"},
+		{"reject", fixture["maria parcel"]},
+		{"reopen", "acme:maria", "parcel"},
+	} {
+		require.Contains(t, d.decide(1, append(command, start)...), "anna has ")
+	}
+}
+
+// requireOnlyThePageIsChecked needs a changed account that nobody has asked about, in the third row.
+func (d desk) requireOnlyThePageIsChecked() {
+	server := &hub{api: d.f}
+	const onePage = "GET /v1/review/accounts?flow=maria&limit=2"
+	require.Regexp(d.t, `^200 .*"items":\[\].*"unchecked":1`, server.request(d.t, "anna", onePage))
+	require.Contains(d.t, server.request(d.t, "anna", "GET /v1/review/accounts?flow=maria"), "hdr:refund")
+	require.Contains(d.t, server.request(d.t, "anna", onePage), "hdr:refund")
 }

@@ -26,7 +26,8 @@ func newDesk(t *testing.T) desk {
 	o := operate(t, newBundle(t, setup{Hub: true, Partitions: 1, NoTopics: true, Flows: `- {match: "acme:sftp", lenient: false}`}), true)
 	o.allow(t, devservices.UserFilter, acl.Entry{Resource: acl.Topic, Name: acl.Named("intake." + o.raw[0]), Operation: acl.Write})
 	d := desk{rejectingHub: rejectingHub{o, t}}
-	d.tokens = writeTokens(t, "", tokenEntry("maria", "maria", `["*"]`, allRoles), tokenEntry("beta", "beta", "[beta]", allRoles))
+	d.tokens = writeTokens(t, "", tokenEntry("maria", "maria", `["*"]`, allRoles), tokenEntry("beta", "beta", "[beta]", allRoles),
+		tokenEntry("anna", "anna", "[acme]", allRoles))
 	d.run()
 	return d
 }

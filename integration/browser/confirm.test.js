@@ -11,14 +11,15 @@ after(() => browser.close());
 const errors = [];
 afterEach(() => assert.deepEqual(errors.splice(0), []));
 
-async function clerk() {
-  const page = await browser.newPage({ baseURL: fixture.server, extraHTTPHeaders: { Authorization: "Bearer maria" } });
+/** @param {string} token */
+async function clerk(token) {
+  const page = await browser.newPage({ baseURL: fixture.server, extraHTTPHeaders: { Authorization: `Bearer ${token}` } });
   page.setDefaultTimeout(HUNG_MS);
   page.on("pageerror", (error) => errors.push(error.message));
   return page;
 }
 
-const page = await clerk();
+const page = await clerk("maria");
 const dialog = page.locator("dialog");
 
 /** Opens an item's page, and its dialog for a release. @param {string} place */
@@ -42,7 +43,8 @@ test("a document from another flow is not called changed, and is released only a
   for (const place of [fixture.overVAN, fixture.payments]) await page.getByLabel(`Select ${place}`, { exact: true }).check();
   await page.getByRole("button", { name: /^Release/ }).click();
   await dialog.getByText(/INV-7.*another flow/).waitFor();
-  assert.match(await confirm(), /Left open.*2 items.*Done: 0 items/s);
+  await dialog.getByText("No item of this selection is left").waitFor();
+  assert.equal(await dialog.locator(".primary").isVisible(), false);
 
   await release(fixture.overVAN);
   await dialog.getByText("may get it twice").waitFor();
@@ -78,7 +80,7 @@ test("an older copy is compared with the delivered one, and sent only after a co
   await page.getByRole("link", { name: "Decide" }).click();
   assert.match(await page.locator(".changes").innerText(), /150.*120/s);
   await page.getByRole("button", { name: "Release" }).click();
-  assert.match(await confirm(), /newer version/);
+  await dialog.getByText(/newer version.*would replace/).waitFor();
   await dialog.getByLabel("replaces a newer version").check();
   assert.match(await confirm(), /Done: 1 item/);
 });
@@ -108,7 +110,7 @@ test("a copy that was dismissed by mistake can be released", async () => {
 });
 
 test("the second of two opposite answers is refused, and names the first", async () => {
-  const other = await clerk();
+  const other = await clerk("anna");
   for (const at of [page, other]) {
     await at.goto("/review");
     await at.getByRole("button", { name: "Answer once…" }).click();

@@ -4,23 +4,19 @@ import { counted, isOtherDocument, number } from "./format.js";
 import { table } from "./table.js";
 import { notice } from "./ui.js";
 
-const [IN_A_ROW, MAX_NAMED] = [3, 5];
+const IN_A_ROW = 3;
 
 /** In characters: what a row has room for of two values together, and what it shows of each otherwise. */
 const [ROOM, EXCERPT, BEFORE_DIFFERENCE] = [80, 28, 10];
 
-/** What changed, by record and hash. Each read is audited, so the queue repeats none. @type {Map<string, Api["Diff"]>} */
+/** What changed, by record, hash and what it was compared with. Each read is audited, so the queue repeats none. @type {Map<string, Api["Diff"]>} */
 const known = new Map();
 
-/** @param {{place?: string, payloadSha256?: string}} item */
-const idOf = ({ place, payloadSha256 }) => `${place} ${payloadSha256}`;
+/** @param {Api["ReviewItem"]} item */
+const idOf = ({ place, payloadSha256, revision = 0 }) => `${place} ${payloadSha256} ${revision}`;
 
 /** @param {string} place @param {boolean} compare with its original */
-export async function readDiff(place, compare) {
-  const d = await get("/v1/diff", { place, original: compare && "auto" });
-  if (compare) known.set(idOf({ place, payloadSha256: d.copy.sha256 }), { ...d, rows: [] });
-  return d;
-}
+export const readDiff = (place, compare) => get("/v1/diff", { place, original: compare && "auto" });
 
 /** @type {WeakMap<Element, () => Promise<void>>} */
 const loaders = new WeakMap();
@@ -52,16 +48,15 @@ const nameOf = (c) => [c.bankAccount && [h("span", "badge FAIL", "Bank account")
 
 /**
  * Warns of bank accounts that have changed, or could not be checked.
- * @param {{bankAccount?: string, name?: string}[]} checks one for each item
+ * @param {{bankAccount?: string, name?: string}[]} checks one for each item, named if there are several
  */
 export function bankWarning(checks) {
   /** @param {string} result @param {string} level @param {string} fact @param {string} advice */
   function warn(result, level, fact, advice) {
     const found = checks.filter((c) => c.bankAccount === result);
-    const names = found.slice(0, MAX_NAMED).map((c) => h("li", {}, h("bdi", {}, c.name)));
-    const several = checks.length > 1;
-    const text = [h("strong", {}, fact, several ? ` in ${counted(found.length, "item")}. ` : ". "), advice];
-    return found.length > 0 && h("div", `notice ${level}`, h("div", {}, text, several && h("ul", {}, names, found.length > MAX_NAMED && h("li", {}, "and more"))));
+    const names = found.filter((c) => c.name).map((c) => h("li", {}, h("bdi", {}, c.name)));
+    const text = [h("strong", {}, fact, names.length > 0 ? ` in ${counted(found.length, "item")}. ` : ". "), advice];
+    return found.length > 0 && h("div", `notice ${level}`, h("div", {}, text, names.length > 0 && h("ul", { className: "tally", tabIndex: 0 }, names)));
   }
   return [
     warn("changed", "FAIL", "The bank account or payee has changed", "This may be invoice fraud. Before you release it, confirm the account with the partner at a phone number that you already have."),
@@ -121,7 +116,7 @@ export function changeOf(me, item) {
   loaders.set(cell, async () => {
     try {
       const r = maySettle ? (await get("/v1/explain", { place: item.place })).place : undefined;
-      if (!r?.settled && needsDiff()) await readDiff(item.place, true);
+      if (!r?.settled && needsDiff()) known.set(idOf(item), { ...(await readDiff(item.place, true)), rows: [] });
       if (r?.settled) fill(cell, h("span", "badge ok", "Can be dismissed"), " ", r.settled);
       else show();
       loaders.delete(cell);

@@ -1,3 +1,4 @@
+import { ApiError } from "./api.js";
 import { fill, formValues, h } from "./dom.js";
 import { shell } from "./format.js";
 import { forgetKeys } from "./keys.js";
@@ -23,6 +24,12 @@ import { button, failure, field, form, loading } from "./ui.js";
  * @property {(attempt: Attempt) => Promise<Child>} send
  * @property {() => unknown} [then] runs after a success, instead of showing the result
  */
+
+/** A check throws it if the action cannot succeed, whatever the clerk enters. */
+export class Refusal extends Error {}
+
+/** Whether the server will say the same to another try. @param {unknown} error */
+const isFinal = (error) => error instanceof Refusal || (error instanceof ApiError && [404, 409, 410].includes(error.status));
 
 /** Asks before the page is left. @param {Event} event */
 const stay = (event) => event.preventDefault();
@@ -53,10 +60,19 @@ export function confirm(action) {
       return report(null) && !warned;
     } catch (error) {
       report(failure(error));
+      if (isFinal(error)) refuse();
       return false;
     } finally {
       checking = undefined;
     }
+  }
+
+  /** Leaves only Close, after which the page shows what is true now. */
+  function refuse() {
+    attempted = true;
+    inputs.hidden = buttons.hidden = true;
+    close.focus();
+    forgetKeys();
   }
 
   /** @param {Child} progress */

@@ -3,9 +3,10 @@ import { get, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { fill, h } from "./dom.js";
 import { coverage, firstLines, readPreview, recentFiles } from "./feedfiles.js";
-import { counted, messageName, number } from "./format.js";
+import { counted, number, scopeName } from "./format.js";
 import { url } from "./navigation.js";
-import { sendAll, summary } from "./requests.js";
+import { itemName, sendAll, summary } from "./requests.js";
+import { ledgerTime, shownAt } from "./shown.js";
 import { choice, field, notice } from "./ui.js";
 
 /** @typedef {import("./operations.js").Item} Item */
@@ -20,27 +21,29 @@ export const isFeedItem = ({ feed, reason = "" }) => Boolean(feed) && ["drift.eq
 /** The queue with each waiting file of an item's feed. @param {Item} item */
 export const feedUrl = ({ feed, status }) => url("/review", { queue: status === "INVALID" && "invalid", feed });
 
-/** A dry run also says why a file can have no answer. @param {Item} item @param {boolean} thisContent */
-const tryAnswer = ({ place }, thisContent) => post("/v1/feeds/answer", { place, answer: "counts", thisContent, reason: "dry run", dryRun: true });
+/** A dry run also says why a file can have no answer. @param {{place?: string}} file @param {boolean} thisContent @param {string} [unchangedSince] */
+const tryAnswer = ({ place }, thisContent, unchangedSince) => post("/v1/feeds/answer", { place, answer: "counts", thisContent, unchangedSince, reason: "dry run", dryRun: true });
 
 /** Asks what becomes of a file's later copies. @param {Item} item a waiting file of a feed */
 export function askAboutFeed(item) {
   const empty = item.status === "INVALID";
   const [seen, questions] = [h("div", "seen"), h("div", "questions")];
-  let until = "";
-  let answersSeen = { wide: "none", content: "none" };
+  const sincePage = shownAt();
+  let since = "";
+  /** The feed's open items, as the dialog has counted them. @type {Api["ReviewItem"][]} */
+  let waitingSeen = [];
 
   async function check() {
-    const [feed, counts, outdated, wide, own] = await Promise.all([
+    since = await ledgerTime(); // the dialog shows the feed anew, and takes only this file from the page
+    const own = await tryAnswer(item, true, await sincePage());
+    const [feed, files, outdated, wide] = await Promise.all([
       get("/v1/feeds/files", { feed: item.feed }),
-      get("/v1/review/counts", { feed: item.feed }),
+      waitingFiles(item.feed),
       !empty && isOutdated(item.place),
       tryAnswer(item, false),
-      tryAnswer(item, true),
     ]);
     const preview = empty ? "The file is empty." : await readPreview(item.place);
-    until = counts.until;
-    answersSeen = { wide: wide.before || "none", content: own.before || "none" };
+    waitingSeen = files;
 
     const sending = h("fieldset", "choices sending");
     const waiting = { all: wide.waiting, copies: empty ? wide.waiting : (own.waitingCopies ?? 0) };
@@ -58,7 +61,7 @@ export function askAboutFeed(item) {
   }
 
   confirm({
-    title: messageName(item),
+    title: itemName(item),
     effect: `What should happen whenever this file comes ${empty ? "empty" : "with the same content as before"}? ${TAKE_BACK}`,
     verb: "Save answer",
     irreversible: true,
@@ -67,14 +70,15 @@ export function askAboutFeed(item) {
     fields: questions,
     check,
     async send(attempt) {
-      const done = await saveAnswer(item.place, attempt, answerOf(attempt.values.answer).thisContent ? answersSeen.content : answersSeen.wide);
-      return [saved(done), done.answer === "counts" ? await sendWaiting(item, done, until, attempt) : dismissed(done)];
+      const done = await saveAnswer(item.place, attempt, since);
+      return [saved(done), done.answer === "counts" ? await sendWaiting(item, done, waitingSeen, attempt) : dismissed(done)];
     },
   });
 }
 
 /** Asks about a file that a wide answer delivers again and again. @param {Api["FeedFile"]} file its newest copy @param {number} deliveries */
 export function askAboutLoop(file, deliveries) {
+  const since = shownAt();
   const seen = h("div", "seen");
   confirm({
     title: file.name || "An unnamed file",
@@ -85,10 +89,11 @@ export function askAboutLoop(file, deliveries) {
     subject: seen,
     fields: h("div", "questions", answerChoices("content", "Only this content")),
     async check() {
-      fill(seen, h("strong", {}, "This file"), firstLines(await readPreview(file.place)));
+      const { scope, sender } = await tryAnswer(file, true, await since());
+      fill(seen, h("strong", {}, "This file", sender && ` from ${sender}`, ` (${scopeName(scope)})`), firstLines(await readPreview(file.place)));
       return true;
     },
-    send: async (attempt) => saved(await saveAnswer(file.place, attempt)),
+    send: async (attempt) => saved(await saveAnswer(file.place, attempt, await since())),
   });
 }
 
@@ -117,8 +122,8 @@ function sendingFields(covered, copies, outdated) {
   ];
 }
 
-/** @param {string | undefined} place @param {Attempt} attempt @param {string} [expectAnswer] */
-const saveAnswer = (place, { values, common }, expectAnswer) => post("/v1/feeds/answer", { place, expectAnswer, ...answerOf(values.answer), ...common });
+/** @param {string | undefined} place @param {Attempt} attempt @param {string} unchangedSince */
+const saveAnswer = (place, { values, common }, unchangedSince) => post("/v1/feeds/answer", { place, unchangedSince, ...answerOf(values.answer), ...common });
 
 /** @param {Api["AnswerResponse"]} done */
 const saved = (done) => [notice("ok", `Saved: ${answerName(done)}.`), done.warning && notice("warn", done.warning)];
@@ -128,7 +133,7 @@ function dismissed({ contents, dismissed: count, waiting, waitingCopies = 0 }) {
   const advice = "Release each, unless the partner confirms that it is the old one.";
   const afterPause = waitingCopies > 0 && notice("warn", `Left open, because they came after a pause and may be new orders: ${counted(waitingCopies, "file")}. ${advice}`);
   const why = contents ? "they have other contents" : "they equal another feed's file or are being sent";
-  return [notice("ok", `Dismissed: ${counted(count, "file")}.`), afterPause, leftOpen(why, waiting - waitingCopies)];
+  return [notice(count > 0 ? "ok" : "info", `Dismissed: ${counted(count, "file")}.`), afterPause, leftOpen(why, waiting - waitingCopies)];
 }
 
 /** @param {string} why @param {number} files */
@@ -142,13 +147,13 @@ async function isOutdated(place) {
   return cautionCode === "followed";
 }
 
-/** Oldest first. @param {string | undefined} feed @param {string} until leaves out what came after the dialog had opened */
-async function waitingFiles(feed, until) {
+/** Oldest first. @param {string | undefined} feed */
+async function waitingFiles(feed) {
   /** @type {Api["ReviewItem"][]} */
   const files = [];
   let cursor = "";
   do {
-    const page = await get("/v1/review", { feed, until, cursor, limit: 500 });
+    const page = await get("/v1/review", { feed, cursor, limit: 500 });
     files.push(...page.items);
     cursor = page.next ?? "";
   } while (cursor);
@@ -158,11 +163,10 @@ async function waitingFiles(feed, until) {
 /**
  * Deals with the files that waited for an answer that delivers them. It dismisses only copies of the file that it
  * sends, because another content may be another site's list.
- * @param {Item} item @param {Api["AnswerResponse"]} answer @param {string} until @param {Attempt} attempt
+ * @param {Item} item @param {Api["AnswerResponse"]} answer @param {Api["ReviewItem"][]} waiting @param {Attempt} attempt
  */
-async function sendWaiting(item, answer, until, attempt) {
+async function sendWaiting(item, answer, waiting, attempt) {
   const { others, anyway } = attempt.values;
-  const waiting = await waitingFiles(item.feed, until);
   const copies = waiting.filter((file) => file.key === item.key);
   const covered = answer.contents ? copies : waiting;
   const places = others === "send" ? covered.map((file) => file.place) : [item.place ?? ""];
@@ -172,7 +176,7 @@ async function sendWaiting(item, answer, until, attempt) {
   const sent = await sendAll(action, withheld ? [] : places, attempt, { expectState: "open" });
   const results = [withheld ? notice("warn", "Not sent, because a later file has been delivered. Dismiss it if the receiver does not need it.") : outcomeOf("Sent", sent, attempt)];
   const rest = copies.filter((file) => file.place !== item.place).map((file) => file.place);
-  if (others === "dismiss" && rest.length > 0 && !sent.some((one) => one.problem)) results.push(outcomeOf("Dismissed", await sendAll("dismiss", rest, attempt), attempt));
+  if (others === "dismiss" && rest.length > 0 && !sent.some((one) => one.problem)) results.push(outcomeOf("Dismissed", await sendAll("dismiss", rest, attempt, { expectState: "open" }), attempt));
   if (answer.contents || others !== "send") results.push(leftOpen("they have other contents", waiting.length - copies.length));
   return results;
 }
@@ -180,5 +184,5 @@ async function sendWaiting(item, answer, until, attempt) {
 /** @param {string} verb @param {import("./requests.js").Outcome[]} all @param {Attempt} attempt @returns {Child} */
 function outcomeOf(verb, all, attempt) {
   const failed = all.some((one) => one.problem || one.verdict === "INVALID");
-  return failed ? summary(all, attempt) : notice("ok", `${verb}: ${counted(all.length, "file")}.`);
+  return failed || all.length === 0 ? summary(all, attempt) : notice("ok", `${verb}: ${counted(all.length, "file")}.`);
 }

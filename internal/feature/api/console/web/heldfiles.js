@@ -1,11 +1,12 @@
 import { get } from "./api.js";
-import { confirm } from "./dialog.js";
+import { confirm, Refusal } from "./dialog.js";
 import { fill, h } from "./dom.js";
 import { shortHash } from "./feedfiles.js";
-import { counted, decoded, messageName } from "./format.js";
+import { counted, decoded } from "./format.js";
 import { url } from "./navigation.js";
-import { sendAll, summary } from "./requests.js";
+import { itemName, problemText, sendAll, summary, tryAll } from "./requests.js";
 import { tally } from "./safeguards.js";
+import { shownAt } from "./shown.js";
 import { listing } from "./table.js";
 import { button, card, copyLink, empty, field, notice, outcome, timeColumns } from "./ui.js";
 
@@ -57,21 +58,29 @@ export async function heldFiles(me, feed) {
 /** Unlike the queue's release of many, it sends equal files too, because each may be an order. @param {Api["ReviewItem"][]} files oldest first */
 function release(files) {
   const places = files.map((file) => file.place);
+  const since = shownAt();
+  const expected = async () => ({ unchangedSince: await since() });
   const [warning, box] = [h("div", "slot"), h("div", "slot")];
   confirm({
     title: `Release ${counted(files.length, "held file")}`,
     verb: "Release",
     effect: "Delivers each of them once, oldest first, also if they are equal. This cannot be undone.",
     irreversible: true,
-    subject: [tally(files.map(messageName)), warning],
+    subject: [tally(files.map(itemName)), warning],
     fields: box,
     async check(report) {
-      const [last] = await sendAll("release", places.slice(-1), { values: {}, common: { reason: "dry run", dryRun: true }, report });
-      if (last?.cautionCode !== "followed") return false;
-      fill(warning, notice("warn", "This feed has delivered a later file. If these are lists, the receiver ends with an older one."));
-      fill(box, field("Send them anyway", { type: "checkbox", name: "anyway", required: true }));
-      return true;
+      const results = await tryAll("release", files, report, await expected());
+      const problems = results.flatMap(({ problem }, i) => (problem ? `${itemName(files[i])}: ${problemText(problem)}` : []));
+      const outdated = results.at(-1)?.cautionCode === "followed";
+      fill(
+        warning,
+        problems.length > 0 && notice("warn", h("strong", {}, `${counted(problems.length, "file")} cannot be sent.`), tally(problems)),
+        outdated && notice("warn", "This feed has delivered a later file. If these are lists, the receiver ends with an older one."),
+      );
+      if (problems.length === files.length) throw new Refusal("No file of this selection is left to send.");
+      fill(box, outdated && field("Send them anyway", { type: "checkbox", name: "anyway", required: true }));
+      return warning.hasChildNodes();
     },
-    send: async (attempt) => summary(await sendAll("release", places, attempt), attempt, files),
+    send: async (attempt) => summary(await sendAll("release", places, attempt, await expected()), attempt, files),
   });
 }

@@ -2,7 +2,7 @@ import { get } from "./api.js";
 import { url } from "./navigation.js";
 
 const [PAGE, MAX_PAGE, MAX_ROWS] = [100, 500, 5000];
-const ACCOUNTS_MS = 5000;
+const [ACCOUNTS_MS, MAX_ACCOUNTS] = [5000, 1000];
 const SECTIONS = ["changes", "others", "feeds"];
 
 /** @typedef {(cursor?: string, limit?: number) => Promise<import("./table.js").Page<Api["ReviewItem"]>>} Reader */
@@ -50,22 +50,36 @@ function sectionPage(query, section, cursor, limit) {
   return section === "feeds" ? get("/v1/review/feeds", params) : get("/v1/review", { ...params, section, order: query.order });
 }
 
-/** The checks that the server is still working on, by their filter. @type {Set<string>} */
+/** The filters for which the server is checking the copies below the page. @type {Set<string>} */
 const checking = new Set();
+/** Those for which it has not even answered about the page yet. @type {Set<string>} */
+const slow = new Set();
 
-/** The items with a changed bank account. The queue does not wait long for them, because they need Kafka. @param {View["query"]} query @returns {Promise<Api["ChangedAccounts"]>} */
-async function changedAccounts(query) {
+/**
+ * The items with a changed bank account. That needs Kafka, so the queue waits only for as many copies as it
+ * shows, and not for long. Those further down move up at a later refresh.
+ * @param {View["query"]} query @param {number} rows @returns {Promise<Api["ChangedAccounts"]>}
+ */
+async function changedAccounts(query, rows) {
   if (query.queue === "invalid" || query.feed) return { items: [], capped: false };
   const unfinished = { items: [], capped: true };
-  const filter = JSON.stringify(filterOf(query));
-  if (checking.has(filter)) return unfinished;
+  const filter = filterOf(query);
+  const id = JSON.stringify(filter);
+  const check = (/** @type {number} */ limit) => get("/v1/review/accounts", { ...filter, limit }).catch(() => undefined);
+  if (slow.has(id)) return unfinished;
 
-  const request = get("/v1/review/accounts", filterOf(query)).catch(() => unfinished);
-  const found = await Promise.race([request, new Promise((resolve) => setTimeout(resolve, ACCOUNTS_MS))]);
-  if (found) return request;
-  checking.add(filter);
-  request.finally(() => checking.delete(filter));
-  return unfinished;
+  const request = check(Math.min(rows, MAX_ACCOUNTS));
+  /** @type {Api["ChangedAccounts"] | "late" | undefined} */
+  const found = await Promise.race([request, new Promise((resolve) => setTimeout(resolve, ACCOUNTS_MS, "late"))]);
+  if (found === "late") noteWhile(slow, id, request);
+  else if (found?.unchecked && !checking.has(id)) noteWhile(checking, id, check(MAX_ACCOUNTS));
+  return !found || found === "late" ? unfinished : found;
+}
+
+/** @param {Set<string>} running @param {string} id @param {Promise<unknown>} request */
+function noteWhile(running, id, request) {
+  running.add(id);
+  request.finally(() => running.delete(id));
 }
 
 /** @param {Reader} read @param {number} wanted rows */
@@ -82,7 +96,7 @@ async function load(read, wanted) {
 export async function loadQueue(query) {
   const row = Math.max(0, Number(query.row) || 0);
   const wanted = Math.min(MAX_ROWS, (Math.floor(row / PAGE) + 1) * PAGE);
-  const accounts = await changedAccounts(query);
+  const accounts = await changedAccounts(query, wanted);
   const { items, next } = await load(rowsOf(query, accounts.items), wanted);
   return { items: [...accounts.items, ...items], next, accounts };
 }

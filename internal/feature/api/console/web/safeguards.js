@@ -1,8 +1,8 @@
-import { describe, post } from "./api.js";
 import { bankWarning } from "./change.js";
 import { fill, h } from "./dom.js";
-import { counted, isOtherDocument, messageName, number } from "./format.js";
-import { field, loading, notice } from "./ui.js";
+import { counted, isOtherDocument, number } from "./format.js";
+import { itemName } from "./requests.js";
+import { field, notice } from "./ui.js";
 
 /**
  * Keeps risky items out of an action until the reviewer ticks a box.
@@ -12,13 +12,12 @@ import { field, loading, notice } from "./ui.js";
  * @property {Set<string | undefined>} risky places
  * @property {Set<string>} [excluded] places that the box does not bring back
  * @property {string} why they were left out
- * @property {import("./dialog.js").Action["check"]} [check]
+ * @property {(results: import("./requests.js").Outcome[]) => boolean} [show] takes a dry run, and returns whether it has shown a warning
  *
  * @typedef {import("./operations.js").Item} Item
  */
 
-const CHECKED_AT_ONCE = 25;
-const NEVER_IN_BULK = ["equal_copy", "followed", "payment", "other_flow", "other_year"];
+export const NEVER_IN_BULK = ["equal_copy", "followed", "payment", "other_flow", "other_year"];
 const PAYMENTS = "A release sends all its payments again, also the unchanged ones. If the bank has executed the earlier file, they are paid twice.";
 
 /** The server compares the accounts, so that it does not matter what the page has loaded or the reviewer may read. @param {Item[]} items @returns {Safeguard} */
@@ -30,16 +29,10 @@ export function changedAccounts(items) {
   /** One tick must not send every copy of a loop. @type {Set<string>} */
   const excluded = new Set();
 
-  /** @param {(progress: Child) => boolean} report */
-  async function check(report) {
-    /** @type {Api["ResendResult"][]} */
-    const all = [];
-    while (all.length < items.length && report(loading(`Checking bank accounts: ${number(all.length)} of ${number(items.length)}…`))) {
-      const places = items.slice(all.length, all.length + CHECKED_AT_ONCE).map((item) => item.place);
-      all.push(...(await checkFirst(places)));
-    }
+  /** @param {import("./requests.js").Outcome[]} all */
+  function show(all) {
     for (const r of all) if (r.bankAccount === "changed" || (r.bankAccount === "unchecked" && items.length > 1)) risky.add(r.place);
-    const named = all.map((r, i) => ({ ...r, name: items[i].partner ? messageName(items[i]) : r.place }));
+    const named = all.map((r, i) => ({ ...r, name: itemName(items[i]) }));
     const doubtful = named.filter((r) => r.caution);
     for (const r of items.length > 1 ? doubtful : []) {
       if (NEVER_IN_BULK.includes(r.cautionCode ?? "")) excluded.add(r.place);
@@ -54,7 +47,7 @@ export function changedAccounts(items) {
       warning,
       payments && notice("warn", h("strong", {}, "This is a changed payment file. "), PAYMENTS),
       cautionWarning(`${counted(staying.length, "item")} can only be released alone, and will stay open.`, staying),
-      bankWarning(named.filter((r) => !excluded.has(r.place))),
+      bankWarning(items.length > 1 ? named.filter((r) => !excluded.has(r.place)) : all),
       cautionWarning(`Check ${counted(toCheck.length, "item")} first.`, toCheck),
       items.length > 1 && risky.size > 0 && h("p", {}, `Without a tick in the box, ${number(excluded.size + risky.size)} of ${counted(items.length, "item")} will stay open.`),
     );
@@ -68,17 +61,8 @@ export function changedAccounts(items) {
     return warning.hasChildNodes();
   }
 
-  const guard = { warning, box, risky, excluded, check, why: "because the bank account has changed or could not be checked" };
+  const guard = { warning, box, risky, excluded, show, why: "because the bank account has changed or could not be checked" };
   return guard;
-}
-
-/** Returns the results of as many records as the server had time for, and fails if that is none. @param {Item["place"][]} places */
-async function checkFirst(places) {
-  const { items } = await post("/v1/release", { places, reason: "dry run", dryRun: true });
-  const failed = items.findIndex((r) => (r.problem?.status ?? 0) >= 500);
-  const outage = failed === 0 && items[0].problem;
-  if (outage) throw new Error(describe(outage));
-  return failed < 0 ? items : items.slice(0, failed);
 }
 
 /** @param {string} title @param {{name: string, caution?: string}[]} results */
@@ -107,4 +91,10 @@ export function otherDocuments(items) {
     warning: risky.size > 0 && notice("warn", h("strong", {}, fact), "The receiver never gets a dismissed one."),
     box: risky.size > 0 && field(items.length === 1 ? "Dismiss it anyway" : "Dismiss those too", { type: "checkbox", name: "confirmed", required: risky.size === items.length }),
   };
+}
+
+/** Names the rejected deliveries that a dismissal gives up. @param {Item[]} rejected @param {boolean} [more] than those */
+export function givenUp(rejected, more) {
+  const count = `${more ? "more than " : ""}${number(rejected.length)} rejected ${rejected.length === 1 ? "delivery" : "deliveries"}`;
+  return rejected.length > 0 && notice("warn", h("strong", {}, `This gives up ${count}. `), "The receiver has not processed such a message, and the partner may never resend it.", tally(rejected.map(itemName)));
 }

@@ -3,9 +3,11 @@ import { get, post } from "../api.js";
 import { confirm } from "../dialog.js";
 import { h } from "../dom.js";
 import { recentFiles, shortHash } from "../feedfiles.js";
+import { scopeName } from "../format.js";
 import { heldFiles } from "../heldfiles.js";
 import { live } from "../live.js";
 import { here, url } from "../navigation.js";
+import { shownAt, toDecideOn } from "../shown.js";
 import { listing, table } from "../table.js";
 import { button, card, empty, fileName, filters, heading, link, notice, tabs, time } from "../ui.js";
 
@@ -17,6 +19,12 @@ const filesOf = (answer) => (answer.name || "Unnamed files") + (answer.empty ? "
 /** @param {Api["FeedAnswer"]} answer */
 const nameOf = (answer) => [fileName(filesOf(answer)), " from ", fileName(answer.sender || answer.scope)];
 
+/** The files that waited for an answer were decided when it was given. @param {Api["FeedAnswer"]} answer */
+const lastDecided = (answer) => answer.lastDecidedAt ?? (answer.settled ? answer.at : undefined);
+
+/** @param {string | undefined} at */
+const timeOrNever = (at) => (at ? time(at) : "never");
+
 /** @param {View} view @param {boolean} forgotten @returns {Column<Api["FeedAnswer"]>[]} */
 function answerColumns({ me }, forgotten) {
   const mayForget = me.roles.includes("operate") && !forgotten;
@@ -25,8 +33,8 @@ function answerColumns({ me }, forgotten) {
     { name: "File", kind: "wide", value: filesOf, cell: fileOf },
     { name: "Sender", kind: "csv", value: (a) => a.sender },
     { name: "Answer", kind: "wide", value: answerName, cell: (a) => [answerName(a), h("small", {}, a.reason)] },
-    { name: "Files decided", kind: forgotten ? "csv" : "number", value: (a) => a.decided },
-    { name: "Last decided", kind: forgotten ? "csv" : "time", value: (a) => a.lastDecidedAt, cell: (a) => (a.lastDecidedAt ? time(a.lastDecidedAt) : "never") },
+    { name: "Files decided", kind: forgotten ? "csv" : "number", value: (a) => a.decided + (a.settled ?? 0) },
+    { name: "Last decided", kind: forgotten ? "csv" : "time", value: lastDecided, cell: (a) => timeOrNever(lastDecided(a)) },
     { name: forgotten ? "Forgotten by" : "Given by", value: (a) => a.actor, cell: (a) => [fileName(a.actor), h("small", {}, time(a.at))] },
     { name: "", kind: mayForget ? "buttons" : "csv", cell: (a) => button("Forget", () => forget(a), "small") },
     { name: forgotten ? "Forgotten at" : "Given at", kind: "csv", value: (a) => a.at },
@@ -48,13 +56,13 @@ export async function feeds(view) {
   const source = (cursor = "") => get("/v1/feeds", { tenant, flow, cursor, show: forgotten ? "forgotten" : "all" });
   return [
     heading("Feeds", "Files that come again and again, and what happens to their equal or empty copies", filters(view, { tenant: "Tenant", flow: "Flow" })),
-    card("Answers", live(SECONDS, source, (first) => listing("feeds", source, answerColumns(view, forgotten), none, { first })), which),
+    card("Answers", live(SECONDS, () => toDecideOn(source), (first) => listing("feeds", source, answerColumns(view, forgotten), none, { first })), which),
   ];
 }
 
 /** @param {View} view @param {string} feed */
 async function oneFeed(view, feed) {
-  const [{ answer, contentAnswers = [], files, more }, held] = await Promise.all([get("/v1/feeds/files", { feed }), heldFiles(view.me, feed)]);
+  const [{ answer, contentAnswers = [], files, more }, held] = await toDecideOn(() => Promise.all([get("/v1/feeds/files", { feed }), heldFiles(view.me, feed)]));
   const answers = answer ? [...contentAnswers, answer] : contentAnswers;
   const name = answers.length > 0 ? nameOf(answers[0]) : fileName(files[0].name || "Unnamed files");
   const about = answers.length > 0 ? "An answer for one content outranks the wide one" : "It has no answer, so its equal or empty files go to review";
@@ -69,14 +77,20 @@ async function oneFeed(view, feed) {
 
 /** @param {Api["FeedAnswer"]} answer */
 function forget(answer) {
+  const since = shownAt();
+  const request = async (/** @type {object} */ common) => post("/v1/feeds/forget", { feed: answer.feed, only: answer.contents ?? "wide", unchangedSince: await since(), ...common });
   confirm({
     title: `Forget the answer “${answerName(answer)}”`,
     verb: "Forget",
     effect: "Its next file goes to review again, unless another answer of the feed decides. Files that were held stay held, and the feed's page lists them.",
-    subject: h("strong", "about", nameOf(answer)),
+    subject: h("strong", "about", nameOf(answer), ` (${scopeName(answer.scope)})`),
     noDryRun: true,
+    async check() {
+      await request({ reason: "dry run", dryRun: true });
+      return false;
+    },
     async send({ common }) {
-      const { warning } = await post("/v1/feeds/forget", { feed: answer.feed, only: answer.contents ?? "wide", ...common });
+      const { warning } = await request(common);
       return [notice("ok", "Done: the answer is forgotten."), warning && notice("warn", warning)];
     },
   });

@@ -7,6 +7,8 @@ import { live } from "../live.js";
 import { url } from "../navigation.js";
 import { isOpen, reopen } from "../operations.js";
 import { itemButtons, itemOf, rejectButton } from "../rejections.js";
+import { itemName } from "../requests.js";
+import { toDecideOn } from "../shown.js";
 import { listing } from "../table.js";
 import { badge, button, card, code, empty, evidenceLink, facts, heading, idColumn, keyText, lead, link, messageLink, notice, outcome, partyColumns, received, sourceName, technical, time, timeFacts } from "../ui.js";
 
@@ -22,7 +24,7 @@ export async function message({ me, query: { scope, key, archive, reads } }) {
     return { ...page, items: page.items.filter((event) => reads || event.action?.kind !== "payload") };
   };
   // The timeline stands without the explanation, which is 404 for an unknown key.
-  const load = () => Promise.all([source(), get("/v1/explain", { scope, key, archive }).catch(() => null)]);
+  const load = () => toDecideOn(() => Promise.all([source(), get("/v1/explain", { scope, key, archive }).catch(() => null)]));
   // The archive does not change, and reading it is slow.
   return live(archive ? 3600 : 15, load, async ([first, explanation]) => {
     const row = first.items.findLast((event) => event.registration)?.registration;
@@ -35,19 +37,22 @@ export async function message({ me, query: { scope, key, archive, reads } }) {
       heading([decoded(first.document), sender && ` from ${sender}`], `Message in ${scopeName(first.scope)}`, first.items.length > 0 && evidenceLink({ scope, key, archive })),
       archiveNotices(first.skippedMonths),
       purgeNotice(first.purgedUntil),
-      explanation?.standing && standing(me, explanation.standing, archive),
+      explanation?.standing && standing(me, explanation.standing, nameOf(first), archive),
       card("Timeline", h("div", "timeline", timeline), link(url("/m", { scope, key, archive, reads: !reads && "show" }), reads ? "Hide payload reads" : "Show payload reads")),
       first.items.length > 0 && h("section", "card", technical(sentences, false, row && details(row))),
-      mayReopen && h("div", "tools", button("Reopen", () => reopen(scope, key), "quiet")),
+      mayReopen && h("div", "tools", button("Reopen", () => reopen(scope, key, itemName({ ...nameOf(first), scope, key })), "quiet")),
     ];
   });
 }
 
-/** @param {Api["Identity"]} me @param {Api["Standing"]} standing @param {string} [archive] */
-function standing(me, { words, copy }, archive) {
+/** @param {Api["History"]} history */
+const nameOf = ({ document, key }) => ({ document, partner: senderOf(key) });
+
+/** @param {Api["Identity"]} me @param {Api["Standing"]} standing @param {import("../rejections.js").Name} name @param {string} [archive] */
+function standing(me, { words, copy }, name, archive) {
   const item = copy && itemOf(copy);
   if (!copy || !item) return lead(words, false);
-  const action = item.rejection ? itemButtons(me, copy) : link(url("/review", { place: item.place, archive }), "Decide", "button small");
+  const action = item.rejection ? itemButtons(me, copy, name) : link(url("/review", { place: item.place, archive }), "Decide", "button small");
   return lead(words, item.state === "open", action);
 }
 
@@ -69,14 +74,15 @@ function details(row) {
 }
 
 /** @param {Api["Identity"]} me @param {Api["History"]} message @param {string} [archive] @returns {Column<HistoryEvent>[]} */
-function columns(me, { scope, key }, archive) {
+function columns(me, message, archive) {
+  const { scope, key } = message;
   const recordTime = (/** @type {HistoryEvent} */ e) => (e.registration ?? e.sighting)?.recordTime;
   const kind = (/** @type {HistoryEvent} */ e) => e.sighting?.status ?? e.action?.kind ?? "NEW";
   const place = (/** @type {HistoryEvent} */ e) => (e.registration ?? e.sighting ?? e.action)?.place;
   const buttons = (/** @type {HistoryEvent} */ e) => [
     !e.action && place(e) && link(url("/review", { place: place(e), archive }), kind(e) === "DRIFT" ? "Compare" : "Inspect", "button small"),
-    rejectButton(me, e, "small"),
-    e.sighting && !e.sighting.rejection && itemButtons(me, e),
+    rejectButton(me, e, nameOf(message), "small"),
+    e.sighting && !e.sighting.rejection && itemButtons(me, e, nameOf(message)),
   ];
   return [
     { name: "Key", kind: "csv", value: () => key },

@@ -10,6 +10,7 @@ import { operationButtons } from "../operations.js";
 import { contextOf, filterOf, itemUrl, loadQueue, positionOf, rowCount } from "../queue.js";
 import { itemOf, rejectButton } from "../rejections.js";
 import { hasOwnID, isChangedCopy, remedyLink } from "../retries.js";
+import { toDecideOn } from "../shown.js";
 import { badge, button, card, code, empty, evidenceLink, facts, failure, heading, later, lead, link, notice, shortcut, sourceName, technical, timeFacts } from "../ui.js";
 
 const SECONDS = 10;
@@ -18,7 +19,7 @@ const titles = { NEW: "First copy", SEEN: "Identical resend", DRIFT: "Changed re
 /** One record with its verdict and payload. @param {View} view @param {string} place */
 export async function record({ me, query }, place) {
   const { archive } = query;
-  const [explanation, queue] = await Promise.all([get("/v1/explain", { place, archive }), query.row ? neighbours(query, place) : undefined]);
+  const [explanation, queue] = await toDecideOn(() => Promise.all([get("/v1/explain", { place, archive }), query.row ? neighbours(query, place) : undefined]));
   const r = explanation.place;
   if (!r || currentQuery().place !== place) return null;
   if (query.open) remember({ open: "" }); // from now on it stays, whoever decides it
@@ -35,7 +36,7 @@ export async function record({ me, query }, place) {
     { className: "actionbar", role: "group", ariaLabel: "Review actions" },
     queue && h("strong", {}, queue.position),
     h("div", "tools moves", shortcut("Review queue", "u", back, "quiet"), queue && [shortcut("Previous", "k", queue.previous, "quiet"), shortcut("Next", "j", queue.next, "quiet")]),
-    h("div", "tools", rejectButton(me, r), item && operationButtons(me, item, false, queue && (queue.next ?? back))),
+    h("div", "tools", rejectButton(me, r, { partner: r.partner, document: r.document }), item && operationButtons(me, item, false, queue && (queue.next ?? back))),
   );
   if (item?.state === "open") watch(bar, r);
   const parts = [payload(me, r), why(explanation, r, archive)];

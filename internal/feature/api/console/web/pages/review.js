@@ -8,6 +8,7 @@ import { live } from "../live.js";
 import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, operate, redriveAll, selectionOf } from "../operations.js";
 import { byTitle, filterOf, itemUrl, loadAll, loadQueue, rowCount, rowsOf } from "../queue.js";
+import { toDecideOn } from "../shown.js";
 import { listing } from "../table.js";
 import { button, card, code, copyLink, empty, failure, fileName, filters, heading, link, loading, notice, outcome, reasonCode, tabs, time } from "../ui.js";
 import { worklist } from "../worklist.js";
@@ -95,15 +96,15 @@ function items({ me, query }) {
   const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? `No ${itemsName().toLowerCase()} to decide` : "No open dead letters", about);
   /** @param {Awaited<ReturnType<typeof loadQueue>>} first */
   async function draw(first) {
-    const { items: top, capped } = first.accounts;
+    const { items: top, capped, unchecked } = first.accounts;
     suspect = new Set(top.map((item) => item.place));
     const table = await listing("review", rowsOf(query, top), columns, none, { first, before: (all) => (rows = all), after: work.attach });
-    return [capped && notice("info", "Not every bank account has been checked yet, so a changed one may be further down."), table];
+    return [(capped || Boolean(unchecked)) && notice("info", "Not every bank account has been checked yet, so a changed one may be further down."), table];
   }
   const back = query.feed && notice("info", "These are the waiting files of one feed. ", link(url("/review", { queue: query.queue }), "Show the whole queue"));
   const order = tabs("Order", ["oldest", "newest"].map((name) => [`${name === "oldest" ? "Oldest" : "Newest"} first`, here({ order: name, ...fromStart }), name === (query.order ?? "oldest")]));
   const reveal = drift && me.roles.includes("payload") && !readsPayloads(me) && button("Show changes", () => go(here({})), "small");
-  const list = live(SECONDS, () => loadQueue({ ...query, row: currentQuery().row }), draw);
+  const list = live(SECONDS, () => toDecideOn(() => loadQueue({ ...query, row: currentQuery().row })), draw);
   return h("div", "worklist", card(drift ? `${itemsName()} to decide` : "Open dead letters", [back, status, list], reveal, order), work.bar);
 }
 
