@@ -67,7 +67,7 @@ test("the dialog shows the file, what each answer covers and risks, and sends th
   const text = await dialog.innerText();
   assert.match(text, /item;stock\nA-100;5.*stock-11.csv.*the same\s+waiting.*stock-8.csv.*other\s+delivered/s);
   assert.match(text, /Deliver each copy.*Hold the copies.*stock-#.csv with the first line item;stock.*Each one counts/s);
-  assert.match(text, /delivered again.*mail that is fetched twice.*same lines is held.*earlier state/s);
+  assert.match(text, /delivered again.*same lines is held.*earlier state/s);
   assert.doesNotMatch(text, /YAML|class|DRIFT|[0-9a-f]{16}/);
   assert.deepEqual([...(await photograph(page, "feed-dialog")), ...(await violations(page))], []);
   assert.match(await confirm(), /Saved.*Sent: 1 file.*Dismissed: 1 file/s);

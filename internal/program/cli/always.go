@@ -79,7 +79,7 @@ func effectOf(a *client.FeedAnswer) string {
 	case counts && a.Empty:
 		return "Its later empty files are delivered, also one whose upload has failed."
 	case counts:
-		return "Its later equal files are delivered, so an order that is resent is delivered again, as is a mail that is fetched twice. " +
+		return "Its later equal files are delivered, so an order that is resent is delivered again. " +
 			"That suits a list or a report. For a file that says \"nothing today\", use --this-content instead."
 	case a.Empty:
 		return "Its later empty files are held without an item, so nobody notices an upload that has failed."
