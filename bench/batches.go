@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
@@ -41,13 +40,12 @@ func (s *stage) runBatches(ctx context.Context) error {
 
 func (s *stage) measureBatches(ctx context.Context, name string, size int64, env ...string) (figures, error) {
 	raw := "raw-ingest." + name
-	set, err := s.prepareFor(ctx, name, name, partitions, s.create, raw)
+	h, err := s.Install(ctx, s.plainHub(name, name, partitions, raw))
 	if err != nil {
 		return figures{}, err
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), append(outputsOf(name, name), raw, "intake."+raw)...)
-	defer s.drop(ctx, set.db)
-	if _, err := set.program.Command(ctx, "init", "--split"); err != nil {
+	defer h.Remove(ctx)
+	if _, err := h.Program.Command(ctx, "init", "--split"); err != nil {
 		return figures{}, err
 	}
 	topic := "intake." + raw
@@ -58,29 +56,25 @@ func (s *stage) measureBatches(ctx context.Context, name string, size int64, env
 		return figures{}, err
 	}
 	s.checkpoint(ctx)
-	// The stage's markers take raw offsets, so the ledger counts. The time includes the start,
-	// because the stage works ahead of the filter.
-	conn, err := pgx.Connect(ctx, set.db.AdminURL)
+
+	began := time.Now() // with the start, because the split stage works ahead of the filter
+	if err := h.Start("run", env...); err != nil {
+		return figures{}, err
+	}
+	samples, err := h.Counting(s.o.messages).Watch(ctx, h.Process)
 	if err != nil {
 		return figures{}, err
 	}
-	defer conn.Close(ctx)
-	var took time.Duration
-	began := time.Now()
-	d := drain{until: s.o.messages, taken: func(ctx context.Context) (n int64) {
-		_ = conn.QueryRow(ctx, `select coalesce(sum(count), 0)::bigint from dedup_hour`).Scan(&n) // asked again
-		took = time.Since(began)
-		return n
-	}}
-	f, err := d.run(ctx, set.program.With(env...), set.log, "run")
-	if f.PerSecond = float64(s.o.messages) / took.Seconds(); err != nil {
+	f := figuresOf(samples)
+	f.PerSecond = float64(s.o.messages) / time.Since(began).Seconds()
+	if err := h.Process.Terminate(ctx); err != nil {
 		return f, err
 	}
-	return f, checkVerdicts(ctx, set.db, s.o.messages, 0)
+	return f, checkVerdicts(ctx, h, s.o.messages, 0)
 }
 
 func (s *stage) sendBatches(ctx context.Context, topic string, size int64) error {
-	cl, err := kgo.NewClient(append(s.client.Opts(), kgo.ProducerBatchMaxBytes(int32(max(1<<20, 2*size*invoiceBytes))), kgo.MaxBufferedBytes(64<<20))...)
+	cl, err := kgo.NewClient(append(s.Kafka.Opts(), kgo.ProducerBatchMaxBytes(int32(max(1<<20, 2*size*invoiceBytes))), kgo.MaxBufferedBytes(64<<20))...)
 	if err != nil {
 		return err
 	}

@@ -67,10 +67,10 @@ func TestMessagesAreWhatIsSaid(t *testing.T) {
 func TestFigures(t *testing.T) {
 	t.Parallel()
 	start := time.Unix(0, 0)
-	at := func(seconds int, done int64, cpu time.Duration, rss int64) sample {
-		return sample{start.Add(time.Duration(seconds) * time.Second), done, rig.Usage{CPU: cpu, RSS: rss * mb, Peak: 180 * mb}}
+	at := func(seconds int, done int64, cpu time.Duration, rss int64) rig.Sample {
+		return rig.Sample{At: start.Add(time.Duration(seconds) * time.Second), Done: done, Usage: rig.Usage{CPU: cpu, RSS: rss * mb, Peak: 180 * mb}}
 	}
-	f := figuresOf([]sample{
+	f := figuresOf([]rig.Sample{
 		at(10, 1000, time.Second, 90), at(11, 10_000, 2*time.Second, 100),
 		at(12, 25_000, 3*time.Second, 110), at(14, 41_000, 3800*time.Millisecond, 120),
 	})
@@ -79,7 +79,7 @@ func TestFigures(t *testing.T) {
 	require.InDelta(t, 70, f.CPU, 0.01)
 	require.InDelta(t, 180, f.Peak, 0.01)
 	require.InDeltaSlice(t, []float64{110, 110, 120, 120}, f.Resident, 0.01)
-	require.Zero(t, figuresOf([]sample{at(1, 5, 0, 1)}).PerSecond, "one sample is no speed")
+	require.Zero(t, figuresOf([]rig.Sample{at(1, 5, 0, 1)}).PerSecond, "one sample is no speed")
 }
 
 func measured() *report {

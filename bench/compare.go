@@ -58,7 +58,7 @@ func parseCompare(args []string, w io.Writer) (*compareOptions, error) {
 	chosen := []string{"header", "hub", "json"}
 	f := flag.NewFlagSet(compareCommand, flag.ContinueOnError)
 	f.SetOutput(w)
-	bases := f.String("base", "", "`builds` to compare the working tree with, separated by commas; each is "+buildNames)
+	bases := f.String("base", "", "`builds` to compare the working tree with, separated by commas; each is "+rig.BinaryNames)
 	records := f.Int64("records", 150_000, "`number` of records in each backlog")
 	tenants := f.Int64("tenants", defaultTenants, "`number` of tenants on a listed topic")
 	f.IntVar(&o.rounds, "rounds", 6, "how many `times` each backlog is drained")
@@ -71,7 +71,7 @@ func parseCompare(args []string, w io.Writer) (*compareOptions, error) {
 	case f.NArg() > 0:
 		return nil, fmt.Errorf("unknown argument %q", f.Arg(0))
 	case slices.Contains(o.bases, ""):
-		return nil, errors.New("-base (BASE in make) lacks a name: give " + buildNames)
+		return nil, errors.New("-base (BASE in make) lacks a name: give " + rig.BinaryNames)
 	case o.rounds < 2:
 		return nil, fmt.Errorf("-rounds %d: a standard error needs at least 2", o.rounds)
 	case *records < batch:
@@ -112,12 +112,12 @@ func runCompare(ctx context.Context, args []string) error {
 			failures = append(failures, fmt.Errorf("workload %s failed", w.name))
 		}
 	}
-	return errors.Join(append(failures, context.Cause(ctx), s.close())...)
+	return errors.Join(append(failures, context.Cause(ctx), s.Close())...)
 }
 
 // compareBuilds fills the raw topic once, and adds the rounds to c.
 func (s *stage) compareBuilds(ctx context.Context, c *comparison, rounds int) error {
-	defer s.dropTopics(context.WithoutCancel(ctx), s.raw)
+	defer s.DropTopics(ctx, s.raw)
 	if err := s.makeTopic(ctx, s.raw); err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (s *stage) compareBuilds(ctx context.Context, c *comparison, rounds int) er
 		c.rounds = append(c.rounds, costs)
 		var totals []string
 		for i, b := range c.builds {
-			totals = append(totals, fmt.Sprintf("%s %.1f µs", b.name, costs[i].cpu[cpuTotal]))
+			totals = append(totals, fmt.Sprintf("%s %.1f µs", b.Name, costs[i].cpu[cpuTotal]))
 		}
 		say("%s, round %d of %d: %s (%s)", c.load.name, n+1, rounds, strings.Join(totals, ", "), time.Since(began).Round(time.Second))
 	}
@@ -146,7 +146,7 @@ func (s *stage) round(ctx context.Context, c *comparison, n, distinct int) (cost
 	var all []*instance
 	for i, b := range c.builds {
 		in := &instance{stage: s, build: b, workingTree: i == 0, names: rig.ID(fmt.Sprintf("%s_%d_%d", s.id, n, i))}
-		defer in.remove(context.WithoutCancel(ctx))
+		defer in.remove(ctx)
 		all = append(all, in)
 	}
 	first := n % len(all) // no build always starts first
@@ -164,7 +164,7 @@ func (s *stage) round(ctx context.Context, c *comparison, n, distinct int) (cost
 	}
 	for _, in := range all {
 		if err := all[0].verdicts.sameAs(in.verdicts); err != nil {
-			return nil, fmt.Errorf("the working tree against %s: %w", in.build.name, err)
+			return nil, fmt.Errorf("the working tree against %s: %w", in.build.Name, err)
 		}
 		costs = append(costs, in.cost)
 	}
@@ -177,7 +177,7 @@ func together(ctx context.Context, all []*instance, w workload, step func(*insta
 	for _, in := range all {
 		g.Go(func() error {
 			if err := step(in, ctx, w); err != nil {
-				return fmt.Errorf("%s: %w", in.build.name, err)
+				return fmt.Errorf("%s: %w", in.build.Name, err)
 			}
 			return nil
 		})

@@ -5,6 +5,8 @@ import (
 	"io"
 	"math"
 	"time"
+
+	"dedupledger/internal/dev/rig"
 )
 
 // cpuParts is CPU time in µs per message: in all, and of the filter, PostgreSQL and Redis.
@@ -29,8 +31,8 @@ type cost struct {
 // comparison holds the results of one workload.
 type comparison struct {
 	load   workload
-	builds []build  // the working tree is first
-	rounds [][]cost // in the order of builds
+	builds []rig.Binary // the working tree is first
+	rounds [][]cost     // in the order of builds
 }
 
 func mean(values []float64) (m float64) {
@@ -67,7 +69,7 @@ func (c *comparison) print(w io.Writer) {
 	printHead(w, fmt.Sprintf("%s: %s; %d rounds with the same verdicts", c.load.name, c.load, len(c.rounds)),
 		"Build", "CPU, µs/message", "Filter", "PostgreSQL", "Redis", "Peak RSS, MB", "Keys in Redis")
 	for i, b := range c.builds {
-		cells := []string{b.name}
+		cells := []string{b.Name}
 		for part := range len(cpuParts{}) {
 			cells = append(cells, fmt.Sprintf("%.1f", mean(c.series(i, part))))
 		}
@@ -78,7 +80,7 @@ func (c *comparison) print(w io.Writer) {
 		printRow(w, append(cells, thousands(float64(peak)/mb), thousands(float64(cached)))...)
 	}
 	for i, base := range c.builds[1:] {
-		cells := []string{c.builds[0].name + " / " + base.name}
+		cells := []string{c.builds[0].Name + " / " + base.Name}
 		for part := range len(cpuParts{}) {
 			estimate, standardError := pairedRatio(c.series(0, part), c.series(i+1, part))
 			cells = append(cells, fmt.Sprintf("%.3f ± %.3f", estimate, standardError))

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/released"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/topics"
 )
 
@@ -38,7 +37,7 @@ func TestComparisonDividesTheWorkingTreeByEachBase(t *testing.T) {
 	at := func(filter time.Duration, n int64) cost {
 		return cost{cpu: perMessage(1e6, filter, 8*time.Second, 2*time.Second), peak: n * mb, cached: n}
 	}
-	c := comparison{builds: []build{{name: "new"}, {name: "a"}, {name: "b"}}, rounds: [][]cost{
+	c := comparison{builds: []rig.Binary{{Name: "new"}, {Name: "a"}, {Name: "b"}}, rounds: [][]cost{
 		{at(20*time.Second, 90), at(10*time.Second, 1), at(50*time.Second, 1)},
 		{at(20*time.Second, 70), at(10*time.Second, 1), at(50*time.Second, 1)},
 	}}
@@ -103,20 +102,6 @@ func TestCompareOptions(t *testing.T) {
 		_, err := parseCompare(strings.Fields(args), io.Discard)
 		require.ErrorContains(t, err, cause, args)
 	}
-}
-
-func TestFindBuild(t *testing.T) {
-	t.Parallel()
-	self, err := os.Executable()
-	require.NoError(t, err)
-	release := released.All()[0]
-	for _, want := range []build{{name: self, path: self}, {name: release.Version, commit: release.Commit}} {
-		got, err := findBuild(t.Context(), want.name)
-		require.NoError(t, err)
-		require.Equal(t, want, got)
-	}
-	_, err = findBuild(t.Context(), "no such commit")
-	require.ErrorContains(t, err, `"no such commit"`)
 }
 
 // A wrong count would send every message down the body hash's path for damaged envelopes.

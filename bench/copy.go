@@ -26,14 +26,18 @@ func (s *stage) copy(ctx context.Context, n int) (figures, error) {
 	if err := s.makeTopic(ctx, name); err != nil {
 		return figures{}, err
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), name)
+	defer s.DropTopics(ctx, name)
 	group := "bench-" + name
-	return s.drainWith(ctx, group, rig.Program{Path: s.self}, filepath.Join(s.dir, name+".log"), s.copyArgs(name, group)...)
+	child, err := rig.Program{Path: s.self}.Start(filepath.Join(s.Dir, name+".log"), s.copyArgs(name, group)...)
+	if err != nil {
+		return figures{}, err
+	}
+	return drainAndStop(ctx, child, s.Committing(group, s.o.messages))
 }
 
 func (s *stage) copyArgs(to, group string) []string {
 	return []string{
-		copyCommand, "-brokers", strings.Join(s.services.KafkaBrokers, ","), "-from", s.raw, "-to", to,
+		copyCommand, "-brokers", strings.Join(s.Services.KafkaBrokers, ","), "-from", s.raw, "-to", to,
 		"-group", group, "-sessions", strconv.Itoa(s.o.sessions),
 	}
 }

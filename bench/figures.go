@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"strings"
+
+	"dedupledger/internal/dev/rig"
 )
 
 // figures are what one phase came to.
@@ -22,16 +24,16 @@ const mb = 1 << 20
 
 // figuresOf takes the time from the first sample to the last: joining the group
 // and opening connections happen once and are no speed.
-func figuresOf(samples []sample) figures {
+func figuresOf(samples []rig.Sample) figures {
 	first, last := samples[0], samples[len(samples)-1]
-	f := figures{Messages: last.done - first.done, Seconds: last.at.Sub(first.at).Seconds(), Peak: float64(last.Peak) / mb}
+	f := figures{Messages: last.Done - first.Done, Seconds: last.At.Sub(first.At).Seconds(), Peak: float64(last.Peak) / mb}
 	if f.Messages > 0 && f.Seconds > 0 {
 		f.PerSecond = float64(f.Messages) / f.Seconds
 		f.CPU = float64((last.CPU - first.CPU).Microseconds()) / float64(f.Messages)
 	}
 	for quarter := int64(1); quarter <= 4; quarter++ {
 		for _, s := range samples {
-			if s.done*4 >= last.done*quarter {
+			if s.Done*4 >= last.Done*quarter {
 				f.Resident = append(f.Resident, float64(s.RSS)/mb)
 				break
 			}

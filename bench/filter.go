@@ -3,116 +3,72 @@ package main
 import (
 	"context"
 	"fmt"
-	"path/filepath"
+	"maps"
 	"strconv"
-	"strings"
-
-	"github.com/jackc/pgx/v5"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/rig"
 )
 
-// setting is one repetition of the filter: its own database, group and outputs.
-type setting struct {
-	group, config, log string
-	program            rig.Program // the filter with that configuration, and without HTTP
-	db                 *devservices.Database
-	outputs            []string
-}
-
 // filter drains the topic with `dedup run`, with everything as it is by default
 // but names, addresses and the number of sessions.
-func (s *stage) filter(ctx context.Context, n int) (figures, error) {
-	set, err := s.prepare(ctx, strconv.Itoa(n), s.create)
+func (s *stage) filter(ctx context.Context, n int) (f figures, err error) {
+	h, err := s.install(ctx, strconv.Itoa(n))
 	if err != nil {
-		return figures{}, err
+		return f, err
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), set.outputs...)
-	defer s.drop(ctx, set.db)
-	var f figures
+	defer h.Remove(ctx)
+
 	if s.o.profile != "" {
-		f, err = s.profiled(ctx, set)
+		f, err = s.profiled(ctx, h)
 	} else {
-		f, err = s.drainWith(ctx, set.group, set.program, set.log, "run")
+		f, err = drainHub(ctx, h, s.Committing(h.ID.Group(), s.o.messages))
 	}
 	if err != nil {
-		return figures{}, err
+		return f, err
 	}
-	return f, s.checkAccounts(ctx, set.db, s.o.messages)
+	return f, checkAccounts(ctx, h, s.o.messages)
 }
 
-// prepare makes database and topics as an operator does.
-func (s *stage) prepare(ctx context.Context, n string, create createDatabase) (*setting, error) {
-	name := s.id + "-" + n
-	set, err := s.prepareFor(ctx, name, s.id, partitions, create)
-	if err == nil {
-		set.outputs = outputsOf(name, s.id)
-	}
-	return set, err
+// install returns a hub that filters the stage's raw topic.
+func (s *stage) install(ctx context.Context, label string) (*rig.Hub, error) {
+	return s.Install(ctx, s.plainHub(s.id+"-"+label, s.id, partitions))
 }
 
-// outputsOf are the outputs of the raw topic with this last part.
-func outputsOf(name, last string) []string {
+// plainHub has the built-in rules and no HTTP listener. It filters the raw topics whose last part
+// the pattern matches, and creates the named ones. All that it creates has so many partitions.
+func (s *stage) plainHub(name, pattern string, count int, raw ...string) rig.HubOptions {
 	id := rig.ID(name)
-	return []string{id.Clean(last), id.Duplicates(), id.DeadLetter()}
-}
-
-// prepareFor is prepare for the raw topics whose last part the pattern matches;
-// those that are named are made. All that is made has so many partitions.
-func (s *stage) prepareFor(ctx context.Context, name, pattern string, count int, create createDatabase, raw ...string) (*setting, error) {
-	set := &setting{
-		group: rig.ID(name).Group(), config: filepath.Join(s.dir, name+".yaml"), log: filepath.Join(s.dir, name+".log"),
-	}
-	var err error
-	if set.db, err = create(ctx, "bench_"+strings.ReplaceAll(name, "-", "_")); err != nil {
-		return nil, err
-	}
-	c := rig.Config{
-		ID: rig.ID(name), Brokers: s.services.KafkaBrokers, Redis: []string{s.services.RedisAddr}, Postgres: set.db.AppURL, Partitions: count,
-		Settings: rig.Settings{
-			"log.level": "warn", "http.listen": `""`, "processor.slot": "0",
-			"topics.raw": `'^raw-ingest\.(` + pattern + `)$'`, "topics.clean": rig.ID(name).Clean("$1"),
-		},
-	}
+	env := append(readingRaw(id, pattern),
+		"DEDUP_LOG_LEVEL=warn", "DEDUP_HTTP_LISTEN=", "DEDUP_PROCESSOR_SLOT=0", "DEDUP_TOPICS_CREATE_PARTITIONS="+strconv.Itoa(count))
 	if s.o.sessions != defaultSessions {
-		c.Settings["processor.sessions"] = strconv.Itoa(s.o.sessions)
+		env = append(env, "DEDUP_PROCESSOR_SESSIONS="+strconv.Itoa(s.o.sessions))
 	}
-	set.program = rig.Program{Path: s.binary, Config: set.config}
-	if set.program.Install(ctx, c, set.db.OwnerURL, raw...) == nil {
-		return set, nil
-	}
-	return set, set.program.Install(ctx, c, set.db.OwnerURL, raw...) // a lone broker that is busy knows a topic late
+	return rig.HubOptions{ID: id, Env: env, SetUp: append([]string{"topics", "ensure"}, raw...)}
 }
 
-// createDatabase is of one of the servers.
-type createDatabase func(ctx context.Context, name string) (*devservices.Database, error)
-
-func (s *stage) drop(ctx context.Context, db *devservices.Database) {
-	if err := db.Drop(context.WithoutCancel(ctx)); err != nil {
-		say("a database was not removed: %v", err)
-	}
+// readingRaw lets several hubs filter the same raw topics, each into clean topics of its own.
+func readingRaw(id rig.ID, pattern string) []string {
+	return []string{`DEDUP_TOPICS_RAW=^raw-ingest\.(` + pattern + `)$`, "DEDUP_TOPICS_CLEAN=" + id.Clean("$1")}
 }
 
 // checkAccounts compares what was decided with what was sent.
-func (s *stage) checkAccounts(ctx context.Context, db *devservices.Database, messages int64) error {
-	return checkVerdicts(ctx, db, messages, traffic.Resends(messages))
+func checkAccounts(ctx context.Context, h *rig.Hub, messages int64) error {
+	return checkVerdicts(ctx, h, messages, traffic.Resends(messages))
 }
 
 // checkVerdicts requires that again of the messages were SEEN and the rest NEW.
-func checkVerdicts(ctx context.Context, db *devservices.Database, messages, again int64) error {
-	var fresh, seen, others int64
-	err := onDatabase(ctx, db.AdminURL, func(c *pgx.Conn) error {
-		return c.QueryRow(ctx, `select coalesce(sum(count) filter (where status = 'NEW'), 0)::bigint,
-			coalesce(sum(count) filter (where status = 'SEEN'), 0)::bigint,
-			coalesce(sum(count) filter (where status not in ('NEW', 'SEEN')), 0)::bigint from dedup_hour`).Scan(&fresh, &seen, &others)
-	})
+func checkVerdicts(ctx context.Context, h *rig.Hub, messages, again int64) error {
+	got, err := h.Verdicts(ctx)
 	if err != nil {
-		return fmt.Errorf("reading the accounts: %w", err)
+		return err
 	}
-	if fresh != messages-again || seen != again || others != 0 {
-		return fmt.Errorf("of %d messages with %d resends %d were decided NEW, %d SEEN, %d other", messages, again, fresh, seen, others)
+	want := map[string]int64{"NEW": messages - again}
+	if again > 0 {
+		want["SEEN"] = again
+	}
+	if !maps.Equal(got, want) {
+		return fmt.Errorf("%d messages with %d resends got the verdicts %v", messages, again, got)
 	}
 	return nil
 }

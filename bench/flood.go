@@ -10,10 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/dev/rig"
 )
 
 // compareFlood times other tenants' messages while the filter works off one tenant's backlog.
-func (s *stage) compareFlood(ctx context.Context, o *peerOptions, others []build) error {
+func (s *stage) compareFlood(ctx context.Context, o *peerOptions, others []rig.Binary) error {
 	lanes := s.filterLanes(others)
 	for _, l := range lanes {
 		l.flood = o.flood
@@ -43,9 +44,9 @@ func (s *stage) produceFlood(ctx context.Context, records int64) error {
 	for n := range records {
 		r := load.record(s.flows, n)
 		r.Topic, r.Key, r.Partition = s.raw, scope, partition
-		s.client.Produce(ctx, r, first.Promise())
+		s.Kafka.Produce(ctx, r, first.Promise())
 	}
-	if err := errors.Join(s.client.Flush(ctx), first.Err()); err != nil {
+	if err := errors.Join(s.Kafka.Flush(ctx), first.Err()); err != nil {
 		return fmt.Errorf("producing to %s: %w", s.raw, err)
 	}
 	return nil

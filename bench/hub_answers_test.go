@@ -37,7 +37,7 @@ from generate_series(1, $1::integer) i`
 	const written = `select count(*) from dedup_decision where kind = 'feed.answer' and written_to <> ''`
 
 	ctx := h.b.Context()
-	conn, err := pgx.Connect(ctx, h.db.OwnerURL)
+	conn, err := pgx.Connect(ctx, h.Database.OwnerURL)
 	require.NoError(h.b, err)
 	defer conn.Close(ctx)
 	_, err = conn.Exec(ctx, insert, n, scopes)

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/dev/rig"
 )
 
 // invoice sends the nth EDIFACT invoice of 2 KB, for one of eight tenants.
@@ -53,9 +54,9 @@ func BenchmarkSteadyHub(b *testing.B) {
 			}{{"intake", h.intake(), 40, 10}, {"intake", h.intake(), 400, 8}, {"raw", h.stage.raw, 40, 4}, {"intake", h.intake(), 2, 3}} {
 				cores, waits := h.steady(load.topic, &next, load.rate, load.seconds)
 				name := fmt.Sprintf("%d/s to %s:", load.rate, load.name)
-				figures.add(cores, name, "cores,", h.build.name)
-				figures.add(waits[len(waits)/2], name, "p50 in ms,", h.build.name)
-				figures.add(waits[len(waits)*99/100], name, "p99 in ms,", h.build.name)
+				figures.add(cores, name, "cores,", h.build.Name)
+				figures.add(waits[len(waits)/2], name, "p50 in ms,", h.build.Name)
+				figures.add(waits[len(waits)*99/100], name, "p99 in ms,", h.build.Name)
 			}
 			h.stop()
 		}
@@ -65,16 +66,16 @@ func BenchmarkSteadyHub(b *testing.B) {
 
 // drainBacklog starts the filter on n waiting documents. The figures include its start.
 func (h *hub) drainBacklog(figures spreads, name string, n int) {
-	require.NoError(h.b, h.stage.client.Flush(h.b.Context()))
+	require.NoError(h.b, h.stage.Kafka.Flush(h.b.Context()))
 	began, before := time.Now(), serversCPU(h.b)
 	h.start()
 	h.receive(n)
 	figures.add(float64(n)/time.Since(began).Seconds(), "documents a second,", name)
 	figures.add(float64((serversCPU(h.b)-before).Microseconds())/float64(n), "µs of CPU a document,", name)
-	usage, err := h.run.Usage()
+	usage, err := h.Process.Usage()
 	require.NoError(h.b, err)
 	figures.add(float64(usage.Peak)/mb, "peak RSS in MB,", name)
-	commits, err := h.run.Metric(h.b.Context(), "dedup_batch_records_count")
+	commits, err := h.Process.Metric(h.b.Context(), "dedup_batch_records_count")
 	require.NoError(h.b, err)
 	figures.add(commits, "commits of the filter,", name)
 	h.stop()
@@ -84,26 +85,26 @@ func (h *hub) drainBacklog(figures spreads, name string, n int) {
 func BenchmarkIntakeBacklog(b *testing.B) {
 	const invoices = 60_000
 	s, builds := hubBuilds(b)
-	hubs := []*hub{newHub(b, s, builds[0]), newHub(b, s, builds[1]), newHub(b, s, build{name: "with zstd", path: s.binary}, "DEDUP_KAFKA_COMPRESSION=zstd")}
+	hubs := []*hub{newHub(b, s, builds[0]), newHub(b, s, builds[1]), newHub(b, s, rig.Binary{Name: "with zstd"}, "DEDUP_KAFKA_COMPRESSION=zstd")}
 	figures, sent := spreads{}, 0
 	for b.Loop() {
 		for _, h := range hubs {
 			for n := range invoices {
 				h.invoice(h.intake(), sent+n)
 			}
-			h.drainBacklog(figures, h.build.name, invoices)
+			h.drainBacklog(figures, h.build.Name, invoices)
 		}
 		sent, hubs = sent+invoices, append(hubs[1:], hubs[0])
 	}
-	dirs, err := s.admin.DescribeAllLogDirs(b.Context(), nil)
+	dirs, err := s.Admin.DescribeAllLogDirs(b.Context(), nil)
 	require.NoError(b, err)
 	sizes := map[string]int64{}
 	dirs.Each(func(d kadm.DescribedLogDir) {
 		d.Topics.Each(func(p kadm.DescribedLogDirPartition) { sizes[p.Topic] += p.Size })
 	})
 	for _, h := range hubs {
-		for name, topic := range map[string]string{"intake,": h.intake(), "raw,": h.stage.raw, "clean,": h.names.Clean(h.stage.id)} {
-			figures.add(float64(sizes[topic])/float64(sent), "bytes a document in", name, h.build.name)
+		for name, topic := range map[string]string{"intake,": h.intake(), "raw,": h.stage.raw, "clean,": h.ID.Clean(h.stage.id)} {
+			figures.add(float64(sizes[topic])/float64(sent), "bytes a document in", name, h.build.Name)
 		}
 	}
 	figures.print()
@@ -124,7 +125,7 @@ func BenchmarkLargeInvoices(b *testing.B) {
 					base64.StdEncoding.EncodeToString(file) + "</cbc:EmbeddedDocumentBinaryObject></cac:Attachment></cac:AdditionalDocumentReference><cac:AccountingSupplierParty>"
 				h.send(h.intake(), fmt.Sprint("tenant", n%tenants, ":as2"), bytes.Replace(traffic.UBL(&s.flows[0], n, 20_000), []byte("<cac:AccountingSupplierParty>"), []byte(attached), 1))
 			}
-			h.drainBacklog(figures, fmt.Sprint(tenants, " tenants, ", of.name), invoices)
+			h.drainBacklog(figures, fmt.Sprint(tenants, " tenants, ", of.Name), invoices)
 		}
 	}
 	figures.print()

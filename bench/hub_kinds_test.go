@@ -59,7 +59,7 @@ func BenchmarkKinds(b *testing.B) {
 		round(costs, 1)
 	}
 
-	fmt.Printf("| µs a document | dedup %s | Working tree | Ratio | %[1]s with servers | Working tree | Ratio |\n", builds[0].name)
+	fmt.Printf("| µs a document | dedup %s | Working tree | Ratio | %[1]s with servers | Working tree | Ratio |\n", builds[0].Name)
 	fmt.Println("| --- | --- | --- | --- | --- | --- | --- |")
 	for k, name := range names {
 		base, tree := costs[k][0], costs[k][1]
@@ -70,7 +70,7 @@ func BenchmarkKinds(b *testing.B) {
 // measure sends files, and adds a round to cost once all are in clean.
 func (h *hub) measure(files [][]byte, cost *kindCost) {
 	used := func() (process, all time.Duration) {
-		usage, err := h.run.Usage()
+		usage, err := h.Process.Usage()
 		require.NoError(h.b, err)
 		return usage.CPU, serversCPU(h.b)
 	}

@@ -1,13 +1,11 @@
 package main
 
 import (
-	"context"
 	"flag"
 	"net/url"
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
@@ -28,14 +26,11 @@ func (h *hub) outage(n int) {
 	ctx := h.b.Context()
 	for i := range n {
 		h.invoice(h.stage.raw, i*scopes)
-		require.NoError(h.b, h.stage.client.Flush(ctx))
+		require.NoError(h.b, h.stage.Kafka.Flush(ctx))
 	}
 	h.receive(n)
 
-	conn, err := pgx.Connect(ctx, h.db.AdminURL)
-	require.NoError(h.b, err)
-	defer conn.Close(context.WithoutCancel(ctx))
-	_, err = conn.Exec(ctx, rejectAllSQL, h.stage.raw)
+	_, err := h.DB.Exec(ctx, rejectAllSQL, h.stage.raw)
 	require.NoError(h.b, err)
 }
 
@@ -49,20 +44,20 @@ func BenchmarkSendAgain(b *testing.B) {
 			h.start()
 			h.outage(*rejections)
 
-			api, err := client.New(h.run.URL, client.Options{Token: rig.Secret})
+			api, err := client.New(h.Process.URL, client.Options{Token: rig.Secret})
 			require.NoError(b, err)
 			for range 5 {
 				began := time.Now()
 				_, err = api.Review(b.Context(), url.Values{"tenant": {"tenant1"}})
 				require.NoError(b, err)
-				figures.add(time.Since(began).Seconds()*1000, "ms for another tenant's queue,", of.name)
+				figures.add(time.Since(began).Seconds()*1000, "ms for another tenant's queue,", of.Name)
 			}
 
 			before := serversCPU(b)
-			_, err = h.program.With("DEDUP_SERVER="+h.run.URL).Command(b.Context(), "release", "--reason-code", "drift.rejected", "--reason", "back")
+			_, err = h.Program.With("DEDUP_SERVER="+h.Process.URL).Command(b.Context(), "release", "--reason-code", "drift.rejected", "--reason", "back")
 			require.NoError(b, err)
 			h.receive(*rejections)
-			figures.add((serversCPU(b)-before).Seconds()*1000/float64(*rejections), "ms of CPU a document,", of.name)
+			figures.add((serversCPU(b)-before).Seconds()*1000/float64(*rejections), "ms of CPU a document,", of.Name)
 			h.stop()
 		}
 	}

@@ -7,38 +7,32 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/base/wait"
+	"dedupledger/internal/dev/rig"
 )
 
-var (
-	lostRecords     = flag.Int("lost", 200_000, "the records that the backup of BenchmarkRestore lacks")
-	restoredProgram = flag.String("restored-program", "", "a dedup binary for BenchmarkRestore, instead of the working tree")
-)
+var lostRecords = flag.Int("lost", 200_000, "the records that the backup of BenchmarkRestore lacks")
 
 // BenchmarkRestore follows docs/operator/restore-and-fail-over.md on a ledger of 15 months. It compares the CPU of dedup
 // and PostgreSQL for the recovery with that for splitting and filtering the same records, a tenth of them resends.
 func BenchmarkRestore(b *testing.B) {
 	b.Chdir("..")
-	s, err := newStage(b.Context(), &options{program: *restoredProgram})
-	require.NoError(b, err)
-	b.Cleanup(func() { require.NoError(b, s.close()) })
+	s := benchStage(b)
 
 	figures := spreads{}
 	for b.Loop() {
-		h := newHub(b, s, build{name: "restored", path: s.binary})
+		h := newHub(b, s, rig.Binary{Name: "restored"})
 		h.addMonths(15)
 		h.invoice(h.intake(), 0)
 		h.runUntil(1, 1)
-		h.postgresTool("pg_dump", "-Fc", "-f", h.file(".dump"), h.db.AdminURL)
+		h.postgresTool("pg_dump", "-Fc", "-f", h.File(".dump"), h.Database.AdminURL)
 
 		last := h.invoicesAndResends(1, *lostRecords)
 		filtering := h.runUntil(last, 1+*lostRecords)
 
 		// Meanwhile, partners resend invoices that the backup lacks, and send new ones.
-		h.restore(h.file(".dump"))
+		h.restore(h.File(".dump"))
 		const meanwhile = 100
 		for n := range meanwhile {
 			h.invoice(h.intake(), last-n)
@@ -67,17 +61,9 @@ func (c runCost) addTo(figures spreads, name string) {
 	figures.add(float64(c.peakRSS)/mb, name, "peak RSS in MB")
 }
 
-func (h *hub) connect(url string) *pgx.Conn {
-	conn, err := pgx.Connect(h.b.Context(), url)
-	require.NoError(h.b, err)
-	return conn
-}
-
 func (h *hub) addMonths(months int64) {
-	conn := h.connect(h.db.AdminURL)
-	defer conn.Close(h.b.Context())
-	require.NoError(h.b, preload(h.b.Context(), conn, 5000*months, months))
-	_, err := h.program.With("DEDUP_POSTGRES_URL="+h.db.OwnerURL).Command(h.b.Context(), "months", "ensure")
+	require.NoError(h.b, preload(h.b.Context(), h.DB, 5000*months, months))
+	_, err := h.Owner().Command(h.b.Context(), "months", "ensure")
 	require.NoError(h.b, err)
 }
 
@@ -98,28 +84,22 @@ func (h *hub) invoicesAndResends(first, records int) (last int) {
 // runUntil runs the filter until it has delivered further invoices, and the ledger has counted so many records in all.
 func (h *hub) runUntil(deliveries, records int) runCost {
 	ctx := h.b.Context()
-	require.NoError(h.b, h.stage.client.Flush(ctx))
-	conn := h.connect(h.db.AdminURL)
-	defer conn.Close(ctx)
-	postgres := backends{conn: conn, database: h.db.Name, used: map[int]time.Duration{}}
+	require.NoError(h.b, h.stage.Kafka.Flush(ctx))
+	postgresBefore, err := h.PostgresCPU(ctx)
+	require.NoError(h.b, err)
 
 	began := time.Now()
 	h.start()
-	for counted := 0; counted < records; {
-		require.NoError(h.b, wait.For(ctx, 200*time.Millisecond))
-		require.Less(h.b, time.Since(began), time.Hour, h.run.Log())
-		require.NoError(h.b, conn.QueryRow(ctx, `select coalesce(sum(count), 0) from dedup_hour`).Scan(&counted))
-		require.NoError(h.b, postgres.sample(ctx))
-	}
-	cost := runCost{took: time.Since(began)}
+	_, err = h.WithPostgres(h.Counting(int64(records))).Watch(ctx, h.Process)
+	require.NoError(h.b, err)
+	postgres, err := h.PostgresCPU(ctx)
+	require.NoError(h.b, err)
+	cost := runCost{took: time.Since(began), postgres: postgres - postgresBefore}
 	h.receive(deliveries)
 
-	usage, err := h.run.Usage()
+	usage, err := h.Process.Usage()
 	require.NoError(h.b, err)
 	cost.dedup, cost.peakRSS = usage.CPU, usage.Peak
-	for _, used := range postgres.used {
-		cost.postgres += used
-	}
 	h.stop()
 	return cost
 }
@@ -132,22 +112,18 @@ func (h *hub) postgresTool(name string, args ...string) {
 // restore loads a dump into a new database, and drops the old one.
 func (h *hub) restore(dump string) {
 	ctx := context.WithoutCancel(h.b.Context())
-	restored, err := h.stage.create(ctx, h.db.Name+"_restored")
+	restored, err := h.stage.CreateDatabase(ctx, h.Database.Name+"_restored")
 	require.NoError(h.b, err)
-	h.stage.drop(ctx, h.db)
-	h.db = restored
-	h.postgresTool("pg_restore", "-d", h.db.AdminURL, dump)
+	require.NoError(h.b, h.MoveTo(ctx, restored))
+	h.postgresTool("pg_restore", "-d", h.Database.AdminURL, dump)
 
-	h.program = h.program.With("DEDUP_POSTGRES_URL=" + h.db.AppURL)
-	_, err = h.program.Command(ctx, "migrate", "status")
+	_, err = h.Program.Command(ctx, "migrate", "status")
 	require.NoError(h.b, err)
 }
 
 // requireDeliveredOnce compares the ledger with the invoices that the consumer has received.
 func (h *hub) requireDeliveredOnce(invoices int) {
-	conn := h.connect(h.db.AdminURL)
-	defer conn.Close(h.b.Context())
-	var accepted int
-	require.NoError(h.b, conn.QueryRow(h.b.Context(), `select sum(count) from dedup_hour where status = 'NEW'`).Scan(&accepted))
-	require.Equal(h.b, invoices, accepted)
+	verdicts, err := h.Verdicts(h.b.Context())
+	require.NoError(h.b, err)
+	require.Equal(h.b, int64(invoices), verdicts["NEW"])
 }

@@ -28,13 +28,12 @@ func (s *stage) runImport(ctx context.Context) error {
 
 // measureImport spreads the files over the window, because each month adds to a lookup.
 func (s *stage) measureImport(ctx context.Context, name string) (f figures, err error) {
-	set, err := s.prepareFor(ctx, name, name, partitions, s.create, "raw-ingest."+name)
+	h, err := s.Install(ctx, s.plainHub(name, name, partitions, "raw-ingest."+name))
 	if err != nil {
 		return f, err
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), append(outputsOf(name, name), "raw-ingest."+name)...)
-	defer s.drop(ctx, set.db)
-	folder, err := os.MkdirTemp(s.dir, "")
+	defer h.Remove(ctx)
+	folder, err := os.MkdirTemp(s.Dir, "")
 	for n := int64(0); n < s.o.messages && err == nil; n += s.o.imports {
 		path, at := filepath.Join(folder, fmt.Sprint(n, ".x12")), time.Now().AddDate(0, 0, int(170*n/s.o.messages)-170)
 		err = cmp.Or(os.WriteFile(path, invoiceFile(&s.flows[0], n, min(s.o.imports, s.o.messages-n)), 0o600), os.Chtimes(path, at, at))
@@ -44,7 +43,7 @@ func (s *stage) measureImport(ctx context.Context, name string) (f figures, err 
 	}
 	s.checkpoint(ctx)
 	began := time.Now()
-	child, err := set.program.With("DEDUP_PRESET=hub", "DEDUP_TOPICS_INTAKE=intake.{raw}").Start(set.log, "import", "--documents", folder, "--scope", s.flows[0].Scope)
+	child, err := h.Program.With("DEDUP_PRESET=hub", "DEDUP_TOPICS_INTAKE=intake.{raw}").Start(h.File("-import.log"), "import", "--documents", folder, "--scope", s.flows[0].Scope)
 	if err != nil {
 		return f, err
 	}

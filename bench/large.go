@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -25,7 +26,7 @@ const (
 type growing struct {
 	*stage
 	sent         int64
-	empty, large *setting
+	empty, large *rig.Hub
 }
 
 // runLarge compares the filter on a ledger of -rows rows with one that starts empty, and
@@ -35,15 +36,15 @@ func (s *stage) runLarge(ctx context.Context) (err error) {
 	if err := s.makeTopic(ctx, s.raw); err != nil {
 		return err
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), s.raw)
-	for name, set := range map[string]**setting{"empty": &g.empty, "large": &g.large} {
-		if *set, err = s.prepare(ctx, name, s.create); err != nil {
+	defer s.DropTopics(ctx, s.raw)
+	for name, h := range map[string]**rig.Hub{"empty": &g.empty, "large": &g.large} {
+		*h, err = s.install(ctx, name)
+		if err != nil {
 			return err
 		}
-		defer s.drop(ctx, (*set).db)
-		defer s.dropTopics(context.WithoutCancel(ctx), (*set).outputs...)
+		defer (*h).Remove(ctx)
 	}
-	if err := onDatabase(ctx, g.large.db.OwnerURL, func(c *pgx.Conn) error { return preload(ctx, c, s.o.rows, s.o.months) }); err != nil {
+	if err := onDatabase(ctx, g.large.Database.OwnerURL, func(c *pgx.Conn) error { return preload(ctx, c, s.o.rows, s.o.months) }); err != nil {
 		return fmt.Errorf("filling the ledger: %w", err)
 	}
 	say("the ledger is filled")
@@ -53,7 +54,7 @@ func (s *stage) runLarge(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	return s.checkAccounts(ctx, g.large.db, g.sent)
+	return checkAccounts(ctx, g.large, g.sent)
 }
 
 // compareRates starts at a checkpoint, so the first repetition pays most of the full-page writes.
@@ -88,15 +89,11 @@ func (g *growing) compareWAL(ctx context.Context) error {
 		{inFiveMinutes, "off", "all"},
 		{inThirtyMinutes, "off", "all"},
 	} {
-		owner := []string{"DEDUP_POSTGRES_URL=" + g.large.db.OwnerURL, "DEDUP_MONTHS_PAYLOAD_INDEX=" + c.index}
-		if _, err := g.large.program.With(owner...).Command(ctx, "months", "ensure"); err != nil {
+		if _, err := g.large.Owner().With("DEDUP_MONTHS_PAYLOAD_INDEX="+c.index).Command(ctx, "months", "ensure"); err != nil {
 			return err
 		}
-		err := onDatabase(ctx, g.large.db.AdminURL, func(conn *pgx.Conn) error {
-			_, err := conn.Exec(ctx, "alter database "+pgx.Identifier{conn.Config().Database}.Sanitize()+" set wal_compression = "+c.compression)
-			return err
-		})
-		if err != nil {
+		database := pgx.Identifier{g.large.Database.Name}.Sanitize()
+		if _, err := g.large.DB.Exec(ctx, "alter database "+database+" set wal_compression = "+c.compression); err != nil {
 			return err
 		}
 		g.checkpoint(ctx)
@@ -113,21 +110,21 @@ func (g *growing) compareWAL(ctx context.Context) error {
 type drained struct{ rate, wal float64 }
 
 // round produces more messages, and lets the ledgers drain them in turn.
-func (g *growing) round(ctx context.Context, messages int64, sets ...*setting) (all []drained, err error) {
-	before, sink := g.sent, &traffic.Sink{Client: g.client, Topic: g.raw, Flows: g.flows}
+func (g *growing) round(ctx context.Context, messages int64, hubs ...*rig.Hub) (all []drained, err error) {
+	before, sink := g.sent, &traffic.Sink{Client: g.Kafka, Topic: g.raw, Flows: g.flows}
 	for ; g.sent < before+messages; g.sent++ {
 		sink.Send(ctx, g.sent)
 	}
 	if err := sink.Flush(ctx); err != nil {
 		return nil, err
 	}
-	for _, set := range sets {
+	for _, h := range hubs {
 		from, err := g.walPosition(ctx)
 		if err != nil {
 			return nil, err
 		}
-		d := &drain{until: messages, taken: func(ctx context.Context) int64 { return max(0, g.committed(set.group)(ctx)-before) }}
-		f, err := d.run(ctx, set.program, set.log, "run")
+		done := func(ctx context.Context) (int64, error) { return g.Committed(ctx, h.ID.Group()) - before, nil }
+		f, err := drainHub(ctx, h, rig.Drain{Records: messages, Done: done})
 		if err != nil {
 			return nil, err
 		}
@@ -156,7 +153,7 @@ func (everyTenant) AllTenants() bool           { return true }
 // search looks for loaded rows by their payload hash.
 func (g *growing) search(ctx context.Context) error {
 	const searches = 9
-	l, err := cold.Open(ctx, cold.Config{URL: g.large.db.AppURL, SearchTimeout: time.Minute})
+	l, err := cold.Open(ctx, cold.Config{URL: g.large.Database.AppURL, SearchTimeout: time.Minute})
 	if err != nil {
 		return err
 	}

@@ -27,19 +27,26 @@ const (
 type latencyLane struct {
 	title, binary string
 	sessions      int
-	args          func(s *stage, set *setting) []string
+	args          func(s *stage, h *rig.Hub) []string // nil for a build of dedup
 	env           []string
 	flood         int64     // records of another tenant that wait at the start
 	p50, p99, cpu []float64 // by repetition; cpu is in cores, with the servers'
 }
 
-func filterArgs(_ *stage, set *setting) []string { return []string{"run", "-c", set.config} }
+// start runs the lane's program on a hub's topics. A build of dedup also uses its ledger.
+func (l *latencyLane) start(s *stage, h *rig.Hub) (*rig.Process, error) {
+	if l.args != nil {
+		return rig.Program{Path: l.binary, Env: l.env}.Start(h.File(".log"), l.args(s, h)...)
+	}
+	err := h.Start("run", l.env...)
+	return h.Process, err
+}
 
 // filterLanes returns the working tree and the other builds, all with the same number of sessions.
-func (s *stage) filterLanes(others []build) (lanes []*latencyLane) {
+func (s *stage) filterLanes(others []rig.Binary) (lanes []*latencyLane) {
 	env := []string{"DEDUP_PROCESSOR_SESSIONS=" + strconv.Itoa(s.o.sessions)}
 	for _, b := range s.withWorkingTree(others) {
-		lanes = append(lanes, &latencyLane{title: b.name, binary: b.path, sessions: s.o.sessions, args: filterArgs, env: env})
+		lanes = append(lanes, &latencyLane{title: b.Name, binary: b.Path, sessions: s.o.sessions, env: env})
 	}
 	return lanes
 }
@@ -50,17 +57,19 @@ func (s *stage) otherLanes(built string) []*latencyLane {
 	return []*latencyLane{
 		{
 			title: "exactly-once copy", binary: s.self, sessions: n,
-			args: func(s *stage, set *setting) []string { return s.copyArgs(set.outputs[0], set.group) },
+			args: func(s *stage, h *rig.Hub) []string { return s.copyArgs(h.ID.Clean(s.id), h.ID.Group()) },
 		},
 		{
 			title: "Kafka Streams, default", binary: "java", sessions: runtime.NumCPU(), env: []string{plainJVM},
-			args: func(s *stage, set *setting) []string { return s.streamsArgs(built, s.raw, set.outputs[0], set.group) },
+			args: func(s *stage, h *rig.Hub) []string {
+				return s.streamsArgs(built, s.raw, h.ID.Clean(s.id), h.ID.Group())
+			},
 		},
 	}
 }
 
 // compareLatency runs the lanes in turn.
-func (s *stage) compareLatency(ctx context.Context, o *peerOptions, others []build) error {
+func (s *stage) compareLatency(ctx context.Context, o *peerOptions, others []rig.Binary) error {
 	lanes := s.filterLanes(others)
 	if slices.ContainsFunc(o.lanes, func(l lane) bool { return l.peer && l.name != floorLane }) {
 		lanes = append(lanes, s.otherLanes(o.built)...)
@@ -96,26 +105,30 @@ func (s *stage) timeLanes(ctx context.Context, lanes []*latencyLane, repeat int,
 
 // timeLane starts the lane's program, times count messages and adds the figures to l.
 func (s *stage) timeLane(ctx context.Context, l *latencyLane, count int64) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(count)*latencyGap+stuckAfter)
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(count)*latencyGap+rig.StuckAfter)
 	defer cancel()
 	if err := s.makeTopic(ctx, s.raw); err != nil {
 		return err
 	}
-	set, err := s.prepare(ctx, "1", s.create)
+	defer s.DropTopics(ctx, s.raw)
+	o := s.plainHub(s.id+"-1", s.id, partitions)
+	if l.args == nil {
+		o.Dedup = l.binary
+	}
+	h, err := s.Install(ctx, o)
 	if err != nil {
 		return err
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), append(set.outputs, s.raw)...)
-	defer s.drop(ctx, set.db)
+	defer h.Remove(ctx)
 	if err := s.produceFlood(ctx, l.flood); err != nil {
 		return err
 	}
-	child, err := rig.Program{Path: l.binary, Env: l.env}.Start(set.log, l.args(s, set)...)
+	child, err := l.start(s, h)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, child.Kill()) }()
-	if err := child.Until(ctx, func() bool { return s.balanced(ctx, set.group, l.sessions) }); err != nil {
+	if err := child.Until(ctx, func() bool { return s.balanced(ctx, h.ID.Group(), l.sessions) }); err != nil {
 		return fmt.Errorf("waiting for the group to balance: %w; the program logged:\n%s", err, child.Log())
 	}
 	before, err := cpuWithServers(child.PID())
@@ -123,11 +136,11 @@ func (s *stage) timeLane(ctx context.Context, l *latencyLane, count int64) (err 
 		return err
 	}
 	began := time.Now()
-	ms, err := s.timeMessages(ctx, set.outputs[0], count)
+	ms, err := s.timeMessages(ctx, h.ID.Clean(s.id), count)
 	if err != nil {
 		return err
 	}
-	if l.flood > 0 && s.committed(set.group)(ctx) >= l.flood {
+	if l.flood > 0 && s.Committed(ctx, h.ID.Group()) >= l.flood {
 		return errors.New("the flood ended too early: raise -messages")
 	}
 	after, err := cpuWithServers(child.PID())
@@ -148,7 +161,7 @@ func cpuWithServers(pid int) (time.Duration, error) {
 
 // balanced reports whether every session has its share of the partitions.
 func (s *stage) balanced(ctx context.Context, group string, sessions int) bool {
-	described, err := s.admin.DescribeGroups(ctx, group)
+	described, err := s.Admin.DescribeGroups(ctx, group)
 	g := described[group]
 	return err == nil && g.State == "Stable" && len(g.Members) == sessions && len(g.AssignedPartitions()[s.raw]) == partitions
 }

@@ -53,7 +53,7 @@ func bench(ctx context.Context, o *options) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, s.close()) }()
+	defer func() { err = errors.Join(err, s.Close()) }()
 	if o.replay {
 		return s.runReplay(ctx)
 	}
@@ -73,7 +73,7 @@ func bench(ctx context.Context, o *options) (err error) {
 		if err := s.fill(ctx); err != nil {
 			return err
 		}
-		defer s.dropTopics(context.WithoutCancel(ctx), s.raw)
+		defer s.DropTopics(ctx, s.raw)
 	}
 	report := newReport(o, s.surroundings(ctx))
 	for i := range o.repeat {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -26,24 +25,26 @@ const backlogParts = 12
 // then PostgreSQL are taken from it.
 type outage struct {
 	*stage
-	name, last string // of the setting, and of the raw topic's last part
-	set        *setting
-	sink       *traffic.Sink
-	feed       traffic.Feeder
-	child      *rig.Process
-	seen       timeline
+	hub  *rig.Hub
+	sink *traffic.Sink
+	feed traffic.Feeder
+	seen timeline
 }
 
 // outage measures what a filter does without Redis, and when PostgreSQL was away
 // and is back. Stretches as usual lie between, so that what else the machine does
 // is in both; messages come at a fixed rate all along.
 func (s *stage) outage(ctx context.Context, n int) (f figures, err error) {
-	o, err := s.prepareOutage(ctx, n)
-	if o.set != nil {
-		defer s.drop(ctx, o.set.db)
-	}
-	defer s.dropTopics(context.WithoutCancel(ctx), append(outputsOf(o.name, o.last), o.sink.Topic)...)
+	name := s.id + "-outage-" + strconv.Itoa(n)
+	raw := "raw-ingest." + name
+	h, err := s.Install(ctx, s.plainHub(name, name, scopes, raw))
 	if err != nil {
+		return f, err
+	}
+	defer h.Remove(ctx)
+
+	o := &outage{stage: s, hub: h}
+	if err := o.fillBacklog(ctx, raw); err != nil {
 		return f, err
 	}
 	if err := o.start(ctx); err != nil {
@@ -51,39 +52,32 @@ func (s *stage) outage(ctx context.Context, n int) (f figures, err error) {
 	}
 	f, err = o.measure(ctx)
 	if err != nil {
-		_ = o.feed.End()
-		_ = o.child.Kill() // the error that counts is the first
-		return f, errors.Join(fmt.Errorf("%w; end of its log:\n%s", err, o.child.Log()), s.allBack(ctx))
+		_ = o.feed.End() // the error that counts is the first
+		return f, errors.Join(fmt.Errorf("%w; end of its log:\n%s", err, o.hub.Process.Log()), s.allBack(ctx))
 	}
-	if err := o.child.Terminate(ctx); err != nil {
+	if err := o.hub.Process.Terminate(ctx); err != nil {
 		return f, err
 	}
-	return f, s.checkAccounts(ctx, o.set.db, o.feed.Sent())
+	return f, checkAccounts(ctx, h, o.feed.Sent())
 }
 
-// prepareOutage makes a raw topic with a backlog. It has a partition for each
-// scope, so that sessions have as much to do each, as long as their number
-// divides that of the scopes.
-func (s *stage) prepareOutage(ctx context.Context, n int) (*outage, error) {
-	flows := slices.Clone(s.flows)
+// fillBacklog gives each scope a partition, so that sessions have as much to do each, as long as
+// their number divides that of the scopes.
+func (o *outage) fillBacklog(ctx context.Context, raw string) error {
+	flows := slices.Clone(o.flows)
 	for i := range flows {
 		flows[i].Partition = int32(i)
 	}
-	o := &outage{stage: s, name: s.id + "-outage-" + strconv.Itoa(n), last: s.id + ".outage-" + strconv.Itoa(n)}
-	o.sink = &traffic.Sink{Client: s.client, Topic: "raw-ingest." + o.last, Flows: flows}
-	var err error
-	if o.set, err = s.prepareFor(ctx, o.name, regexp.QuoteMeta(o.last), scopes, s.create, o.sink.Topic); err != nil {
-		return o, err
+	o.sink = &traffic.Sink{Client: o.Kafka, Topic: raw, Flows: flows}
+	if err := o.AwaitTopic(ctx, raw, scopes); err != nil {
+		return err
 	}
-	if err := s.awaitTopic(ctx, o.sink.Topic, scopes); err != nil {
-		return o, err
-	}
-	return o, s.fillUp(ctx, o.sink)
+	return o.fillUp(ctx, o.sink)
 }
 
 // start runs the filter, and then the messages that come meanwhile.
-func (o *outage) start(ctx context.Context) (err error) {
-	if o.child, err = o.set.program.With("DEDUP_REDIS_ADDRS="+o.redis.Addr()).Serve(o.set.log, "run"); err != nil {
+func (o *outage) start(ctx context.Context) error {
+	if err := o.hub.Start("run", "DEDUP_REDIS_ADDRS="+o.redis.Addr(), "DEDUP_HTTP_LISTEN="+o.hub.Address); err != nil {
 		return err
 	}
 	o.feed = traffic.Feeder{Sink: o.sink, Rate: o.o.rate}
@@ -93,23 +87,23 @@ func (o *outage) start(ctx context.Context) (err error) {
 
 // allBack lets the phases behind have their services.
 func (s *stage) allBack(ctx context.Context) error {
-	return errors.Join(s.redis.Continue(), s.redis.Start(ctx), s.server.Start(ctx))
+	return errors.Join(s.redis.Continue(), s.redis.Start(ctx), s.Postgres.Start(ctx))
 }
 
 // until looks on, at every step of outageEvery, until something has come.
 func (o *outage) until(ctx context.Context, come func() (bool, error)) error {
 	moved := time.Now()
 	return rig.Poll(ctx, outageEvery, func() (bool, error) {
-		if err := o.child.Ended(); err != nil {
+		if err := o.hub.Process.Ended(); err != nil {
 			return false, err
 		}
-		if done := o.offsets(ctx, o.set.group, o.sink.Topic); done.sum() > o.done() {
+		if done := o.offsets(ctx, o.hub.ID.Group(), o.sink.Topic); done.sum() > o.done() {
 			moved = time.Now()
 			o.seen = append(o.seen, moment{moved, done})
 		} else if len(o.seen) > 0 {
 			o.seen = append(o.seen, moment{time.Now(), o.seen[len(o.seen)-1].done})
 		}
-		if limit := stuckAfter + o.o.away; time.Since(moved) > limit {
+		if limit := rig.StuckAfter + o.o.away; time.Since(moved) > limit {
 			return false, fmt.Errorf("no progress for %s at %d of %d messages", limit, o.done(), o.feed.Sent())
 		}
 		return come()

@@ -32,7 +32,7 @@ func (o *outage) measure(ctx context.Context) (f figures, err error) {
 	if err := o.until(ctx, func() (bool, error) { return o.done() >= o.feed.Sent(), nil }); err != nil {
 		return f, err
 	}
-	u, err := o.child.Usage()
+	u, err := o.hub.Process.Usage()
 	if err != nil {
 		return f, err
 	}
@@ -103,14 +103,14 @@ func (o *outage) withoutRedis(s *span, title string, harm func() error, mend fun
 func (o *outage) withoutPostgres(ctx context.Context, m *outageSpans) error {
 	say("  PostgreSQL is away for %s", o.o.away)
 	began, before := time.Now(), o.feed.Sent()
-	if err := o.during(ctx, o.server.Stop); err != nil {
+	if err := o.during(ctx, o.Postgres.Stop); err != nil {
 		return err
 	}
 	if err := o.until(ctx, func() (bool, error) { return time.Since(began) >= o.o.away, nil }); err != nil {
 		return err
 	}
 	if err := o.during(ctx, func(ctx context.Context) error {
-		err := o.server.Start(ctx)
+		err := o.Postgres.Start(ctx)
 		m.back = time.Now()
 		return err
 	}); err != nil {
@@ -132,7 +132,7 @@ func (o *outage) withoutPostgres(ctx context.Context, m *outageSpans) error {
 // awaitCircuit waits until the filter takes Redis for down, or for back.
 func (o *outage) awaitCircuit(ctx context.Context, open bool) error {
 	return o.until(ctx, func() (bool, error) {
-		is, err := o.child.Metric(ctx, "dedup_hot_circuit_open")
+		is, err := o.hub.Process.Metric(ctx, "dedup_hot_circuit_open")
 		return err == nil && (is == 1) == open, err
 	})
 }

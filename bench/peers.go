@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dedupledger/internal/dev/released"
+	"dedupledger/internal/dev/rig"
 )
 
 // peersCommand selects the comparison with Bento and Kafka Streams.
@@ -26,7 +27,7 @@ const (
 type peerOptions struct {
 	workloads   []workload
 	lanes       []lane
-	also        []string // other builds, as findBuild takes them
+	also        []string // other builds, as rig.FindBinary takes them
 	repeat      int
 	sessions    int
 	killRecords int64
@@ -55,7 +56,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	other := f.Int64("other-messages", 300_000, "`records` of each other workload; large has a thirtieth")
 	subset(f, "workloads", workloadNames, &workloadNames)
 	subset(f, "lanes", laneNames, &laneNames)
-	f.Func("also", "another `build` of dedup to compare: "+buildNames+"; may be repeated", func(name string) error {
+	f.Func("also", "another `build` of dedup to compare: "+rig.BinaryNames+"; may be repeated", func(name string) error {
 		o.also = append(o.also, name)
 		return nil
 	})
@@ -121,7 +122,7 @@ func runPeers(ctx context.Context, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, s.close()) }()
+	defer func() { err = errors.Join(err, s.Close()) }()
 	for n, b := range builds {
 		o.lanes = append(o.lanes, buildLane(b, n))
 	}
@@ -155,9 +156,9 @@ func runPeers(ctx context.Context, args []string) (err error) {
 // another lane.
 func (s *stage) takeTurns(ctx context.Context, o *peerOptions, w workload) ([]laneResult, error) {
 	s = s.sub(w.name)
-	defer s.dropTopics(context.WithoutCancel(ctx), w.topicNames(s.raw)...)
+	defer s.DropTopics(ctx, w.topicNames(s.raw)...)
 	for _, name := range w.topicNames(s.raw) {
-		if err := s.makeTopicOf(ctx, name, w.partitions()); err != nil {
+		if err := s.CreateTopic(ctx, name, w.partitions()); err != nil {
 			return nil, err
 		}
 	}

@@ -32,19 +32,19 @@ func (t *trial) floorJob(ctx context.Context) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	db, err := t.create(ctx, strings.ReplaceAll(j.group, "-", "_"))
+	db, err := t.CreateDatabase(ctx, strings.ReplaceAll(j.group, "-", "_"))
 	if err != nil {
 		return nil, err
 	}
 
 	duplicates := "duplicates." + j.group
 	j.args = []string{
-		copyCommand, "-brokers", strings.Join(t.services.KafkaBrokers, ","), "-from", t.from(), "-to", j.clean[0],
+		copyCommand, "-brokers", strings.Join(t.Services.KafkaBrokers, ","), "-from", t.from(), "-to", j.clean[0],
 		"-group", j.group, "-sessions", strconv.Itoa(t.o.sessions), "-postgres", db.AdminURL, "-duplicates", duplicates,
 	}
 	j.remove = func(ctx context.Context) {
-		t.dropTopics(ctx, j.clean[0], duplicates)
-		t.drop(ctx, db)
+		t.DropTopics(ctx, j.clean[0], duplicates)
+		t.DropDatabase(ctx, db)
 	}
 
 	if err := t.makeTopic(ctx, duplicates); err != nil {

@@ -5,8 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
+
+	"dedupledger/internal/dev/rig"
 )
 
 const (
@@ -41,9 +44,9 @@ func (l lane) runs(w workload) bool {
 }
 
 // buildLane is the nth build that the command line adds.
-func buildLane(b build, n int) lane {
-	return lane{name: "build" + strconv.Itoa(n+1), title: b.name, prepare: func(t *trial, ctx context.Context) (*job, error) {
-		return t.with(b.path).filterJob(ctx)
+func buildLane(b rig.Binary, n int) lane {
+	return lane{name: "build" + strconv.Itoa(n+1), title: b.Name, prepare: func(t *trial, ctx context.Context) (*job, error) {
+		return t.buildJob(ctx, b.Path)
 	}}
 }
 
@@ -56,38 +59,35 @@ type job struct {
 	remove         func(context.Context)
 }
 
-// with returns the trial for another build of dedup, which also migrates its own database.
-func (t *trial) with(binary string) *trial {
-	other, s := *t, *t.stage
-	s.binary, other.stage = binary, &s
-	return &other
-}
+func (t *trial) filterJob(ctx context.Context) (*job, error) { return t.buildJob(ctx, t.Dedup) }
 
-func (t *trial) filterJob(ctx context.Context) (*job, error) {
-	name := t.id + "-" + t.label
-	set, err := t.prepareFor(ctx, name, strings.Join(t.load.topicNames(t.id), "|"), int(t.load.partitions()), t.create)
+// buildJob is the job of a build of dedup, which also migrates its own database.
+func (t *trial) buildJob(ctx context.Context, path string) (*job, error) {
+	o := t.plainHub(t.id+"-"+t.label, strings.Join(t.load.topicNames(t.id), "|"), int(t.load.partitions()))
+	o.Dedup = path
+	h, err := t.Install(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	outputs := outputsOf(name, t.id)
-	clean := t.load.topicNames(outputs[0])
-	env, stop, err := t.load.configure(set.config)
+	env, stop, err := t.load.configure(h)
 	if err != nil {
+		h.Remove(ctx)
 		return nil, err
 	}
+
 	return &job{
-		program: t.binary, args: []string{"run", "-c", set.config}, env: append(env, "DEDUP_REDIS_ADDRS="+t.cache),
-		group: set.group, clean: clean,
+		program: path, args: []string{"run", "-c", h.Program.Config},
+		env:   slices.Concat(h.Program.Env, env, []string{"DEDUP_REDIS_ADDRS=" + t.cache}),
+		group: h.ID.Group(), clean: t.load.topicNames(h.ID.Clean(t.id)),
 		check: func(d defects) error {
 			if err := d.err(); err != nil { // also after kills
 				return err
 			}
-			return checkVerdicts(ctx, set.db, t.load.records, t.load.records-int64(len(t.sums)))
+			return checkVerdicts(ctx, h, t.load.records, t.load.records-int64(len(t.sums)))
 		},
 		remove: func(ctx context.Context) {
 			stop()
-			t.dropTopics(ctx, append(outputs[1:], clean...)...)
-			t.drop(ctx, set.db)
+			h.Remove(ctx)
 		},
 	}, nil
 }
@@ -99,7 +99,7 @@ func (t *trial) from() string { return strings.Join(t.load.topicNames(t.raw), ",
 func (t *trial) peerJob(ctx context.Context, program string) (*job, error) {
 	name := t.id + "-" + t.label
 	j := &job{program: program, group: "bench-" + name, clean: []string{"clean." + name}}
-	j.remove = func(ctx context.Context) { t.dropTopics(ctx, j.clean...) }
+	j.remove = func(ctx context.Context) { t.DropTopics(ctx, j.clean...) }
 	return j, t.makeTopic(ctx, j.clean[0])
 }
 
@@ -114,7 +114,7 @@ func (t *trial) bentoJob(ctx context.Context) (*job, error) {
 	}
 	j.args = []string{"-c", "bench/peers/bento/dedupe.yaml"}
 	j.env = []string{
-		"PEER_BROKERS=" + strings.Join(t.services.KafkaBrokers, ","), "PEER_REDIS=" + t.cache,
+		"PEER_BROKERS=" + strings.Join(t.Services.KafkaBrokers, ","), "PEER_REDIS=" + t.cache,
 		"PEER_FROM=" + t.from(), "PEER_TO=" + j.clean[0], "PEER_GROUP=" + j.group, "PEER_KEY=" + key,
 	}
 	return j, nil
@@ -127,8 +127,8 @@ func (t *trial) streamsJob(ctx context.Context) (*job, error) {
 	}
 	j.args, j.env = t.streamsArgs(t.built, t.from(), j.clean[0], j.group), []string{plainJVM}
 	j.remove = func(ctx context.Context) {
-		t.dropTopics(ctx, j.clean[0], j.group+"-keys-changelog")
-		_ = os.RemoveAll(filepath.Join(t.dir, j.group)) // the whole directory is removed at the end
+		t.DropTopics(ctx, j.clean[0], j.group+"-keys-changelog")
+		_ = os.RemoveAll(filepath.Join(t.Dir, j.group)) // the whole directory is removed at the end
 	}
 	return j, nil
 }
@@ -139,9 +139,9 @@ const plainJVM = "JDK_JAVA_OPTIONS="
 func (s *stage) streamsArgs(built, from, clean, group string) []string {
 	classes := filepath.Join(built, "streams")
 	return []string{
-		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Djava.io.tmpdir=" + s.dir,
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Djava.io.tmpdir=" + s.Dir,
 		"-cp", classes + ":" + classes + "/*", "FirstOnly", from, clean,
-		"bootstrap.servers=" + strings.Join(s.services.KafkaBrokers, ","), "application.id=" + group, "state.dir=" + filepath.Join(s.dir, group),
+		"bootstrap.servers=" + strings.Join(s.Services.KafkaBrokers, ","), "application.id=" + group, "state.dir=" + filepath.Join(s.Dir, group),
 		"processing.guarantee=exactly_once_v2", "num.stream.threads=" + strconv.Itoa(runtime.NumCPU()),
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/twmb/avro"
@@ -12,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
+	"dedupledger/internal/dev/rig"
 	"dedupledger/topics"
 )
 
@@ -97,7 +97,7 @@ func restarted(change []byte) []byte {
 
 // configure adds the workload's rule to a filter's configuration. stop ends the registry of
 // an Avro workload.
-func (w workload) configure(config string) (env []string, stop func(), err error) {
+func (w workload) configure(h *rig.Hub) (env []string, stop func(), err error) {
 	rule := "extractors: [json], json_pointers: [/id]"
 	env = []string{"DEDUP_TOPICS_SCOPE_FROM=topic"}
 	switch w.format {
@@ -110,11 +110,7 @@ func (w workload) configure(config string) (env []string, stop func(), err error
 		rule += ", window_clock: record"
 	}
 
-	text, err := os.ReadFile(config)
-	if err != nil {
-		return nil, nil, err
-	}
-	err = os.WriteFile(config, fmt.Appendf(text, `flows: [{match: "*:*", %s}]`, rule), 0o600)
+	err = h.WriteRules(`flows: [{match: "*:*", ` + rule + `}]`)
 	if err != nil || w.format != formatAvro {
 		return env, func() {}, err
 	}

@@ -58,7 +58,7 @@ func (r *laneResult) add(ctx context.Context, t *trial) {
 }
 
 func (t *trial) run(ctx context.Context, l lane) (r trialResult, err error) {
-	redis, err := t.services.StartRedis(ctx)
+	redis, err := t.Services.StartRedis(ctx)
 	if err != nil {
 		return r, err
 	}
@@ -92,20 +92,20 @@ func (t *trial) run(ctx context.Context, l lane) (r trialResult, err error) {
 
 // runUntil starts the job, samples it from one count of committed records to
 // another, and sends it SIGKILL. atEdge is called at the first and last sample.
-func (t *trial) runUntil(ctx context.Context, j *job, from, to int64, atEdge func(pid int)) ([]sample, error) {
-	child, err := rig.Program{Path: j.program, Env: j.env}.Start(filepath.Join(t.dir, j.group+".log"), j.args...)
+func (t *trial) runUntil(ctx context.Context, j *job, from, to int64, atEdge func(pid int)) ([]rig.Sample, error) {
+	child, err := rig.Program{Path: j.program, Env: j.env}.Start(filepath.Join(t.Dir, j.group+".log"), j.args...)
 	if err != nil {
 		return nil, fmt.Errorf("did not start: %w", err)
 	}
-	d := &drain{until: to, pid: child.PID(), ended: child.Done(), taken: func(ctx context.Context) int64 {
-		if n := t.committed(j.group)(ctx); n >= from {
-			return n
+	d := rig.Drain{Records: to, Began: func() { atEdge(child.PID()) }, Done: func(ctx context.Context) (int64, error) {
+		if n := t.Committed(ctx, j.group); n >= from {
+			return n, nil
 		}
-		return 0
+		return 0, nil
 	}}
-	samples, err := d.watch(ctx, func() { atEdge(child.PID()) })
+	samples, err := d.Watch(ctx, child)
 	if err != nil {
-		return nil, errors.Join(err, fmt.Errorf("end of its log:\n%s", child.Log()), child.Kill())
+		return nil, errors.Join(err, child.Kill())
 	}
 	atEdge(child.PID())
 	return samples, child.Kill()
@@ -131,7 +131,7 @@ func (t *trial) drainTimed(ctx context.Context, j *job) (r trialResult, err erro
 // drainWithKills kills the job at even intervals, each time after new progress.
 func (t *trial) drainWithKills(ctx context.Context, j *job) error {
 	for life := range t.load.kills + 1 {
-		done := t.committed(j.group)(ctx)
+		done := t.Committed(ctx, j.group)
 		if done >= t.load.records {
 			return fmt.Errorf("too few records: all were committed before kill %d", life)
 		}
@@ -148,7 +148,7 @@ func (t *trial) drainWithKills(ctx context.Context, j *job) error {
 
 // evictMembers saves waiting for a killed process's session timeout.
 func (s *stage) evictMembers(ctx context.Context, group string) error {
-	described, err := s.admin.DescribeGroups(ctx, group)
+	described, err := s.Admin.DescribeGroups(ctx, group)
 	if err != nil {
 		return fmt.Errorf("describing group %s: %w", group, err)
 	}
@@ -157,7 +157,7 @@ func (s *stage) evictMembers(ctx context.Context, group string) error {
 	for _, m := range described[group].Members {
 		req.Members = append(req.Members, kmsg.LeaveGroupRequestMember{MemberID: m.MemberID, InstanceID: m.InstanceID})
 	}
-	resp, err := req.RequestWith(ctx, s.client)
+	resp, err := req.RequestWith(ctx, s.Kafka)
 	if err == nil {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/dev/rig"
 )
 
 // defects counts how an output topic differs from one copy of each message.
@@ -51,7 +53,7 @@ func (t *tally) add(r *kgo.Record) {
 
 // consumer reads a topic's committed records from the start.
 func (s *stage) consumer(topic string, opts ...kgo.Opt) (*kgo.Client, error) {
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.services.KafkaBrokers...),
+	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.Services.KafkaBrokers...),
 		kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
 	if err != nil {
 		return nil, fmt.Errorf("creating a consumer: %w", err)
@@ -72,9 +74,9 @@ func (s *stage) verify(ctx context.Context, clean []string, sums []uint32) (defe
 
 // readAll reads a topic up to its high watermarks, so it waits for open transactions.
 func (s *stage) readAll(ctx context.Context, topic string, each func(*kgo.Record)) error {
-	ctx, cancel := context.WithTimeout(ctx, stuckAfter)
+	ctx, cancel := context.WithTimeout(ctx, rig.StuckAfter)
 	defer cancel()
-	ends, err := s.admin.ListEndOffsets(ctx, topic)
+	ends, err := s.Admin.ListEndOffsets(ctx, topic)
 	if err = errors.Join(err, ends.Error()); err != nil {
 		return fmt.Errorf("listing the end offsets of %s: %w", topic, err)
 	}

@@ -207,9 +207,9 @@ func (s *stage) fillWorkload(ctx context.Context, w workload) (sums []uint32, er
 		} else if w.format == formatDebezium {
 			r.Value = restarted(r.Value)
 		}
-		s.client.Produce(ctx, r, first.Promise())
+		s.Kafka.Produce(ctx, r, first.Promise())
 	}
-	if err := errors.Join(s.client.Flush(ctx), first.Err()); err != nil {
+	if err := errors.Join(s.Kafka.Flush(ctx), first.Err()); err != nil {
 		return nil, fmt.Errorf("producing to %s: %w", s.raw, err)
 	}
 	return sums, nil

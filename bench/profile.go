@@ -9,6 +9,7 @@ import (
 	"runtime/pprof"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/program/app"
 )
 
@@ -18,8 +19,8 @@ const allocationRate = 64 << 10
 
 // profiled drains with the filter inside this process, where it can be
 // profiled. Its CPU and memory then include this program's own few percent.
-func (s *stage) profiled(ctx context.Context, set *setting) (f figures, err error) {
-	cfg, _, err := config.Load(set.config, nil)
+func (s *stage) profiled(ctx context.Context, h *rig.Hub) (f figures, err error) {
+	cfg, _, err := config.Load(h.Program.Config, h.Program.Env)
 	if err != nil {
 		return f, err
 	}
@@ -37,9 +38,10 @@ func (s *stage) profiled(ctx context.Context, set *setting) (f figures, err erro
 		defer close(ended)
 		ranErr = app.Run(run, app.Options{Config: cfg, Version: "bench", Log: app.NewLogger(os.Stderr, cfg.Log)})
 	}()
-	d := &drain{until: s.o.messages, taken: s.committed(set.group), pid: os.Getpid(), ended: ended}
 	var startErr error
-	samples, err := d.watch(ctx, func() { startErr = pprof.StartCPUProfile(file) })
+	d := s.Committing(h.ID.Group(), s.o.messages)
+	d.Began = func() { startErr = pprof.StartCPUProfile(file) }
+	samples, err := d.WatchPID(ctx, os.Getpid(), ended)
 	pprof.StopCPUProfile()
 	allocErr := s.writeAllocations()
 	stop()

@@ -21,29 +21,29 @@ func (s *stage) runReplay(ctx context.Context) error {
 	if err := s.fill(ctx); err != nil {
 		return err
 	}
-	set, err := s.prepare(ctx, "replay", s.create)
+	defer s.DropTopics(ctx, s.raw)
+	h, err := s.install(ctx, "replay")
 	if err != nil {
 		return err
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), append(set.outputs, s.raw)...)
-	defer s.drop(ctx, set.db)
-	filter, err := s.drainWith(ctx, set.group, set.program, set.log, "run")
+	defer h.Remove(ctx)
+	filter, err := drainHub(ctx, h, s.Committing(h.ID.Group(), s.o.messages))
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(os.Stdout, "filter  %9d records  %7.0f records/s\n", s.o.messages, filter.PerSecond)
 	for i, divisor := range []int64{10, 1, 1} {
 		if i == 2 {
-			if err := s.changeRules(ctx, set); err != nil {
+			if err := changeRules(ctx, h); err != nil {
 				return err
 			}
 		}
 		args := []string{"replay", "-o", "json", "--topic", s.raw, "--reason", "benchmark", "--id", fmt.Sprint("r", i)}
-		for p, n := range s.offsets(ctx, set.group, s.raw) {
+		for p, n := range s.offsets(ctx, h.ID.Group(), s.raw) {
 			args = append(args, "--offsets", fmt.Sprintf("%d:0-%d", p, n/divisor))
 		}
 		began := time.Now()
-		r, used, err := replay(set.program.Cmd(ctx, args...))
+		r, used, err := replay(h.Program.Cmd(ctx, args...))
 		if err != nil {
 			return err
 		}
@@ -56,16 +56,12 @@ func (s *stage) runReplay(ctx context.Context) error {
 	return nil
 }
 
-func (s *stage) changeRules(ctx context.Context, set *setting) error {
-	text, err := os.ReadFile(set.config)
-	if err == nil {
-		err = os.WriteFile(set.config, append(text, `flows: [{match: "*:*", namespace: changed}]`...), 0o600)
-	}
-	if err != nil {
+func changeRules(ctx context.Context, h *rig.Hub) error {
+	if err := h.WriteRules(`flows: [{match: "*:*", namespace: changed}]`); err != nil {
 		return err
 	}
 	fmt.Fprintln(os.Stdout, "after a change of rules:")
-	_, err = set.program.Command(ctx, "config", "activate", "--reason", "benchmark")
+	_, err := h.Program.Command(ctx, "config", "activate", "--reason", "benchmark")
 	return err
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -56,7 +55,7 @@ func (c crew) String() string { return fmt.Sprintf("%d running, %d added", c.fir
 
 // startWithStandby returns a primary, and the proxy through which its synchronous standby answers.
 func (s *stage) startWithStandby(ctx context.Context) (*devservices.Postgres, *toxiproxy.Proxy, error) {
-	primary, err := s.services.StartReplicable(ctx, "shared_buffers=256MB")
+	primary, err := s.Services.StartReplicable(ctx, "shared_buffers=256MB")
 	if err != nil {
 		return nil, nil, err
 	}
@@ -70,7 +69,7 @@ func (s *stage) startWithStandby(ctx context.Context) (*devservices.Postgres, *t
 	}
 	host, port, _ := net.SplitHostPort(at) // a listener has accepted it
 	through := fmt.Sprintf("primary_conninfo=host=%s port=%s user=postgres application_name=far sslmode=disable", host, port)
-	if _, err = s.services.StartStandby(ctx, primary, "far", "shared_buffers=64MB", through); err == nil {
+	if _, err = s.Services.StartStandby(ctx, primary, "far", "shared_buffers=64MB", through); err == nil {
 		err = errors.Join(primary.SetSynchronous(ctx, "far"), primary.AwaitSynchronous(ctx, 1))
 	}
 	if err != nil {
@@ -84,23 +83,20 @@ func (s *stage) startWithStandby(ctx context.Context) (*devservices.Postgres, *t
 func (s *stage) drainOneScope(ctx context.Context, primary *devservices.Postgres, link *toxiproxy.Proxy, c crew) (rate float64, err error) {
 	name := fmt.Sprintf("%s-%d-%d", s.id, c.first, c.added)
 	raw := "raw-ingest." + name
-	set, err := s.prepareFor(ctx, name, name, scopes, primary.CreateDatabase, raw)
+	o := s.plainHub(name, name, scopes, raw)
+	o.Postgres = primary
+	h, err := s.Install(ctx, o)
 	if err != nil {
 		return 0, err
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), append(outputsOf(name, name), raw)...)
-	running, err := s.startFilters(set, nil, c.first)
-	defer func() {
-		for _, p := range running {
-			err = errors.Join(err, p.Kill())
-		}
-	}()
-	if err == nil {
-		err = awaitSharing(ctx, running)
-	}
-	if err != nil {
+	defer h.Remove(ctx)
+	if err := startFilters(h, c.first); err != nil {
 		return 0, err
 	}
+	if err := awaitSharing(ctx, h.Started()); err != nil {
+		return 0, err
+	}
+
 	delay := fmt.Sprintf(`{"name": "far", "type": "latency", "stream": "upstream", "attributes": {"latency": %d}}`, s.o.commit.Milliseconds())
 	if _, err := link.Toxics.AddToxicJson(strings.NewReader(delay)); err != nil {
 		return 0, fmt.Errorf("delaying the standby: %w", err)
@@ -111,15 +107,15 @@ func (s *stage) drainOneScope(ctx context.Context, primary *devservices.Postgres
 		flows[i].Partition = int32(i)
 	}
 	began, limit := time.Now(), 3*s.o.commit*time.Duration(s.o.messages/ledger.MaxKafkaChunk)
-	if err := s.fillUp(ctx, &traffic.Sink{Client: s.client, Topic: raw, Flows: flows}); err != nil {
+	if err := s.fillUp(ctx, &traffic.Sink{Client: s.Kafka, Topic: raw, Flows: flows}); err != nil {
 		return 0, err
 	}
-	if running, err = s.startFilters(set, running, c.added); err != nil {
+	if err := startFilters(h, c.added); err != nil {
 		return 0, err
 	}
 	var done int64
 	err = rig.Poll(ctx, 200*time.Millisecond, func() (bool, error) {
-		done = s.committed(set.group)(ctx)
+		done = s.Committed(ctx, h.ID.Group())
 		return done >= s.o.messages || time.Since(began) > limit, nil
 	})
 	took := time.Since(began)
@@ -128,20 +124,21 @@ func (s *stage) drainOneScope(ctx context.Context, primary *devservices.Postgres
 	if err != nil || done < s.o.messages {
 		return rate, err
 	}
-	return rate, s.checkAccounts(ctx, set.db, s.o.messages)
+	return rate, checkAccounts(ctx, h, s.o.messages)
 }
 
 // startFilters adds n filters to those that run.
-func (s *stage) startFilters(set *setting, running []*rig.Process, n int) ([]*rig.Process, error) {
+func startFilters(h *rig.Hub, n int) error {
 	for range n {
-		slot := strconv.Itoa(len(running))
-		p, err := set.program.With("DEDUP_PROCESSOR_SLOT="+slot).Serve(filepath.Join(s.dir, set.group+"-"+slot+".log"), "run")
+		address, err := rig.FreeAddress()
 		if err != nil {
-			return running, err
+			return err
 		}
-		running = append(running, p)
+		if err := h.Start("run", "DEDUP_PROCESSOR_SLOT="+strconv.Itoa(len(h.Started())), "DEDUP_HTTP_LISTEN="+address); err != nil {
+			return err
+		}
 	}
-	return running, nil
+	return nil
 }
 
 // awaitSharing returns once each filter has a share of the partitions and all of them run.

@@ -6,13 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/dev/devservices"
@@ -20,79 +17,45 @@ import (
 	"dedupledger/internal/program/command/doctor"
 )
 
-// stage is what all phases share: the services, the filled topic, the program.
+// stage is what all phases share: the servers, the program and the filled topic.
 type stage struct {
-	o        *options
-	services *devservices.Services
-	create   createDatabase
-	postgres string                // URL of the server's administrator
-	server   *devservices.Postgres // it, where it is ours; always in phase outage
-	redis    *devservices.Redis    // that phase outage takes away, else nil
-	client   *kgo.Client
-	admin    *kadm.Client
-	dir      string
-	binary   string // the filter
-	self     string // this program, which is also the copy
-	id       string // of this run, in names of topics, groups and databases
-	raw      string
-	flows    []traffic.Flow
+	*rig.Stage
+	o     *options
+	redis *devservices.Redis // that phase outage takes away, else nil
+	self  string             // this program, which is also the copy
+	id    string             // of this run, in names of topics, groups and databases
+	raw   string
+	flows []traffic.Flow
 }
 
-func newStage(ctx context.Context, o *options) (s *stage, err error) {
-	s = &stage{o: o, id: uuid.NewString()[:8], flows: traffic.Flows()}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, s.close())
-		}
-	}()
-	s.raw = "raw-ingest." + s.id
-	if s.dir, err = os.MkdirTemp("", "dedup-bench-"); err != nil {
-		return s, fmt.Errorf("making a folder: %w", err)
-	}
-	if s.self, err = os.Executable(); err != nil {
-		return s, fmt.Errorf("finding this program: %w", err)
-	}
-	if s.binary = o.program; s.binary == "" {
-		say("building the filter")
-		s.binary = filepath.Join(s.dir, "dedup")
-		if err := rig.Build(ctx, s.binary); err != nil {
-			return s, err
-		}
-	}
-	if s.services, err = devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }}); err != nil {
-		return s, err
-	}
-	if err := s.startPostgres(ctx); err != nil {
-		return s, err
-	}
-	if s.chosen("outage") {
-		if s.redis, err = s.services.StartRedis(ctx); err != nil {
-			return s, err
-		}
-	}
-	s.client, err = kgo.NewClient(kgo.SeedBrokers(s.services.KafkaBrokers...),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.Lz4Compression()),
-		kgo.MaxBufferedRecords(20_000))
+func newStage(ctx context.Context, o *options) (*stage, error) {
+	self, err := os.Executable()
 	if err != nil {
-		return s, fmt.Errorf("opening a Kafka client: %w", err)
+		return nil, fmt.Errorf("finding this program: %w", err)
 	}
-	s.admin = kadm.NewClient(s.client)
+	shared, err := rig.NewStage(ctx, o.program, say)
+	if err != nil {
+		return nil, err
+	}
+
+	id := uuid.NewString()[:8]
+	s := &stage{Stage: shared, o: o, self: self, id: id, raw: "raw-ingest." + id, flows: traffic.Flows()}
+	if err := s.startOwnServers(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
 	return s, nil
 }
 
-// startPostgres starts a server with memory for millions of rows, unless the
-// environment names one, and it need not be stopped: that of the tests has little.
-func (s *stage) startPostgres(ctx context.Context) error {
-	s.postgres, s.create = s.services.PostgresURL, s.services.CreateDatabase
-	if os.Getenv(devservices.EnvPostgres) != "" && !s.chosen("outage") {
-		return nil
+// startOwnServers starts a PostgreSQL with memory for millions of rows, unless the environment names
+// one. Phase outage stops PostgreSQL and Redis, so it needs its own in any case.
+func (s *stage) startOwnServers(ctx context.Context) (err error) {
+	if s.chosen(titleOutage) {
+		s.redis, err = s.Services.StartRedis(ctx)
 	}
-	p, err := s.services.StartPostgres(ctx, s.postgresMemory()...)
-	if err != nil {
-		return err
+	if err == nil && (s.chosen(titleOutage) || os.Getenv(devservices.EnvPostgres) == "") {
+		err = s.StartPostgres(ctx, s.postgresMemory()...)
 	}
-	s.server, s.postgres, s.create = p, p.URL(), p.CreateDatabase
-	return nil
+	return err
 }
 
 // keyIndexPerRow is in bytes, with room for the steps in which a hash index grows.
@@ -106,20 +69,6 @@ func (s *stage) postgresMemory() []string {
 		"shared_buffers=" + cmp.Or(s.o.buffers, fmt.Sprint(server.EnoughBuffers()>>30, "GB")),
 		fmt.Sprint("max_wal_size=", server.LeastWAL()>>20, "MB"), "wal_buffers=64MB",
 	}
-}
-
-func (s *stage) close() error {
-	var errs []error
-	if s.client != nil {
-		s.client.Close()
-	}
-	if s.services != nil {
-		errs = append(errs, s.services.Close())
-	}
-	if s.dir != "" {
-		errs = append(errs, os.RemoveAll(s.dir))
-	}
-	return errors.Join(errs...)
 }
 
 func (s *stage) chosen(name string) bool { return slices.Contains(s.o.only, name) }
@@ -136,7 +85,7 @@ func (s *stage) checkpoint(ctx context.Context) {
 }
 
 func (s *stage) onPostgres(ctx context.Context, do func(*pgx.Conn) error) error {
-	return onDatabase(ctx, s.postgres, do)
+	return onDatabase(ctx, s.PostgresURL(), do)
 }
 
 func onDatabase(ctx context.Context, url string, do func(*pgx.Conn) error) error {

@@ -24,7 +24,7 @@ func (s *stage) surroundings(ctx context.Context) surroundings {
 	if load, err := os.ReadFile("/proc/loadavg"); err == nil {
 		machine += ", load average " + strings.Join(strings.Fields(string(load))[:3], " ") + " before the first phase"
 	}
-	return surroundings{Services: s.services.Describe(), Postgres: s.settings(ctx), Machine: machine}
+	return surroundings{Services: s.Services.Describe(), Postgres: s.settings(ctx), Machine: machine}
 }
 
 // settings are those of PostgreSQL that change the figures most.

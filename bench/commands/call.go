@@ -19,9 +19,9 @@ func (h *hub) call(ctx context.Context, words []string) (string, error) {
 	rest := words[1:]
 	switch kind := words[0]; kind {
 	case "dedup":
-		return h.command(ctx, h.program, rest...)
+		return h.command(ctx, h.Program, rest...)
 	case "owner":
-		return h.command(ctx, h.program.With("DEDUP_POSTGRES_URL="+h.database.OwnerURL), rest[1:]...)
+		return h.command(ctx, h.Owner(), rest[1:]...)
 	case http.MethodGet, http.MethodPost:
 		return h.repeatedRequest(ctx, kind, rest[0], strings.Join(rest[1:], " "))
 	case "page":
@@ -34,7 +34,7 @@ func (h *hub) call(ctx context.Context, words []string) (string, error) {
 
 func (h *hub) command(ctx context.Context, program rig.Program, args ...string) (string, error) {
 	cmd := program.Cmd(ctx, args...)
-	cmd.Dir = h.dir
+	cmd.Dir = h.file("")
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState != nil {
 		h.endedCPU += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
@@ -78,7 +78,7 @@ func (h *hub) request(ctx context.Context, method, path, body string) (string, e
 		contentType = "application/octet-stream"
 	}
 
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+h.address+path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+h.Address+path, strings.NewReader(body))
 	if err != nil {
 		return "", err
 	}

@@ -39,10 +39,10 @@ func (h *hub) measure(ctx context.Context, j job) (least cost, err error) {
 	for run := range j.runs {
 		c, err := h.measureOnce(ctx, words, j.fails)
 		if err != nil {
-			return least, fmt.Errorf("%s: %w", h.id, err)
+			return least, fmt.Errorf("%s: %w", h.ID, err)
 		}
 		if !strings.Contains(c.output, j.want) {
-			return least, fmt.Errorf("%s: the output lacks %q: %.1000s", h.id, j.want, c.output)
+			return least, fmt.Errorf("%s: the output lacks %q: %.1000s", h.ID, j.want, c.output)
 		}
 
 		if run == 0 {
@@ -61,7 +61,7 @@ func (h *hub) measure(ctx context.Context, j job) (least cost, err error) {
 }
 
 func (h *hub) measureOnce(ctx context.Context, words []string, fails bool) (c cost, err error) {
-	if _, err := h.db.Exec(ctx, "select pg_stat_statements_reset()"); err != nil {
+	if _, err := h.DB.Exec(ctx, "select pg_stat_statements_reset()"); err != nil {
 		return c, err
 	}
 	before, err := h.used()
@@ -82,20 +82,20 @@ func (h *hub) measureOnce(ctx context.Context, words []string, fails bool) (c co
 
 	c.dedup = after.dedup - before.dedup
 	c.postgres = max(0, after.postgres-before.postgres)
-	err = h.db.QueryRow(ctx, statementsSQL).Scan(&c.pages, &c.statements)
+	err = h.DB.QueryRow(ctx, statementsSQL).Scan(&c.pages, &c.statements)
 	return c, err
 }
 
 // used returns the CPU time of the hub's processes so far.
 func (h *hub) used() (c cost, err error) {
-	if h.server != nil {
-		c.dedup, err = rig.CPUOf(h.server.PID())
+	if h.Process != nil {
+		c.dedup, err = rig.CPUOf(h.Process.PID())
 		if err != nil {
 			return c, err
 		}
 	}
 	c.dedup += h.endedCPU
-	c.postgres, err = siblingsCPU(int(h.db.PgConn().PID()))
+	c.postgres, err = siblingsCPU(int(h.DB.PgConn().PID()))
 	return c, err
 }
 
@@ -110,21 +110,18 @@ func siblingsCPU(backend int) (time.Duration, error) {
 		if err != nil {
 			return 0, err
 		}
-		all, err := procfs.AllProcs()
+		running, err := rig.DescendantsCPU(own.PPID)
 		if err != nil {
 			return 0, err
 		}
-		var running time.Duration
-		for _, p := range all {
-			if stat, err := p.Stat(); err == nil && stat.PPID == own.PPID && p.PID != backend {
-				used, _ := rig.CPUOf(p.PID) // it may have ended
-				running += used
-			}
+		ours, err := rig.CPUOf(backend)
+		if err != nil {
+			return 0, err
 		}
 
 		// A process that has ended meanwhile may be in neither sum.
 		if again, err := endedChildrenCPU(own.PPID); err != nil || again == ended {
-			return ended + running, err
+			return ended + running - ours, err
 		}
 	}
 }

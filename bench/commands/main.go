@@ -12,11 +12,9 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"regexp"
 	"syscall"
 
-	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/rig"
 )
 
@@ -75,34 +73,26 @@ func run(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "dedup-bench-")
+	s, err := rig.NewStage(ctx, o.binary, say)
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer func() { err = errors.Join(err, s.Close()) }()
 
-	if o.binary == "" {
-		say("building the program")
-		o.binary = filepath.Join(dir, "dedup")
-		if err := rig.Build(ctx, o.binary); err != nil {
-			return err
-		}
-	}
-	services, err := devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }})
+	small, err := newHub(ctx, s, "small", o.tenants, o.records)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, services.Close()) }()
+	defer small.Remove(ctx)
+	large, err := newHub(ctx, s, "large", o.tenants*growth, o.records)
+	if err != nil {
+		return err
+	}
+	defer large.Remove(ctx)
 
-	small := newHub(dir, "small", o.tenants, o)
-	large := newHub(dir, "large", o.tenants*growth, o)
-	defer func() {
-		ctx := context.WithoutCancel(ctx)
-		err = errors.Join(err, small.close(ctx), large.close(ctx))
-	}()
 	for _, h := range []*hub{small, large} {
 		say("sending %d records of %d tenants", h.tenants*h.records, h.tenants)
-		if err := h.open(ctx, services); err != nil {
+		if err := h.fill(ctx); err != nil {
 			return err
 		}
 	}

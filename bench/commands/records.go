@@ -7,7 +7,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
@@ -39,12 +38,12 @@ func document(flows []traffic.Flow, number, size int) []byte {
 // to a loop, and ten are JSON orders on a topic without tenants.
 func (h *hub) record(flows []traffic.Flow, tenant, n int) *kgo.Record {
 	number := 1_000_000 + tenant*h.records + n
-	r := &kgo.Record{Topic: "intake." + h.rawTopic(tenant), Key: []byte(tenantName(tenant) + ":as2")}
+	r := &kgo.Record{Topic: "intake." + rawTopic(h.ID, tenant), Key: []byte(tenantName(tenant) + ":as2")}
 	name := fmt.Sprint("document-", number)
 
 	switch place := n % 100; {
 	case place%10 == 5:
-		r.Topic = h.id.Raw("orders")
+		r.Topic = h.ID.Raw("orders")
 		r.Value = fmt.Appendf(nil, `{"id": "order-%d", "tenant": %q}`, number, tenantName(tenant))
 	case place%10 == 9:
 		r.Value = document(flows, number-9, documentSize)
@@ -65,11 +64,17 @@ func (h *hub) record(flows []traffic.Flow, tenant, n int) *kgo.Record {
 }
 
 func (h *hub) sendBacklog(ctx context.Context) error {
+	producer, err := kgo.NewClient(kgo.SeedBrokers(h.stage.Services.KafkaBrokers...)) // it partitions by key
+	if err != nil {
+		return err
+	}
+	defer producer.Close()
+
 	flows := traffic.Flows()
-	sent := kgo.AbortingFirstErrPromise(h.kafka)
+	sent := kgo.AbortingFirstErrPromise(producer)
 	for n := range h.records {
 		for tenant := range h.tenants {
-			h.kafka.Produce(ctx, h.record(flows, tenant, n), sent.Promise())
+			producer.Produce(ctx, h.record(flows, tenant, n), sent.Promise())
 		}
 	}
 	if err := sent.Err(); err != nil {
@@ -77,8 +82,8 @@ func (h *hub) sendBacklog(ctx context.Context) error {
 	}
 
 	// A consumer has read all orders from the raw topic.
-	admin := kadm.NewClient(h.kafka)
-	ends, err := admin.ListEndOffsets(ctx, h.id.Raw("orders"))
+	admin := h.stage.Admin
+	ends, err := admin.ListEndOffsets(ctx, h.ID.Raw("orders"))
 	if err != nil {
 		return err
 	}

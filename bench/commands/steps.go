@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/internal/base/wait"
 	"dedupledger/internal/dev/rig"
@@ -35,7 +35,7 @@ func (h *hub) step(ctx context.Context, name string) error {
 	case "await the replays":
 		return h.await(ctx, "select not exists (select from dedup_replay where state = 'running')")
 	case "analyze":
-		_, err := h.db.Exec(ctx, "vacuum analyze")
+		_, err := h.DB.Exec(ctx, "vacuum analyze")
 		return err
 	case "stop the filter":
 		return h.stopFilter(ctx)
@@ -47,28 +47,24 @@ func (h *hub) step(ctx context.Context, name string) error {
 	return fmt.Errorf("there is no step %q", name)
 }
 
-func (h *hub) await(ctx context.Context, condition string, args ...any) error {
+func (h *hub) await(ctx context.Context, condition string) error {
 	return rig.Until(ctx, func() (done bool, err error) {
-		err = h.db.QueryRow(ctx, condition, args...).Scan(&done)
-		return done, errors.Join(err, h.server.Ended())
+		err = h.DB.QueryRow(ctx, condition).Scan(&done)
+		return done, errors.Join(err, h.Process.Ended())
 	})
 }
 
-func (h *hub) filterBacklog(ctx context.Context) (err error) {
-	h.server, err = h.program.Start(h.file("run.log"), "run")
-	if err != nil {
+func (h *hub) filterBacklog(ctx context.Context) error {
+	if err := h.Start("run"); err != nil {
 		return err
 	}
-	sent := h.tenants * h.records
-	if err := h.await(ctx, "select coalesce(sum(count), 0) >= $1 from dedup_hour", sent); err != nil {
-		return fmt.Errorf("waiting for the verdicts of all %d records: %w", sent, err)
-	}
-	return nil
+	_, err := h.Counting(int64(h.tenants*h.records)).Watch(ctx, h.Process)
+	return err
 }
 
 // saveItems spares the minute for which a new item waits.
 func (h *hub) saveItems(ctx context.Context) error {
-	if _, err := h.db.Exec(ctx, "update dedup_unsaved set due_at = now()"); err != nil {
+	if _, err := h.DB.Exec(ctx, "update dedup_unsaved set due_at = now()"); err != nil {
 		return err
 	}
 	return h.await(ctx, "select not exists (select from dedup_unsaved)")
@@ -95,44 +91,46 @@ delete from dedup_lease where name like '%sum%'`
 
 func (h *hub) addPast(ctx context.Context) error {
 	const prepare = "select set_config('bench.month', $1::timestamptz::text, false), dedup_month($1)"
-	if _, err := h.db.Exec(ctx, prepare, pastMonth()); err != nil {
+	if _, err := h.DB.Exec(ctx, prepare, pastMonth()); err != nil {
 		return err
 	}
-	_, err := h.db.Exec(ctx, pastSQL)
+	_, err := h.DB.Exec(ctx, pastSQL)
 	return err
 }
 
 // stopFilter also empties the consumer group, as the commands for a stopped hub require.
 func (h *hub) stopFilter(ctx context.Context) error {
-	if _, err := h.program.Command(ctx, "run", "--leave", fmt.Sprint(h.server.PID())); err != nil {
+	if _, err := h.Program.Command(ctx, "run", "--leave", fmt.Sprint(h.Process.PID())); err != nil {
 		return err
 	}
-	used, err := rig.CPUOf(h.server.PID())
+	used, err := rig.CPUOf(h.Process.PID())
 	if err != nil {
 		return err
 	}
-	server := h.server
-	h.server = nil
+	server := h.Process
+	h.Process = nil
 	h.endedCPU += used
 	return server.Terminate(ctx)
 }
 
 func (h *hub) giveOrdersTenants() error {
-	text, err := os.ReadFile(h.program.Config)
+	text, err := os.ReadFile(h.Program.Config)
 	if err != nil {
 		return err
 	}
 	text = regexp.MustCompile(`tenant: "?none"?`).ReplaceAll(text, []byte("tenant: /tenant"))
-	return os.WriteFile(h.program.Config, text, 0o600)
+	return os.WriteFile(h.Program.Config, text, 0o600)
 }
 
 // replaceRawTopics gives the raw and intake topics new IDs, as a failover does.
 func (h *hub) replaceRawTopics(ctx context.Context) error {
-	names, err := h.topics(ctx, "raw-ingest.", "intake.")
+	names, err := h.Topics(ctx)
 	if err != nil {
 		return err
 	}
-	admin := kadm.NewClient(h.kafka)
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(name, "raw-ingest.") })
+
+	admin := h.stage.Admin
 	if _, err := admin.DeleteTopics(ctx, names...); err != nil {
 		return err
 	}

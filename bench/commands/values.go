@@ -32,11 +32,11 @@ func (h *hub) expand(ctx context.Context, words []string) (expanded []string, er
 func (h *hub) fixedValues() map[string]string {
 	now := time.Now().UTC()
 	return map[string]string{
-		"raw":        h.rawTopic(0),
-		"clean":      h.id.Clean("edi0"),
-		"orders":     h.id.Raw("orders"),
-		"duplicates": h.id.Duplicates(),
-		"group":      string(h.id) + "-billing",
+		"raw":        rawTopic(h.ID, 0),
+		"clean":      h.ID.Clean("edi0"),
+		"orders":     h.ID.Raw("orders"),
+		"duplicates": h.ID.Duplicates(),
+		"group":      string(h.ID) + "-billing",
 		"month":      pastMonth().Format("2006-01"),
 		"day":        now.Add(-23 * time.Hour).Format(time.RFC3339),
 		"week":       now.AddDate(0, 0, -6).Format(time.RFC3339),

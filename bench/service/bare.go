@@ -34,8 +34,8 @@ func (s *stage) startBare(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("finding this program: %w", err)
 	}
-	bare := rig.Program{Path: self}.With("DEDUP_POSTGRES_URL="+s.database.AdminURL, "DEDUP_REDIS_ADDRS="+s.services.RedisAddr, "GOGC=600")
-	if s.bare, err = bare.Serve(filepath.Join(s.dir, "bare.log"), "-bare"); err != nil {
+	bare := rig.Program{Path: self}.With("DEDUP_POSTGRES_URL="+s.hub.Database.AdminURL, "DEDUP_REDIS_ADDRS="+s.Services.RedisAddr, "GOGC=600")
+	if s.bare, err = bare.Serve(filepath.Join(s.Dir, "bare.log"), "-bare"); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)

@@ -113,7 +113,7 @@ func mixedScopes(ctx context.Context, s *stage, o options) error {
 
 // lookups measures /v1/lookup for cached keys, and for unknown ones, which PostgreSQL answers.
 func lookups(ctx context.Context, s *stage, o options) error {
-	if _, err := s.program.Command(ctx, "warm", "--scope", "acme:batch*"); err != nil {
+	if _, err := s.hub.Program.Command(ctx, "warm", "--scope", "acme:batch*"); err != nil {
 		return err
 	}
 	load := func(title, prefix, want string) (throughput, error) {

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/dev/rig"
@@ -21,13 +18,7 @@ const backlog = 600_000
 // half of what it can, on other scopes. Bare commits, which share no table or lock with the
 // filter, tell how much of the difference is the machine's.
 func besideFilter(ctx context.Context, s *stage, o options) (err error) {
-	producer, err := kgo.NewClient(kgo.SeedBrokers(s.services.KafkaBrokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(kgo.Lz4Compression()))
-	if err != nil {
-		return fmt.Errorf("opening Kafka: %w", err)
-	}
-	defer producer.Close()
-	sink := &traffic.Sink{Client: producer, Topic: s.id.Raw("edifact"), Flows: traffic.Flows()}
+	sink := s.sink()
 	filter, err := s.startFilter(ctx, sink)
 	if err != nil {
 		return err
@@ -55,9 +46,13 @@ func besideFilter(ctx context.Context, s *stage, o options) (err error) {
 	return nil
 }
 
+func (s *stage) sink() *traffic.Sink {
+	return &traffic.Sink{Client: s.Kafka, Topic: s.hub.ID.Raw("edifact"), Flows: traffic.Flows()}
+}
+
 // startFilter makes the topics, fills the raw one and starts `dedup run`.
 func (s *stage) startFilter(ctx context.Context, sink *traffic.Sink) (*rig.Process, error) {
-	if _, err := s.program.Command(ctx, "topics", "ensure", sink.Topic); err != nil {
+	if _, err := s.hub.Program.Command(ctx, "topics", "ensure", sink.Topic); err != nil {
 		return nil, err
 	}
 	say("filtering %d messages", backlog)
@@ -68,7 +63,8 @@ func (s *stage) startFilter(ctx context.Context, sink *traffic.Sink) (*rig.Proce
 	if err := sink.Flush(ctx); err != nil {
 		return nil, err
 	}
-	return s.program.With("DEDUP_HTTP_LISTEN=").Start(filepath.Join(s.dir, "filter.log"), "run")
+	err := s.hub.Start("run", "DEDUP_HTTP_LISTEN=")
+	return s.hub.Process, err
 }
 
 // filterRate is in messages a second, until the backlog is gone.

@@ -65,7 +65,7 @@ func (h *hub) attempt(subject string) []byte {
 
 // call sends one request and requires the status.
 func (s *stage) call(ctx context.Context, h *hub, subject, status string) error {
-	answer, err := s.wires.post(ctx, h.server.URL+"/v1/check-and-register", h.attempt(subject))
+	answer, err := s.wires.post(ctx, h.Process.URL+"/v1/check-and-register", h.attempt(subject))
 	if err == nil && !bytes.Contains(answer, []byte(`"status":"`+status+`"`)) {
 		err = fmt.Errorf("%s did not answer %s: %s", h.name, status, answer)
 	}
@@ -83,7 +83,7 @@ func registerCached(ctx context.Context, s *stage, h *hub, calls int) error {
 		if err != nil {
 			return fmt.Errorf("writing a batch: %w", err)
 		}
-		if _, err := post(ctx, s.http, h.server.URL+"/v1/check-and-register/batch", body); err != nil {
+		if _, err := post(ctx, s.http, h.Process.URL+"/v1/check-and-register/batch", body); err != nil {
 			return err
 		}
 	}

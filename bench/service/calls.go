@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,20 +66,23 @@ type figures struct {
 }
 
 // singleCalls measures each case of each build, and the bare handler, in turns. All calls name their attempt.
-func singleCalls(ctx context.Context, s *stage, o options) (err error) {
-	hubs := []*hub{{name: "this build", program: rig.Program{Path: s.program.Path}}}
-	for _, base := range o.calls.bases {
-		path, err := s.buildOf(ctx, base)
+func singleCalls(ctx context.Context, s *stage, o options) error {
+	builds := []rig.Binary{{Name: "this build"}}
+	for _, name := range o.calls.bases {
+		base, err := rig.FindBinary(ctx, name)
 		if err != nil {
 			return err
 		}
-		hubs = append(hubs, &hub{name: filepath.Base(base), program: rig.Program{Path: path}})
+		builds = append(builds, base)
 	}
-	for n, h := range hubs {
-		defer func() { err = errors.Join(err, h.stop(context.WithoutCancel(ctx))) }()
-		if err := h.start(ctx, s, n); err != nil {
+	var hubs []*hub
+	for n, b := range builds {
+		h, err := s.startHub(ctx, n, b)
+		if err != nil {
 			return err
 		}
+		defer h.Remove(ctx)
+		hubs = append(hubs, h)
 	}
 
 	all, err := s.warmSeries(ctx, o, hubs)
@@ -170,9 +171,7 @@ func (one *series) takeTurn(ctx context.Context, rate int, lasts time.Duration, 
 	f.took = append(f.took, took...)
 	f.server += after.server - before.server
 	f.cached += after.cached - before.cached
-	for pid, used := range after.backends {
-		f.postgres += used - before.backends[pid]
-	}
+	f.postgres += after.postgres - before.postgres
 	return nil
 }
 

@@ -3,12 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/bench/traffic"
 )
 
 // turnTotals is the filter's work alone (0) and beside other work (1).
@@ -19,16 +14,11 @@ func (t *turnTotals) rate(turn int) float64 { return t.records[turn] / t.seconds
 // drainInTurns drains one backlog while pauses alternate with work, so that the machine's own
 // changes affect both alike.
 func (s *stage) drainInTurns(ctx context.Context, pause time.Duration, t *turnTotals, work func() error) (err error) {
-	producer, err := kgo.NewClient(kgo.SeedBrokers(s.services.KafkaBrokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	if err != nil {
-		return fmt.Errorf("opening Kafka: %w", err)
-	}
-	defer producer.Close()
 	base, _, err := s.awaitDecided(ctx, 0)
 	if err != nil {
 		return err
 	}
-	filter, err := s.startFilter(ctx, &traffic.Sink{Client: producer, Topic: s.id.Raw("edifact"), Flows: traffic.Flows()})
+	filter, err := s.startFilter(ctx, s.sink())
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 // seen: keys of the batches once more. At their rate Redis may have been told only most.
 func seen(ctx context.Context, s *stage, o options) error {
-	if _, err := s.program.Command(ctx, "warm", "--scope", "acme:batch*"); err != nil {
+	if _, err := s.hub.Program.Command(ctx, "warm", "--scope", "acme:batch*"); err != nil {
 		return err
 	}
 	known := int64(o.keys / o.batch * o.batch)

@@ -9,6 +9,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -18,6 +19,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"dedupledger/internal/dev/rig"
 )
 
 type options struct {
@@ -118,17 +121,18 @@ func (o *options) choose(list string) error {
 
 // measure runs the chosen phases and prints their figures.
 func measure(ctx context.Context, o options) (err error) {
-	s, err := newStage(ctx, o.binary)
-	defer func() {
-		if closing := s.close(); err == nil {
-			err = closing
-		}
-	}()
+	shared, err := rig.NewStage(ctx, o.binary, say)
 	if err != nil {
 		return err
 	}
+	s := &stage{Stage: shared, http: client(), wires: wires{idle: map[string][]*wire{}}}
+	defer func() { err = errors.Join(err, s.close(ctx)) }()
+	if err := s.open(ctx); err != nil {
+		return err
+	}
+
 	debug.SetGCPercent(800) // the callers' own collections would count as the servers' time
-	fmt.Printf("%s\n\n", s.services.Describe())
+	fmt.Printf("%s\n\n", s.Services.Describe())
 	var rss float64
 	for _, p := range phases() {
 		if !slices.Contains(o.only, p.name) {

@@ -114,7 +114,7 @@ func (h history) fill(ctx context.Context, s *stage, i int, indexes []string) er
 
 // indexPrefixes runs `dedup months ensure` as an operator would.
 func indexPrefixes(ctx context.Context, s *stage) error {
-	ensure := s.program.With("DEDUP_POSTGRES_URL="+s.database.OwnerURL, "DEDUP_MONTHS_PREFIX_INDEX=all").Cmd(ctx, "months", "ensure")
+	ensure := s.hub.Owner().With("DEDUP_MONTHS_PREFIX_INDEX=all").Cmd(ctx, "months", "ensure")
 	ensure.Stderr = os.Stderr
 	if err := ensure.Run(); err != nil {
 		return fmt.Errorf("running dedup %s: %w", strings.Join(ensure.Args[1:], " "), err)
