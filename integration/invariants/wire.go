@@ -96,7 +96,7 @@ func foreign(headers []kgo.RecordHeader) (left []kgo.RecordHeader) {
 
 func isOurs(name string) bool {
 	name = strings.ToLower(name)
-	return strings.HasPrefix(name, "dedup-") && name != "dedup-file-name" && name != "dedup-transfer-id"
+	return strings.HasPrefix(name, "dedup-") && name != "dedup-file-name" && name != "dedup-transfer-id" && name != "dedup-sender"
 }
 
 // allowed are the filter's headers by output topic (docs/reference/headers.md).
