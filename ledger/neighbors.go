@@ -21,6 +21,17 @@ func (r *Registration) HasPeers() bool {
 	return r.Document.Peers != "" && len(r.Keys) > 0 && !r.RecordClock && !IsFurtherScope(r.Keys[0].Scope)
 }
 
+// Locks returns the ledger scopes that a record's registration locks.
+func (r *Registration) Locks() []string {
+	switch {
+	case len(r.Keys) == 0:
+		return nil
+	case r.HasPeers():
+		return []string{r.Keys[0].Scope, SharedScope(r.Keys[0].Scope)}
+	}
+	return []string{r.Keys[0].Scope}
+}
+
 // NearInTime reports whether two values of Document.Date are within ReprintDays.
 func NearInTime(a, b string) bool {
 	first, firstErr := time.Parse(time.DateOnly, a)

@@ -97,22 +97,11 @@ func (cl *classifier) send(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 func ledgerScopes(c *ledger.Chunk) []string {
 	scopes := map[string]bool{}
 	for i := range c.Registrations {
-		for _, scope := range locksOf(&c.Registrations[i]) {
+		for _, scope := range c.Registrations[i].Locks() {
 			scopes[scope] = true
 		}
 	}
 	return slices.Collect(maps.Keys(scopes))
-}
-
-// locksOf returns the ledger scopes that a record's registration locks.
-func locksOf(r *ledger.Registration) []string {
-	switch {
-	case len(r.Keys) == 0:
-		return nil
-	case r.HasPeers():
-		return []string{r.Keys[0].Scope, ledger.SharedScope(r.Keys[0].Scope)}
-	}
-	return []string{r.Keys[0].Scope}
 }
 
 // pauseLocked pauses the partitions that have a record of a locked scope in b.
@@ -123,7 +112,7 @@ func (cl *classifier) pauseLocked(b *batch) bool {
 	var paused []*part
 	for i := range b.items {
 		p := b.items[i].part
-		scopes := locksOf(b.items[i].reg)
+		scopes := b.items[i].reg.Locks()
 		locked := slices.IndexFunc(scopes, func(scope string) bool { return cl.locked.holders[scope] != "" })
 		if locked < 0 || slices.Contains(paused, p) {
 			continue

@@ -21,7 +21,7 @@ type Decoded struct {
 	Rekeyed      bool // it has got other keys than its own
 	RulesChanged bool // its flow has replaced rules
 
-	// These are for the choice among its keys, and the filter does not read them.
+	// These are for the choice among its keys. A Placer moves those keys too.
 	Previous   *ledger.Keyed // as in ledger.Keyed
 	IfAnswered *ledger.Keyed // likewise
 	KeyGlobs   []string      // likewise

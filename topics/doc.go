@@ -57,6 +57,5 @@ const (
 	maxReason           = 64  // about twice the longest code
 	maxTopicName        = 249 // Kafka's limit
 	maxOurHeaders       = 1 << 10
-	maxWithAliases      = 1280     // for a record that has or matched an alias
 	maxReferenceCarries = 32 << 10 // key and producer headers of a reference
 )
