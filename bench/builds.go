@@ -21,7 +21,8 @@ func newStageWith(ctx context.Context, sessions int, names []string) (s *stage, 
 		return nil, nil, err
 	}
 	for i, b := range builds {
-		if builds[i].Path, err = s.Compile(ctx, b); err != nil {
+		builds[i].Path, err = s.Compile(ctx, b)
+		if err != nil {
 			return nil, nil, errors.Join(fmt.Errorf("building %s: %w", b.Name, err), s.Close())
 		}
 	}

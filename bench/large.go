@@ -111,7 +111,8 @@ type drained struct{ rate, wal float64 }
 
 // round produces more messages, and lets the ledgers drain them in turn.
 func (g *growing) round(ctx context.Context, messages int64, hubs ...*rig.Hub) (all []drained, err error) {
-	before, sink := g.sent, &traffic.Sink{Client: g.Kafka, Topic: g.raw, Flows: g.flows}
+	before := g.sent
+	sink := &traffic.Sink{Client: g.Kafka, Topic: g.raw, Flows: g.flows}
 	for ; g.sent < before+messages; g.sent++ {
 		sink.Send(ctx, g.sent)
 	}

@@ -108,7 +108,8 @@ func (d desk) requireDecisionsRestOnWhatWasShown(overVAN string) {
 	fixture["partner"] = partner.URL
 
 	d.requireOnlyThePageIsChecked()
-	start, before := "--unchanged-since="+time.Now().Format(time.RFC3339Nano), len(d.received())
+	start := "--unchanged-since="+time.Now().Format(time.RFC3339Nano)
+	before := len(d.received())
 	browse(t, "changed.test.js", fixture)
 
 	const byEachColleague = 7 // three files, 150 twice, the parcel again, and the partner's resend

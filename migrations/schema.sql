@@ -101,7 +101,9 @@ CREATE TYPE dedup_line AS (
     other_year     text COLLATE "C",
     other_year_h   bigint,
     peers          text COLLATE "C",
-    held_as        text COLLATE "C"
+    held_as        text COLLATE "C",
+    issued         text COLLATE "C",
+    enclosed       boolean
 );
 
 CREATE TYPE dedup_match AS (

@@ -35,7 +35,8 @@ func (s *stage) startBare(ctx context.Context) error {
 		return fmt.Errorf("finding this program: %w", err)
 	}
 	bare := rig.Program{Path: self}.With("DEDUP_POSTGRES_URL="+s.hub.Database.AdminURL, "DEDUP_REDIS_ADDRS="+s.Services.RedisAddr, "GOGC=600")
-	if s.bare, err = bare.Serve(filepath.Join(s.Dir, "bare.log"), "-bare"); err != nil {
+	s.bare, err = bare.Serve(filepath.Join(s.Dir, "bare.log"), "-bare")
+	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)

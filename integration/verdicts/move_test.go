@@ -83,7 +83,8 @@ func TestStoredKeysHoldTheirResendsAfterTheMoveToVersion10(t *testing.T) {
 				{Match: written("*:whole"), MessageLevel: written("interchange")},
 			}, true)
 			require.NoError(t, err)
-			was, is := set.At(msgkey.Version9).KeyRules(), set.At(msgkey.Version10).KeyRules()
+			was := set.At(msgkey.Version9).KeyRules()
+			is := set.At(msgkey.Version10).KeyRules()
 			now := time.Now()
 			history := was.ReplacedBy(is)
 			history[0].Until = now.Add(time.Hour)

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 0cdf88bdd7825438
+-- functions: 71242766a10c123a
 
 -- See ledger.Document.Issued and ledger.Registration.Encloses.
 -- plan: nothing

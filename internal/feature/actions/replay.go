@@ -61,7 +61,8 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 	if err != nil {
 		return nil, invalid("the flow %v", err)
 	}
-	q.Selection.Tenant, q.Selection.Flow = tenant, flow
+	q.Selection.Tenant = tenant
+	q.Selection.Flow = flow
 
 	sel, err := parseSelection(&q.Selection, s.cfg.Router)
 	if err != nil {

@@ -66,7 +66,8 @@ func (m *Ledger) equalFile(of *Row, r *ledger.Registration) bool {
 
 // sameContents is dedup_equal_files for a file that an alias has led to a row. It returns ledger.Result.Drift.
 func (m *Ledger) sameContents(of *Row, r *ledger.Registration) string {
-	key, id := r.Keys[0].Key, r.Document.Envelope
+	key := r.Keys[0].Key
+	id := r.Document.Envelope
 	again := func(text string) bool { return !m.note(version{of: of, envelope: key + " " + text}) }
 
 	resend := id != "" && (again(transferOf(r)) || of.envelope == m.shortText(id))

@@ -94,7 +94,8 @@ func ReadIDoc(value []byte, key string) *Document {
 	if len(control) > 4 {
 		d.alias.Rest = "/" + control[4]
 	} else { // it is no test
-		vat, series := r.found["EDK01//EIGENUINR"], cmp.Or(r.found["EDK01//BSART"], "INVO")
+		vat := r.found["EDK01//EIGENUINR"]
+		series := cmp.Or(r.found["EDK01//BSART"], "INVO")
 		d.invoice = idocInvoice.invoiceOf([]string{vat}, []string{series}, []string{number}, d.date)
 	}
 	return d

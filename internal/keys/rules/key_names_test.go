@@ -50,7 +50,8 @@ func TestAnInvoiceHasTheKeyOfItsUBLAsAnAlias(t *testing.T) {
 		"CII, which has it as a key":  {testwrap.Invoice(7, "A"), ""},
 		"CII whose ID has no country": {withoutCountry, "inv:inv/vat:DE111111125/R7/2026"},
 	} {
-		keyed, before := overSFTP(set, c.text, ""), overSFTP(set.At(msgkey.Version9), c.text, "")
+		keyed := overSFTP(set, c.text, "")
+		before := overSFTP(set.At(msgkey.Version9), c.text, "")
 		require.Empty(t, keyed.Code, name)
 		require.Equal(t, c.want, strings.Join(keyed.Aliases, " "), name)
 
@@ -79,7 +80,8 @@ func TestAPackageHasTheKeysOfItsPDFsAfterItsOtherAliases(t *testing.T) {
 		{testwrap.ZIP(1, first), "", nil},
 		{testwrap.ZIP(1, "a;b", "c;d"), "", nil},
 	} {
-		keyed, before := overSFTP(set, c.text, c.id), overSFTP(set.At(msgkey.Version9), c.text, c.id)
+		keyed := overSFTP(set, c.text, c.id)
+		before := overSFTP(set.At(msgkey.Version9), c.text, c.id)
 		require.Equal(t, c.want, keyed.Aliases)
 		require.Equal(t, before.Key, keyed.Key)
 		require.Equal(t, before.CanonicalSHA256, keyed.CanonicalSHA256)
