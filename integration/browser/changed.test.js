@@ -84,6 +84,7 @@ for (const [clerk, colleague] of [["maria", "anna"], ["anna", "maria"]]) {
       await call("/v1/release", { places: [place("released 2")] });
       assert.match(await confirm(), byColleague("released"));
       assert.deepEqual(await answersOf("released"), []);
+      await offersOnlyClose();
       await look("answer");
     });
 
@@ -175,6 +176,7 @@ for (const [clerk, colleague] of [["maria", "anna"], ["anna", "maria"]]) {
       await call("/v1/reject", { place: place("resent") });
       await open(`/review?flow=${clerk}`);
       assert.match(await press("Dismiss all that match…"), /gives up.*rejected deliver.*resent in acme/s);
+      assert.match(await dialog.locator(".selection").innerText(), clerk === "anna" ? /^Tenant acme/ : /^All tenants/);
       await look("dismiss-all");
 
       await open("/review");

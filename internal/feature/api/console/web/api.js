@@ -13,7 +13,8 @@ export class ApiError extends Error {
 /** @param {Partial<Api["Problem"]>} problem */
 export function describe({ title = "", detail = title, errors = [] }) {
   const fields = errors.filter((e) => !detail.includes(e.message)).map((e) => `${e.location}: ${e.message}`);
-  return [detail, ...fields].join("; ");
+  const withPlainTimes = detail.replace(/ at (\d{4}-\d\d-\d\d)T([\d:]{8})[.\d]*Z/g, " at $1 $2 UTC");
+  return [withPlainTimes, ...fields].join("; ");
 }
 
 /** @param {string} path @param {Params} [params] @param {RequestInit} [init] */

@@ -48,6 +48,7 @@ export function confirm(action) {
   const dialog = h("dialog", { ariaLabel: action.title, tabIndex: -1 }, body);
   dialog.toggleAttribute("data-irreversible", Boolean(action.irreversible));
   let attempted = false;
+  let stale = false;
   /** Whether an Enter that was typed during the check counts. @type {Promise<boolean> | undefined} */
   let checking;
   let checked = !action.check;
@@ -75,6 +76,12 @@ export function confirm(action) {
     forgetKeys();
   }
 
+  /** No other input makes a stale request succeed. @param {unknown} error */
+  function failed(error) {
+    stale = error instanceof ApiError && error.code === "action.stale";
+    return failure(error);
+  }
+
   /** @param {Child} progress */
   function report(progress) {
     fill(result, progress);
@@ -95,11 +102,12 @@ export function confirm(action) {
     attempted ||= !dryRun;
     report(loading("Working…"));
     if (!dryRun) addEventListener("beforeunload", stay);
-    report(await action.send({ values, common: { reason: values.reason ?? "dry run", dryRun }, report }).catch(failure));
+    report(await action.send({ values, common: { reason: values.reason ?? "dry run", dryRun }, report }).catch(failed));
     removeEventListener("beforeunload", stay);
     const done = !dryRun && !result.querySelector("[role=alert]");
     inputs.disabled = buttons.disabled = buttons.hidden = done;
     delete dialog.dataset.moving;
+    if (stale) return refuse();
     if (!dryRun) close.focus();
     if (!done || !action.then || !dialog.open || result.querySelector(".INVALID")) return void forgetKeys();
     if (keepsReason) sessionStorage.setItem(lastReason, values.reason);

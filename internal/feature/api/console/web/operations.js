@@ -172,7 +172,7 @@ export function dismissMatching(filter) {
       const counts = await countOpen(filter);
       until = counts.until;
       expected = counts.drifts + counts.deadLetters;
-      fill(shown, await rejectedAmong(filter, counts), preview(counts, reasonCode));
+      fill(shown, preview(counts, reasonCode, await rejectedAmong(filter, counts)));
       return true; // nobody has read it yet
     },
     async send({ common: { reason }, report }) {
@@ -207,13 +207,14 @@ async function rejectedAmong(filter, { reasons = [], until }) {
   return givenUp(items.filter((item) => item.rejection ?? item.repeats), Boolean(next));
 }
 
-/** @param {Api["ReviewCounts"]} counts @param {string} [reasonCode] of the filter */
-function preview({ drifts, deadLetters, capped, forbidden = 0, partners = [], reasons = [], partnerCount = 0 }, reasonCode) {
+/** @param {Api["ReviewCounts"]} counts @param {string} [reasonCode] of the filter @param {Child} [rejected] */
+function preview({ drifts, deadLetters, capped, forbidden = 0, partners = [], reasons = [], partnerCount = 0 }, reasonCode, rejected) {
   const others = reasons.find(isOtherDocument)?.count ?? 0;
   /** @param {string} name @param {number} count */
   const row = (name, count) => h("li", {}, name, h("span", "count", number(count)));
   return [
     notice("warn", h("strong", {}, `${capped ? "More than " : ""}${counted(drifts + deadLetters, "item")}`), hub.senders && ` of ${counted(partnerCount, "partner")}`),
+    rejected,
     reasons.some(isChangedCopy) && realChangesWarning(),
     others > 0 && notice("warn", reasonCode ? "These are other documents, not resends. The receiver never gets a dismissed one." : `${number(others)} of them will stay open, ${NO_RESENDS}.`),
     forbidden > 0 && notice("warn", `${number(forbidden)} of them will stay open: you lack the role operate for their tenants.`),

@@ -58,7 +58,7 @@ function groups({ partners = [], reasons = [], partnerCount = 0 }, status) {
 
 /** @param {View} view */
 function items({ me, query }) {
-  const filter = filterOf(query);
+  const filter = { ...filterOf(query), tenant: query.tenant ?? me.tenant }; // so that a dialog names it
   const drift = filter.status === "DRIFT";
   const filtered = Boolean(query.tenant || query.flow || query.partner || query.reason || query.feed);
   const { reason, tenant } = filter;
@@ -66,8 +66,8 @@ function items({ me, query }) {
   const redriveButton = (/** @type {string} */ one) => button(`Redrive all with ${codes.length > 1 ? one : "this code"}`, () => redriveAll(one, tenant));
   const redrive = !drift && reason && !query.flow && !query.partner && !query.feed && codes.map(redriveButton);
   const status = h("div", "slot");
-  const release = (isOtherDocument(filter) || reason === "drift.equal_file") && button("Release all that match…", () => releaseMatching(query, status));
-  const resend = reason === "drift.rejected" && button("Send all again…", () => releaseMatching(query, status));
+  const release = (isOtherDocument(filter) || reason === "drift.equal_file") && button("Release all that match…", () => releaseMatching({ ...query, tenant }, status));
+  const resend = reason === "drift.rejected" && button("Send all again…", () => releaseMatching({ ...query, tenant }, status));
   const work = worklist(me, ["dismiss", drift ? "release" : "redrive"], button("Dismiss all that match…", () => dismissMatching(filter)), redrive, release, resend);
   /** @type {Api["ReviewItem"][]} */
   let rows = [];
