@@ -63,7 +63,9 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) { return t.buildJob
 
 // buildJob is the job of a build of dedup, which also migrates its own database.
 func (t *trial) buildJob(ctx context.Context, path string) (*job, error) {
-	o := t.plainHub(t.id+"-"+t.label, strings.Join(t.load.topicNames(t.id), "|"), int(t.load.partitions()))
+	pattern := strings.Join(t.load.topicNames(t.id), "|")
+	raw := t.load.topicNames(t.raw) // `topics ensure` starts a topic of JSON only if it is named
+	o := t.plainHub(t.id+"-"+t.label, pattern, int(t.load.partitions()), raw...)
 	o.Dedup = path
 	h, err := t.Install(ctx, o)
 	if err != nil {
