@@ -114,3 +114,18 @@ func TestStoredKeysHoldTheirResendsAfterTheMoveToVersion10(t *testing.T) {
 		})
 	}
 }
+
+func TestTheLedgerNamesTheFlowsWhoseBatchesHavePassedWhole(t *testing.T) {
+	t.Parallel()
+	r := runOf(t, "send batch.x12 @flow=as2 -> NEW\nsend invoice.x12 @flow=sftp control=2 number=C -> NEW").register(0, 1)
+	tenant := r.topic.String()
+
+	scopes, err := postgres.ScopesWithBatches(t.Context(), time.Hour)
+	require.NoError(t, err)
+	require.Contains(t, scopes, tenant+":as2")
+	require.NotContains(t, scopes, tenant+":sftp")
+
+	scopes, err = postgres.ScopesWithBatches(t.Context(), 0)
+	require.NoError(t, err)
+	require.NotContains(t, scopes, tenant+":as2")
+}
