@@ -62,7 +62,7 @@ for (const token of tokens) {
   test(`${token}: a trial makes a dead letter of what the filter does`, async () => {
     const page = await visit(token, `/flows?topic=${fixture.refunds}`);
     assert.match(await tryMessage(page, { Value: '{"id":"A"}', Headers: "" }), /INVALID: tenant\.missing/);
-    assert.match(await tryMessage(page, { Headers: "Tenant-Id: acme" }), /INVALID: tenant\.missing/);
+    assert.match(await tryMessage(page, { Headers: "tenant: acme" }), /INVALID: tenant\.missing/);
     assert.deepEqual(await photograph(page, `trial-refused-${token}`), []);
 
     await page.goto(`/flows?topic=${fixture.stock}`);

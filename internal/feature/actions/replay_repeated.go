@@ -26,7 +26,7 @@ func (s *Service) checkOverlap(ctx context.Context, r *state.Replay, sel *select
 			return "", refuse(client.CodeActionConflict, "replay %s is unfinished, and this one would send some of its records again. "+
 				"Resume it by its ID, or give this one its own ID", other.ID)
 		case overlap == "" && other.Counts.Sent() > 0:
-			overlap = fmt.Sprintf("replay %s (%s, %s) has already sent records of this range to %s, and this one does not leave them out",
+			overlap = fmt.Sprintf("replay %s (%s, %s) has already sent records of this range to %s; any that this one selects too are sent again",
 				other.ID, other.Actor, other.StartedAt.UTC().Format(time.RFC3339), sel.to)
 		}
 	}

@@ -18,7 +18,7 @@ const trialTimeout = 20 * time.Second
 
 type tryInput struct {
 	KeyInput
-	// HTTP would change the case of a header's name, which counts for a tenant's header, and add its own.
+	// A browser adds HTTP headers of its own, and refuses some names.
 	Headers string `query:"headers" maxLength:"8000" example:"tenant-id: acme" doc:"the record's headers, each as NAME: VALUE on a line of its own. They replace the HTTP headers, which a whole record never has"`
 	RawBody []byte `contentType:"application/octet-stream"`
 }

@@ -28,7 +28,7 @@ flows:
 	}{
 		"refunds --header tenant-id=acme":        {0, `acme:refunds\nkey +json:A\n(?s:.*)window +3d`},
 		"refunds --header tenant-id=beta":        {0, `beta:refunds\nkey +json:A\n(?s:.*)window +12d`},
-		"refunds --header Tenant-Id=acme":        {1, `tenant\.missing`},
+		"refunds --header tenant=acme":           {1, `tenant\.missing`},
 		"refunds":                                {1, `tenant\.missing`},
 		"raw-ingest.shop --record-key acme:shop": {0, `acme:shop\nkey +json:A\n`},
 		"raw-ingest.shop":                        {1, `scope\.malformed`},
