@@ -3,7 +3,7 @@ package msgkey
 import (
 	"bytes"
 	"cmp"
-	"net/url"
+	"encoding/hex"
 	"slices"
 	"strings"
 )
@@ -196,9 +196,15 @@ func nationalInvoice(own *Found) Invoice {
 	return v
 }
 
+// decodedPart undoes appendPart.
 func decodedPart(part string) string {
-	text, _ := url.PathUnescape(part) // appendPart has written it
-	return text
+	pieces := strings.Split(part, "%")
+	text := []byte(pieces[0])
+	for _, piece := range pieces[1:] {
+		text, _ = hex.AppendDecode(text, []byte(piece[:2])) // appendPart has written two digits
+		text = append(text, piece[2:]...)
+	}
+	return string(text)
 }
 
 // ublKinds has the kinds of the UBL types that are invoices, but have their root's name in their keys.

@@ -40,6 +40,7 @@ func TestAnInvoiceHasTheKeyOfItsUBLAsAnAlias(t *testing.T) {
 		"X12":                         {namedX12, "inv:cn/vat:IE9990001T/7/2026"},
 		"a test in X12":               {edit(namedX12, "*P*>", "*T*>"), ""},
 		"FatturaPA":                   {testwrap.ItalianInvoice(7, "A"), "inv:inv/vat:IT09990001230/R7/2026"},
+		"a number with a slash":       {edit(testwrap.ItalianInvoice(7, "A"), "R7", "R/7%"), "inv:inv/vat:IT09990001230/R%2F7%25/2026"},
 		"FatturaPA by the buyer":      {edit(testwrap.ItalianInvoice(7, "A"), "TD01", "TD17"), ""},
 		"KSeF":                        {testwrap.PolishInvoice(7, "A"), "inv:inv/vat:PL9990001230/R7/2026"},
 		"Facturae":                    {typeSample(t, "facturae"), "inv:inv/vat:ESB99900011/A7/2026"},
