@@ -81,9 +81,11 @@ func (s FeedStore) Answer(ctx context.Context, a *review.Answer, ledgerScope str
 const waitingContentsSQL = `
 select coalesce(s.key, ''), count(*), bool_or(exists (
     select from dedup_ledger d
-    where d.ctid = any(dedup_places(s.scope, s.key, s.row_first_seen_at, null)) and d.first_seen_at = s.row_first_seen_at
+    where d.ctid = any(dedup_places(s.scope, coalesce(s.row_key, s.key), s.row_first_seen_at, null))
+      and d.first_seen_at = s.row_first_seen_at
       and (dedup_other_sender(s.flow, s.sent_by, s.envelope, d.flow, d.sent_by, d.envelope)
-           or d.canonical_sha256 <> s.canonical_sha256)))
+           or case when s.matched is null then d.canonical_sha256 <> s.canonical_sha256
+                   else s.key <> 'file:sha256:' || encode(s.canonical_sha256, 'hex') end)))
 from dedup_sighting s
 where s.feed = $1 and s.state = 'open' and s.reason in ('` + ledger.ReasonEqualFile + `', 'empty_payload')
 group by 1`
@@ -113,7 +115,8 @@ from (select coalesce(d.record_time, d.first_seen_at) as arrived, d.first_seen_a
       select w.arrived, w.seen_at, w.origin, 2 from waiting w
       union all
       select coalesce(d.record_time, d.seen_at), d.seen_at, '', 3 from dedup_sighting d
-      where d.feed = $1 and d.state is distinct from 'open' and d.row_key is null and dedup_is_upload(d.reason)
+      where d.feed = $1 and d.state is distinct from 'open'
+        and (d.reason in ('drift.equal_file', 'feed.repeats') or d.row_key is null and dedup_is_upload(d.reason))
         and coalesce(d.canonical_sha256 = decode($2, 'hex'), d.key in (select w.key from waiting w))
         and d.seen_at >= (select min(w.seen_at) - interval '1 day' from waiting w)) c`
 

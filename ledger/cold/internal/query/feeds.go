@@ -3,6 +3,8 @@ package query
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -204,12 +206,16 @@ func markEqualFiles(ctx context.Context, q snapshot, events []*ledger.RecordEven
 		scopes, keys, firsts, flows, senders, ids, feeds, waiting, arrivals, seen, offsets)
 	for _, first := range copies {
 		x := files[first.Of]
+		contents := first.Hash
+		if x.Matched != "" { // the row is a package's, or has the other last line end; see dedup_same_contents
+			contents, _ = hex.DecodeString(strings.TrimPrefix(x.Key, docalias.FilePrefix))
+		}
 		if x.Reason == ledger.ReasonFeedRepeats {
-			copy(x.CanonicalSHA256[:], first.Hash)
+			copy(x.CanonicalSHA256[:], contents)
 			continue
 		}
 		x.OtherSender = first.OtherSender
-		x.Changed = x.CanonicalSHA256 != [32]byte{} && string(x.CanonicalSHA256[:]) != string(first.Hash)
+		x.Changed = x.CanonicalSHA256 != [32]byte{} && string(x.CanonicalSHA256[:]) != string(contents)
 		takesAnswers := x.Kind != docalias.OnceFile && !x.Changed
 		x.AfterPause = first.AfterPause && takesAnswers
 	}
