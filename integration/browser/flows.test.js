@@ -196,8 +196,16 @@ test("a replay's dialog counts first, ends with the result, and knows the same r
   await dialog.locator("[name=reason]").fill("another incident");
   await dialog.getByText("would be sent").waitFor();
   assert.match(await textOf(page), /has already sent/);
+
+  const theirs = { id: "colleague", topic: fixture.shop, last: "1h", tenant: "acme", flow: "loops", reason: "the same incident" };
+  assert.ok((await page.request.post("/v1/replays", { data: theirs })).ok());
+  await page.locator("main tr", { hasText: "colleague" }).getByText("done", { exact: true }).first().waitFor();
+  await dialog.getByRole("button", { name: "Start replay" }).click();
+  await dialog.getByText("Nothing was sent yet").waitFor();
+  assert.match(await textOf(page), /Replay colleague .* has already sent/);
+
   const { items } = await (await page.request.get("/v1/replays")).json();
-  assert.equal(items.length, 2, "for-gamma, and the first of this test");
+  assert.equal(items.length, 3, "for-gamma, the first of this test, and the colleague's");
 });
 
 test("a replay's dialog explains a mistyped flow and a used ID without flags or JSON", async () => {

@@ -135,8 +135,7 @@ export function replayPreview(requestOf) {
 
   /** Returns what the user must read before the replay starts. @param {Record<string, string>} values */
   async function check(values) {
-    clearTimeout(pause);
-    fill(element);
+    stop(); // a colleague may have replayed the range since the last dry run
     try {
       const r = await dryRun(values).answer;
       if (r.repeated) return expected(r);

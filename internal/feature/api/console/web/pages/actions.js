@@ -20,7 +20,7 @@ function replayed(action) {
 function outcomeOf(action) {
   const { outcome = "done", counts } = detail(action);
   if (action.kind !== "replay" || outcome !== "done" || !counts) return outcome;
-  const leftOut = counts.unjudged || counts.outdated || counts.rejected;
+  const leftOut = counts.unjudged || counts.outdated || counts.rejected || counts.leftOut;
   return leftOut || !Object.values(counts).some(Boolean) ? "incomplete" : outcome;
 }
 
