@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/base/visible"
 	"dedupledger/internal/keys/container"
 )
@@ -219,4 +220,14 @@ func FuzzCompare(f *testing.F) {
 			require.Equal(t, c.String()+c.Where, visible.Text(c.String()+c.Where))
 		}
 	})
+}
+
+func TestAnEbInterfaceInvoiceAndItsUBLHaveOneAccount(t *testing.T) {
+	t.Parallel()
+	ebInterface := "<Invoice><Biller/><PaymentMethod><BeneficiaryAccount><IBAN>" + oldIBAN + "</IBAN></BeneficiaryAccount></PaymentMethod></Invoice>"
+	ubl := "<Invoice><PaymentMeans><PayeeFinancialAccount><ID>" + oldIBAN + "</ID></PayeeFinancialAccount></PaymentMeans></Invoice>"
+
+	result := comparePayloads([]byte(ebInterface), []byte(ubl))
+	require.Equal(t, client.BankUnchecked, result.Bank)
+	require.Empty(t, result.Changes)
 }

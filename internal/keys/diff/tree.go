@@ -210,7 +210,12 @@ func (t *tree) readMembers(d *json.Decoder, n *node, depth int) bool {
 // kind is the syntax, or for XML the root element. Only documents of one kind share fields.
 func (t *tree) kind() string {
 	if t.syntax == asXML && len(t.root.children) > 0 {
-		return shorten(t.root.children[0].name, maxName)
+		root := t.root.children[0]
+		isBiller := func(n *node) bool { return n.name == "Biller" }
+		if root.name == "Invoice" && slices.ContainsFunc(root.children, isBiller) { // UBL has that root too
+			return "ebInterface"
+		}
+		return shorten(root.name, maxName)
 	}
 	return string(t.syntax)
 }
