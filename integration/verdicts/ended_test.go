@@ -63,6 +63,11 @@ func TestACopyAfterItsWindowNeedsAReview(t *testing.T) {
 			send invoice.edi date=THEN            -> NEW
 			send invoice.edi date=THEN control=2  -> DRIFT drift.after_window +review
 			send vat.ubl date=ISO                 -> DRIFT drift.after_window +review`},
+		"EDIFACT after an ended UBL": {181, `
+			send vat.ubl date=ISO                 -> NEW
+			send invoice.edi date=THEN            -> DRIFT drift.after_window +review
+			release 2                             -> sent version-of=1
+			send invoice.edi date=THEN control=2  -> SEEN`},
 		"beyond 400 days": {401, `
 			send message.edi date=THEN  -> NEW
 			send message.edi date=THEN  -> NEW`},
@@ -121,4 +126,22 @@ func TestStoredFilesAndInvoicesOfKeyVersion9AreFound(t *testing.T) {
 	require.NoError(t, err)
 
 	require.Equal(t, []string{"DRIFT drift.equal_file", "DRIFT drift.equal_file", "SEEN"}, r.register(3, 1).verdicts()[3:])
+}
+
+func TestAnImportGivesAnInvoiceOfKeyVersion9ItsName(t *testing.T) {
+	t.Parallel()
+	r := runOf(t, "send invoice.edi -> NEW\nsend vat.ubl -> NEW")
+	old, file := r.regs[0], r.regs[0]
+	old.Keys = old.Keys[:1]
+	_, err := postgres.Register(t.Context(), &ledger.Chunk{Ingress: ledger.IngressKafka, Advances: r.advances(0, 1), Registrations: []ledger.Registration{old}})
+	require.NoError(t, err)
+
+	file.Origin = ledger.Origin{Ingress: ledger.IngressImport, Client: "old/", Attempt: "invoice.edi"}
+	file.RecordTime = time.Now()
+	for range 2 {
+		results, err := postgres.ImportDocuments(t.Context(), []ledger.Registration{file}, false)
+		require.NoError(t, err)
+		require.Equal(t, ledger.Known, results[0].Outcome)
+	}
+	require.Equal(t, "DRIFT drift.same_invoice", r.register(1, 1).verdicts()[1])
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
 )
 
@@ -114,6 +115,8 @@ func (k *chunk) documentOf(ref keyRef) ledger.Document {
 	case !k.keyed(ref.of):
 		d := &r.Document
 		return ledger.Document{Number: d.Number, File: d.File, Name: d.Name, Sender: d.Sender, Feed: d.Feed}
+	case ref.key > 0 && docalias.IsInvoiceName(r.Keys[ref.key].Key): // the row of its other form may have ended
+		return ledger.Document{Kind: r.Document.Kind, Issued: r.Document.Issued}
 	case ref.key > 0:
 		return ledger.Document{Kind: r.Document.Kind}
 	default:

@@ -2,6 +2,9 @@ package memledger
 
 import (
 	"slices"
+	"strconv"
+	"strings"
+	"time"
 
 	"dedupledger/internal/core/docalias"
 	"dedupledger/ledger"
@@ -39,14 +42,16 @@ func (m *Ledger) neighborOf(r *ledger.Registration) (found *Row, reason string) 
 		scopes = append(scopes, m.peers[ledger.Tenant(r.TenantFlow)]...)
 	}
 
-	for _, key := range []string{own.Key, invoiceName(r), r.Document.OtherYear} {
+	name := invoiceName(r)
+	for n, key := range []string{own.Key, name, r.Document.OtherYear, otherYearName(name, &r.Document)} {
+		sameYear := n < 2
 		for _, scope := range scopes {
 			found = m.firstOfAnyIssuer(ledger.Key{Scope: scope, Key: key})
 			switch other, known := m.numbered[found]; {
 			case !known, scope != own.Scope && !other.hasPeers:
-			case key != r.Document.OtherYear && scope != own.Scope:
+			case sameYear && scope != own.Scope:
 				return found, ledger.ReasonOtherFlow
-			case key == r.Document.OtherYear && ledger.NearInTime(other.date, r.Document.Date):
+			case !sameYear && ledger.NearInTime(other.date, r.Document.Date):
 				return found, ledger.ReasonOtherYear
 			}
 		}
@@ -62,6 +67,19 @@ func invoiceName(r *ledger.Registration) string {
 		}
 	}
 	return ""
+}
+
+// otherYearName is dedup_other_year_name.
+func otherYearName(name string, d *ledger.Document) string {
+	date, err := time.Parse(time.DateOnly, d.Date)
+	stem, hasYear := strings.CutSuffix(name, "/"+strconv.Itoa(date.Year()))
+	switch {
+	case err != nil, !hasYear, d.OtherYear == "":
+		return ""
+	case date.Month() < time.July:
+		return stem + "/" + strconv.Itoa(date.Year()-1)
+	}
+	return stem + "/" + strconv.Itoa(date.Year()+1)
 }
 
 // isSameInvoice is dedup_same_invoice.

@@ -33,6 +33,9 @@ declare
     v_met      dedup_line[];
     v_met_rows dedup_row[];
     v_stored   dedup_row[] := '{}';
+    v_live     dedup_row[];
+    v_apart    integer[];
+    v_aliases  text[];
     v_matches  dedup_match[];
     v_verdicts dedup_verdict[];
     v_events   dedup_verdict[];
@@ -73,7 +76,22 @@ begin
         p_lines := v_met;
         v_stored := v_met_rows;
     end if;
-    select * into v_stored, v_matches from dedup_match_aliases(dedup_gate_import(), p_lines, null, v_stored, null);
+    v_live := v_stored;
+    select * into v_stored, v_matches from dedup_match_aliases(dedup_gate_import(), p_lines, null, v_live, null);
+
+    -- An invoice that was processed for another recipient needs a row of its own, so it must not match by its name.
+    v_apart := array(
+        select m.line from unnest(v_matches) m
+        where m.matched like 'inv:%'
+          and dedup_other_recipient(p_lines[m.line].key, coalesce(v_stored[m.hit].key, p_lines[m.head].key)));
+    if cardinality(v_apart) > 0 then
+        for n in cardinality(v_firsts) + 1 .. cardinality(p_lines) loop
+            if p_lines[n].line = any(v_apart) and p_lines[n].key like 'inv:%' then
+                p_lines[n].enclosed := true;
+            end if;
+        end loop;
+        select * into v_stored, v_matches from dedup_match_aliases(dedup_gate_import(), p_lines, null, v_live, null);
+    end if;
 
     -- 4. Judge. Without an ingress no row is a line's own, so a file that was imported before is judged by its content.
     v_verdicts := dedup_judge(null, v_at, v_firsts, p_lines, null, v_stored, v_matches);
@@ -86,6 +104,13 @@ begin
     if not p_dry then
         perform dedup_import_complete(p_lines, v_stored, v_verdicts);
         perform dedup_import_store(p_lines, v_firsts, states, v_verdicts, v_events);
+
+        -- A known invoice may have its row from before key version 10.
+        v_aliases := dedup_aliases(p_lines);
+        perform dedup_add_invoice_name(
+            p_lines[v.line].scope, v_stored[v.hit].key, v.row_first, dedup_invoice_name(v_aliases[v.line]))
+        from unnest(v_verdicts) v
+        where v.hit > 0 and dedup_same_document(v_stored[v.hit].key, p_lines[v.line].key);
     end if;
 end
 $$;

@@ -7,7 +7,7 @@
 -- Only a date that is over a week old makes it look, so that most documents cost nothing. An ended row can be neither
 -- rejected nor reopened, so its copies are never SEEN; see dedup_mark_neighbors.
 --
---   late    the lines that have such a row. All three results are null if there are none.
+--   late    the records that have such a row. All three results are null if there are none.
 --   lines   p_lines, where the copies of an ended row no longer share their head with the key's other lines
 --   stored  p_stored and those rows
 create or replace function dedup_find_ended(
@@ -66,7 +66,7 @@ begin
             this := p_lines[n];
             if v_head is null and this.issued < c_old and this.issued::timestamp at time zone 'UTC' < v_row.expires_at
             then
-                late := late || n;
+                late := late || this.line;
             else
                 v_head := coalesce(v_head, n);
                 p_lines[n].head := v_head;

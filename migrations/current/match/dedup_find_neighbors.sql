@@ -12,7 +12,7 @@ as $$
 declare
     v_oldest  constant timestamptz := p_at - interval '31 days'; -- as in dedup_live_rows
     v_until   constant timestamptz := dedup_horizon(p_at);
-    v_aliases constant text[] := case when p_own <> p_other then dedup_aliases(p_lines) end;
+    v_aliases constant text[] := dedup_aliases(p_lines);
     v_from    timestamptz;
 
     -- The keys to look up, each with its line and scope.
@@ -30,19 +30,20 @@ declare
     n         integer;
 begin
     select array_agg(l.line), array_agg(o.scope), array_agg(k.key),
-           array_agg(case when o.scope = l.scope then k.h else dedup_digest(o.scope, k.key) end),
+           array_agg(coalesce(case when o.scope = l.scope then k.h end, dedup_digest(o.scope, k.key))),
            greatest(dedup_window_start(min(l.record_time), p_at), v_oldest)
                - make_interval(hours => 1, secs => p_window)
     into v_lines, v_scopes, v_keys, v_digests, v_from
-    from (select (z).line, (z).scope, (z).peers, (z).key, (z).h, (z).other_year, (z).other_year_h, (z).record_time
+    from (select (z).line, (z).scope, (z).peers, (z).key, (z).h, (z).other_year, (z).other_year_h, (z).record_time,
+                 (z).dated, dedup_invoice_name(v_aliases[(z).line]) as name
           from (select unnest(p_lines) as z) a
           where coalesce((z).peers, (z).other_year) is not null and (z).held_as is null
             and p_heads[(z).line] is distinct from 0
           offset 0) l,
          unnest(p_own, p_peers, p_other) o (own, peers, scope),
-         -- An invoice's other name has found no row in its own scope.
-         lateral (select case when o.scope <> l.scope then dedup_invoice_name(v_aliases[l.line]) end) name (key),
-         lateral (values (l.key, l.h), (l.other_year, l.other_year_h), (name.key, null)) k (key, h)
+         lateral (values (l.key, l.h), (l.other_year, l.other_year_h),
+                         (case when o.scope <> l.scope then l.name end, null), -- it has no row in its own scope
+                         (dedup_other_year_name(l.name, l.other_year, l.dated), null)) k (key, h)
     where o.own = l.scope and o.peers is not distinct from l.peers
       and k.key is not null and (o.scope, k.key) <> (l.scope, l.key);
     if v_lines is null then
@@ -62,7 +63,7 @@ begin
         continue when v_found[this.line] is not null;
         continue when p_heads[this.line] > 0 and v_found[p_heads[this.line]] is null; -- its own key gets a row
 
-        same_year := v_keys[n] is distinct from this.other_year;
+        same_year := not dedup_of_other_year(this, v_keys[n]);
 
         -- A row from before its date was stored counts as dated on its arrival.
         select d.key into v_met

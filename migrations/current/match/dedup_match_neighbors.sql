@@ -74,7 +74,7 @@ begin
             from dedup_event_at(this.topic, this.partition, this."offset") e
             where e.key = this.key and e.origin_epoch = this.epoch
               and (dedup_neighbor_reason(e.reason) or e.reason = 'drift.repeated')
-              and (e.scope <> this.scope or dedup_same_document(e.matched, this.other_year))), v_found[n]);
+              and (e.scope <> this.scope or dedup_of_other_year(this, e.matched))), v_found[n]);
     end loop;
 
     -- 4. Answer.
@@ -94,7 +94,7 @@ begin
         v.line := this.line;
         v.head := this.line;
         v.matched := v_found[this.line];
-        v.reason := case when dedup_same_document(split_part(v.matched, ' ', 2), this.other_year)
+        v.reason := case when dedup_of_other_year(this, split_part(v.matched, ' ', 2))
                          then 'drift.other_year' else 'drift.other_flow' end;
         v_rekeyed := array_append(v_rekeyed, v);
     end loop;

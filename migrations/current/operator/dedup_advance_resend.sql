@@ -212,6 +212,10 @@ begin
     if p_step = 'send' and coalesce(p_doc->>'expectState' = coalesce(v_event.state, 'none'), true) then
         v_held := v_held || jsonb_build_object(
             'registeredAt', coalesce(v_own_row, dedup_release_keys(p_doc, clock_timestamp())));
+        if dedup_same_document(v_row_key, p_doc#>>'{document,keys,0}') and v_scope = p_doc#>>'{document,scope}' then
+            perform dedup_add_invoice_name(v_scope, v_row_key, v_first, dedup_invoice_name(array_to_string(
+                array(select jsonb_array_elements_text((p_doc#>'{document,keys}') - 0)), ' ')));
+        end if;
         v_held := v_held || jsonb_build_object(
             'follows', dedup_last_corrections(v_scope, v_row_key, v_first, (p_doc->>'id')::uuid));
     end if;
