@@ -154,6 +154,12 @@ test("each listed topic opens for each token, without an invented flow", async (
   }
 });
 
+test("a flow without its tenant leads to the tenants that have it", async () => {
+  const page = await visit("operator", "/flows?scope=orders");
+  assert.doesNotMatch(await textOf(page), /query\.scope|default_tenant/);
+  assert.equal(await page.getByRole("link", { name: "acme:orders" }).count(), 1);
+});
+
 test("the arrow keys keep the focus in the list of tenants", async () => {
   const page = await visit("operator", "/");
   const tenants = page.getByRole("combobox", { name: "Tenant" });

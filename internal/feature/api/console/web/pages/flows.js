@@ -1,4 +1,4 @@
-import { get } from "../api.js";
+import { ApiError, get } from "../api.js";
 import { countsOf, LABELS, outcomesIn, outcomesOf, stack } from "../chart.js";
 import { h } from "../dom.js";
 import { hoursAgo, percent, scopeName, written } from "../format.js";
@@ -18,7 +18,7 @@ const UNUSED = "No message has had this flow.";
 
 /** @param {View} view */
 export async function flows(view) {
-  if (view.query.scope || view.query.topic) return flow(view);
+  if (view.query.scope || view.query.topic) return flow(view).catch((error) => withoutTenant(view, error));
   const totals = () => get("/v1/totals", { since: hoursAgo(6 * 24), by: "day" });
   return [
     heading("Flows", "Open a topic or a flow to see its rules, or to try a message against them", filters(view, { scope: "tenant:flow" }, "Open")),
@@ -127,14 +127,23 @@ async function flow(view) {
 
 /** Offers the flows that share the tenant or the name of one that may be mistyped. @param {View} view @param {string} scope */
 async function unknownFlow(view, scope) {
-  const [tenant, flow] = scope.toLowerCase().split(":");
+  const [tenant, flow = tenant] = scope.toLowerCase().split(":");
   const { scopes } = await loadNames();
   const near = scopes.filter((other) => other.toLowerCase().startsWith(`${tenant}:`) || other.toLowerCase().endsWith(`:${flow}`));
   /** @type {Column<string>[]} */
   const columns = [{ name: "Flow", kind: "wide", value: (other) => other, cell: (other) => link(url("/flows", { scope: other }), written(other)) }];
   return [
     heading(written(scope), "An unknown flow", filters(view, { scope: "tenant:flow" }, "Open")),
-    notice("warn", UNUSED, " Check its spelling, or see the ", link(here({ preview: true }), "rules that it would get"), "."),
+    scope.includes(":")
+      ? notice("warn", UNUSED, " Check its spelling, or see the ", link(here({ preview: true }), "rules that it would get"), ".")
+      : notice("warn", "Name the flow with its tenant, as in acme:orders."),
     near.length > 0 && card("Flows with this tenant or name", await listing("flows", loaded(near), columns, null)),
   ];
+}
+
+/** Offers the flows of a name that was typed without a tenant. @param {View} view @param {unknown} error */
+function withoutTenant(view, error) {
+  const { scope } = view.query;
+  if (scope && error instanceof ApiError && error.code === "scope.tenant_missing") return unknownFlow(view, scope);
+  throw error;
 }
