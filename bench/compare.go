@@ -46,6 +46,7 @@ func compareWorkloads(records, tenants int64) []workload {
 		{name: "tenant-header", records: records, size: valueSize, resends: 1, scopes: tenants, format: formatJSON, listed: true, tenant: "header:tenant-id"},
 		{name: "tenant-field", records: records, size: valueSize, resends: 1, scopes: tenants, format: formatJSON, listed: true, tenant: "/customer"},
 		{name: "unlisted", records: records, size: valueSize, resends: 1, scopes: scopes, unlisted: true},
+		{name: "invoices", records: records, size: 2048, resends: 1, scopes: scopes, extract: true, syntax: syntaxINVOIC},
 	}
 }
 

@@ -27,6 +27,7 @@ const (
 	syntaxX12      = "X12"
 	syntaxUBL      = "UBL"
 	syntaxInvoices = "X12 invoices"
+	syntaxINVOIC   = "EDIFACT invoices"
 )
 
 var channels = strings.Split(rules.DefaultChannels, ",")
@@ -158,6 +159,8 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 		document = traffic.X12
 	case syntaxUBL:
 		document = traffic.UBL
+	case syntaxINVOIC:
+		document = traffic.Invoice
 	case syntaxInvoices:
 		document = func(f *traffic.Flow, n int64, size int) []byte {
 			return fmt.Appendf(nil, "%-*s", size, invoiceFile(f, n, 1))

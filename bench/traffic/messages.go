@@ -3,6 +3,7 @@ package traffic
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"dedupledger/topics"
 )
@@ -67,11 +68,24 @@ func Value(f *Flow, n int64) []byte { return Interchange(f, Original(n), ValueSi
 // Interchange is an EDIFACT interchange of size bytes with n in its control
 // reference. Its lines look like orders and compress like them.
 func Interchange(f *Flow, n int64, size int) []byte {
+	head := fmt.Sprintf("UNH+1+ORDERS:D:96A:UN:EAN008'BGM+220+%d+9'DTM+137:20261129:102'NAD+BY+%s::9'", n, f.sender)
+	return interchange(f, n, size, head)
+}
+
+// Invoice is like Interchange, but an invoice that names its seller's VAT ID. Its date is never old.
+func Invoice(f *Flow, n int64, size int) []byte {
+	head := fmt.Sprintf("UNH+1+INVOIC:D:96A:UN:EAN008'BGM+380+%d+9'DTM+137:20990615:102'NAD+SU+%s::9'RFF+VA:DE999000111'", n, f.sender)
+	return interchange(f, n, size, head)
+}
+
+// interchange fills up a message that begins with head.
+func interchange(f *Flow, n int64, size int, head string) []byte {
 	b := make([]byte, 0, size)
 	b = fmt.Appendf(b, "UNA:+.? 'UNB+UNOC:3+%s:14+4012345000009:14+261129:1030+B%013d'", f.sender, n)
-	b = fmt.Appendf(b, "UNH+1+ORDERS:D:96A:UN:EAN008'BGM+220+%d+9'DTM+137:20261129:102'NAD+BY+%s::9'", n, f.sender)
+	b = append(b, head...)
 	const trailer = "UNS+S'UNT+%d+1'UNZ+1+B%013d'"
-	tail, segments := fmt.Sprintf(trailer, size, n), 7 // no count is longer than size
+	tail := fmt.Sprintf(trailer, size, n)    // no count is longer than size
+	segments := strings.Count(head, "'") + 3 // with FTX, UNS and UNT
 	const fill = "FTX+AAI+++"
 	random := mix(uint64(n))
 	for line := 1; ; line++ {
