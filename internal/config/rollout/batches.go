@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -38,6 +39,14 @@ func (m *KeyRules) atVersion9(theirs rules.KeyRules) (*KeyRules, error) {
 	older := &m.older[msgkey.Version9-msgkey.Version1]
 	kept, err := m.with(older.withFormatsOf(theirs).definition)
 	return &kept, err
+}
+
+// Unfinished returns an error if the activation leaves out the move to the latest key version.
+func (a *Activation) Unfinished() error {
+	if len(a.RawBatches) == 0 {
+		return nil
+	}
+	return errors.New("only the move to key version 10 is left out; give --keep-key-version to ask for no move")
 }
 
 func (a *Activation) printRawBatches(w io.Writer) {

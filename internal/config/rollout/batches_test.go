@@ -46,6 +46,7 @@ func TestBatchesInRawKeepALedgerFromKeyVersion10(t *testing.T) {
 		var said strings.Builder
 		require.NoError(t, a.Print(&said))
 		require.Equal(t, c.want == msgkey.Version9, strings.Contains(said.String(), "batches of a:as2"), name)
+		require.Equal(t, c.want == msgkey.Version9, a.Unfinished() != nil, name)
 		require.Empty(t, m.Mismatch(&l.active), name)
 	}
 }

@@ -35,7 +35,8 @@ func newConfigActivate(p *program) *cobra.Command {
 			"then wait until the open items of those keys are decided; the command prints the release that sends them.\n\n" +
 			"It refuses a topic that another installation has filtered into the same clean topic.\n\n" +
 			"It also moves a ledger to the latest key version, unless you give --keep-key-version. It stops at\n" +
-			"version 9 if batches have bypassed the split stage in the last 7 days, unless you give --force.\n\n" +
+			"version 9 and exits with 1 if batches have bypassed the split stage in the last 7 days, unless you\n" +
+			"give --force.\n\n" +
 			"Needs postgres.url and all the rules. With kafka.brokers it also writes the receipt that keeps the\n" +
 			"activation across a restore of PostgreSQL; otherwise a running filter does.",
 		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml\n" +
@@ -78,9 +79,9 @@ func newConfigActivate(p *program) *cobra.Command {
 				defer p.warnUnprotected(app.ProtectDecisions(c.Context(), o.Config, p.logger(o.Config)))
 			}
 			if err := p.print(done, done.Print); err != nil || o.DryRun {
-				return err
+				return errors.Join(err, done.Unfinished())
 			}
-			return errors.Join(p.answerIDChecks(c.Context(), o.Config, accept), outputs.prepare(c.Context()))
+			return errors.Join(p.answerIDChecks(c.Context(), o.Config, accept), outputs.prepare(c.Context()), done.Unfinished())
 		},
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
