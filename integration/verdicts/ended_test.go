@@ -131,7 +131,8 @@ func TestStoredFilesAndInvoicesOfKeyVersion9AreFound(t *testing.T) {
 func TestAnImportGivesAnInvoiceOfKeyVersion9ItsName(t *testing.T) {
 	t.Parallel()
 	r := runOf(t, "send invoice.edi -> NEW\nsend vat.ubl -> NEW")
-	old, file := r.regs[0], r.regs[0]
+	old := r.regs[0]
+	file := r.regs[0]
 	old.Keys = old.Keys[:1]
 	_, err := postgres.Register(t.Context(), &ledger.Chunk{Ingress: ledger.IngressKafka, Advances: r.advances(0, 1), Registrations: []ledger.Registration{old}})
 	require.NoError(t, err)

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 71242766a10c123a
+-- functions: 5149aeb69a8145b2
 
 -- See ledger.Document.Issued and ledger.Registration.Encloses.
 -- plan: nothing
