@@ -101,6 +101,8 @@ type DismissRequest struct {
 	DryRun bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 
 	ExpectState string `json:"expectState,omitempty" nullable:"true" enum:"open,dismissed,released,redriven,none" doc:"the state in which the caller saw each item; if it has changed, the result is action.stale"`
+
+	UnchangedSince string `json:"unchangedSince,omitempty" nullable:"true" format:"date-time" doc:"when the caller looked, from GET /v1/review/time. If somebody else has rejected a delivery of the message since, the result is action.stale"`
 }
 
 // DismissResult is the result for one record address.

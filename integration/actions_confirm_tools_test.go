@@ -77,7 +77,7 @@ func (d desk) requireDecisionsRestOnWhatWasShown(overVAN string) {
 	clerks := []string{"maria", "anna"}
 	var files, names []string
 	for _, clerk := range clerks {
-		for _, feed := range []string{"released", "dismissed", "same", "loop"} {
+		for _, feed := range []string{"released", "dismissed", "same", "loop", "late"} {
 			for i := range 3 {
 				files = append(files, clerk+"-"+feed+"/list.csv", "item;note\nA-100;"+clerk+" "+feed+"\n")
 				names = append(names, fmt.Sprintf("%s %s %d", clerk, feed, i))
@@ -99,30 +99,47 @@ func (d desk) requireDecisionsRestOnWhatWasShown(overVAN string) {
 		}
 	}
 
-	partner := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		m := orderWithTotal("acme:"+strings.TrimPrefix(r.URL.Path, "/"), "resent", 1)
-		resend := &kgo.Record{Topic: d.raw[0], Key: []byte(m.Key), Value: m.Value, Headers: m.Headers}
-		assert.NoError(t, d.client.ProduceSync(r.Context(), resend).FirstErr())
-	}))
+	partner := httptest.NewServer(d.partnerOnRequest())
 	defer partner.Close()
 	fixture["partner"] = partner.URL
 
 	d.requireOnlyThePageIsChecked()
-	start := "--unchanged-since="+time.Now().Format(time.RFC3339Nano)
+	start := "--unchanged-since=" + time.Now().Format(time.RFC3339Nano)
 	before := len(d.received())
 	browse(t, "changed.test.js", fixture)
 
-	const byEachColleague = 7 // three files, 150 twice, the parcel again, and the partner's resend
-	require.Len(t, d.received(), before+len(clerks)*byEachColleague)
+	const forEachClerk = 10 // five files, 150 twice, the parcel again, the refund, and the partner's resend
+	require.Len(t, d.received(), before+len(clerks)*forEachClerk)
 	for _, command := range [][]string{
 		{"release", fixture["maria 120"], "--again"},
 		{"release", fixture["maria dismissed 1"], "--always"},
 		{"dismiss", fixture["maria released 1"], "--always"},
+		{"dismiss", fixture["maria account"]},
 		{"reject", fixture["maria parcel"]},
 		{"reopen", "acme:maria", "parcel"},
 	} {
 		require.Contains(t, d.decide(1, append(command, start)...), "anna has ")
 	}
+}
+
+// partnerOnRequest lets a browser test have a record sent while a dialog is open.
+func (d desk) partnerOnRequest() http.Handler {
+	send := func(r *http.Request, m message) {
+		rec := &kgo.Record{Topic: d.raw[0], Key: []byte(m.Key), Value: m.Value, Headers: m.Headers}
+		assert.NoError(d.t, d.client.ProduceSync(r.Context(), rec).FirstErr())
+	}
+
+	mux := http.NewServeMux()
+	mux.HandleFunc("/resend/{clerk}", func(_ http.ResponseWriter, r *http.Request) {
+		send(r, orderWithTotal("acme:"+r.PathValue("clerk"), "resent", 1))
+	})
+	mux.HandleFunc("/file/{clerk}", func(_ http.ResponseWriter, r *http.Request) {
+		clerk := r.PathValue("clerk")
+		send(r, message{Key: "acme:sftp", Value: []byte("item;note\nA-100;" + clerk + " late\n"), Headers: []kgo.RecordHeader{
+			{Key: "dedup-sender", Value: []byte(clerk + "-late")}, {Key: "dedup-file-name", Value: []byte("list.csv")},
+		}})
+	})
+	return mux
 }
 
 // requireOnlyThePageIsChecked needs a changed account that nobody has asked about, in the third row.

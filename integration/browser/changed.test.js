@@ -186,10 +186,26 @@ for (const [clerk, colleague] of [["maria", "anna"], ["anna", "maria"]]) {
       await look("account");
     });
 
+    test("a dismissal does not close a rejected delivery that has taken its item's place", async () => {
+      await open(`/review?place=${place("account")}`);
+      await press("Dismiss");
+      await call("/v1/release", { places: [place("account")] });
+      await call("/v1/reject", { place: place("account") });
+      assert.match(await confirm(), byColleague("rejected"));
+      assert.equal((await call(`/v1/explain?place=${place("account")}`)).place.sighting.rejection.item, "open");
+    });
+
+    test("an answer names the files that came while its dialog was open", async () => {
+      await answer("late", "Deliver each copy", "Send all 2");
+      await fetch(`${fixture.partner}/file/${clerk}`);
+      while ((await call(`/v1/review?partner=${clerk}-late`)).items.length < 3) await setTimeout(100);
+      assert.match(await confirm(), /Sent: 2 files.*Left open.*dialog was open: 1 file/s);
+    });
+
     test("after the partner's resend, Send again says so and offers nothing", async () => {
       await open(`/review?place=${place("resent")}`);
       await page.route("**/v1/explain*", (route) => route.fulfill({ status: 503 })); // the page must not notice it first
-      await fetch(`${fixture.partner}/${clerk}`);
+      await fetch(`${fixture.partner}/resend/${clerk}`);
       while (!/delivered again/.test((await call(`/v1/explain?place=${place("resent")}`)).standing.words)) await setTimeout(100);
       assert.match(await press("Send again"), /closed.*went to clean again/);
       await offersOnlyClose();

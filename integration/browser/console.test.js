@@ -216,7 +216,7 @@ test("drop a file, open the diff, release", async () => {
   await page.locator("h1 .released").waitFor();
   await second.fill("dialog [name=reason]", "in another tab");
   await second.locator("dialog").getByRole("button", { name: "Release" }).click();
-  await second.getByText(/Already decided, so nothing was done/).waitFor();
+  await second.getByText(/Changed since you looked, so nothing was done/).waitFor();
   await second.close();
   await click("Release again");
   await page.getByLabel("even if this content has been delivered").check();

@@ -19,8 +19,8 @@ func (s ReviewStore) Now(ctx context.Context) (now time.Time, err error) {
 const resendAsDecisionSQL = `r.doc->>'kind' as kind, r.doc->>'place' as place, r.doc->>'actor' as actor,
     r.doc->>'reason' as reason, r.queued_at as at`
 
-// The first of the decisions x that the view $1 to $3 misses, as in review.View.
-const firstMissedSQL = `where x.at > $1 and (x.actor, x.reason) <> ($2::text, $3::text) order by x.at limit 1`
+// Selects the first of the decisions x that the view $1 to $3 misses, as in review.View.
+const firstMissedSQL = `x.at > $1 and (x.actor, x.reason) <> ($2::text, $3::text) order by x.at limit 1`
 
 // $4: review.Message as JSON.
 const messageDecisionsSQL = `
@@ -36,7 +36,7 @@ select json_agg((
         union all
         select a.kind, a.place, a.actor, a.reason, a.at from dedup_action a
         where a.scope = m->>'scope' and a.key = m->>'rowKey' and a.kind in ('reject', 'reopen') and a.detail->>'outcome' = 'done') x
-    ` + firstMissedSQL + `) order by n)
+    where x.kind = coalesce(m->>'only', x.kind) and ` + firstMissedSQL + `) order by n)
 from jsonb_array_elements($4::text::jsonb) with ordinality as messages (m, n)`
 
 // MissedOfMessages returns for each message the first release, rejection or reopen that a view misses, or nil.
@@ -64,7 +64,7 @@ select to_json(x) from (
     where (r.state = 'queued' or r.state = 'sent' and not r.reviewed)
       and ((r.doc->>'rawTopicId')::uuid, (r.doc#>>'{raw,partition}')::integer, (r.doc#>>'{raw,offset}')::bigint)
           in (select i.origin_topic, i.origin_partition, i.origin_offset from items i where i.state = 'open')) x
-` + firstMissedSQL
+where ` + firstMissedSQL
 
 // MissedOfFeed returns the first decision that a view misses about the items which an answer covers, or nil.
 func (s ReviewStore) MissedOfFeed(ctx context.Context, v *review.View, a *review.Answer) (missed *review.Decision, err error) {

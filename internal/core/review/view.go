@@ -32,4 +32,6 @@ type Message struct {
 	// Key and SHA256 are those of a held copy. They find the release of an equal file, which gets a row of its own.
 	Key    string `json:"key"`
 	SHA256 string `json:"sha256"`
+
+	Only string `json:"only,omitempty"` // the one kind of decision that matters; default: all
 }

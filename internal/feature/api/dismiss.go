@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config/auth"
+	"dedupledger/internal/core/review"
 	"dedupledger/internal/feature/actions"
 	"dedupledger/internal/feature/audit/records"
 	"dedupledger/ledger"
@@ -39,18 +41,20 @@ func (s *server) dismiss(ctx context.Context, in *actionBody) (*output[client.Di
 	o := readObject(in.RawBody, "body")
 	var places []string
 	var expected string
+	var view *review.View
 	d := ledger.Dismissal{Tenants: c, Actor: actor(c), Attribute: true}
 	if o.members != nil {
-		o.allowOnly("places", "reason", "dryRun", "expectState")
+		o.allowOnly("places", "reason", "dryRun", "expectState", "unchangedSince")
 		places, expected = o.places(), o.expectState()
 		d.Reason, d.DryRun = o.reason(), o.boolean("dryRun")
+		view = o.view(actions.Operator{Actor: d.Actor, Reason: d.Reason})
 	}
 	if p := o.problem(); p != nil {
 		return nil, p
 	}
 	out := &output[client.DismissResponse]{client.DismissResponse{Items: make([]client.DismissResult, len(places))}}
 	for i, text := range places {
-		out.Body.Items[i] = s.dismissOne(ctx, d, text, expected)
+		out.Body.Items[i] = s.dismissOne(ctx, d, text, expected, view)
 		if !d.DryRun {
 			s.countAction(ActDismiss, out.Body.Items[i].Problem)
 		}
@@ -110,7 +114,7 @@ func (o *object) reason() string {
 	return strings.TrimSpace(text)
 }
 
-func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text, expected string) client.DismissResult {
+func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text, expected string, view *review.View) client.DismissResult {
 	place, problem := parsePlace(text, "place")
 	if problem != nil {
 		return client.DismissResult{Place: excerpt(text), Problem: problem}
@@ -119,6 +123,13 @@ func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text, expec
 	d.Address, err = s.inspector.RawPlace(ctx, d.Tenants, place)
 	if records.EndTurn(ctx); err != nil {
 		return client.DismissResult{Place: excerpt(text), Problem: s.inspectProblem(ctx, err)}
+	}
+	err = s.refuseNewRejection(ctx, view, d)
+	if problem, is := errors.AsType[*Problem](err); is {
+		return client.DismissResult{Place: text, Problem: problem}
+	}
+	if err != nil {
+		return client.DismissResult{Place: text, Problem: s.queryProblem(ctx, err)}
 	}
 	done, err := s.cfg.Dismiss.Dismiss(context.WithoutCancel(ctx), &d)
 	if err != nil {

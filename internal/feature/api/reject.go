@@ -78,7 +78,7 @@ func (s *server) refuseChangedDelivery(ctx context.Context, v *review.View, r st
 	if err != nil {
 		return err
 	}
-	return s.refuseChangedMessage(ctx, v, &found.Row)
+	return s.refuseChangedMessage(ctx, v, review.Message{Scope: found.Row.Scope, RowKey: found.Row.Key})
 }
 
 // onceCommitted repeats an action while the filter has yet to store that it has committed the record.

@@ -91,7 +91,7 @@ func (s *server) refuseChangedWindow(ctx context.Context, v *review.View, scope 
 		return err
 	}
 	row := &found.Rows[0]
-	if err := s.refuseChangedMessage(ctx, v, row); err != nil {
+	if err := s.refuseChangedMessage(ctx, v, review.Message{Scope: row.Scope, RowKey: row.Key}); err != nil {
 		return err
 	}
 	if row.FirstSeenAt.After(v.At) {

@@ -56,13 +56,28 @@ func missedDecision(d *review.Decision) string {
 	}[d.Kind])
 }
 
-// refuseChangedMessage returns a *Problem if somebody has decided about the message of a row since the view.
-func (s *server) refuseChangedMessage(ctx context.Context, v *review.View, row *ledger.Entry) error {
-	found, err := s.cfg.Console.Reviews.MissedOfMessages(ctx, v, []review.Message{{Scope: row.Scope, RowKey: row.Key}})
+// refuseChangedMessage returns a *Problem if somebody has decided about a message since the view.
+func (s *server) refuseChangedMessage(ctx context.Context, v *review.View, m review.Message) error {
+	found, err := s.cfg.Console.Reviews.MissedOfMessages(ctx, v, []review.Message{m})
 	if err != nil || found[0] == nil {
 		return err
 	}
 	return newProblem(client.CodeActionStale, missedDecision(found[0]))
+}
+
+// refuseNewRejection returns a *Problem if somebody has rejected a delivery of an item's message since the view.
+// The address may then be that of the rejection's item, which is open too, and which the caller has never seen.
+func (s *server) refuseNewRejection(ctx context.Context, v *review.View, d ledger.Dismissal) error {
+	if v.At.IsZero() {
+		return nil
+	}
+
+	d.DryRun = true
+	item, err := s.cfg.Dismiss.Dismiss(ctx, &d)
+	if err != nil || item.State != ledger.ActOpen || item.Key == "" {
+		return err
+	}
+	return s.refuseChangedMessage(ctx, v, review.Message{Scope: item.Scope, RowKey: item.Key, Only: state.KindReject})
 }
 
 // refuseChangedItems is refuseChangedMessage for the items of a release, which it gives an error each.

@@ -49,7 +49,7 @@ func newDismiss(p *program) *cobra.Command {
 	c.Flags().BoolVar(&d.thisContent, "this-content", false, "with --always, hold only the copies of this file, while its loop lasts")
 	d.filter.add(c, p)
 	d.addExpect(c)
-	d.addUnchanged(c, "with --always, fail if somebody else has decided about the files")
+	d.addUnchanged(c, "fail if somebody else has rejected a delivery of the message, or with --always decided about the files,")
 	d.add(c)
 	return c
 }
@@ -67,8 +67,8 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 		return usage(c, errors.New("a filter selects only open items; --expect-state needs places"))
 	case d.thisContent && !d.always:
 		return usage(c, errThisContent)
-	case d.since != "" && !d.always:
-		return usage(c, errors.New("--unchanged-since needs --always; otherwise use --expect-state"))
+	case d.since != "" && len(places) == 0:
+		return usage(c, errors.New("--unchanged-since needs places; with a filter, use --until"))
 	case d.reason == "" && !d.dry:
 		return usage(c, errors.New("--reason is required"))
 	}
@@ -83,7 +83,7 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 		left := leftInSharedScopes(c.Context(), server, q)
 		return withLeft(c, d.matching(c, server, q), left)
 	}
-	answer, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: places, Reason: d.why(), DryRun: d.dry, ExpectState: d.expect})
+	answer, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: places, Reason: d.why(), DryRun: d.dry, ExpectState: d.expect, UnchangedSince: d.since})
 	if err != nil {
 		return err
 	}

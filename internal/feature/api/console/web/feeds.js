@@ -178,7 +178,14 @@ async function sendWaiting(item, answer, waiting, attempt) {
   const rest = copies.filter((file) => file.place !== item.place).map((file) => file.place);
   if (others === "dismiss" && rest.length > 0 && !sent.some((one) => one.problem)) results.push(outcomeOf("Dismissed", await sendAll("dismiss", rest, attempt, { expectState: "open" }), attempt));
   if (answer.contents || others !== "send") results.push(leftOpen("they have other contents", waiting.length - copies.length));
-  return results;
+  return [results, await cameMeanwhile(item.feed, waiting)];
+}
+
+/** An answer decides only the files that come after it. @param {string | undefined} feed @param {Api["ReviewItem"][]} seen */
+async function cameMeanwhile(feed, seen) {
+  const known = new Set(seen.map((file) => file.place));
+  const others = (await waitingFiles(feed)).filter((file) => !known.has(file.place));
+  return leftOpen("they came while this dialog was open", others.length);
 }
 
 /** @param {string} verb @param {import("./requests.js").Outcome[]} all @param {Attempt} attempt @returns {Child} */

@@ -41,7 +41,7 @@ const subjectOf = (items) => (items.length === 1 ? h("strong", "about", itemName
 
 /**
  * Acts on items that are all in one state. The server refuses an item that has left it since the page was drawn,
- * and a release if somebody has decided about its message since.
+ * or if somebody has decided about its message since.
  * @param {Operation} name @param {Item[]} chosen @param {() => unknown} [then] @param {Child} [selection] says how they were chosen
  */
 export function operate(name, chosen, then, selection) {
@@ -55,8 +55,8 @@ export function operate(name, chosen, then, selection) {
   /** @returns {Promise<import("./requests.js").Expected>} */
   async function expected() {
     const expectState = first.payloadSha256 ? (first.state ?? "none") : "open"; // a gap has no payload
-    if (name !== "release") return { expectState };
-    return { expectState, expectSha256: items.length === 1 ? first.payloadSha256 : undefined, unchangedSince: await since() };
+    if (name === "redrive") return { expectState };
+    return { expectState, expectSha256: name === "release" && items.length === 1 ? first.payloadSha256 : undefined, unchangedSince: await since() };
   }
 
   const isPossible = (/** @type {Item} */ { place = "" }) => !found.refused.has(place) && !guard.excluded?.has(place);
@@ -184,7 +184,7 @@ export function dismissMatching(filter) {
       const decided = more ? 0 : expected - total - others - queued - forbidden;
       return [
         notice(total > 0 ? "ok" : "info", `Done: ${counted(total, "item")}.`),
-        decided > 0 && notice("warn", `Closed by somebody else meanwhile: ${counted(decided, "item")}. `, link(url("/actions"), "The audit log says by whom.")),
+        decided > 0 && notice("warn", `Not dismissed, because somebody else has decided meanwhile: ${counted(decided, "item")}. `, link(url("/actions"), "The audit log says by whom.")),
         others > 0 && notice("warn", `Not dismissed, ${NO_RESENDS}: ${counted(others, "item")}.`),
         queued > 0 && notice("warn", `Not dismissed, because a release or redrive is queued: ${counted(queued, "item")}.`),
         forbidden > 0 && notice("warn", `Not dismissed, because you lack the role operate for their tenants: ${counted(forbidden, "item")}.`),

@@ -84,7 +84,7 @@ export function summary(all, { common }, items = []) {
     h("li", {}, names.has(place) && h("bdi", {}, names.get(place)), code(place), problem ? problemText(problem) : [badge(state), badge(verdict), to && code(`→ ${to}`)]),
   );
   return [
-    stale > 0 && notice("FAIL", `Already decided, so nothing was done: ${counted(stale, "item")}.`),
+    stale > 0 && notice("FAIL", `Changed since you looked, so nothing was done: ${counted(stale, "item")}.`),
     failed.length > stale && notice("FAIL", `${counted(failed.length - stale, "item")} failed.`),
     earlier.length > 0 && notice("info", `Already requested, and not sent again: ${counted(earlier.length, "item")}.`),
     common.dryRun ? notice("info", `Dry run: ${total} passed. Nothing was changed.`) : passed.length > 0 && notice("ok", `Done: ${total}.`),
