@@ -68,7 +68,7 @@ func TestFigures(t *testing.T) {
 	t.Parallel()
 	start := time.Unix(0, 0)
 	at := func(seconds int, done int64, cpu time.Duration, rss int64) rig.Sample {
-		return rig.Sample{At: start.Add(time.Duration(seconds) * time.Second), Done: done, Usage: rig.Usage{CPU: cpu, RSS: rss * mb, Peak: 180 * mb}}
+		return rig.Sample{At: start.Add(time.Duration(seconds) * time.Second), Done: done, CPU: cpu, RSS: rss * mb, Peak: 180 * mb}
 	}
 	f := figuresOf([]rig.Sample{
 		at(10, 1000, time.Second, 90), at(11, 10_000, 2*time.Second, 100),

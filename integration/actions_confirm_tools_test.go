@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -126,7 +125,9 @@ func (d desk) requireDecisionsRestOnWhatWasShown(overVAN string) {
 func (d desk) partnerOnRequest() http.Handler {
 	send := func(r *http.Request, m message) {
 		rec := &kgo.Record{Topic: d.raw[0], Key: []byte(m.Key), Value: m.Value, Headers: m.Headers}
-		assert.NoError(d.t, d.client.ProduceSync(r.Context(), rec).FirstErr())
+		if err := d.client.ProduceSync(r.Context(), rec).FirstErr(); err != nil {
+			d.t.Error(err) // a handler must not end the test
+		}
 	}
 
 	mux := http.NewServeMux()

@@ -10,14 +10,12 @@ import (
 	"dedupledger/ledger"
 )
 
-const day = 24 * time.Hour
-
 // afterDays runs a case whose first record was filtered some days ago, in chunks of a size. In its lines,
 // THEN and NOW stand for that day and today. The table of cases cannot move the ledger's clock.
-func afterDays(t *testing.T, days time.Duration, size int, lines string) (*verdictCase, *run) {
+func afterDays(t *testing.T, days, size int, lines string) (*verdictCase, *run) {
 	t.Helper()
 	now := time.Now().UTC()
-	then := now.Add(-days * day)
+	then := now.AddDate(0, 0, -days)
 	dates := strings.NewReplacer("THEN", then.Format("20060102"), "NOW", now.Format("20060102"), "ISO", then.Format(time.DateOnly))
 	cases, err := parseCases("case\npreset hub\n" + dates.Replace(lines))
 	require.NoError(t, err)
@@ -43,7 +41,7 @@ func afterDays(t *testing.T, days time.Duration, size int, lines string) (*verdi
 func TestACopyAfterItsWindowNeedsAReview(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		days  time.Duration
+		days  int
 		lines string
 	}{
 		"an order on day 61": {61, `

@@ -48,7 +48,7 @@ func TestALimitedRequestIsNotRegistered(t *testing.T) {
 		requireProblem(t, b.check(t, "slow", requestBody(t)), client.CodeRateLimited)
 		require.Len(t, b.ledger.chunks, 3)
 
-		time.Sleep(time.Second)
+		synctest.Sleep(time.Second)
 		require.Equal(t, http.StatusOK, b.check(t, "slow", requestBody(t)).status)
 	})
 }
