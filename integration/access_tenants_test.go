@@ -65,7 +65,7 @@ func (h *hub) probes() []string {
 	all := []string{
 		"POST " + checkPath + " " + checkBody("k", ""), "POST " + checkPath + `/batch {"items":[` + checkBody("k", "") + `]}`,
 		"POST /v1/key?scope=acme:as4 m", "POST /v1/key?scope=acm:as4 m", "GET /v1/flows?scope=acme:as4", "GET /v1/flows?scope=acm:as4",
-		"POST /v1/flows/try?scope=acme:as4 m", "POST /v1/flows/try?scope=acm:as4 m", "POST /v1/file-keys m", "GET /v1/whoami",
+		"POST /v1/flows/try?scope=acme:as4 m", "POST /v1/flows/try?scope=acm:as4 m", "POST /v1/file-keys m", "GET /v1/whoami", "GET /v1/review/time",
 		"GET /v1/flows/warnings?tenant=acme", "GET /v1/flows/topics", "GET /v1/names", "GET /v1/archive", "GET /v1/status", "POST /v1/doctor", "GET /v1/diff?place=" + h.raw[0] + "/0/1&original=" + h.raw[0] + "/0/0",
 		"GET /v1/evidence?scope=acme:as4&key=k", "GET /v1/evidence?place=" + h.raw[0] + "/0/1", "GET /v1/diff?place=" + h.raw[0] + "/0/1&original=auto",
 		"GET /v1/history?scope=acme:as4&key=k", "GET /v1/explain?scope=acme:as4&key=k", "GET /v1/registrations?scope=acme:as4&key=k",
@@ -128,7 +128,7 @@ func (h *hub) seenByOthers(t *testing.T) map[string]string {
 	return seen
 }
 
-var searchedTimes = regexp.MustCompile(`"(since|until)":"[^"]*"`)
+var searchedTimes = regexp.MustCompile(`"(since|until|now)":"[^"]*"`)
 
 // TestServeKeepsTenantsApart: on every endpoint, other tenants' tokens get the same bytes
 // before and after acme has data, and change nothing. The control is a token of all
@@ -152,7 +152,7 @@ func TestServeKeepsTenantsApart(t *testing.T) {
 		if strings.HasPrefix(probe, "POST /v1/review/dismiss") { // earlier probes have dismissed them all
 			want = `^200 .*"more":false`
 		}
-		if probe == "GET /v1/whoami" || probe == "POST /v1/file-keys m" { // they read no ledger
+		if probe == "GET /v1/whoami" || probe == "POST /v1/file-keys m" || probe == "GET /v1/review/time" { // they read no row
 			want = "^200 "
 		}
 		if probe == "GET /v1/flows/topics" { // it names no tenant

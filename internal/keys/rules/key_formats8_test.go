@@ -34,7 +34,8 @@ func TestOnlyNACHAIsLookedUpUnderVersion7(t *testing.T) {
 		frozenText(t, "timed order change"), frozenText(t, "X12"), invoice, testwrap.Mail(1, "a", invoice, "b"),
 		testwrap.Pain(1, "A"), `{"id": 1}`, "a;b",
 	} {
-		require.Equal(t, overSFTP(set.At(msgkey.Version7), file, ""), overSFTP(set, file, ""), file)
+		require.Equal(t, overSFTP(set.At(msgkey.Version7), file, ""), overSFTP(set.At(msgkey.Version9), file, ""), file)
+		require.Equal(t, overSFTP(set.At(msgkey.Version7), file, "").Key, overSFTP(set, file, "").Key, file)
 		require.NotContains(t, typedKey(set, file).KeyGlobs, ChangedByVersion8, file)
 	}
 
