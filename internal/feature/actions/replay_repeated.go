@@ -11,6 +11,15 @@ import (
 	"dedupledger/internal/core/state"
 )
 
+// UnfinishedError is the refusal of a new replay that overlaps the unfinished one with this ID.
+type UnfinishedError struct {
+	error
+
+	ID string
+}
+
+func (e *UnfinishedError) Unwrap() error { return e.error }
+
 // checkOverlap names the newest replay that has sent records which a new one could send again. Unless the
 // new one has its own ID, it refuses to overlap an unfinished one: its operator has most likely mistyped
 // the command that resumes that.
@@ -23,8 +32,9 @@ func (s *Service) checkOverlap(ctx context.Context, r *state.Replay, sel *select
 		switch other := &snap.Replays[i].Replay; {
 		case !s.overlaps(other, r, sel):
 		case !other.Finished && !hasOwnID:
-			return "", refuse(client.CodeActionConflict, "replay %s is unfinished, and this one would send some of its records again. "+
+			refusal := refuse(client.CodeActionConflict, "replay %s is unfinished, and this one would send some of its records again. "+
 				"Resume it by its ID, or give this one its own ID", other.ID)
+			return "", &UnfinishedError{error: refusal, ID: other.ID}
 		case overlap == "" && other.Counts.Sent() > 0:
 			overlap = fmt.Sprintf("replay %s (%s, %s) has already sent records of this range to %s; any that this one selects too are sent again",
 				other.ID, other.Actor, other.StartedAt.UTC().Format(time.RFC3339), sel.to)

@@ -159,6 +159,9 @@ func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*clien
 		}
 	}
 	started, err := s.StartReplay(ctx, &r.q)
+	if other, is := errors.AsType[*actions.UnfinishedError](err); is {
+		return nil, fmt.Errorf("%w. To resume it: dedup replay --id %s --reason WHY", err, other.ID)
+	}
 	if err != nil {
 		return nil, err
 	}
