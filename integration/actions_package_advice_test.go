@@ -47,20 +47,9 @@ func (d desk) followAdvice(place, code, step string, records int, do func()) {
 // followAdviceForAWholeBatch writes a batch with a known and a new order straight to raw.
 func (d desk) followAdviceForAWholeBatch() {
 	d.t.Helper()
-	before := len(d.received())
 	d.upload("globex/file", twoOrders(39, 2, ""))
-	batch := twoOrders(40, 2, "")
-	place := d.send(message{Key: "acme:sftp", Value: []byte(batch)})
-
-	items := d.openItems()
-	require.Len(d.t, items, 1)
-	intake := "intake." + d.raw[0]
-	require.Regexp(d.t, "batch.* "+intake+"$", items[0].Summary)
-	require.Regexp(d.t, "(?s)is a batch.* "+intake, d.as("maria", 0, "explain", place, "-o", "json"))
-
-	d.upload("globex/file", batch)
-	d.decide(0, "dismiss", place)
-	require.Len(d.t, awaitCleanRecords(d.t, d.bundle, before+3), before+3)
+	place := d.send(message{Key: "acme:sftp", Value: []byte(twoOrders(40, 2, ""))})
+	d.followAdvice(place, "container.multiple_documents", "redrive", 1, func() { d.decide(0, "redrive", place) })
 }
 
 //suite:full
