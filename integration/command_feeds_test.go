@@ -68,7 +68,7 @@ func TestFeedsAreAnsweredFromTheShell(t *testing.T) {
 	d.upload("shop/order.csv", shopOrder, "globex/stock.csv", stockList, "globex/done.ok", "")
 	delivered(stockList, "")
 	require.Empty(t, d.openItems())
-	require.Regexp(t, feed+` +acme:sftp +shop +order.csv +they are repeats +1 +maria`, d.as("maria", 0, "feeds"))
+	require.Regexp(t, feed+` +acme:sftp +shop +order.csv +they are repeats +8 +maria`, d.as("maria", 0, "feeds"), "seven dismissed, and one held")
 	require.NotContains(t, d.as("beta", 0, "feeds"), feed)
 	d.shows("held by the answer", "feeds", "files", feed)
 
