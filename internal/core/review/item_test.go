@@ -49,6 +49,8 @@ func TestWhichReleasesSendPaymentsAgain(t *testing.T) {
 		{Key: "idoc:A/B/PAYEXT/7/flow:as2", Reason: changed, want: true},
 		{Key: "hdr:run-1", Reason: changed, byContent: true, want: true},
 		{Key: pain, Matched: "hdr:run-1/flow:as2", Reason: other, want: true},
+		{Key: pain, Reason: ledger.ReasonAfterWindow, want: true},
+		{Key: "hdr:run-1", Reason: ledger.ReasonAfterWindow},
 		{Key: "hdr:run-1", Reason: changed},
 		{Key: "document:A/B/INVOIC:380/820/2026/9", Reason: changed},
 		{Key: "edifact:A/B/1", Aliases: "document:A/B/PAYMUL/8/2026/9", Reason: other}, // a counter was reset

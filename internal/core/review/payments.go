@@ -24,10 +24,11 @@ func IsChangedPaymentFile(x *ledger.RecordEvent) bool {
 }
 
 // ResendsPayments reports whether the release of a DRIFT may send a known payment run once more. That
-// includes a resend of the changed file, which has no item of its own. byContent says that the payload
-// orders payments, which a producer's ID or a declared type's name does not show.
+// includes a resend of the changed file, which has no item of its own, and a copy after the window. byContent
+// says that the payload orders payments, which a producer's ID or a declared type's name does not show.
 func ResendsPayments(x *ledger.RecordEvent, byContent bool) bool {
-	return (byContent || isPaymentFile(x)) && (mayBeChangedCopy(x) || x.Reason == ledger.ReasonRepeated)
+	isKnown := mayBeChangedCopy(x) || x.Reason == ledger.ReasonRepeated || x.Reason == ledger.ReasonAfterWindow
+	return isKnown && (byContent || isPaymentFile(x))
 }
 
 // mayBeChangedCopy includes another document under a used ID, unless its own number tells it from the
