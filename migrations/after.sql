@@ -1,6 +1,6 @@
 -- Rights, for the roles that exist, and the months ahead. It changes only what is missing, because
 -- every GRANT reaches the DDL audit log and makes running programs plan their statements again.
--- plan: locks dedup_ledger, dedup_sighting SHARE UPDATE EXCLUSIVE
+-- plan: locks dedup_ledger, dedup_sighting, dedup_pack SHARE UPDATE EXCLUSIVE
 -- plan: scans dedup_meta
 do $$
 declare
@@ -8,13 +8,13 @@ declare
 begin
     for v_command in
         with on_tables (role, privileges, objects) as (values
-            ('dedup_app', 'select', 'dedup_migration dedup_ledger_v dedup_archive dedup_archive_file dedup_archive_owner dedup_purged dedup_waiting dedup_meta'),
+            ('dedup_app', 'select', 'dedup_migration dedup_ledger_v dedup_event dedup_packed dedup_archive dedup_archive_file dedup_archive_owner dedup_purged dedup_waiting dedup_meta'),
             ('dedup_app', 'select insert', 'dedup_action dedup_gap dedup_handled dedup_tenant_name'),
             ('dedup_app', 'select insert delete', 'dedup_day_change'),
             ('dedup_app', 'select insert update delete', 'dedup_signed_out'),
             ('dedup_app', 'select insert update', 'dedup_ledger dedup_hour dedup_scope dedup_destination dedup_position dedup_sum_partner dedup_sum_key
                 dedup_resend dedup_replay dedup_journal dedup_lease dedup_decision dedup_outdated_cache dedup_caught_up dedup_saved_topic dedup_id_check'),
-            ('dedup_app', 'select insert update delete', 'dedup_sighting dedup_flush dedup_day dedup_sum_day dedup_unsaved dedup_saved'),
+            ('dedup_app', 'select insert update delete', 'dedup_sighting dedup_pack dedup_flush dedup_day dedup_sum_day dedup_unsaved dedup_saved'),
             ('dedup_app', 'select insert update', 'dedup_scope_owner dedup_route'),
             ('dedup_read', 'select', 'dedup_scope_owner dedup_route'),
             ('dedup_app', 'select update', 'dedup_watch dedup_comparison dedup_secret'),
@@ -24,7 +24,7 @@ begin
             ('dedup_read', 'select', 'dedup_resend dedup_replay dedup_journal dedup_lease dedup_day dedup_day_change dedup_handled dedup_merged dedup_decision
                 dedup_sum_day dedup_sum_partner dedup_sum_key dedup_sum_change dedup_outdated_cache dedup_bloom dedup_waiting dedup_purged dedup_caught_up
                 dedup_archive dedup_archive_file dedup_archive_change dedup_archive_owner dedup_tenant dedup_tenant_name dedup_home
-                dedup_migration dedup_ledger dedup_ledger_v dedup_sighting dedup_hour dedup_scope dedup_destination
+                dedup_migration dedup_ledger dedup_ledger_v dedup_sighting dedup_pack dedup_packed dedup_event dedup_hour dedup_scope dedup_destination
                 dedup_position dedup_gap dedup_action dedup_watch dedup_flush dedup_meta dedup_comparison dedup_signed_out
                 dedup_unsaved dedup_saved dedup_saved_topic dedup_id_check')
         ), functions as (
@@ -61,5 +61,11 @@ begin
         execute v_command;
     end loop;
     perform dedup_months(3);
+
+    -- A month that is older than dedup_pack, or was restored from such a backup, lacks that partition.
+    perform dedup_month(to_date(right(c.relname, 7), 'YYYY_MM')::timestamp at time zone 'UTC')
+    from pg_class c
+    where c.relnamespace = 'public'::regnamespace and c.relkind = 'r' and c.relname ~ '^dedup_ledger_\d{4}_\d\d$'
+      and to_regclass('public.dedup_pack' || right(c.relname, 8)) is null;
 end
 $$;

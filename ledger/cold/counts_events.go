@@ -41,13 +41,15 @@ where s.day < now() - ($1::integer + 1) * interval '24 hours' or s.outcomes_to i
    or $2 and s.day = (select day from dedup_sum_day where begun_at < now() - interval '24 hours' order by begun_at limit 1)`
 
 // The newest of $2 days that lacks $3 events before the time $1, and the range of its next $4 events.
-const dueSumSQL = `
-select t.day, r.since, coalesce((select d.seen_at from dedup_sighting d where d.seen_at > r.since and d.seen_at < r.till
-                                 order by d.seen_at offset $4 limit 1), r.till)
+var dueSumSQL = `
+select t.day, r.since, coalesce((
+    ` + query.BothForms(`select d.seen_at from dedup_event d where d.seen_at > r.since and d.seen_at < r.till
+                         order by d.seen_at limit $4::integer + 1`) + `
+    order by 1 offset $4 limit 1), r.till)
 from (select date_trunc('day', $1::timestamptz, 'UTC') - n * interval '24 hours' from generate_series(0, $2::integer) n) t(day)
 left join dedup_sum_day s using (day)
 cross join lateral (select coalesce(s.summed_to, t.day) as since, least(t.day + interval '24 hours', $1) as till) r
-where (select true from dedup_sighting d where d.seen_at >= r.since and d.seen_at < r.till offset $3::integer - 1 limit 1)
+where (select true from dedup_event d where d.seen_at >= r.since and d.seen_at < r.till offset $3::integer - 1 limit 1)
 order by t.day desc limit 1`
 
 // Adds the events from $2 to $3 to the sums of the day $1. $4 is query.FrequentKey. Only today and
@@ -59,7 +61,7 @@ with s as (
     on conflict (day) do update set summed_to = excluded.summed_to, outcomes_to = excluded.summed_to returning hourly),
 hours as (
     select date_bin('1 hour', d.seen_at, $1) as start, split_part(d.scope, ':', 1) as tenant, d.flow, ` + query.PartnerSQL + ` as partner, ` + query.EventTallies + `
-    from dedup_sighting d where d.seen_at >= $2 and d.seen_at < $3 group by 1, 2, 3, 4),
+    from dedup_event d where d.seen_at >= $2 and d.seen_at < $3 group by 1, 2, 3, 4),
 partners as (
     insert into dedup_sum_partner as p (day, hourly, start, tenant, flow, partner, resends, drifts, dead_letters, versions, repeats)
     select $1, false, $1, h.tenant, h.flow, h.partner, sum(h.resends), sum(h.drifts), sum(h.dead_letters), sum(h.versions), sum(h.repeats)
@@ -73,7 +75,7 @@ partners as (
 insert into dedup_sum_key as k (day, scope, key, row_first_seen_at, events)
 select $1, x.scope, x.key, x.first, x.events
 from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as events, max(d.retry_number) as number
-      from dedup_sighting d
+      from dedup_event d
       where d.seen_at >= $2 and d.seen_at < $3 and d.row_first_seen_at is not null and d.status in ('SEEN', 'DRIFT')
         and (d.retry_number >= $4::bigint or d.retry_number is null) group by 1, 2, 3 offset 0) x
 where x.number is not null or x.events >= $4 or coalesce((

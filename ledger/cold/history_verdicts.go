@@ -42,9 +42,7 @@ from x join candidates d on d.origin_offset = x.o and d.part = x.part and d.orig
 	usualRow  = `d.first_seen_at >= q.since and (d.closed_by is null or d.closed_by = 'reopened')`
 	ownRowSQL = blocksSQL + `and ` + usualRow + ownInBlocks
 
-	// The record's event, by the index dedup_sighting_origin.
-	ownEvent = `lateral (select d.* from dedup_sighting d
-    where uuid_hash_extended(d.origin_topic, d.origin_partition) / 2 + d.origin_offset = uuid_hash_extended(q.topic, x.part) / 2 + x.o offset 0) d `
+	ownEvent = `dedup_events_at(q.topic, x.part, x.o) own, lateral (select (own.event).*) d `
 
 	// Without its row, a correction has no window and no verdict.
 	correctionSQL = `
@@ -55,7 +53,7 @@ from q, x, ` + ownEvent + `left join lateral (
     where r.ctid = any(coalesce(nullif(dedup_places(d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, d.record_time), '{}'),
                                 dedup_places(d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, null)))
       and r.first_seen_at = d.row_first_seen_at limit 1) r on true
-where d.reason = 'correction' and` + sameOrigin
+where own.place is not null and d.reason = 'correction' and` + sameOrigin
 
 	eventSQL = `
 select x.i, d.status` + noRow + `from q, x, ` + ownEvent + `where` + sameOrigin
@@ -70,12 +68,11 @@ select x.i, e.status` + noRow + `from q, x, lateral (
     select case when d.payload_sha256 = x.payload or d.hash_mode <> 'raw' then 'SEEN' else 'DRIFT' end status
     from dedup_ledger d where d.h = x.h and d.scope = x.scope and d.key = x.key and d.retry_count > 0 and` + earlier + `
     union all -- the key came from other rules, and another copy's event names the row
-    select 'SEEN' from dedup_sighting s, lateral (
+    select 'SEEN' from dedup_payload_events(x.payload) s, lateral (
         select from dedup_ledger d
         where d.h = dedup_digest(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
           and d.scope = s.scope and d.payload_sha256 = x.payload and` + earlier + `offset 0) d
-    where s.payload_sha256 = x.payload and substr(s.payload_sha256, 1, 7) = substr(x.payload, 1, 7) and s.status = 'SEEN'
-      and split_part(s.scope, ':', 1) = split_part(x.scope, ':', 1) limit 1) e`
+    where s.status = 'SEEN' and split_part(s.scope, ':', 1) = split_part(x.scope, ':', 1) limit 1) e`
 
 	// If no copy has an event. This comes last, because a month's bloom index is slow.
 	otherRowByPayloadSQL = `, candidates as materialized (

@@ -54,10 +54,7 @@ with released as materialized (
     union all
     select r.account, r.key, r.at, raw.record_time, r.part, raw.origin_epoch, r.o
     from released r, lateral (
-        select s.record_time, s.origin_epoch from dedup_sighting s
-        where uuid_hash_extended(s.origin_topic, s.origin_partition) / 2 + s.origin_offset
-              = uuid_hash_extended($1::text::uuid, r.part) / 2 + r.o
-          and (s.origin_topic, s.origin_partition, s.origin_offset) = ($1::text::uuid, r.part, r.o)
+        select s.record_time, s.origin_epoch from dedup_event_at($1::text::uuid, r.part, r.o) s
         union all
         select l.record_time, l.origin_epoch from dedup_ledger l
         where uuid_hash_extended(l.origin_topic, l.origin_partition) / 2 + l.origin_offset / 256

@@ -250,9 +250,8 @@ func (l *Ledger) EachOpenItem(ctx context.Context, of ledger.Partition, each fun
 const orphansSQL = `
 select d.scope, d.key, d.origin_epoch, d.origin_offset, d.first_seen_at,
        coalesce((select array_agg(s.origin_topic || '/' || s.origin_partition || '/' || s.origin_epoch || '/' || s.origin_offset order by s.seen_at)
-                 from dedup_sighting s
-                 where s.scope = d.scope and (s.key = d.key and s.row_key is null or s.row_key = d.key)
-                   and s.row_first_seen_at = d.first_seen_at and s.status in ('SEEN', 'DRIFT')
+                 from dedup_row_events(d.scope, d.key, d.first_seen_at) s
+                 where s.status in ('SEEN', 'DRIFT')
                    and not (s.origin_topic = $1 and s.origin_partition = $2 and (s.origin_epoch, s.origin_offset) >= ($3, $4)
                             and (s.origin_epoch, s.origin_offset) < ($5, $6))), '{}')
 from dedup_ledger d

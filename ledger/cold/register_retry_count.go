@@ -84,16 +84,17 @@ func compareOrigins(a, b *ledger.Origin) int {
 }
 
 // numberSQL finds each duplicate's event and counts the row's events up to it.
-// $10 spares a key with many corrections the count.
+// $9 spares a key with many corrections the count.
 const numberSQL = `
 select x.i, n.repeat, n.copy
 from (select generate_subscripts($1::text[], 1) i, unnest($1::text[]) scope, unnest($2::text[]) key, unnest($3::timestamptz[]) first,
              unnest($4::text[]::uuid[]) topic, unnest($5::integer[]) partition, unnest($6::integer[]) epoch, unnest($7::bigint[]) o,
-             unnest($8::text[]) row_key, unnest($9::bytea[]) payload) x,
+             unnest($8::text[]) row_key) x,
      lateral (select e.seen_at, e.status
-              from dedup_event_of(x.scope, x.key, x.payload, x.topic, x.partition, x.epoch, x.o) e, dedup_sighting s
-              where s.ctid = e.place and s.seen_at = e.seen_at and coalesce(e.row_key, e.key) = x.row_key and e.row_first_seen_at = x.first
-                and coalesce(s.retry_number, 0) <= $10 offset 0) own,
+              from dedup_events_at(x.topic, x.partition, x.o) a, lateral (select (a.event).*) e
+              where (e.origin_epoch, e.scope, e.key) = (x.epoch, x.scope, x.key)
+                and coalesce(e.row_key, e.key) = x.row_key and e.row_first_seen_at = x.first
+                and coalesce(e.retry_number, 0) <= $9 limit 1) own,
      lateral (select count(*) repeat, count(*) filter (where r.status = own.status) copy
               from dedup_row_events(x.scope, x.row_key, x.first) r
               where r.status in ('SEEN', 'DRIFT')
@@ -113,19 +114,18 @@ func (l *Ledger) number(ctx context.Context, again []numbered) error {
 		of              []string // pgx cannot encode uuid[] without a statement description
 		partitions, eps []int32
 		offsets         []int64
-		payloads        [][]byte
 	)
 	for _, n := range again {
 		o := &n.reg.Origin
 		scopes, keys = append(scopes, n.reg.Keys[0].Scope), append(keys, n.reg.Keys[0].Key)
-		rowKeys, payloads = append(rowKeys, n.res.Entry.Key), append(payloads, n.reg.PayloadSHA256[:])
+		rowKeys = append(rowKeys, n.res.Entry.Key)
 		firsts, of = append(firsts, n.res.Entry.FirstSeenAt), append(of, uuid.UUID(o.Topic).String())
 		partitions, eps, offsets = append(partitions, o.Partition), append(eps, o.Epoch), append(offsets, o.Offset)
 	}
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		var i int
 		var repeat, kind int64
-		rows, _ := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys, payloads, l.config.KeepPerKey+ledger.MaxKafkaChunk) // ForEachRow returns the error
+		rows, _ := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys, l.config.KeepPerKey+ledger.MaxKafkaChunk) // ForEachRow returns the error
 		_, err := pgx.ForEachRow(rows, []any{&i, &repeat, &kind}, func() error {
 			if repeat <= int64(l.config.KeepPerKey) { // later DRIFT events have uncounted duplicates before them
 				again[i-1].res.DuplicateNumber = repeat

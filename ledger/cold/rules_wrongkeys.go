@@ -81,10 +81,8 @@ func (l *Ledger) ItemGroups(ctx context.Context) ([]ledger.ItemGroup, error) {
 var heldResendsSQL = `
 select coalesce(t.name, ''), k.scope, k.n::bigint
 from (select d.origin_topic, ` + query.TenantFlow + ` as scope, sum(d.retry_count - (
-          select count(*) from dedup_sighting s
-          where s.scope = d.scope and (s.key = d.key and s.row_key is null or s.row_key = d.key)
-            and s.row_first_seen_at = d.first_seen_at
-            and not ` + query.HeldAsResend("s") + `)) as n
+          select count(*) from dedup_row_events(d.scope, d.key, d.first_seen_at) e, lateral (select (e.event).*) s
+          where e.place is not null and not ` + query.HeldAsResend("s") + `)) as n
       from dedup_ledger d
       where d.first_seen_at >= now() - make_interval(secs => (select coalesce(max(max_window), 0) from dedup_scope))
         and d.retry_count > 0 and d.closed_at is null and d.expires_at > now() and d.alias_of is null

@@ -65,7 +65,7 @@ func (l *Ledger) ReleaseMonitorLease(ctx context.Context, holder uuid.UUID) erro
 }
 
 const (
-	hoursEventsSQL = `dedup_sighting d where d.seen_at > $1 and d.seen_at <= $2 and d.status in ('SEEN', 'DRIFT') and d.row_first_seen_at is not null`
+	hoursEventsSQL = `dedup_event d where d.seen_at > $1 and d.seen_at <= $2 and d.status in ('SEEN', 'DRIFT') and d.row_first_seen_at is not null`
 	keyHashSQL     = `hashtext(d.scope) # hashtext(coalesce(d.row_key, d.key))`
 )
 

@@ -16,7 +16,8 @@ import (
 // lags, and the running count is zero on a replica and after a crash.
 const listMonthsSQL = `
 select c.relname, ` + query.MonthName + `, greatest(c.reltuples::bigint, pg_stat_get_live_tuples(c.oid)),
-       coalesce(pg_total_relation_size(c.oid), 0) + coalesce(pg_total_relation_size(to_regclass('public.dedup_sighting' || right(c.relname, 8))), 0),
+       coalesce(pg_total_relation_size(c.oid), 0) + coalesce(pg_total_relation_size(to_regclass('public.dedup_sighting' || right(c.relname, 8))), 0)
+           + coalesce(pg_total_relation_size(to_regclass('public.dedup_pack' || right(c.relname, 8))), 0),
        case when i.inhdetachpending then 'detaching'
             when ` + query.MonthName + ` < to_char(now() at time zone 'UTC', 'YYYY-MM') then 'closed'
             when ` + query.MonthName + ` = to_char(now() at time zone 'UTC', 'YYYY-MM') then 'current' else 'ready' end,

@@ -30,23 +30,28 @@ func (s PurgeStore) TenantFlows(ctx context.Context) ([]string, error) {
 
 // Deleting from an exported or restored month would replace its files with fewer rows.
 const purgeTablesSQL = `
-select i.inhparent = 'dedup_sighting'::regclass, to_date(right(c.relname, 7), 'YYYY_MM')::timestamp at time zone 'UTC' as month,
+select t.parent, to_date(right(c.relname, 7), 'YYYY_MM')::timestamp at time zone 'UTC' as month,
        coalesce(pg_relation_size(c.oid), 0) / current_setting('block_size')::bigint
-from pg_inherits i join pg_class c on c.oid = i.inhrelid
-where i.inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass) and not i.inhdetachpending
+from unnest($1::text[]) with ordinality t (parent, n)
+join pg_inherits i on i.inhparent = t.parent::regclass
+join pg_class c on c.oid = i.inhrelid
+where not i.inhdetachpending
+  and (t.parent <> 'dedup_pack' or exists ( -- its events need a month to go to
+      select from pg_inherits e where e.inhrelid = to_regclass('dedup_sighting' || right(c.relname, 8)) and not e.inhdetachpending))
   and right(c.relname, 7) <= to_char(now() at time zone 'UTC', 'YYYY_MM')
   and not exists (select from dedup_archive a where a.month = replace(right(c.relname, 7), '_', '-'))
-order by 1, 2`
+order by t.n, 2`
 
-// Tables lists the months to purge, those of rows first.
+// Tables lists the months to purge, in order.
 func (s PurgeStore) Tables(ctx context.Context) ([]sweep.Table, error) {
-	return collect(ctx, s.Ledger, "listing months", pgx.RowToStructByPos[sweep.Table], purgeTablesSQL)
+	parents := []string{sweep.Packs, sweep.Rows, sweep.Events}
+	return collect(ctx, s.Ledger, "listing months", pgx.RowToStructByPos[sweep.Table], purgeTablesSQL, parents)
 }
 
 // Purge deletes from some pages of a table. after holds purge_after in seconds by tenant:flow.
 func (s PurgeStore) Purge(ctx context.Context, t sweep.Table, page, pages int64, after map[string]int64) (sweep.Step, error) {
-	steps, err := collect(ctx, s.Ledger, "purging", pgx.RowToStructByPos[sweep.Step],
-		`select rows, events, (`+query.BacklogSQL+`) from dedup_purge($2, $3, $4, $5, $6::text::jsonb)`, ledger.MaxChunk, t.Events, t.Month, page, pages, jsonText(after))
+	sql := `select *, (` + query.BacklogSQL + `) from (` + purgeStepSQL(t.Parent) + `) step`
+	steps, err := collect(ctx, s.Ledger, "purging", pgx.RowToStructByPos[sweep.Step], sql, ledger.MaxChunk, t.Month, page, pages, jsonText(after))
 	if sqlstate(err) == codeLockNotAvailable {
 		err = fmt.Errorf("%w: %w", ledger.ErrLocked, err)
 	}
@@ -54,6 +59,14 @@ func (s PurgeStore) Purge(ctx context.Context, t sweep.Table, page, pages int64,
 		return sweep.Step{}, err
 	}
 	return steps[0], nil
+}
+
+// purgeStepSQL returns the counts of a sweep.Step. $2: the month; $3, $4: its pages; $5: purge_after.
+func purgeStepSQL(parent string) string {
+	if parent == sweep.Packs {
+		return `select 0::bigint, 0::bigint, dedup_unpack_expired($2, $3, $4, $5::text::jsonb)`
+	}
+	return fmt.Sprintf(`select rows, events, 0::bigint from dedup_purge(%t, $2, $3, $4, $5::text::jsonb)`, parent == sweep.Events)
 }
 
 // PrepareMonths gives the open months, if they are small, an index that suits the purge.
@@ -71,7 +84,7 @@ func (s PurgeStore) PrepareMonths(ctx context.Context) error {
 
 // Shrink frees the indexes of a past month that is empty.
 func (s PurgeStore) Shrink(ctx context.Context, t sweep.Table) error {
-	_, err := collect(ctx, s.Ledger, "truncating an empty month", pgx.RowTo[bool], `select true from dedup_shrink_month($1, $2)`, t.Events, t.Month)
+	_, err := collect(ctx, s.Ledger, "truncating an empty month", pgx.RowTo[bool], `select true from dedup_shrink_month($1, $2)`, t.Parent, t.Month)
 	return err
 }
 

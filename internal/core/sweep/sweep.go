@@ -4,9 +4,16 @@ package sweep
 
 import "time"
 
-// Table is one month of dedup_ledger, or with Events of dedup_sighting.
+// The partitioned tables, in the order in which they are swept.
+const (
+	Packs  = "dedup_pack" // its events are unpacked, and then deleted with their rows
+	Rows   = "dedup_ledger"
+	Events = "dedup_sighting"
+)
+
+// Table is one month of Packs, Rows or Events.
 type Table struct {
-	Events bool
+	Parent string
 	Month  time.Time
 	Pages  int64
 }
@@ -14,5 +21,6 @@ type Table struct {
 // Step is the result of purging some pages.
 type Step struct {
 	Rows, Events int64
-	Backlog      bool // a filter needs all of PostgreSQL
+	Unpacked     int64 // events
+	Backlog      bool  // a filter needs all of PostgreSQL
 }

@@ -52,8 +52,10 @@ alter table %[1]s enable always trigger dedup_archive_row, enable always trigger
 // partitions.
 func (a *Archive) watch(ctx context.Context, m Month) error {
 	return a.withLock(ctx, m, m.partitions()+" in share row exclusive mode", func() error {
-		if err := a.exec(ctx, fmt.Sprintf(watchSQL, m.table(kindLedger), m)+fmt.Sprintf(watchSQL, m.table(kindSighting), m)); err != nil {
-			return err
+		for _, table := range m.tables() {
+			if err := a.exec(ctx, fmt.Sprintf(watchSQL, table, m)); err != nil {
+				return err
+			}
 		}
 		return a.exec(ctx, "delete from dedup_archive_change where month = $1", m)
 	})
@@ -66,7 +68,7 @@ func (a *Archive) drop(ctx context.Context, m *manifest) error {
 		return err
 	}
 	a.step(string(m.Month)+": dropping the partitions", 0)
-	return a.withLock(ctx, m.Month, "only dedup_ledger, only dedup_sighting, "+m.Month.partitions()+" in access exclusive mode", func() error {
+	return a.withLock(ctx, m.Month, "only dedup_ledger, only dedup_sighting, only dedup_pack, "+m.Month.partitions()+" in access exclusive mode", func() error {
 		if err := a.checkUnchanged(ctx, m); err != nil {
 			return err
 		}
@@ -78,12 +80,12 @@ func (a *Archive) drop(ctx context.Context, m *manifest) error {
 }
 
 const unchangedSQL = `
-select not exists (select from dedup_archive_change where month = $1) and count(*) = 4
-from pg_trigger where tgrelid in ($2::text::regclass, $3::text::regclass) and tgfoid = 'dedup_archive_changed'::regproc and tgenabled = 'A'`
+select not exists (select from dedup_archive_change where month = $1) and count(*) = 2 * cardinality($2::text[])
+from pg_trigger where tgrelid = any($2::text[]::regclass[]) and tgfoid = 'dedup_archive_changed'::regproc and tgenabled = 'A'`
 
 func (a *Archive) checkUnchanged(ctx context.Context, m *manifest) error {
 	var same bool
-	if err := a.Conn.QueryRow(ctx, unchangedSQL, m.Month, m.Month.table(kindLedger), m.Month.table(kindSighting)).Scan(&same); err != nil {
+	if err := a.Conn.QueryRow(ctx, unchangedSQL, m.Month, m.Month.tables()).Scan(&same); err != nil {
 		return err
 	}
 	for _, kind := range []string{kindLedger, kindSighting} {

@@ -23,47 +23,7 @@ const (
 	pendingBytes = 2 * fileBytes
 )
 
-// source selects rows to export.
-type source struct {
-	kind, table, where string
-	rows               string // a subquery that stands in for table, or empty
-}
-
-// notErased leaves out the audit events that a tenant's erasure came after. They stay in
-// PostgreSQL, but name its keys.
-const notErased = `not exists (select from (
-    select tenant, erased_at from dedup_tenant where not kept_archive union all
-    select place, at from dedup_action where kind = 'tenant.erase' and detail @> '{"state": "done", "keptArchive": false}'
-) erased where erased.tenant = split_part(scope, ':', 1) and erased.erased_at >= at)`
-
 const adviceOnDamage = "delete that file and run again to rewrite it"
-
-func monthSources(m Month) []source {
-	return []source{
-		{kind: kindLedger, table: m.table(kindLedger), where: "true"},
-		{kind: kindSighting, table: m.table(kindSighting), where: "true"},
-		{kind: kindAction, table: "dedup_action", where: m.contains("at") + " and " + notErased},
-	}
-}
-
-func (s source) from() string { return " from " + cmp.Or(s.rows, s.table) + " where " + s.where }
-
-// scopeAndKey sorts like "scope, key", but more than twice as fast: PostgreSQL caches only
-// the first sort key, and unpacks both rows whenever a comparison needs another.
-const scopeAndKey = `scope || coalesce(e'\x01' || key, e'\x02')`
-
-// order is total, so that unchanged rows give the same files.
-func (s source) order() string {
-	return " order by " + map[string]string{
-		kindLedger: scopeAndKey + ", first_seen_at, ctid", kindSighting: scopeAndKey + ", seen_at, ctid",
-		kindAction: "scope, key, id", kindHour: "scope, hour, status",
-	}[s.kind]
-}
-
-func (a *Archive) count(ctx context.Context, s source) (n int64, err error) {
-	err = a.Conn.QueryRow(ctx, "select count(*)"+s.from()).Scan(&n)
-	return n, err
-}
 
 // exporter writes one snapshot of its sources.
 type exporter struct {
@@ -134,7 +94,7 @@ func (e *exporter) stream(ctx, uploading context.Context, s source) (err error) 
 		}
 	}
 	advance := e.step(fmt.Sprintf("%s: exporting %s rows", e.manifest.Month, s.kind), e.manifest.Rows[s.kind])
-	result := e.Conn.PgConn().ExecParams(ctx, "select "+columnList(columns)+s.from()+s.order(), nil, nil, nil, []int16{pgx.BinaryFormatCode})
+	result := e.Conn.PgConn().ExecParams(ctx, "select "+columnList(columns)+s.from(columns...)+s.order(), nil, nil, nil, []int16{pgx.BinaryFormatCode})
 	for err == nil && result.NextRow() {
 		values := result.Values()
 		tenant, _, _ := bytes.Cut(values[scope], []byte(":"))

@@ -131,7 +131,7 @@ func (g *merger) mergeKind(ctx context.Context, s source) (string, error) {
 	}
 	rules := []string{in(exported, "n", "e") + " and n.dedup_manifest > e.dedup_manifest)", in(archived, "a", "e") + ")"}
 	if g.selection != selectExported {
-		rules = append(rules, in(s.table, "o", "e")+" and not ("+wins+"))")
+		rules = append(rules, in(s.stored(columns...), "o", "e")+" and not ("+wins+"))")
 	}
 	for _, superseded := range rules {
 		if err := g.exec(ctx, "delete from "+exported+" e where "+superseded); err != nil {
@@ -147,7 +147,7 @@ func (g *merger) mergeKind(ctx context.Context, s source) (string, error) {
 	if err == nil && rows == 0 && len(tenants) == 0 {
 		return "", nil
 	}
-	return "(" + list + s.table + " o where not " + in(exported, "e", "o") + ") and not " + in(archived, "a", "o") + ") union all " + list + exported + ") merged", err
+	return "(" + list + s.stored(columns...) + " o where not " + in(exported, "e", "o") + ") and not " + in(archived, "a", "o") + ") union all " + list + exported + ") merged", err
 }
 
 // tenantsToCompare spares the archived files that cannot hold any of the rows, and may be frozen.

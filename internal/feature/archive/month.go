@@ -36,7 +36,14 @@ func (m Month) table(kind string) string {
 	return "dedup_" + kind + "_" + strings.Replace(string(m), "-", "_", 1)
 }
 
-func (m Month) partitions() string { return m.table(kindLedger) + ", " + m.table(kindSighting) }
+// tablePack names the partitions whose events the archive stores as sightings.
+const tablePack = "pack"
+
+func (m Month) tables() []string {
+	return []string{m.table(kindLedger), m.table(kindSighting), m.table(tablePack)}
+}
+
+func (m Month) partitions() string { return strings.Join(m.tables(), ", ") }
 
 // contains is the SQL condition that a column lies in the month.
 func (m Month) contains(column string) string {

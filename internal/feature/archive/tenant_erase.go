@@ -174,9 +174,10 @@ func notReturned(timeColumn string) string {
     and undone.tenant = split_part(scope, ':', 1) and undone.erased_at >= ` + timeColumn + ")"
 }
 
+// noteVersions notes a pack once, although each of its events names it.
 func (a *Archive) noteVersions(ctx context.Context, sources []source) error {
 	for _, s := range sources {
-		if err := a.exec(ctx, "insert into pg_temp.dedup_unchanged select tableoid, ctid, xmin"+s.from()); err != nil {
+		if err := a.exec(ctx, "insert into pg_temp.dedup_unchanged select tableoid, ctid, xmin"+s.from()+" on conflict do nothing"); err != nil {
 			return err
 		}
 	}
@@ -196,9 +197,9 @@ func (v *inventory) eraseFiles(ctx context.Context, tenant string, files []store
 }
 
 // The pattern also finds partitions that were detached by hand. dedup_day comes last,
-// because a background job refills it from dedup_hour.
+// because a background job refills it from dedup_hour. Packs come before the events that they may become.
 const tenantTablesSQL = `select name from (select relname::text from pg_class
-where relnamespace = 'public'::regnamespace and relkind = 'r' and relname ~ '^dedup_((ledger|sighting)_\d{4}_\d\d|hour|handled|day)$'
+where relnamespace = 'public'::regnamespace and relkind = 'r' and relname ~ '^dedup_((ledger|pack|sighting)_\d{4}_\d\d|hour|handled|day)$'
 union all ` + restoredSQL + `) t(name) order by name = 'dedup_day', name`
 
 // The sums of events name keys and partners. The job that holds this lock rebuilds them.
@@ -218,7 +219,7 @@ func (a *Archive) eraseRows(ctx context.Context, o *EraseOptions, condition stri
 	}
 	for _, table := range tables {
 		where := o.where()
-		if strings.HasPrefix(table, "dedup_ledger_") || strings.HasPrefix(table, "dedup_sighting_") {
+		if strings.HasPrefix(table, "dedup_ledger_") || strings.HasPrefix(table, "dedup_sighting_") || strings.HasPrefix(table, "dedup_pack_") {
 			where = condition
 		}
 		if err := a.eraseTable(ctx, o, table, where); err != nil {

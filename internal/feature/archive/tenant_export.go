@@ -24,7 +24,11 @@ func (o *TenantOptions) where() string {
 
 func (o *TenantOptions) sources() (all []source) {
 	for _, kind := range append(monthKinds(), kindHour) {
-		all = append(all, source{kind: kind, table: "dedup_" + kind, where: o.where()})
+		s := source{kind: kind, table: "dedup_" + kind, where: o.where()}
+		if kind == kindSighting {
+			s.packs = "dedup_" + tablePack
+		}
+		all = append(all, s)
 	}
 	return all
 }

@@ -38,7 +38,7 @@ const describeMoveSQL = `
 with scopes as (select scope, gate, max_window from dedup_scope where %[1]s),
 positions as (
     select topic_id, partition, topic, group_name, d_epoch, d_offset from dedup_position
-    where topic_id in (select origin_topic from dedup_ledger where %[1]s union select origin_topic from dedup_sighting where %[1]s))
+    where topic_id in (select origin_topic from dedup_ledger where %[1]s union select origin_topic from dedup_event where %[1]s))
 select (select rules from dedup_meta), json_build_object(
     'scopes', array(select s from scopes s), 'positions', array(select p from positions p),
     'destinations', array(select d from dedup_destination d where %[1]s),

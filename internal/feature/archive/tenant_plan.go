@@ -75,7 +75,7 @@ from (select place::text collate "C" as scope, min(at) as at from dedup_action
       where scope >= $1 || ':' and scope < $1 || ';' and kind = '` + state.KindSeparate + `' and split_part(place, ':', 1) <> $1
       group by 1) s
 where exists (select from dedup_ledger d where d.scope = s.scope and d.first_seen_at < s.at)
-   or exists (select from dedup_sighting d where d.scope = s.scope and d.seen_at < s.at)
+   or exists (select from dedup_event d where d.scope = s.scope and d.seen_at < s.at)
    or exists (select from dedup_archive a join dedup_archive_file f using (sequence)
               where f.tenant = split_part(s.scope, ':', 1) and a.month <= to_char(s.at at time zone 'UTC', 'YYYY-MM'))
 order by 1`
@@ -153,7 +153,8 @@ func (a *Archive) planArchiving(ctx context.Context, o *EraseOptions, p *erasure
 	}
 	for _, m := range online {
 		var found bool
-		sql := fmt.Sprintf("select exists (select from %s where %s) or exists (select from %s where %[2]s)", m.table(kindLedger), o.where(), m.table(kindSighting))
+		sql := fmt.Sprintf("select exists (select from %[2]s where %[1]s) or exists (select from %[3]s where %[1]s) or exists (select from %[4]s where %[1]s)",
+			o.where(), m.table(kindLedger), m.table(kindSighting), m.table(tablePack))
 		if err := a.Conn.QueryRow(ctx, sql).Scan(&found); err != nil {
 			return err
 		}
@@ -237,9 +238,10 @@ func (a *Archive) erasableFiles(ctx context.Context, e *Erasure) (free []store.V
 	return free, err
 }
 
-// returnedSQL lists the tenants whose erasure a restore has undone in the two tables.
+// returnedSQL lists the tenants whose erasure a restore has undone in the three tables.
 const returnedSQL = `select tenant, erased_at, kept_archive, held from dedup_tenant where erasing and tenant in (
     select t.tenant from %s d join dedup_tenant t on t.erasing and t.tenant = split_part(d.scope, ':', 1) and d.first_seen_at <= t.erased_at union
+    select t.tenant from %s d join dedup_tenant t on t.erasing and t.tenant = split_part(d.scope, ':', 1) and d.seen_at <= t.erased_at union
     select t.tenant from %s d join dedup_tenant t on t.erasing and t.tenant = split_part(d.scope, ':', 1) and d.seen_at <= t.erased_at) order by 1`
 
 // UndoneErasure is an erasure whose rows are back in PostgreSQL.
@@ -267,7 +269,7 @@ func (a *Archive) undoneErasures(ctx context.Context, table func(kind string) st
 	if n, err := a.count(ctx, source{table: "dedup_tenant", where: "erasing"}); err != nil || n == 0 {
 		return []UndoneErasure{}, err
 	}
-	return collect(ctx, a.Conn, pgx.RowToStructByPos[UndoneErasure], fmt.Sprintf(returnedSQL, table(kindLedger), table(kindSighting)))
+	return collect(ctx, a.Conn, pgx.RowToStructByPos[UndoneErasure], fmt.Sprintf(returnedSQL, table(kindLedger), table(kindSighting), table(tablePack)))
 }
 
 // checkErasures refuses to archive an erased tenant again. With keeping, only that tenant

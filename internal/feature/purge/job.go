@@ -27,7 +27,7 @@ const (
 	stepPages = 32 // about 800 rows, so that a scope is locked for milliseconds
 	leaseName = "purge"
 	leaseTime = 30 * time.Second
-	// After a step the job rests this many times as long, unless it has deleted something and
+	// After a step the job rests this many times as long, unless it has changed something and
 	// no filter has a backlog. Then it rests as long as the step took.
 	restFactor = 12
 )
@@ -131,7 +131,7 @@ func (j *Job) sweepTables(ctx context.Context) error {
 // archived reports whether the archive has taken a month since it was listed.
 func (j *Job) archived(ctx context.Context, t sweep.Table) bool {
 	tables, err := j.store.Tables(ctx)
-	return err == nil && !slices.ContainsFunc(tables, func(left sweep.Table) bool { return left.Events == t.Events && left.Month.Equal(t.Month) })
+	return err == nil && !slices.ContainsFunc(tables, func(left sweep.Table) bool { return left.Parent == t.Parent && left.Month.Equal(t.Month) })
 }
 
 // flows returns purge_after in seconds for each flow that sets it.
@@ -209,7 +209,7 @@ func (j *Job) step(ctx context.Context, t sweep.Table, page, pages int64, after 
 	step, err := j.store.Purge(ctx, t, page, pages, after)
 	j.count(step)
 	took := time.Since(began)
-	if err == nil && (step.Backlog || step.Rows+step.Events == 0) {
+	if err == nil && (step.Backlog || step.Rows+step.Events+step.Unpacked == 0) {
 		took *= restFactor
 	}
 	if wait.For(ctx, took) != nil {

@@ -26,7 +26,8 @@ begin
                   select (e.event).origin_gate, (e.event).origin_client, (e.event).origin_attempt,
                          (e.event).payload_sha256,
                          case when e.status = 'SEEN' then d.canonical_sha256 else (e.event).canonical_sha256 end
-                  from dedup_row_events(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) e) sent
+                  from dedup_row_events(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at) e
+                  where e.place is not null /* no request is packed */) sent
     where p_named[k.line]
       and sent.origin_gate = dedup_gate_api() and sent.origin_client = l.client and sent.origin_attempt = l.attempt
     -- The attempt is known, and none of its copies has this payload.

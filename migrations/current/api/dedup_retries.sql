@@ -50,14 +50,9 @@ begin
         order by l.line, x.seen_at desc
     loop
         v_found := v_found || array(
-            with events as (
-                select s.* from dedup_sighting s where s.scope = e.scope and s.key = e.row_key and s.row_key is null
-                union all
-                select s.* from dedup_sighting s where s.scope = e.scope and s.row_key = e.row_key
-            ), so_far as (
-                select count(*) as repeat from events r
-                where r.row_first_seen_at = e.row_first_seen_at and r.seen_at >= e.row_first_seen_at - interval '1 hour'
-                  and r.status in ('SEEN', 'DRIFT')
+            with so_far as (
+                select count(*) as repeat from dedup_row_events(e.scope, e.row_key, e.row_first_seen_at) r
+                where r.seen_at >= e.row_first_seen_at - interval '1 hour' and r.status in ('SEEN', 'DRIFT')
                   and (r.seen_at < e.seen_at or r.seen_at = e.seen_at and r.origin_offset <= e.origin_offset)
             )
             select row(e.line, case e.status when 'SEEN' then c_seen else c_drift end, e.reason, so_far.repeat,

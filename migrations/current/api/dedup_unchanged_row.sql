@@ -40,7 +40,8 @@ begin
     end if;
     if p_named and r.retry_count > 0 then
         perform from dedup_row_events(p_line.scope, r.key, r.first_seen_at) e
-        where (e.event).origin_client = p_line.client and (e.event).origin_attempt = p_line.attempt;
+        where e.place is not null -- no request is packed
+          and (e.event).origin_client = p_line.client and (e.event).origin_attempt = p_line.attempt;
         if found then
             return null;
         end if;

@@ -14,7 +14,8 @@ begin
         where d.ctid = p_row.place and d.first_seen_at = p_row.first_seen_at and (d.feed = p_line.feed) is true
     ) or exists (
         select from dedup_row_events(p_line.scope, p_row.key, p_row.first_seen_at) e
-        where (e.event).feed = p_line.feed and e.key = p_line.key
+        where e.place is not null -- no file is packed
+          and (e.event).feed = p_line.feed and e.key = p_line.key
           and (e.status = 'SEEN' or (e.event).canonical_sha256 = p_line.canonical)
     ) or exists ( -- a copy that an earlier answer has delivered left no event
         select from dedup_ledger d

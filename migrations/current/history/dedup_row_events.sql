@@ -1,7 +1,8 @@
--- Returns the events of one row, without reading those of its key's other rows. The planner inlines it.
+-- Returns the events of one row, without reading those of its key's other rows. The planner inlines it, and leaves
+-- out the packs if the caller's conditions exclude the constants of the second query.
 --
 --   p_scope, p_key, p_first  the row: ledger scope, primary key, first_seen_at
---   place, version           the event's ctid and xmin
+--   place, version           the event's ctid and xmin, or null if it is packed
 --   event                    all its columns
 create or replace function dedup_row_events(p_scope text, p_key text, p_first timestamptz) returns table (
     place tid, version xid, seen_at timestamptz, key text, row_key text, matched text,
@@ -10,13 +11,20 @@ create or replace function dedup_row_events(p_scope text, p_key text, p_first ti
 )
 language sql stable
 as $$
-    select s.ctid, s.xmin, s.seen_at, s.key::text, s.row_key::text, s.matched::text,
-           s.status::text, s.state::text, s.reason::text,
-           s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset, s
-    from public.dedup_sighting s
-    -- The first two conditions have the form in which the index holds them. The third is exact.
-    where s.row_first_seen_at at time zone 'UTC' = p_first at time zone 'UTC'
-      and hashtext(coalesce(s.row_key, s.key)) = hashtext(p_key)
-      and (s.scope, coalesce(s.row_key, s.key)) is not distinct from (p_scope, p_key)
-    offset 0
+    (select s.ctid, s.xmin, s.seen_at, s.key::text, s.row_key::text, s.matched::text,
+            s.status::text, s.state::text, s.reason::text,
+            s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset, s
+     from public.dedup_sighting s
+     -- The first two conditions have the form in which the index holds them. The third is exact.
+     where s.row_first_seen_at at time zone 'UTC' = p_first at time zone 'UTC'
+       and hashtext(coalesce(s.row_key, s.key)) = hashtext(p_key)
+       and (s.scope, coalesce(s.row_key, s.key)) is not distinct from (p_scope, p_key)
+     offset 0)
+    union all
+    select null::tid, null::xid, e.seen_at, e.key::text, null::text, null::text,
+           'SEEN'::text, null::text, null::text,
+           e.origin_topic, e.origin_partition, e.origin_epoch, e.origin_offset, e
+    from public.dedup_packs_with(public.dedup_row_term(public.dedup_key_term(p_key), p_first), array[p_scope]) p,
+         public.dedup_pack_events(p, array_positions(p.keys::text[], p_key)) e
+    where e.row_first_seen_at = p_first
 $$;

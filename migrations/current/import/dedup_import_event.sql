@@ -16,10 +16,8 @@ declare
     v_row        dedup_ledger;
 begin
     if not p_is_version and exists (
-        select from (select s.* from dedup_sighting s
-                     where substr(s.payload_sha256, 1, 7) = substr(l.payload, 1, 7) offset 0) s
-        where s.payload_sha256 = l.payload
-          and (s.scope, coalesce(s.row_key, s.key), s.row_first_seen_at) = (l.scope, v_key, v.row_first))
+        select from dedup_payload_events(l.payload) s
+        where (s.scope, coalesce(s.row_key, s.key), s.row_first_seen_at) = (l.scope, v_key, v.row_first))
     then
         return;
     end if;

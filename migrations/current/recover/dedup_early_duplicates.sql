@@ -3,6 +3,7 @@
 -- the primary key. The parameters are those of dedup_learn.
 --
 -- The row must count them, because dedup_on_drift looks for a change back only after a DRIFT.
+-- Recovery packs no events.
 create or replace function dedup_early_duplicates(
     l_status text[], l_scope text[], l_key text[], l_first timestamptz[], k_line integer[], k_key text[],
     out retries bigint[], out drifts bigint[]

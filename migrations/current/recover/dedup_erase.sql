@@ -33,7 +33,7 @@ begin
     -- The pattern also finds detached partitions and months restored from the archive.
     select c.relname, pg_relation_size(c.oid) / current_setting('block_size')::integer into v_table, v_pages from pg_class c
     where c.relnamespace = 'public'::regnamespace and c.relkind = 'r' and c.relname >= v_due.erase_table::name
-      and c.relname ~ '^dedup_((ledger|sighting)_\d{4}_\d\d|restored_\d{4}_\d\d(_sighting|_action)?)$'
+      and c.relname ~ '^dedup_((ledger|pack|sighting)_\d{4}_\d\d|restored_\d{4}_\d\d(_sighting|_action)?)$'
     order by c.relname limit 1;
     if not found then
         delete from dedup_hour h where h.scope >= v_low and h.scope < v_high and h.hour <= v_at;
@@ -46,7 +46,7 @@ begin
     v_page := case when v_table = v_due.erase_table then v_due.erase_page else 0 end;
     execute format('delete from %I where ctid >= %L and ctid < %L and scope >= $1 and scope < $2 and %I <= $3',
                    v_table, format('(%s,0)', v_page), format('(%s,0)', v_page + v_step),
-                   case when v_table ~ 'sighting' then 'seen_at' when v_table ~ 'action' then 'at' else 'first_seen_at' end)
+                   case when v_table ~ 'pack|sighting' then 'seen_at' when v_table ~ 'action' then 'at' else 'first_seen_at' end)
     using v_low, v_high, v_at;
     -- With a space appended, the name sorts between this table and the next.
     update dedup_decision d

@@ -20,7 +20,7 @@ begin
     end loop;
 
     for e in
-        select l.line, l.account, l.bytes, x.*
+        select l.line, l.account, l.bytes, l.topic, l.partition, l.epoch, l."offset", x.*
         -- An unkeyed record may have been INVALID before on_missing_key: pass. A redrive would send it again.
         from unnest(p_lines) l,
              dedup_event_of(l.scope, case when l.key not like 'unkeyed:%' then l.key end,
@@ -38,6 +38,7 @@ begin
         perform dedup_account(e.account, date_trunc('hour', e.seen_at, 'UTC'), e.status, -1, -e.bytes);
 
         -- Move its event to the new row, or delete the event if the record is NEW now.
+        e.place := coalesce(e.place, dedup_unpack(e.topic, e.partition, e.epoch, e."offset"));
         if v.status in ('SEEN', 'DRIFT') then
             update dedup_sighting s
             set status = v.status,

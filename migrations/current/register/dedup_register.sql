@@ -81,7 +81,8 @@ begin
     end if;
 
     if to_regclass('public.dedup_ledger' || to_char(at at time zone 'UTC', '_YYYY_MM')) is null
-       or to_regclass('public.dedup_sighting' || to_char(at at time zone 'UTC', '_YYYY_MM')) is null then
+       or to_regclass('public.dedup_sighting' || to_char(at at time zone 'UTC', '_YYYY_MM')) is null
+       or to_regclass('public.dedup_pack' || to_char(at at time zone 'UTC', '_YYYY_MM')) is null then
         perform dedup_months(3);
     end if;
 

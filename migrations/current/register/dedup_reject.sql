@@ -79,6 +79,7 @@ begin
         from dedup_event_of(
             coalesce(p_scope, p_account), p_key, p_payload, p_topic, p_partition, p_epoch, p_offset) e;
         if found then
+            v_seen.place := coalesce(v_seen.place, dedup_unpack(p_topic, p_partition, p_epoch, p_offset));
             update dedup_sighting d
             set status = 'INVALID', state = 'open', reason = split_part(p_reason, '|', 1), delivered_as = null
             where d.ctid = v_seen.place and d.seen_at = v_seen.seen_at

@@ -16,6 +16,10 @@ declare
     v_full    record;    -- a row with more than p_keep duplicates
     v_review  integer[]; -- the lines that bring such a row a new payload for review
     v_aliases text[];
+    verdict   dedup_verdict;
+    v_counts  bigint[] := array_fill(null::bigint, array[cardinality(p_lines)]); -- per head: its row's duplicates
+    v_ordinal bigint[] := v_counts;  -- per line: which of them it is
+    v_packed  integer[] := '{}';     -- the lines whose events are in packs
 begin
     select min(v.row_first), max(v.row_first), bool_or(v.status = 'DRIFT')
     into v_from, v_to, v_drifts
@@ -59,14 +63,26 @@ begin
         end loop;
     end if;
 
-    -- 3. Insert the events. A duplicate's ordinal includes the events that this chunk moved to the row.
+    -- 3. Number the duplicates, with the events that this chunk moved to the row.
+    foreach verdict in array p_verdicts loop
+        continue when not verdict.adds;
+        v_counts[verdict.head] := coalesce(v_counts[verdict.head], p_stored[verdict.hit].retry_count, 0) + 1;
+        v_ordinal[verdict.line] := v_counts[verdict.head];
+    end loop;
+
+    -- 4. Store the events, in packs or else in rows.
+    if p_gate = dedup_gate_kafka() and cardinality(p_verdicts) >= dedup_least_packed() then
+        v_packed := dedup_pack_resends(p_keep, p_at, p_lines, p_stored, p_verdicts, v_ordinal);
+    end if;
+    if cardinality(v_packed) = cardinality(p_verdicts) then
+        return;
+    end if;
+
     with numbered as (
-        select x.*,
-               p_lines[x.line].observed and x.reason is distinct from 'correction' as observed,
-               coalesce(p_stored[x.hit].retry_count, 0)
-                   + row_number() over (partition by x.head order by x.line rows unbounded preceding) as ordinal
+        select x.*, v_ordinal[x.line] as ordinal,
+               p_lines[x.line].observed and x.reason is distinct from 'correction' as observed
         from unnest(p_verdicts) x
-        where x.adds or x.status = 'INVALID' or x.reason = 'feed.repeats'
+        where (x.adds or x.status = 'INVALID' or x.reason = 'feed.repeats') and x.line not in (select unnest(v_packed))
     )
     insert into dedup_sighting (
         seen_at, row_first_seen_at, row_key, matched, status, reason,
@@ -80,7 +96,7 @@ begin
     select
         p_at, v.row_first, v.row_key, v.matched, v.status, v.reason,
         case when v.status = 'SEEN' then null when v.observed then 'released' else 'open' end,
-        case when v.observed then 'observed' end, case when v.adds then v.ordinal end,
+        case when v.observed then 'observed' end, v.ordinal,
         p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
         coalesce(l.scope, l.account), l.key, l.payload, l.source, split_part(l.account, ':', 2), l.record_time,
         case when v.status = 'DRIFT' then l.canonical end, case when v.status = 'DRIFT' then l.mode end,

@@ -50,6 +50,10 @@ begin
             and (is_observed <> (e.delivered_as is not distinct from 'observed') or is_observed and e.state = 'open');
         reason_changed := v.status = 'DRIFT' and v.reason is distinct from e.reason and not dedup_reviewed(e.reason);
 
+        if mode_changed or v.status = 'DRIFT' then
+            e.place := coalesce(e.place, dedup_unpack(l.topic, l.partition, l.epoch, l."offset"));
+        end if;
+
         if mode_changed or reason_changed then -- decide anew whether it has a review item
             update dedup_sighting s
             set reason = v.reason,

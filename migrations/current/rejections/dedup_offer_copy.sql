@@ -25,6 +25,7 @@ begin
         where d.ctid = any(dedup_places(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first;
     end if;
 
+    e.place := coalesce(e.place, dedup_unpack(e.origin_topic, e.origin_partition, e.origin_epoch, e.origin_offset));
     update dedup_sighting s
     set status = 'DRIFT', reason = 'drift.rejected', state = 'open', delivered_as = null, action = null,
         hash_mode = p_facts->>'mode',

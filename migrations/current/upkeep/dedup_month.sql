@@ -1,4 +1,4 @@
--- Creates the partitions of dedup_ledger and dedup_sighting for the UTC month that
+-- Creates the partitions of dedup_ledger, dedup_sighting and dedup_pack for the UTC month that
 -- contains p_at, unless they exist. Runs with the owner's privileges.
 --
 -- It uses CREATE and ATTACH because PARTITION OF takes ACCESS EXCLUSIVE on the
@@ -15,7 +15,7 @@ declare
 begin
     -- A concurrent call waits here and then finds the partitions.
     perform pg_advisory_xact_lock(hashtext('dedup_months'));
-    foreach v_table in array array['dedup_ledger', 'dedup_sighting'] loop
+    foreach v_table in array array['dedup_ledger', 'dedup_sighting', 'dedup_pack'] loop
         v_month := v_table || to_char(v_from, '_YYYY_MM');
         continue when exists (select from pg_class where relname = v_month and relnamespace = 'public'::regnamespace);
         execute format(
@@ -25,6 +25,10 @@ begin
         if v_table = 'dedup_ledger' then
             execute format('alter table public.%I set (fillfactor = 90)', v_month);
             perform dedup_payload_bloom(v_month);
+        end if;
+        -- A pack stays whole if it fits a page.
+        if v_table = 'dedup_pack' then
+            execute format('alter table public.%I set (toast_tuple_target = 8160)', v_month);
         end if;
         -- A published table needs a replica identity to be updated, and partitions inherit none.
         execute format('alter table public.%I replica identity full', v_month);

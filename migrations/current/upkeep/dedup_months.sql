@@ -11,19 +11,21 @@ declare
     v_there boolean;
 begin
     for i in 0 .. least(greatest(p_ahead, 0), 24) loop
-        select count(*) = 2 into v_there from pg_class
+        select count(*) = 3 into v_there from pg_class
         where relnamespace = 'public'::regnamespace
           and relname in ('dedup_ledger' || to_char(v_month + make_interval(months => i), '_YYYY_MM'),
-                          'dedup_sighting' || to_char(v_month + make_interval(months => i), '_YYYY_MM'));
+                          'dedup_sighting' || to_char(v_month + make_interval(months => i), '_YYYY_MM'),
+                          'dedup_pack' || to_char(v_month + make_interval(months => i), '_YYYY_MM'));
         if not v_there then
             perform public.dedup_month((v_month + make_interval(months => i)) at time zone 'UTC');
         end if;
     end loop;
     loop
-        select count(*) = 2 into v_there from pg_class
+        select count(*) = 3 into v_there from pg_class
         where relnamespace = 'public'::regnamespace
           and relname in ('dedup_ledger' || to_char(v_month, '_YYYY_MM'),
-                          'dedup_sighting' || to_char(v_month, '_YYYY_MM'));
+                          'dedup_sighting' || to_char(v_month, '_YYYY_MM'),
+                          'dedup_pack' || to_char(v_month, '_YYYY_MM'));
         exit when not v_there;
         v_month := v_month + interval '1 month';
     end loop;

@@ -5,7 +5,8 @@
 --   p_after   purge_after in seconds by tenant:flow
 --
 -- It chooses without a lock, and then deletes under the scope locks what has not changed since.
--- Every new duplicate updates its row, so that row stays.
+-- Every new duplicate updates its row, so that row stays. So does one with an event that
+-- dedup_unpack_expired has left in its pack.
 create or replace function dedup_purge(
     p_events boolean, p_month timestamptz, p_page bigint, p_pages integer, p_after jsonb,
     out rows bigint, out events bigint
@@ -55,7 +56,7 @@ begin
     else
         with old as materialized (
             -- The primary rows that expired before their flow's cutoff.
-            select d.ctid as place, d.xmin as version, d.scope, d.key, d.first_seen_at, c.cutoff
+            select d.ctid as place, d.xmin as version, d.scope, d.key, d.first_seen_at, d.retry_count, c.cutoff
             from dedup_ledger d,
                  lateral (select v_horizon - make_interval(
                      secs => (p_after ->> (split_part(d.scope, ':', 1) || ':' || d.flow))::integer) as cutoff) c
@@ -77,6 +78,11 @@ begin
             select o.scope, o.key, true as event, s.place, s.version, s.seen_at as at, o.first_seen_at,
                    dedup_event_needed(s.event, o.cutoff, v_open) as needed
             from old o, dedup_row_events(o.scope, o.key, o.first_seen_at) s
+            where s.place is not null
+            union all
+            select o.scope, o.key, true, null, null, s.seen_at, o.first_seen_at, true
+            from old o, dedup_row_events(o.scope, o.key, o.first_seen_at) s
+            where s.place is null and o.retry_count > 0
             union all
             select a.*
             from (select o.first_seen_at, min(o.cutoff) as cutoff from old o group by 1) t,

@@ -1,13 +1,13 @@
 -- Truncates a past month that the purge has emptied, because a vacuum never shrinks an index.
 -- Runs with the owner's privileges. It gives up if the table is in use for long.
-create or replace function dedup_shrink_month(p_events boolean, p_month timestamptz) returns void
+create or replace function dedup_shrink_month(p_parent text, p_month timestamptz) returns void
 language plpgsql volatile security definer
 set search_path = pg_catalog, public, pg_temp
 set lock_timeout = '100ms'
 as $$
 declare
     c_small constant integer := 1 << 20; -- bytes that are not worth the lock
-    v_table constant regclass := case when p_events then 'dedup_sighting' else 'dedup_ledger' end
+    v_table constant regclass := substring(p_parent from '^dedup_(?:ledger|sighting|pack)$')
         || to_char(p_month at time zone 'UTC', '_YYYY_MM');
     v_look  constant text := format('select exists (select from %s)', v_table);
     v_used  boolean;

@@ -13,6 +13,8 @@ declare
     v_seen   timestamptz[]; -- their present times
     v_times  timestamptz[]; -- the same times in ascending order
 begin
+    perform dedup_unpack_row(p_scope, p_key, p_first, p_since);
+
     select array_agg(e.place order by n, e.seen_at, e.origin_offset),
            array_agg(e.seen_at order by n, e.seen_at, e.origin_offset),
            array_agg(e.seen_at order by e.seen_at)

@@ -24,7 +24,7 @@ type Months struct {
 
 const monthsSQL = `
 select i.inhrelid::regclass::text, i.inhdetachpending from pg_inherits i
-where i.inhparent in ('public.dedup_ledger'::regclass, 'public.dedup_sighting'::regclass)`
+where i.inhparent in ('public.dedup_ledger'::regclass, 'public.dedup_sighting'::regclass, 'public.dedup_pack'::regclass)`
 
 // AskMonths lists the partitions.
 func AskMonths(ctx context.Context, q Querier) (Months, error) {
@@ -61,7 +61,7 @@ func (m *Months) Judge(ahead int) (fs Findings) {
 	for i := 0; i <= ahead; i++ {
 		month := first.AddDate(0, i, 0)
 		whole := true
-		for _, kind := range []string{"ledger", "sighting"} {
+		for _, kind := range []string{"ledger", "sighting", "pack"} {
 			if name := "dedup_" + kind + month.Format("_2006_01"); !m.Attached[name] {
 				whole = false
 				fs.add(m.level(i, month), areaMonths, "dedup migrate up", "%s is missing: the first registration in that month will wait while it is created", name)

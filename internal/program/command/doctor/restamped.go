@@ -29,7 +29,7 @@ type ItemBacklog struct {
 const (
 	usualItemsSQL = `
 select split_part(scope, ':', 1) || ':' || flow
-from (select * from dedup_sighting where seen_at > now() - interval '7 days' order by seen_at desc limit 10000) s
+from dedup_newest_events(null, now() - interval '7 days', 10000) s
 where status <> 'INVALID' group by 1
 having count(*) filter (where state = 'open') >= greatest(20, 0.8 * count(*))
    and $1 = (2 * count(*) filter (where reason = '` + ledger.ReasonEqualFile + `') > count(*))

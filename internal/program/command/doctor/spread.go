@@ -26,7 +26,7 @@ type Spread struct {
 // Another flow has another record key, so its copies are expected elsewhere.
 var spreadSQL = `
 select s.scope, s.key, l.first_seen_at, l.origin_partition, s.origin_partition
-from dedup_sighting s join lateral (
+from dedup_event s join lateral (
 	select l.first_seen_at, l.origin_partition from dedup_ledger l
 	where l.h = ` + docalias.DigestSQL("s.scope", "coalesce(s.row_key, s.key)") + `
 	  and l.scope = s.scope and l.key = coalesce(s.row_key, s.key) and l.first_seen_at = s.row_first_seen_at and l.origin_topic = s.origin_topic and l.flow = s.flow

@@ -32,11 +32,8 @@ const runningSQL = `running as not materialized (
 const crossingsSQL = `
 with ` + runningSQL + `,
 names as (select distinct topic_id, topic::text from dedup_position),
-recent as (
-    select * from dedup_sighting
-    where scope = any(array(select scope from running where topic = any($1) group by scope having count(distinct clean) > 1))
-      and seen_at > now() - interval '30 days'
-    order by seen_at desc limit 2000)
+shared as (select array(select scope::text from running where topic = any($1) group by scope having count(distinct clean) > 1) as scopes),
+recent as (select s.* from shared, dedup_newest_events(shared.scopes, now() - interval '30 days', 2000) s where shared.scopes <> '{}')
 select held_on.topic, first_on.topic, held.tenant_flow, min(s.key), s.scope <> held.tenant_flow
 from recent s
 cross join lateral (

@@ -20,7 +20,7 @@ where ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ($13::
 
 // "offset 0" keeps the planner from preferring the index on the time.
 const copiesByPayloadSQL = sightingColumns + `
-from (select d.* from dedup_sighting d where substr(d.payload_sha256, 1, 7) = substr($15::bytea, 1, 7) and d.payload_sha256 = $15
+from (select d.* from dedup_payload_events($15::bytea) d
     union all select d.* from ` + eventsOfMonths + ` and d.file_hash = substr($15, 1, 8) and d.payload_sha256 <> $15 offset 0) d` + copiesWhere
 
 // eventsOfMonths skips the months before $1. With $1 itself, the planner could prefer the index on the time.
@@ -32,6 +32,7 @@ const copiesOfKeys = `
     select d.* from unnest($15::text[]) x(scope)
     cross join lateral (select d.* from ` + eventsOfMonths + ` and d.scope = x.scope and d.key = any($16::text[]) offset 0) d
     where $15 is not null
+    union all select d.* from (select distinct unnest($16)) x(key), dedup_packed_key($15, x.key) d
     union all select d.* from (select distinct unnest($16)) x(key)
     cross join lateral (select d.* from ` + eventsOfMonths + ` and hashtext(d.key) = hashtext(x.key) offset 0) d where $15 is null and d.key = x.key
     union all select d.* from (select d.* from ` + eventsOfMonths + ` and d.envelope = any($16) offset 0) d where d.key <> all($16)`
@@ -41,10 +42,7 @@ const originals = `unnest($17::text[], $18::text[], $19::timestamptz[]) o(scope,
 // andOfOriginals adds the copies of those originals to the events d, each once.
 const andOfOriginals = `
     where (d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at) in (select * from ` + originals + `) is not true
-    union all select d.* from ` + originals + `
-    cross join lateral (select d.* from ` + eventsOfMonths + ` and d.scope = o.scope and d.key = o.key and d.row_key is null
-                        union all select d.* from ` + eventsOfMonths + ` and d.scope = o.scope and d.row_key = o.key offset 0) d
-    where d.row_first_seen_at = o.first`
+    union all select (e.event).* from ` + originals + `, dedup_row_events(o.scope, o.key, o.first) e`
 
 const copiesByKeySQL = sightingColumns + ` from (select d.* from (` + copiesOfKeys + `) d` + andOfOriginals + `) d` + copiesWhere
 

@@ -16,8 +16,8 @@ import (
 // UsualSenderSQL aggregates the events d of one row. Several senders can have equal files, and one of them loops.
 const UsualSenderSQL = `mode() within group (order by ` + SenderSQL + `)`
 
-// Finds candidates by their stored events. $14: scope, null is any; $15: minimum events.
-// Cursor: $16 time, $17 scope, $18 key. From $20 duplicates on, only the row tells how many were held.
+// Finds candidates by their stored events. $12: scope, null is any; $13: minimum events.
+// Cursor: $14 time, $15 scope, $16 key. From $18 duplicates on, only the row tells how many were held.
 func loopsSQL(largest bool) string {
 	size := `0`
 	if largest {
@@ -27,16 +27,16 @@ func loopsSQL(largest bool) string {
 select c.scope, c.key, c.first, coalesce(e.source, ''), coalesce(e.sender, ''), coalesce(e.received, interval '0'),
        coalesce(e.name, '')
 from (select c.*, ` + size + ` as size from (` + frequentRowsSQL + `) c
-      where ($14::text is null or c.scope = $14)
-        and ($16::timestamptz is null or c.first < $16 or c.first = $16 and (c.scope, c.key) > ($17, $18))
+      where ($12::text is null or c.scope = $12)
+        and ($14::timestamptz is null or c.first < $14 or c.first = $14 and (c.scope, c.key) > ($15, $16))
       order by size desc, c.first desc, c.scope, c.key offset 0) c
 cross join lateral (
     select (array_agg(d.source_service order by d.seen_at desc))[1] as source, ` + UsualSenderSQL + ` as sender,
            (array_agg(d.source_name order by d.seen_at desc))[1] as name,
            (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
     from ` + rowEventsSQL + `
-    having count(*) >= $15 and (count(*) filter (where ` + Held + `) >= $15 or max(d.retry_number) >= $20)) e
-order by c.size desc, c.first desc, c.scope, c.key limit $19`
+    having count(*) >= $13 and (count(*) filter (where ` + Held + `) >= $13 or max(d.retry_number) >= $18)) e
+order by c.size desc, c.first desc, c.scope, c.key limit $17`
 }
 
 // rowDuplicatesSQL counts the duplicates of the row c, like loopRowSQL.
@@ -45,10 +45,9 @@ const rowDuplicatesSQL = `coalesce((
     where d.h = dedup_digest(c.scope, c.key) and d.scope = c.scope and d.key = c.key and d.first_seen_at = c.first), 0)`
 
 // lastSourceSQL returns the producer of a row's latest stored duplicate. $1, $2, $3: its scope, key and time.
-var lastSourceSQL = `
-select coalesce((select d.source_service from dedup_sighting d
-                 where d.scope = $1 and d.key = $2 and d.row_key is null and d.row_first_seen_at = $3 and ` + seenSince("$3") + `
-                 order by d.seen_at desc limit 1), '')`
+const lastSourceSQL = `
+select coalesce((select (e.event).source_service from dedup_row_events($1, $2, $3) e
+                 where e.row_key is null order by e.seen_at desc limit 1), '')`
 
 const loopRowSQL = `
 select d.flow, d.retry_count - v.n, d.drift_count - v.n, d.last_seen_at, d.closed_at is null and d.expires_at > clock_timestamp()

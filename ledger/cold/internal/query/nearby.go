@@ -13,8 +13,7 @@ const (
 	rowsByOrigin = `select d.* from unnest($1::text[]::uuid[]) t, lateral (select d.* from dedup_ledger d
     where uuid_hash_extended(d.origin_topic, d.origin_partition) / 2 + d.origin_offset / 256 = uuid_hash_extended(t, $2::integer) / 2 + $3::bigint / 256
       and d.origin_topic = t) d`
-	sightingsByOrigin = `select d.* from unnest($1::text[]::uuid[]) t, lateral (select d.* from dedup_sighting d
-    where uuid_hash_extended(d.origin_topic, d.origin_partition) / 2 + d.origin_offset = uuid_hash_extended(t, $2::integer) / 2 + $3::bigint offset 0) d`
+	sightingsByOrigin = `select (e.event).* from unnest($1::text[]::uuid[]) t, dedup_events_at(t, $2::integer, $3::bigint) e`
 )
 
 // $1: digest, $2: scope, $3: key, $4: a record's timestamp, $5: first_seen_at of its row. It selects

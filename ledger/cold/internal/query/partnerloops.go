@@ -14,17 +14,17 @@ import (
 
 const maxLoops = 5000
 
-// Rows with at least $14 stored duplicates in the range; $15 limits them.
+// Rows with at least $12 stored duplicates in the range; $13 limits them.
 var loopCandidatesSQL = `
 select c.scope, c.key, c.first, e.*
 from (` + frequentRowsSQL + `) c
 cross join lateral (select min(d.flow), count(*) filter (where ` + Held + `), min(d.seen_at), max(d.seen_at), coalesce(` + UsualSenderSQL + `, '')
-    from ` + rowEventsSQL + ` having count(*) >= $14) e
-order by 5 desc limit $15`
+    from ` + rowEventsSQL + ` having count(*) >= $12) e
+order by 5 desc limit $13`
 
 // For the rows that have more duplicates than events: how many more, and between which times.
 // $1 to $4 identify the rows; $5 is sightings.keep_per_key.
-var unstoredSQL = `
+const unstoredSQL = `
 select w.n, l.retry_count - l.drift_count - e.resends, l.drift_count - e.drifts, coalesce(e.last, w.first), l.last_seen_at
 from unnest($1::text[], $2::text[], $3::bigint[], $4::timestamptz[]) with ordinality w (scope, key, h, first, n)
 cross join lateral (
@@ -33,11 +33,7 @@ cross join lateral (
 cross join lateral (
     select count(*) filter (where d.status = 'SEEN') as resends, count(*) filter (where d.status = 'DRIFT') as drifts,
            (array_agg(d.seen_at order by d.seen_at))[least(count(*), $5::integer)] as last
-    from (select d.status, d.seen_at from dedup_sighting d
-          where d.scope = w.scope and d.key = w.key and d.row_key is null and d.row_first_seen_at = w.first and ` + seenSince("w.first") + `
-          union all
-          select d.status, d.seen_at from dedup_sighting d
-          where d.scope = w.scope and d.row_key = w.key and d.row_first_seen_at = w.first and ` + seenSince("w.first") + `) d) e`
+    from dedup_row_events(w.scope, w.key, w.first) d) e`
 
 // candidate is a row that may be in a loop.
 type candidate struct {

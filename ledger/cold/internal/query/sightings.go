@@ -69,9 +69,14 @@ const sightingsWhere = `d.seen_at >= $1 and d.seen_at < $2
 const sightingsOrder = `
 order by d.seen_at desc, d.scope, ` + tie + ` limit $11`
 
+// newestOf returns a page of the events d in from, which reads dedup_event.
+func newestOf(from string) string {
+	return BothForms(sightingColumns+` as tie from `+from+sightingsOrder) + `
+order by seen_at desc, scope, tie limit $11`
+}
+
 // Of all tenants ($12 is null then).
-const sightingsSQL = sightingColumns + `
-from dedup_sighting d where $12::text[] is null and ` + sightingsWhere + sightingsOrder
+var sightingsSQL = newestOf(`dedup_event d where $12::text[] is null and ` + sightingsWhere)
 
 // Open events have a partial index.
 var openSightingsSQL = sightingColumns + `
@@ -79,13 +84,11 @@ from ` + Queue("$12") + ` d where d.state = 'open' and ($12::text[] is null or s
 
 // Of one tenant. The planner sees its name, so it takes the index on scope and key for a quiet
 // tenant, and the one on the time for a busy one.
-const tenantSightingsSQL = sightingColumns + `
-from dedup_sighting d where d.scope >= ($12::text[])[1] || ':' and d.scope < $12[1] || ';' and ` + sightingsWhere + sightingsOrder
+var tenantSightingsSQL = newestOf(`dedup_event d where d.scope >= ($12::text[])[1] || ':' and d.scope < $12[1] || ';' and ` + sightingsWhere)
 
 // Of several tenants.
-const tenantsSightingsSQL = sightingColumns + `
-from unnest($12::text[]) t
-cross join lateral (select d.* from dedup_sighting d where d.scope >= t || ':' and d.scope < t || ';' and ` + sightingsWhere + sightingsOrder + `) d` + sightingsOrder
+var tenantsSightingsSQL = newestOf(`unnest($12::text[]) t cross join lateral (
+    select d.* from dedup_event d where d.scope >= t || ':' and d.scope < t || ';' and ` + sightingsWhere + sightingsOrder + `) d`)
 
 // RecordEvents lists duplicate and invalid events.
 func (r *Reader) RecordEvents(ctx context.Context, q *ledger.RecordEventsQuery) (*ledger.RecordEvents, error) {

@@ -1,6 +1,9 @@
 package query
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // SQL fragments for listing months; c is a month's table.
 const (
@@ -35,4 +38,12 @@ func OrNull(text string) *string {
 // statistics could be read by the index on the time, and not by that on the key.
 func seenSince(t string) string {
 	return fmt.Sprintf("(d.seen_at > %[1]s or d.seen_at = %[1]s)", t)
+}
+
+// BothForms returns the union of a statement on the events that are rows and of the same on those that are
+// packed. It is for a statement that takes the first few of dedup_event, of which it would sort all packed ones.
+func BothForms(sql string) string {
+	rows := strings.ReplaceAll(sql, "dedup_event ", "dedup_sighting ")
+	packed := strings.ReplaceAll(sql, "dedup_event ", "dedup_packed ")
+	return "(" + rows + ") union all (" + packed + ")"
 }

@@ -64,11 +64,11 @@ func without(span ledger.Span, parts []ledger.Span) (since, till []time.Time) {
 func unsummedEvents(columns string) string {
 	return `
 select d.* from unnest($8::timestamptz[], $9::timestamptz[]) r(since, till) cross join lateral (
-    select ` + columns + ` from dedup_sighting d where d.seen_at >= r.since and d.seen_at < r.till and ` + MatchesFilter + ` offset 0) d`
+    select ` + columns + ` from dedup_event d where d.seen_at >= r.since and d.seen_at < r.till and ` + MatchesFilter + ` offset 0) d`
 }
 
 // frequentRowsSQL selects the rows that may have enough duplicates in the range, and some
-// others. It and rowEventsSQL take the parameters of MatchesFilter and then those of frequentArgs.
+// others. It takes the parameters of MatchesFilter and then those of frequentArgs.
 var frequentRowsSQL = `
 select x.scope, x.key, x.first
 from (select d.scope, d.key, d.row_first_seen_at as first, d.events from dedup_sum_key d
@@ -77,14 +77,10 @@ from (select d.scope, d.key, d.row_first_seen_at as first, d.events from dedup_s
 where x.first is not null group by 1, 2, 3 having sum(x.events) >= $11::bigint`
 
 // rowEventsSQL is the duplicates d of the row c that meet MatchesFilter.
-// $12, $13: the months to read.
-var rowEventsSQL = `(
-    (select * from dedup_sighting d where d.scope = c.scope and d.key = c.key and d.row_key is null and ` + seenSince("$12") + ` and d.seen_at < $13 offset 0)
-    union all
-    (select * from dedup_sighting d where d.scope = c.scope and d.row_key = c.key and ` + seenSince("$12") + ` and d.seen_at < $13 offset 0)) d
-where d.row_first_seen_at = c.first and d.status in ('SEEN', 'DRIFT') and ` + MatchesFilter
+var rowEventsSQL = `(select (e.event).* from dedup_row_events(c.scope, c.key, c.first) e) d
+where d.status in ('SEEN', 'DRIFT') and ` + MatchesFilter
 
-// frequentArgs returns $8 to $13, to find the rows with at least least events in span.
+// frequentArgs returns $8 to $11, to find the rows with at least least events in span.
 func frequentArgs(ctx context.Context, s snapshot, span ledger.Span, least int64) (args []any, err error) {
 	c := unsummed(span)
 	if least >= FrequentKey {
@@ -92,6 +88,5 @@ func frequentArgs(ctx context.Context, s snapshot, span ledger.Span, least int64
 			least -= FrequentKey - 1
 		}
 	}
-	lastMonth := start(span.Until.Add(-time.Microsecond), ledger.ByMonth)
-	return []any{c.since, c.till, c.days, least, start(span.Since, ledger.ByMonth), following(lastMonth, ledger.ByMonth)}, err
+	return []any{c.since, c.till, c.days, least}, err
 }

@@ -14,7 +14,7 @@ import (
 var trafficSQL = `
 with sample as (
     (select d.key, d.feed, ` + PartnerSQL + ` as partner
-     from (select * from dedup_sighting where seen_at > $3 order by seen_at desc limit 500) d
+     from dedup_newest_events(null, $3, 500) d
      where ` + ofTenants("$1") + `)
     union all
     (select d.key, d.feed, ` + PartnerSQL + `

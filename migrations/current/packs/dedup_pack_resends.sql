@@ -1,0 +1,58 @@
+-- Stores the events of a chunk's plain resends in packs, and returns their lines. A resend is plain if its event has
+-- no fact beyond those of dedup_pack_events.
+--
+--   p_ordinals  per line: which duplicate of its row it is
+create or replace function dedup_pack_resends(
+    p_keep integer, p_at timestamptz, p_lines dedup_line[], p_stored dedup_row[], p_verdicts dedup_verdict[],
+    p_ordinals bigint[]
+) returns integer[]
+language plpgsql volatile
+as $$
+declare
+    v_packed integer[];
+begin
+    with resends as (
+        select v.line, v.row_first, p_ordinals[v.line] as ordinal,
+               l.topic, l.partition, l.epoch, l."offset", l.scope, l.account, l.source, l.key, l.payload, l.record_time,
+               dedup_key_term(l.key) as key_term,
+               -- A row on the records' clock can end at any time.
+               case when l.record_clock then p_at
+                    else coalesce(p_stored[v.hit].expires_at, p_at + make_interval(secs => p_lines[v.head].seconds))
+               end as expires_at
+        from unnest(p_verdicts) v, lateral (select (p_lines[v.line]).*) l
+        where v.status = 'SEEN' and v.fresh and p_ordinals[v.line] <= p_keep and not l.observed
+          and num_nonnulls(v.reason, v.matched, v.row_key, l.kind, l.envelope, l.number, l.file, l.source_name,
+                           l.sender, l.sent_by, l.feed) = 0
+        offset 0
+    ), packs as (
+        select dedup_block(r."offset") as block, r.partition, r.epoch, r.topic, r.scope, r.account, r.source,
+               min(r.expires_at) as expires_at,
+               array_agg(r.line) as lines,
+               array_agg(r."offset") as offsets,
+               array_agg(r.ordinal) as ordinals,
+               array_agg(r.row_first) as row_firsts,
+               array_agg(r.record_time) as record_times,
+               array_agg(r.payload) as payloads,
+               array_agg(r.key) as keys,
+               array_agg(r.key_term)
+                   || array_agg(dedup_row_term(r.key_term, r.row_first))
+                   || array_agg(dedup_term(r.payload)) as terms
+        from resends r
+        group by 1, 2, 3, 4, 5, 6, 7
+        having count(*) >= dedup_least_packed()
+    ), inserted as (
+        insert into dedup_pack (
+            seen_at, expires_at, origin_block, origin_partition, origin_epoch, origin_topic,
+            scope, flow, source_service,
+            origin_offsets, retry_numbers, row_firsts, record_times, terms, payloads, keys)
+        select
+            p_at, p.expires_at, p.block, p.partition, p.epoch, p.topic,
+            p.scope, split_part(p.account, ':', 2), p.source,
+            p.offsets, p.ordinals, p.row_firsts, p.record_times, p.terms, p.payloads, p.keys
+        from packs p
+    )
+    select array(select unnest(p.lines) from packs p) into v_packed;
+
+    return v_packed;
+end
+$$;
