@@ -2,6 +2,11 @@
 -- It is for reading: README.md explains the columns, and current/ has the functions. Install with `dedup migrate up`.
 -- The month partitions are left out, with the index of payload hashes that each gets from current/upkeep.
 
+CREATE TYPE dedup_adopted AS (
+    "from" jsonb,
+    "to"   text
+);
+
 CREATE TYPE dedup_advance AS (
     topic      uuid,
     partition  integer,
@@ -16,6 +21,14 @@ CREATE TYPE dedup_advance AS (
     min_epoch  integer,
     min_offset bigint,
     outputs    text
+);
+
+CREATE TYPE dedup_change AS (
+    kind      text,
+    place     text,
+    skipped   jsonb,
+    adopted   jsonb,
+    cancelled text
 );
 
 CREATE TYPE dedup_difference AS (
@@ -49,6 +62,30 @@ CREATE TYPE dedup_gone AS (
     only_observed boolean,
     wanted        text,
     rejected_at   timestamptz
+);
+
+CREATE TYPE dedup_item AS (
+    "topicId"   uuid,
+    topic       text,
+    partition   integer,
+    "offset"    bigint,
+    "seenAt"    timestamptz,
+    "hashRules" text,
+    equals      text,
+    mode        text,
+    canonical   text
+);
+
+CREATE TYPE dedup_item_pair AS (
+    first dedup_item,
+    later dedup_item,
+    equal boolean
+);
+
+CREATE TYPE dedup_item_results AS (
+    "rulesAt" timestamptz,
+    items     dedup_item[],
+    pairs     dedup_item_pair[]
 );
 
 CREATE TYPE dedup_left AS (
@@ -179,6 +216,70 @@ CREATE TYPE dedup_purgeable AS (
     first_seen_at timestamptz
 );
 
+CREATE TYPE dedup_request AS (
+    id             uuid,
+    is_release     boolean,
+    account        text,
+    scope          text,
+    key            text,
+    matched        text,
+    first_seen_at  timestamptz,
+    expires_at     timestamptz,
+    row_key        text,
+    payload        bytea,
+    topic          text,
+    topic_id       uuid,
+    partition      integer,
+    "offset"       bigint,
+    expect_state   text,
+    again          boolean,
+    as_is          boolean,
+    equal_file     boolean,
+    repeats        uuid,
+    registered_at  timestamptz,
+    sent_at        timestamptz,
+    to_topic_id    uuid,
+    to_partition   integer,
+    to_offset      bigint,
+    document_scope text,
+    flow           text,
+    keys           text[],
+    seconds        bigint,
+    mode           text,
+    canonical      bytea,
+    document_kind  text,
+    envelope       text,
+    elsewhere      dedup_row_name[],
+    observed       text[],
+    document_date  text,
+    sender         text,
+    feed           text,
+    source_name    text,
+    reports_state  boolean,
+    record_time    timestamptz,
+    compared       jsonb,
+    revised        boolean,
+    nth            integer,
+    stored_state   text,
+    queued_at      timestamptz,
+    since          timestamptz,
+    place          tid,
+    seen_at        timestamptz,
+    item_state     text,
+    decided_by     jsonb,
+    reason         text,
+    event_matched  text,
+    neighbor       boolean,
+    shared         text,
+    own_row_at     timestamptz,
+    how            text,
+    delivered_at   timestamptz,
+    change_back    boolean,
+    compare        jsonb,
+    caution        text,
+    closes_as      text
+);
+
 CREATE TYPE dedup_retry AS (
     line    integer,
     status  smallint,
@@ -207,6 +308,16 @@ CREATE TYPE dedup_row AS (
     mode          text COLLATE "C",
     key           text COLLATE "C",
     alias_of      text COLLATE "C"
+);
+
+CREATE TYPE dedup_row_name AS (
+    scope text,
+    key   text
+);
+
+CREATE TYPE dedup_skipped AS (
+    "topicId" uuid,
+    partition integer
 );
 
 CREATE TYPE dedup_total AS (

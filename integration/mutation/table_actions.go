@@ -4,12 +4,18 @@ package main
 var actionsControls = []control{
 	{
 		name: "each identical copy released",
-		file: "internal/feature/actions/worker.go",
+		file: "internal/feature/actions/worker_transaction.go",
 		changes: []change{
 			{`s.State == state.Sent && covers(&s, r)`, `s.State == state.Failed && covers(&s, r)`},
-			{`_, err = p.consult(ctx, r, state.StepSend)`, `_ = p.consult`}, // the ledger's record of deliveries would refuse it too
+			{`_, err := heed(r, held); err != nil`, `_, err := heed(r, held); err != nil && false`}, // the ledger's record of deliveries would refuse it too
 		},
 		in: integration, test: "TestRetriedCorrectionIsReviewedAndReleasedOnce", says: `actual +: "a x b b"`,
+	},
+	{
+		name:    "a release does not see the keys that its page registers",
+		file:    "migrations/current/release/dedup_page_before.sql",
+		changes: []change{{`p_nth is null`, `true`}},
+		in:      cold, test: "TestAReleaseSeesTheKeysThatAnEarlierOneOfItsPageRegisters", says: `Not equal`,
 	},
 	{
 		name:    "an item is compared with the first delivery",
@@ -26,13 +32,13 @@ var actionsControls = []control{
 	{
 		name:    "a rejected delivery closes an item",
 		file:    "migrations/current/operator/dedup_completed_delivery.sql",
-		changes: []change{{`if v_last.rejected or `, `if `}},
+		changes: []change{{`not v.rejected and `, ``}},
 		in:      cold, test: "TestAnItemStaysOpenWithoutACompletedDelivery/rejected", says: `Not equal`,
 	},
 	{
 		name:    "a queued release closes an item",
 		file:    "migrations/current/operator/dedup_completed_delivery.sql",
-		changes: []change{{`if v_last.any_queued or `, `if `}},
+		changes: []change{{`select v.any_queued or `, `select `}},
 		in:      cold, test: "TestAnItemStaysOpenWithoutACompletedDelivery/queued", says: `Not equal`,
 	},
 	{
@@ -43,8 +49,8 @@ var actionsControls = []control{
 	},
 	{
 		name:    "an item closes although the last delivery has changed",
-		file:    "migrations/current/operator/dedup_items_compared.sql",
-		changes: []change{{`v_last->>'name' = x.equals`, `v_last ? 'name'`}},
+		file:    "migrations/current/operator/dedup_close_compared.sql",
+		changes: []change{{`d.last->>'name' = x.equals`, `d.last ? 'name'`}},
 		in:      cold, test: "TestAnOutdatedComparisonClosesNothing/delivery", says: `Should be zero`,
 	},
 	{
@@ -56,7 +62,7 @@ var actionsControls = []control{
 	{
 		name:    "an item closes under replaced rules",
 		file:    "migrations/current/operator/dedup_items_compared.sql",
-		changes: []change{{`(select m.rules_at from dedup_meta m) is distinct from (p_doc->>'rulesAt')::timestamptz`, `false`}},
+		changes: []change{{`(select m.rules_at from dedup_meta m) is distinct from c_results."rulesAt"`, `false`}},
 		in:      cold, test: "TestAnOutdatedComparisonClosesNothing/activation", says: `Should be zero`,
 	},
 	{
@@ -85,14 +91,14 @@ var actionsControls = []control{
 	},
 	{
 		name:    "a wrongly closed item holds the resend of its change",
-		file:    "migrations/current/operator/dedup_items_compared.sql",
+		file:    "migrations/current/operator/dedup_close_compared.sql",
 		changes: []change{{`s.reason <> 'hash.not_comparable'`, `false`}},
 		in:      integration, test: "TestTheResendOfAWronglyClosedChangeGetsAnItem", says: `Not equal`,
 	},
 	{
 		name:    "a refused release closes the item of a change back",
-		file:    "migrations/current/operator/dedup_advance_resend.sql",
-		changes: []change{{`if v_earlier.payload is not null and `, `if false and `}},
+		file:    "migrations/current/release/dedup_find_equal.sql",
+		changes: []change{{`x.payload is not null and `, `false and `}},
 		in:      integration, test: "TestItemsThatAnActivationLeavesOpen", says: `Should be empty`,
 	},
 	{

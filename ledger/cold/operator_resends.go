@@ -3,6 +3,7 @@ package cold
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -48,35 +49,79 @@ func (s ActionStore) HeldByAPI(ctx context.Context, k ledger.Key) (held bool, er
 }
 
 var advanceResendSQL = `
-select held from dedup_advance_resend(($1::jsonb->'resend') || ($1::jsonb - 'resend' - 'step'), $1::jsonb->>'step') held
+select held from dedup_advance_resend($1::jsonb->'requests', $1::jsonb->>'step') held
 where ` + migrations.Guard()
 
-// Held compares a release or redrive with the ledger at one of its steps.
-func (s ActionStore) Held(ctx context.Context, r *state.Resend, step string) (held state.Held, err error) {
-	args := map[string]any{"resend": r, "step": step}
-	if d := r.Document; d != nil && d.Compared != nil {
-		args["compared"], args["revised"] = d.Compared, d.Revised
+// resendRequest is what dedup_unpack_resend reads.
+type resendRequest struct {
+	*state.Resend
+	Compared map[string]*bool `json:"compared,omitzero"`
+	Revised  bool             `json:"revised"`
+}
+
+func requestOf(r *state.Resend) resendRequest {
+	if r.Document == nil {
+		return resendRequest{Resend: r}
 	}
-	err = s.run(ctx, "looking up deliveries", advanceResendSQL, args, &held)
-	if err != nil || step != state.StepSend || held.How != "" || held.Compare != nil {
-		return held, err
+	return resendRequest{Resend: r, Compared: r.Document.Compared, Revised: r.Document.Revised}
+}
+
+// Held compares a release or redrive with the ledger at one of its steps.
+func (s ActionStore) Held(ctx context.Context, r *state.Resend, step string) (state.Held, error) {
+	held, err := s.HeldPage(ctx, []*state.Resend{r}, step)
+	if err != nil {
+		return state.Held{}, err
+	}
+	return held[0], nil
+}
+
+// HeldPage is Held for one or more resends from the start of a page, which must not be empty. The caller asks
+// again for the others. A resend that changes the ledger is answered alone, so the caller may discard any answer
+// but the first.
+func (s ActionStore) HeldPage(ctx context.Context, page []*state.Resend, step string) (held []state.Held, err error) {
+	requests := make([]resendRequest, len(page))
+	for i, r := range page {
+		requests[i] = requestOf(r)
 	}
 
-	if r.Repeats != uuid.Nil { // the rejected record has named it
-		held.VersionOf = r.VersionOf
-		return held, nil
-	}
-	if held.Neighbor { // the row that held it is another document's
-		own := *r
-		own.HeldKeys = nil
-		held.VersionOf, err = s.versionOf(ctx, &own)
-		return held, err
-	}
-	held.VersionOf, err = s.versionOf(ctx, r)
-	if err == nil && held.VersionOf == uuid.Nil {
-		held.VersionOf, err = s.repeatedBy(ctx, r, held.RowKey)
+	err = s.run(ctx, "looking up deliveries", advanceResendSQL, map[string]any{"requests": requests, "step": step}, &held)
+	if err == nil && step == state.StepSend {
+		err = s.nameFirstVersions(ctx, page, held)
 	}
 	return held, err
+}
+
+// nameFirstVersions sets VersionOf in each answer that lets its resend go.
+func (s ActionStore) nameFirstVersions(ctx context.Context, page []*state.Resend, held []state.Held) error {
+	var names rowNames
+	starts := make([]int, len(held)+1) // of each resend's names
+	isCopy := func(i int) bool { return held[i].How == "" && held[i].Compare == nil && page[i].Repeats == uuid.Nil }
+	for i := range held {
+		if isCopy(i) {
+			names.addDocument(page[i], held[i].Neighbor)
+		}
+		starts[i+1] = len(names.keys)
+	}
+	ids, err := s.firstIDs(ctx, &names)
+	if err != nil {
+		return err
+	}
+
+	for i := range held {
+		r, answer := page[i], &held[i]
+		own := ids[starts[i]:starts[i+1]]
+		switch n := slices.IndexFunc(own, func(id uuid.UUID) bool { return id != uuid.Nil && id != r.ID }); {
+		case n >= 0:
+			answer.VersionOf = own[n]
+		case r.Repeats != uuid.Nil && answer.How == "": // the rejected record has named it
+			answer.VersionOf = r.VersionOf
+		case isCopy(i) && !answer.Neighbor:
+			if answer.VersionOf, err = s.repeatedBy(ctx, r, answer.RowKey); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // The record's event names its row. Without an event it is the key's last row before the release.

@@ -65,17 +65,6 @@ func (s ActionStore) LastRejections(ctx context.Context, raws []state.Address) (
 	return last, err
 }
 
-const heldRepeatsSQL = `
-select jsonb_agg(dedup_advance_resend(x.doc, $1::jsonb->>'step') order by x.n)
-from jsonb_array_elements($1::jsonb->'repeats') with ordinality x (doc, n)`
-
-// HeldRepeats is Held for several releases that repeat rejected deliveries. It is not for
-// state.StepSend, whose locks a statement must take in order.
-func (s ActionStore) HeldRepeats(ctx context.Context, repeats []*state.Resend, step string) (held []state.Held, err error) {
-	err = s.run(ctx, "looking up deliveries", heldRepeatsSQL, map[string]any{"repeats": repeats, "step": step}, &held)
-	return held, err
-}
-
 // repeatedSQL finds, for each copy, the rejected delivery that it repeats; see repeatLookup. If a
 // version was rejected several times, all its repetitions name the first delivery. A release has stored
 // that name as versionOf, so the last rejected release is asked. Without one, it is the first delivery.

@@ -76,35 +76,28 @@ func (l *Ledger) nameCorrections(ctx context.Context, regs []ledger.Registration
 	return err
 }
 
-// versionOf returns the dedup-id of the first version of a released copy, or uuid.Nil if the copy
-// is a document's first. The row that held it back may be another document's, so only the keys
-// that name its own document count.
-func (l *Ledger) versionOf(ctx context.Context, r *state.Resend) (uuid.UUID, error) {
+// addDocument adds the rows that may have the first version of a released copy, the best one first. The row
+// that held it back may be another document's, as a neighbor's is, so only the keys that name its own document count.
+func (n *rowNames) addDocument(r *state.Resend, neighbor bool) {
 	if r.Document == nil {
-		return uuid.Nil, nil
+		return
 	}
-	var names rowNames
 	keys := documentKeys(r.Document.Keys)
 	for _, key := range r.HeldKeys { // which replaced rules may have made
-		if docalias.Is(key) && len(keys) > 0 {
-			names.add(r.Scope, key, &r.FirstSeenAt)
+		if docalias.Is(key) && len(keys) > 0 && !neighbor {
+			n.add(r.Scope, key, &r.FirstSeenAt)
 			// An alias holds its document's year, so a copy redated from December to January belongs to last year's row.
-			names.add(r.Scope, docalias.YearBefore(key), &r.FirstSeenAt)
+			n.add(r.Scope, docalias.YearBefore(key), &r.FirstSeenAt)
 		}
 	}
 	if docalias.IsInvoiceName(r.Matched) && slices.Contains(r.Document.Keys, r.Matched) { // in another form
-		names.add(r.Scope, r.Matched, &r.FirstSeenAt)
+		n.add(r.Scope, r.Matched, &r.FirstSeenAt)
 	}
 	for _, key := range keys {
-		if names.add(r.Document.Scope, key, &r.FirstSeenAt); ledger.HasNumber(key) {
-			names.add(r.Document.Scope, key, nil)
+		if n.add(r.Document.Scope, key, &r.FirstSeenAt); ledger.HasNumber(key) {
+			n.add(r.Document.Scope, key, nil)
 		}
 	}
-	ids, err := l.firstIDs(ctx, &names)
-	if n := slices.IndexFunc(ids, func(id uuid.UUID) bool { return id != uuid.Nil && id != r.ID }); n >= 0 {
-		return ids[n], nil
-	}
-	return uuid.Nil, err
 }
 
 // documentKeys returns those of a record's keys that best name its document.

@@ -48,7 +48,7 @@ type Store interface {
 	LastRejections(ctx context.Context, raws []state.Address) ([]*state.LastRejection, error)
 	HeldByAPI(ctx context.Context, k ledger.Key) (bool, error)
 	Held(ctx context.Context, r *state.Resend, step string) (state.Held, error)
-	HeldRepeats(ctx context.Context, repeats []*state.Resend, step string) ([]state.Held, error)
+	HeldPage(ctx context.Context, page []*state.Resend, step string) ([]state.Held, error)
 	ReleaseWindow(ctx context.Context, topic uuid.UUID, r *state.Resend) (first, expires time.Time, err error)
 	DeadLetters(ctx context.Context, q *ledger.RecordEventsQuery) (places []string, next string, err error)
 	StartReplay(ctx context.Context, r *state.Replay, rate int, background bool) error

@@ -18,24 +18,28 @@ import (
 	"dedupledger/topics"
 )
 
-// lookUp asks the ledger about r. A stored hash says nothing once the hash mode or the program
-// has changed, so the ledger names each such delivery, and its payload is hashed again.
+// lookUp asks the ledger about r.
 func (s *Service) lookUp(ctx context.Context, r *state.Resend, step string) (state.Held, error) {
-	for {
-		held, err := s.cfg.Store.Held(ctx, r, step)
-		if err != nil || held.Compare == nil {
-			return held, err
-		}
-		var equal *bool
-		delivered, err := s.readDelivered(ctx, r, held.Compare)
-		if err == nil {
-			equal, err = s.equalToday(ctx, r, held.Compare.Topic, delivered.Record)
-		}
-		if err != nil && (!unreadable(err) || ctx.Err() != nil) {
-			return held, err
-		}
-		r.Document.Compared[held.Compare.SHA256] = equal
+	held, err := s.lookUpPage(ctx, []*state.Resend{r}, step)
+	if err != nil {
+		return state.Held{}, err
 	}
+	return held[0], nil
+}
+
+// compareDelivered notes in r whether a delivery equals its copy. A stored hash says nothing once the hash mode or
+// the program has changed, so the ledger names each such delivery, and its payload is hashed again.
+func (s *Service) compareDelivered(ctx context.Context, r *state.Resend, d *state.Delivery) error {
+	var equal *bool
+	delivered, err := s.readDelivered(ctx, r, d)
+	if err == nil {
+		equal, err = s.equalToday(ctx, r, d.Topic, delivered.Record)
+	}
+	if err != nil && (!unreadable(err) || ctx.Err() != nil) {
+		return err
+	}
+	r.Document.Compared[d.SHA256] = equal
+	return nil
 }
 
 // unreadable reports whether a retry would not find the record either.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"slices"
 
 	"github.com/google/uuid"
 
@@ -79,36 +78,6 @@ func (s *Service) locateDelivery(ctx context.Context, q *Request, it *Item, reje
 	}
 	it.at = addressOf(rec.Record)
 	return nil
-}
-
-// repeatsPerStatement is small, so that messages with a long history stay within the statement timeout.
-const repeatsPerStatement = 20
-
-// consultRepeats is consult for the items that repeat a rejected delivery. An outage leaves thousands,
-// and a statement for each would cost twice as much. The ledger's refusal replaces that of checkBatch.
-func (s *Service) consultRepeats(ctx context.Context, items []Item, step string) {
-	var due []*Item
-	for i := range items {
-		if items[i].unconsulted {
-			due = append(due, &items[i])
-		}
-	}
-
-	for some := range slices.Chunk(due, repeatsPerStatement) {
-		repeats := make([]*state.Resend, len(some))
-		for i, it := range some {
-			repeats[i] = &it.Resend
-		}
-
-		held, err := s.cfg.Store.HeldRepeats(ctx, repeats, step)
-		for i, it := range some {
-			if err != nil {
-				it.Err = err
-			} else if at, refusal := heed(&it.Resend, &held[i]); refusal != nil {
-				it.DeliveredAt, it.Err = at, refusal
-			}
-		}
-	}
 }
 
 // readRejected returns the record in clean that the consumer has rejected.

@@ -110,16 +110,8 @@ var cautions = map[string]string{
 	client.CautionEqualCopy: "a later, equal copy stands for it",
 }
 
-// consult refuses r if its item has changed, or if it would deliver a payload a second time or an outdated one.
-func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (deliveredAt time.Time, err error) {
-	held, err := s.lookUp(ctx, r, step)
-	if err != nil {
-		return time.Time{}, err
-	}
-	return heed(r, &held)
-}
-
-// heed applies the ledger's answer to r, as consult describes.
+// heed applies the ledger's answer to r. It refuses r if its item has changed, or if it would deliver a payload a
+// second time or an outdated one.
 func heed(r *state.Resend, held *state.Held) (deliveredAt time.Time, err error) {
 	r.RowKey, r.RegisteredAt, r.VersionOf = held.RowKey, held.RegisteredAt.UTC(), held.VersionOf
 	r.Follows = held.Follows

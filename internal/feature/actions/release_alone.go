@@ -11,20 +11,16 @@ import (
 	"dedupledger/topics"
 )
 
-// checkAlone marks a release that may have an invoice or a payment paid twice, and refuses it among others.
-func (s *Service) checkAlone(q *Request, h *held, payload []byte, r *state.Resend) error {
+// checkAlone returns the caution of a release that may have an invoice or a payment paid twice, and refuses it among others.
+func (s *Service) checkAlone(q *Request, h *held, payload []byte, r *state.Resend) (caution string, err error) {
 	if q.Kind != state.KindRelease || h.out.Verdict != ledger.Drift {
-		return nil
+		return "", nil
 	}
-	caution := cautionOfDrift(&h.out, rules.OrdersPayments(s.readerOf(r), payload))
-	if caution == "" {
-		return nil
+	caution = cautionOfDrift(&h.out, rules.OrdersPayments(s.readerOf(r), payload))
+	if caution == "" || !q.Bulk {
+		return caution, nil
 	}
-	r.Caution = caution
-	if !q.Bulk {
-		return nil
-	}
-	return refuse(client.CodeActionConflict, "left open, because %s; to send it, release it alone", Caution(r.Caution))
+	return caution, refuse(client.CodeActionConflict, "left open, because %s; to send it, release it alone", Caution(caution))
 }
 
 // cautionOfDrift returns a code for which review.OnlyAlone holds, or "".

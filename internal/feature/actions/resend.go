@@ -73,7 +73,8 @@ type Item struct {
 	DeliveredAt time.Time // if Err says that the payload has gone to clean
 	asked       state.Resend
 	at          topics.RecordAddress
-	unconsulted bool // check has left that to consultRepeats
+	alone       string // the caution of checkAlone
+	unconsulted bool   // its record is known, so consult is to ask the ledger
 }
 
 // Done reports whether the record's output is committed.
@@ -178,13 +179,15 @@ func (s *Service) plan(ctx context.Context, q *Request, erased state.Erasures) [
 		}
 	}
 	s.locate(ctx, q, items)
-	for i := range items {
-		if it := &items[i]; it.Err == nil {
-			it.Err = s.check(ctx, q, it, erased)
+	for page := range slices.Chunk(items, resendsPerPage) {
+		for i := range page {
+			if it := &page[i]; it.Err == nil {
+				it.Err = s.check(ctx, q, it, erased)
+			}
+			records.EndTurn(ctx)
 		}
-		records.EndTurn(ctx)
+		s.consult(ctx, page, q.step())
 	}
-	s.consultRepeats(ctx, items, q.step())
 
 	sources := map[string]error{}
 	for i := range items {
@@ -205,7 +208,7 @@ func (s *Service) plan(ctx context.Context, q *Request, erased state.Erasures) [
 	return items
 }
 
-// check makes sure that the record can be sent.
+// check makes sure that the record can be sent, as far as its payload tells.
 func (s *Service) check(ctx context.Context, q *Request, it *Item, erased state.Erasures) error {
 	h, err := s.readHeld(ctx, it.at)
 	if err != nil {
@@ -226,24 +229,53 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item, erased state.
 		return err
 	}
 
-	if it.Repeats != uuid.Nil {
-		it.unconsulted = true
-	} else {
-		it.DeliveredAt, err = s.consult(ctx, &it.Resend, q.step())
-	}
+	it.unconsulted = true
 	if it.AsIs {
-		return err // its documents are not checked
+		return nil // its documents are not checked
 	}
-	if err == nil {
-		it.DeliveredAt, err = s.checkBatch(ctx, rec, &it.Resend)
-	}
+	it.DeliveredAt, err = s.checkBatch(ctx, rec, &it.Resend)
 	if err == nil && it.Repeats == uuid.Nil { // the ledger compares a rejected delivery with no other
 		it.DeliveredAt, _, err = s.checkPart(ctx, rec, it.Resend)
 	}
 	if err == nil && it.Repeats == uuid.Nil {
-		err = s.checkAlone(q, h, rec.Value, &it.Resend)
+		it.alone, err = s.checkAlone(q, h, rec.Value, &it.Resend)
 	}
 	return err
+}
+
+// consult asks the ledger about the items that check has prepared. The ledger's refusal replaces that of check.
+func (s *Service) consult(ctx context.Context, items []Item, step string) {
+	var due []*Item
+	var resends []*state.Resend
+	for i := range items {
+		if it := &items[i]; it.unconsulted {
+			due = append(due, it)
+			resends = append(resends, &it.Resend)
+		}
+	}
+
+	for next, size := 0, resendsPerPage; next < len(due); {
+		held, err := s.lookUpPage(ctx, resends[next:min(next+size, len(due))], step)
+		records.EndTurn(ctx)
+		if err != nil {
+			due[next].DeliveredAt, due[next].Err = time.Time{}, err
+		}
+		for i := range held {
+			due[next+i].heed(&held[i])
+		}
+
+		answered := max(len(held), 1)
+		next += answered
+		size = nextPageSize(answered)
+	}
+}
+
+func (it *Item) heed(held *state.Held) {
+	if at, refusal := heed(&it.Resend, held); refusal != nil {
+		it.DeliveredAt, it.Err = at, refusal
+	} else if it.alone != "" {
+		it.Caution = it.alone
+	}
 }
 
 // refresh updates the items whose stand-in has one of states.

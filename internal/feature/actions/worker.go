@@ -3,18 +3,14 @@ package actions
 import (
 	"context"
 	"errors"
-	"iter"
 	"slices"
 	"time"
 
-	"github.com/google/uuid"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/client"
 	"dedupledger/internal/core/state"
 	"dedupledger/internal/feature/audit/records"
-	"dedupledger/topics"
 )
 
 const (
@@ -122,91 +118,4 @@ func (s *Service) fail(ctx context.Context, cause error, queued ...state.ResendS
 		}
 	}
 	return nil
-}
-
-// resend commits those records of ids that are still queued.
-func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uuid.UUID) error {
-	erased, err := p.cfg.Store.Erasures(ctx)
-	if err != nil {
-		return err
-	}
-
-	var recs []*kgo.Record
-	var receipts []receipt
-	var firsts []int // in recs, by receipt
-	size, routes := 0, map[[2]string]route{}
-	for i := range all {
-		if all[i].State != state.Queued || !slices.Contains(ids, all[i].ID) || size > resendBytes {
-			continue
-		}
-		r := &all[i].Resend
-		rec, err := p.load(ctx, r, erased, routes)
-		// Requests can race or follow a restore, so only the fenced sender knows what was released.
-		if n := slices.IndexFunc(all, func(s state.ResendStatus) bool { return s.State == state.Sent && covers(&s, r) }); n >= 0 {
-			err = refuse(client.CodeActionConflict, "this payload was already released to %s", topics.RecordAddress(all[n].To))
-		} else if slices.ContainsFunc(receipts, func(x receipt) bool { return covers(&state.ResendStatus{Resend: *x.Resend}, r) }) {
-			continue // the next round knows whether this transaction committed
-		} else if err == nil {
-			_, err = p.consult(ctx, r, state.StepSend)
-		}
-		var parts iter.Seq[*kgo.Record]
-		if err == nil {
-			topics.SetVersionOf(rec, r.VersionOf)
-			nameOwnRow(rec, r)
-			parts, err = p.partsOf(ctx, rec, r)
-		}
-		if err == nil {
-			receipts, firsts = append(receipts, receipt{Resend: r}), append(firsts, len(recs))
-			for part := range parts {
-				recs, size = append(recs, part), size+len(part.Value)
-			}
-		} else if err := p.fail(ctx, err, all[i]); err != nil {
-			return err
-		}
-	}
-	if len(recs) == 0 {
-		return nil
-	}
-	return p.commit(ctx, recs, func() []receipt {
-		for i, r := range receipts {
-			r.Resend.To.Partition, r.Resend.To.Offset, r.Resend.SentAt = recs[firsts[i]].Partition, recs[firsts[i]].Offset, time.Now().UTC()
-			if r.Resend.Kind == state.KindRedrive {
-				p.keyAsSent(ctx, recs[firsts[i]], r.Resend)
-			}
-		}
-		return receipts
-	})
-}
-
-// load builds the record of a queued resend. routes caches topic metadata.
-func (s *Service) load(ctx context.Context, r *state.Resend, erased state.Erasures, routes map[[2]string]route) (*kgo.Record, error) {
-	h, err := s.readHeld(ctx, topics.RecordAddress(r.Held))
-	if err != nil {
-		return nil, err
-	}
-	if h.resendID(r) != r.ID {
-		return nil, refuse(client.CodePayloadExpired, "%s holds another record now", topics.RecordAddress(r.Held))
-	}
-	rec, err := s.prepare(ctx, h, r, erased)
-	if err != nil {
-		return nil, err
-	}
-	names := [2]string{r.Raw.Topic, r.To.Topic}
-	to, known := routes[names]
-	if !known {
-		l, err := topics.FetchLayout(ctx, s.adm, r.Raw.Topic)
-		if err != nil {
-			return nil, err
-		}
-		if to.target, err = s.target(ctx, r.To.Topic); err != nil {
-			return nil, err
-		}
-		if to, err = s.route(ctx, to.target, r.Raw.Topic, l); err != nil {
-			return nil, err
-		}
-		routes[names] = to
-	}
-	to.address(rec, r.Raw.Partition)
-	r.ToTopicID = to.id
-	return rec, nil
 }

@@ -3,20 +3,17 @@
 --   followed    its feed has delivered a later file
 --   equal_copy  a later, equal copy of its feed is waiting too. Only the last one goes, so that a list which
 --               has returned to an earlier state ends in that state.
---
---   p_doc               state.Resend
---   p_place, p_seen_at  the file's event
-create or replace function dedup_copy_caution(p_doc jsonb, p_place tid, p_seen_at timestamptz) returns text
+create or replace function dedup_copy_caution(r dedup_request) returns text
 language plpgsql stable
 as $$
 declare
     own dedup_sighting;
 begin
-    if dedup_feed_followed(p_doc) then
+    if dedup_feed_followed(r) then
         return 'followed';
     end if;
 
-    select s.* into own from dedup_sighting s where s.ctid = p_place and s.seen_at = p_seen_at;
+    select s.* into own from dedup_sighting s where s.ctid = r.place and s.seen_at = r.seen_at;
 
     -- In a loop, the feed's newest event settles it. A payment file, or one of an older release, has no feed.
     perform
@@ -30,7 +27,7 @@ begin
     where (s.key, s.reason) = (own.key, 'drift.equal_file') and s.state in ('open', 'released')
       and s.origin_topic is not null
       and dedup_came_later(
-          p_doc, concat_ws('/', s.origin_topic, s.origin_partition, s.origin_offset), coalesce(s.record_time, s.seen_at))
+          r, concat_ws('/', s.origin_topic, s.origin_partition, s.origin_offset), coalesce(s.record_time, s.seen_at))
     limit 1;
 
     return case when found then 'equal_copy' end;

@@ -1,13 +1,10 @@
 -- Says whether the consumer has a file of the same feed that arrived after the one that a release sends.
 -- It reads the feed's newest deliveries. If all of those are rejected, one of them is sent again last.
---
---   p_doc  state.Resend
-create or replace function dedup_feed_followed(p_doc jsonb) returns boolean
+create or replace function dedup_feed_followed(r dedup_request) returns boolean
 language plpgsql stable
 as $$
 declare
     c_newest constant integer := 20;
-    v_feed   constant text := p_doc#>>'{document,feed}';
 begin
     return exists (
         select
@@ -16,16 +13,16 @@ begin
                           case when (d.origin_gate, d.origin_client) = (dedup_gate_import(), 'release')
                                then d.origin_attempt
                                else concat_ws('/', d.origin_topic, d.origin_partition, d.origin_offset) end as raw
-                   from dedup_ledger d where d.feed = v_feed
+                   from dedup_ledger d where d.feed = r.feed
                    order by d.first_seen_at desc limit c_newest)
                   union all -- a rejected file that was uploaded again
                   select s.scope, coalesce(s.row_key, s.key), s.row_first_seen_at, coalesce(s.record_time, s.seen_at),
                          concat_ws('/', s.origin_topic, s.origin_partition, s.origin_offset)
-                  from (select s.* from dedup_sighting s where s.feed = v_feed
+                  from (select s.* from dedup_sighting s where s.feed = r.feed
                         order by s.feed desc, s.seen_at desc limit c_newest) s
                   where s.reason = 'correction') x
-              where split_part(x.scope, ':', 1) = split_part(p_doc->>'scope', ':', 1)
-                and dedup_came_later(p_doc, x.raw, x.time)
+              where split_part(x.scope, ':', 1) = split_part(r.scope, ':', 1)
+                and dedup_came_later(r, x.raw, x.time)
               offset 0) later,
              dedup_versions(later.scope, later.key, later.first) v
         where not v.rejected);

@@ -1,8 +1,5 @@
--- Returns the event of the record that a release or redrive sends. p_doc is its state.Resend.
--- It is not inlined, because most statements that name it never call it, and would still open each month.
---
--- A receipt of release 0.2.0 has no topic ID. Among topics of one name, the payload hash and,
--- for a release, the tenant and key select its event.
+-- dedup_request_event for a stored state.Resend. It is not inlined, because most statements that name it never call
+-- it, and would still open each month.
 create or replace function dedup_event_sent(p_doc jsonb) returns table (
     place tid, seen_at timestamptz, scope text, key text,
     status text, state text, action bigint, reason text, delivered_as text,
@@ -15,18 +12,12 @@ set enable_seqscan = off
 set enable_bitmapscan = off
 set jit = off
 as $$
+declare
+    c_request constant dedup_request := dedup_unpack_resend(p_doc);
 begin
     return query
-    select e.*
-    from public.dedup_position p,
-         (values (null), (p_doc->>'key')) k (key), -- a review item under any key, or else any event under this one
-         public.dedup_event_of(p_doc->>'scope', k.key, decode(p_doc->>'sha256', 'hex'),
-                                 p.topic_id, p.partition, null, (p_doc#>>'{raw,offset}')::bigint) e
-    where p.partition = (p_doc#>>'{raw,partition}')::integer
-      and coalesce(p.topic_id = (p_doc->>'rawTopicId')::uuid, p.topic = p_doc#>>'{raw,topic}')
-      and e.payload = decode(p_doc->>'sha256', 'hex')
-      and (p_doc ? 'rawTopicId' or p_doc->>'kind' <> 'release'
-           or (split_part(e.scope, ':', 1), e.key) = (split_part(p_doc->>'scope', ':', 1), p_doc->>'key'))
-    limit 1;
+    select e.place, e.seen_at, e.scope, e.key, e.status, e.state, e.action, e.reason, e.delivered_as,
+           e.row_first_seen_at, e.row_key, e.matched, e.payload, e.mode, e.canonical
+    from dedup_request_event(c_request) e;
 end
 $$;

@@ -46,7 +46,7 @@ begin
         left join lateral (
             select jsonb_build_object(
                        'key', s.key, 'sha256', encode(s.payload_sha256, 'hex'), 'recordTime', s.record_time,
-                       'last', dedup_completed_delivery(s)) as facts
+                       'last', (select d.last from dedup_completed_delivery(s) d)) as facts
             from dedup_sighting s
             where (s.origin_topic, s.origin_partition, s.origin_offset) = (c.topic, c.partition, c."offset")
               and (s.seen_at = c.seen_at) is true and s.state is not null and (s.state = 'open') is true

@@ -17,6 +17,7 @@ as $$
 declare
     v_topic  uuid := p_batch->>'topicId';
     v_doc    jsonb;
+    sent     dedup_request;
     v_action bigint;
 begin
     -- 1. Advance the stored offset of the operator topic.
@@ -37,31 +38,28 @@ begin
     having count(*) > 0;
 
     for v_doc in select jsonb_array_elements(p_batch->'resends') loop
-        insert into dedup_resend as r (id, state, doc) values ((v_doc->>'id')::uuid, 'sent', v_doc)
+        sent := dedup_unpack_resend(v_doc);
+        insert into dedup_resend as r (id, state, doc) values (sent.id, 'sent', v_doc)
         on conflict (id) do update set state = 'sent', doc = excluded.doc where r.state <> 'sent';
         continue when not found;
-        if v_doc ? 'registeredAt' then -- PostgreSQL may have lost the rows with the request
-            perform dedup_release_keys(v_doc, (v_doc->>'registeredAt')::timestamptz);
+        if sent.registered_at is not null then -- PostgreSQL may have lost the rows with the request
+            perform dedup_release_keys((dedup_find_windows(array[sent]))[1], sent.registered_at);
         end if;
         insert into dedup_action (at, actor, kind, scope, key, place, reason, detail)
-        values ((v_doc->>'sentAt')::timestamptz, v_doc->>'actor', v_doc->>'kind',
-                v_doc->>'scope', v_doc->>'key', v_doc->>'place', v_doc->>'reason',
+        values (sent.sent_at, v_doc->>'actor', v_doc->>'kind', sent.scope, sent.key, v_doc->>'place', v_doc->>'reason',
                 jsonb_build_object(
                     'outcome', 'done', 'payloadSha256', v_doc->'sha256',
-                    'origin', concat_ws('/', v_doc#>>'{raw,topic}', v_doc#>>'{raw,partition}', v_doc#>>'{raw,offset}'),
-                    'to', concat_ws('/', v_doc#>>'{to,topic}', v_doc#>>'{to,partition}', v_doc#>>'{to,offset}'))
+                    'origin', concat_ws('/', sent.topic, sent.partition, sent."offset"),
+                    'to', concat_ws('/', v_doc#>>'{to,topic}', sent.to_partition, sent.to_offset))
                 || jsonb_strip_nulls(jsonb_build_object('asIs', v_doc->'asIs')))
         returning id into v_action;
-        update dedup_resend r set action = v_action where r.id = (v_doc->>'id')::uuid;
+        update dedup_resend r set action = v_action where r.id = sent.id;
         continue when v_doc ? 'replay'; -- it is counted below
 
         -- Count it under its tenant:flow. A receipt of an older program has no account.
         insert into dedup_handled (scope, hour, kind, count)
-        values (coalesce(v_doc->>'account',
-                         split_part(v_doc->>'scope', ':', 1) || ':' || (v_doc#>>'{document,flow}'),
-                         nullif(v_doc->>'scope', ''),
-                         '?:?'),
-                date_trunc('hour', (v_doc->>'sentAt')::timestamptz, 'UTC'), v_doc->>'kind', 1);
+        values (coalesce(sent.account, split_part(sent.scope, ':', 1) || ':' || sent.flow, nullif(sent.scope, ''), '?:?'),
+                date_trunc('hour', sent.sent_at, 'UTC'), v_doc->>'kind', 1);
     end loop;
 
     -- 3. The counts of replayed records. Only its row shows that a receipt is stored, and an erasure deletes that.

@@ -7,22 +7,20 @@ as $$
         -- It has a review item,
         (select s.status::text from public.dedup_sighting s
          where s.state is not null
-           and s.origin_topic = p.topic_id and s.origin_partition = p.partition and s.origin_offset = sent.at_offset
+           and s.origin_topic = p.topic_id and s.origin_partition = p.partition and s.origin_offset = r.to_offset
          limit 1),
         -- or it has made a row,
-        (select 'NEW' from (select l.* from public.dedup_ledger l where l.h = sent.h offset 0) d
-         where d.origin_topic = p.topic_id and d.origin_partition = p.partition and d.origin_offset = sent.at_offset
+        (select 'NEW' from (select l.* from public.dedup_ledger l
+                            where l.h = public.dedup_digest(r.scope, r.key) offset 0) d
+         where d.origin_topic = p.topic_id and d.origin_partition = p.partition and d.origin_offset = r.to_offset
          limit 1),
         -- or it has another event,
         (select s.status::text from public.dedup_sighting s
-         where s.scope = p_doc->>'scope' and s.key = p_doc->>'key'
-           and s.origin_topic = p.topic_id and s.origin_partition = p.partition and s.origin_offset = sent.at_offset
+         where s.scope = r.scope and s.key = r.key
+           and s.origin_topic = p.topic_id and s.origin_partition = p.partition and s.origin_offset = r.to_offset
          limit 1),
         -- or it was one of the many resends whose events are not kept.
         'SEEN')
-    from public.dedup_position p,
-         (select (p_doc#>>'{to,offset}')::bigint at_offset,
-                 public.dedup_digest(p_doc->>'scope', p_doc->>'key') h) sent
-    where p.topic_id = (p_doc->>'toTopicId')::uuid and p.partition = (p_doc#>>'{to,partition}')::integer
-      and p.w_offset > sent.at_offset
+    from public.dedup_unpack_resend(p_doc) r, public.dedup_position p
+    where p.topic_id = r.to_topic_id and p.partition = r.to_partition and p.w_offset > r.to_offset
 $$;

@@ -13,19 +13,17 @@ set enable_bitmapscan = off
 set jit = off
 as $$
 declare
-    x          record;
+    c_hashes   constant dedup_item_results := jsonb_populate_record(null::dedup_item_results, p_doc);
+    x          dedup_item;
     v_item     dedup_sighting;
     v_rehashed dedup_sighting[] := '{}';
 begin
     if dedup_behind('{any}', '{both}') is not null
-       or (select m.rules_at from dedup_meta m) is distinct from (p_doc->>'rulesAt')::timestamptz then
+       or (select m.rules_at from dedup_meta m) is distinct from c_hashes."rulesAt" then
         return null;
     end if;
 
-    for x in
-        select * from jsonb_to_recordset(p_doc->'items') as (
-            "topicId" uuid, partition integer, "offset" bigint, "seenAt" timestamptz, mode text, canonical text)
-    loop
+    for x in select * from unnest(c_hashes.items) loop
         v_item := dedup_lock_item(x."topicId", x.partition, x."offset", x."seenAt");
         continue when v_item.seen_at is null;
 
@@ -39,7 +37,8 @@ begin
 
     return (
         with versions as materialized (
-            select v.*, row_number() over () as version, dedup_completed_delivery(v_rehashed[v.nth]) as last
+            select v.*, row_number() over () as version,
+                   (select d.last from dedup_completed_delivery(v_rehashed[v.nth]) d) as last
             from (select r.scope, coalesce(r.row_key, r.key) as key, r.row_first_seen_at, r.hash_mode,
                          r.canonical_sha256, min(r.ordinality)::integer as nth
                   from unnest(v_rehashed) with ordinality r

@@ -5,9 +5,7 @@
 --   replaced  it has a later version
 --   sequence  it is a partial change, and the consumer has a later one, or will not get the order before it
 --   followed  see dedup_state_caution
---
---   p_doc, p_key  state.Resend, and the primary key of its row
-create or replace function dedup_caution(p_doc jsonb, p_key text) returns text
+create or replace function dedup_caution(r dedup_request) returns text
 language plpgsql stable
 as $$
 declare
@@ -15,10 +13,10 @@ declare
 begin
     -- The last rejected delivery of the version that is to be released.
     select v.how, v.kind, v.at, v."offset", v.rejection into latest
-    from dedup_versions(p_doc->>'scope', p_key, (p_doc->>'firstSeenAt')::timestamptz) v
+    from dedup_versions(r.scope, r.row_key, r.first_seen_at) v
     where v.rejected and case
-        when p_doc ? 'repeats' then v.rejection->>'id' = p_doc->>'repeats'
-        else v.payload = decode(p_doc->>'sha256', 'hex') or v.version = decode(p_doc#>>'{document,canonical}', 'hex')
+        when r.repeats is not null then v.rejection->>'id' = r.repeats::text
+        else v.payload = r.payload or v.version = r.canonical
     end
     order by v.rejection->>'at' desc
     limit 1;
@@ -32,7 +30,7 @@ begin
     end if;
 
     if latest.kind = 'change' and exists (
-        select from dedup_versions(p_doc->>'scope', p_key, (p_doc->>'firstSeenAt')::timestamptz) v
+        select from dedup_versions(r.scope, r.row_key, r.first_seen_at) v
         where case
             -- The consumer has a later change.
             when (v.at, v."offset") > (latest.at, latest."offset") then
@@ -46,6 +44,6 @@ begin
         return 'sequence';
     end if;
 
-    return dedup_state_caution(p_doc);
+    return dedup_state_caution(r);
 end
 $$;

@@ -106,7 +106,7 @@ begin
                                     split_part(coalesce(l.alias_of, l.key), ':', 1)] <@ c_ids))
         order by s.seen_at, s.ctid, l.line -- the audit event names the first of several deliveries
     loop
-        perform dedup_close_item(v_item.place, v_item.seen_at, v_item.raw);
+        perform dedup_close_equal(array[v_item.place], array[v_item.seen_at], array[v_item.raw]);
     end loop;
 end
 $$;
