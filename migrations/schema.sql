@@ -485,6 +485,44 @@ CREATE TABLE dedup_destination (
 );
 CREATE INDEX dedup_destination_owner ON dedup_destination USING btree (scope, clean);
 
+/* VIEW dedup_event (
+    seen_at           timestamptz,
+    row_first_seen_at timestamptz,
+    origin_offset     bigint,
+    origin_partition  integer,
+    origin_epoch      integer,
+    origin_gate       smallint,
+    origin_topic      uuid,
+    scope             character varying(81) COLLATE "C",
+    key               character varying(200) COLLATE "C",
+    status            character varying(7) COLLATE "C",
+    state             character varying(9) COLLATE "C",
+    reason            character varying(64) COLLATE "C",
+    payload_sha256    bytea,
+    source_service    character varying(40) COLLATE "C",
+    flow              character varying(40) COLLATE "C",
+    origin_client     character varying(200) COLLATE "C",
+    origin_attempt    character varying(200) COLLATE "C",
+    row_key           character varying(200) COLLATE "C",
+    matched           character varying(200) COLLATE "C",
+    action            bigint,
+    record_time       timestamptz,
+    canonical_sha256  bytea,
+    hash_mode         character varying(40) COLLATE "C",
+    retry_number      bigint,
+    aliases           text COLLATE "C",
+    delivered_as      character varying(8) COLLATE "C",
+    sender            text COLLATE "C",
+    own_number        text COLLATE "C",
+    document_kind     text COLLATE "C",
+    envelope          text COLLATE "C",
+    file_hash         bytea,
+    source_name       text COLLATE "C",
+    accounts_hash     text COLLATE "C",
+    sent_by           text COLLATE "C",
+    feed              text COLLATE "C"
+) */
+
 CREATE TABLE dedup_flush (
     number     bigint NOT NULL,
     flushed_at timestamptz NOT NULL,
@@ -690,6 +728,69 @@ CREATE TABLE dedup_outdated_cache (
     first_seen_to timestamptz NOT NULL,
     CONSTRAINT dedup_outdated_cache_pkey PRIMARY KEY (tenant_digest)
 );
+
+CREATE TABLE dedup_pack (
+    seen_at          timestamptz NOT NULL,
+    expires_at       timestamptz NOT NULL,
+    origin_block     bigint NOT NULL,
+    origin_partition integer NOT NULL,
+    origin_epoch     integer NOT NULL,
+    origin_topic     uuid NOT NULL,
+    scope            character varying(81) COLLATE "C" NOT NULL,
+    flow             character varying(40) COLLATE "C" NOT NULL,
+    source_service   character varying(40) COLLATE "C",
+    origin_offsets   bigint[] NOT NULL,
+    retry_numbers    integer[] NOT NULL,
+    row_firsts       timestamptz[] NOT NULL,
+    record_times     timestamptz[] NOT NULL,
+    terms            integer[] NOT NULL,
+    payloads         bytea[] NOT NULL,
+    keys             character varying(200)[] COLLATE "C" NOT NULL
+) PARTITION BY RANGE (seen_at);
+CREATE INDEX dedup_pack_origin ON ONLY dedup_pack USING btree ((uuid_hash_extended(origin_topic, origin_partition::bigint) / 2 + origin_block));
+CREATE INDEX dedup_pack_scope ON ONLY dedup_pack USING btree (scope, seen_at);
+CREATE INDEX dedup_pack_seen ON ONLY dedup_pack USING btree (seen_at);
+CREATE INDEX dedup_pack_terms ON ONLY dedup_pack USING gin (terms) WITH (gin_pending_list_limit='256');
+CREATE TRIGGER dedup_event_changed AFTER DELETE ON dedup_pack FOR EACH ROW EXECUTE FUNCTION dedup_event_changed();
+CREATE TRIGGER dedup_event_late AFTER INSERT ON dedup_pack FOR EACH ROW WHEN (new.seen_at < (statement_timestamp() - '00:00:03'::interval)) EXECUTE FUNCTION dedup_event_changed();
+
+/* VIEW dedup_packed (
+    seen_at           timestamptz,
+    row_first_seen_at timestamptz,
+    origin_offset     bigint,
+    origin_partition  integer,
+    origin_epoch      integer,
+    origin_gate       smallint,
+    origin_topic      uuid,
+    scope             character varying(81) COLLATE "C",
+    key               character varying(200) COLLATE "C",
+    status            character varying(7) COLLATE "C",
+    state             character varying(9) COLLATE "C",
+    reason            character varying(64) COLLATE "C",
+    payload_sha256    bytea,
+    source_service    character varying(40) COLLATE "C",
+    flow              character varying(40) COLLATE "C",
+    origin_client     character varying(200) COLLATE "C",
+    origin_attempt    character varying(200) COLLATE "C",
+    row_key           character varying(200) COLLATE "C",
+    matched           character varying(200) COLLATE "C",
+    action            bigint,
+    record_time       timestamptz,
+    canonical_sha256  bytea,
+    hash_mode         character varying(40) COLLATE "C",
+    retry_number      bigint,
+    aliases           text COLLATE "C",
+    delivered_as      character varying(8) COLLATE "C",
+    sender            text COLLATE "C",
+    own_number        text COLLATE "C",
+    document_kind     text COLLATE "C",
+    envelope          text COLLATE "C",
+    file_hash         bytea,
+    source_name       text COLLATE "C",
+    accounts_hash     text COLLATE "C",
+    sent_by           text COLLATE "C",
+    feed              text COLLATE "C"
+) */
 
 CREATE TABLE dedup_position (
     seq           bigint NOT NULL,

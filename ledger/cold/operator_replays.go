@@ -52,9 +52,7 @@ left join lateral (
             'topic', (select min(p.topic) from dedup_position p where p.topic_id = v.topic),
             'partition', v.partition, 'offset', v."offset")),
         'sha256', encode(v.payload, 'hex'), 'account', split_part(x.scope, ':', 1) || ':' || v.flow, 'keys', v.keys,
-        'recordTime', coalesce(v.record_time, (
-            select s.record_time from dedup_event_sent(v.release) e, dedup_sighting s
-            where s.ctid = e.place and s.seen_at = e.seen_at limit 1))) as version
+        'recordTime', coalesce(v.record_time, (select e.record_time from dedup_event_sent(v.release) e))) as version
     from (select v.*, min(v.at) over (partition by v.topic, v.partition, v."offset") as first_at
           from dedup_versions(m.scope, m.key, x.first) v) v
     where v.how in ('correction', 'release') and not v.rejected and not v.other_message

@@ -128,8 +128,8 @@ func (s ActionStore) nameFirstVersions(ctx context.Context, page []*state.Resend
 const releaseWindowSQL = `
 select d.first_seen_at, d.expires_at
 from (select) x
-left join lateral (select coalesce(s.row_key, s.key) as key, s.row_first_seen_at as first from dedup_sighting s
-                   where s.scope = $1 and s.key = $2 and s.origin_topic = $3::text::uuid and s.origin_partition = $4 and s.origin_offset = $5 limit 1) e on true
+left join lateral (select coalesce(s.row_key, s.key) as key, s.row_first_seen_at as first
+                   from dedup_event_at($3::text::uuid, $4, $5) s where s.scope = $1 and s.key = $2) e on true
 join dedup_ledger d on d.h = dedup_digest($1, coalesce(e.key, $2)) and d.scope = $1 and d.key = coalesce(e.key, $2)
     and d.first_seen_at <= coalesce(e.first, $6)
 order by d.first_seen_at desc limit 1`

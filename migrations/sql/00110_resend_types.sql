@@ -61,7 +61,7 @@ create type dedup_request as (
     since          timestamptz, -- see dedup_find_windows
 
     -- The event of the held copy. All are null if it has none.
-    place          tid,
+    place          tid,         -- also null if it is packed
     seen_at        timestamptz,
     item_state     text,
     decided_by     jsonb,       -- ledger.Author, who has set item_state
@@ -103,3 +103,7 @@ create type dedup_change as (kind text, place text, skipped jsonb, adopted jsonb
 -- Its parameter has another name now.
 -- plan: nothing
 drop function if exists dedup_advance_resend(jsonb, text);
+
+-- It has more results now.
+-- plan: nothing
+drop function if exists dedup_event_sent(jsonb);

@@ -1,4 +1,5 @@
 -- +goose Up
+-- functions: 7e71fe8640da80f9
 
 -- The events of plain resends that one chunk has in a block of 64 offsets. The arrays are parallel, except terms.
 -- plan: nothing

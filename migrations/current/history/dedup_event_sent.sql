@@ -3,7 +3,8 @@
 create or replace function dedup_event_sent(p_doc jsonb) returns table (
     place tid, seen_at timestamptz, scope text, key text,
     status text, state text, action bigint, reason text, delivered_as text,
-    row_first_seen_at timestamptz, row_key text, matched text, payload bytea, mode text, canonical bytea
+    row_first_seen_at timestamptz, row_key text, matched text, payload bytea, mode text, canonical bytea,
+    topic_id uuid, origin_epoch integer, record_time timestamptz, source_name text
 )
 language plpgsql stable strict rows 1
 set search_path = pg_catalog, public, pg_temp
@@ -15,9 +16,6 @@ as $$
 declare
     c_request constant dedup_request := dedup_unpack_resend(p_doc);
 begin
-    return query
-    select e.place, e.seen_at, e.scope, e.key, e.status, e.state, e.action, e.reason, e.delivered_as,
-           e.row_first_seen_at, e.row_key, e.matched, e.payload, e.mode, e.canonical
-    from dedup_request_event(c_request) e;
+    return query select * from dedup_request_event(c_request);
 end
 $$;

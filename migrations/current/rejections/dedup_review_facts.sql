@@ -13,9 +13,7 @@ begin
     select v.* into sent from dedup_versions(p_scope, p_key, p_first) v where v.delivery = p_delivery;
 
     -- A release does not store these facts, but its record's event does, or the rejection that it repeats.
-    select s.origin_epoch, s.record_time, s.source_name into own
-    from dedup_event_sent(sent.release) e, dedup_sighting s
-    where s.ctid = e.place and s.seen_at = e.seen_at;
+    select e.origin_epoch, e.record_time, e.source_name into own from dedup_event_sent(sent.release) e;
 
     select d.expires_at, d.sent_by, d.feed into held from dedup_ledger d
     where d.ctid = any(dedup_places(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first

@@ -14,8 +14,7 @@ begin
         where d.closed_at is null and not a.rejected
           and case when (a.topic, a.partition) = (r.topic_id, r.partition) then a."offset" > r."offset"
                    else a.at > least(r.seen_at, ( -- a recovered event has the time of its recovery
-                       select s.record_time from dedup_request_event(r) e, dedup_sighting s
-                       where s.ctid = e.place and s.seen_at = e.seen_at)) end
+                       select e.record_time from dedup_request_event(r) e)) end
           and (d.scope, d.key) is distinct from (r.document_scope, p_document)
         limit 1);
 end

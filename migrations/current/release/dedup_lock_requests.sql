@@ -34,7 +34,7 @@ begin
         when r.is_release and not array_remove(array[r.scope, r.document_scope], null) <@ c_scopes then true
         else exists (
             select from dedup_request_event(r) e
-            where not exists (
+            where e.place is not null and not exists (
                 select from dedup_sighting s where s.ctid = e.place and (s.seen_at = e.seen_at) is true
                 for share skip locked)
             offset 0)

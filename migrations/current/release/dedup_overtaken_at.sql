@@ -6,11 +6,9 @@ as $$
 begin
     return (
         select v.at
-        from dedup_request_event(r) e,
-             lateral (select s.record_time from dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at) s,
-             dedup_versions(r.scope, r.row_key, e.row_first_seen_at) v
+        from dedup_request_event(r) e, dedup_versions(r.scope, r.row_key, e.row_first_seen_at) v
         where not v.rejected and not v.other_message and v.version <> coalesce(r.canonical, r.payload)
-          and coalesce(v.record_time, v.at) > s.record_time
+          and coalesce(v.record_time, v.at) > e.record_time
         limit 1);
 end
 $$;
