@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/processor"
 )
 
 // leave tells a filter that its next stop is for good.
@@ -191,7 +192,8 @@ func TestScaleInLeaves(t *testing.T) {
 	b.checkStopped(t)
 }
 
-// The session timeout is five minutes. The other slot's second session must stay.
+// The session timeout is five minutes, and the transaction that the second session leaves would hide
+// later outputs for ten. The other slot's second session must stay.
 //
 //suite:full
 func TestRestartWithFewerSessions(t *testing.T) {
@@ -201,8 +203,14 @@ func TestRestartWithFewerSessions(t *testing.T) {
 	f.awaitPartitions(t, 2)
 	g.awaitPartitions(t, 2)
 	f.term(t)
+	left := processor.TransactionalID(b.group, 0, 1)
+	b.openTransactionAs(t, left, b.clean[0], 0)
+
 	b.launch(t, 0, append(slices.Clone(auto), "DEDUP_PROCESSOR_SESSIONS=1")...)
 	b.produce(t, b.markers("last")...)
 	b.check(t)
+	transactions, err := b.admin.DescribeTransactions(t.Context(), left)
+	require.NoError(t, err)
+	require.Contains(t, []string{"PrepareAbort", "CompleteAbort"}, transactions[left].State)
 	require.ElementsMatch(t, []string{b.group + "-0-0", b.group + "-1-0", b.group + "-1-1"}, slices.Collect(maps.Keys(b.instances(t))))
 }

@@ -125,7 +125,7 @@ func (cl *classifier) screenOnce(ctx context.Context, b *batch) (rejected bool, 
 		it := &b.items[i]
 		if _, stale := cl.rejected[it.res.Entry.Origin]; stale && it.verdict != ledger.Invalid {
 			// Its original was just rejected, so it may be NEW now.
-			if err := cl.registerChunk(ctx, b, i, i+1); err != nil {
+			if err := cl.registerChunks(ctx, b, span{i, i + 1}); err != nil {
 				return false, err
 			}
 			cl.decide(b.items[i : i+1])

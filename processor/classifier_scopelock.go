@@ -55,25 +55,19 @@ func (l *lockedScopes) fill(limits batchLimits) batchLimits {
 	return limits
 }
 
-// sendUnlessLocked registers a chunk of b. A scope whose lock changes hands is only busy, and the
-// chunk queues again: dropping the batch would cost several more commits. If one transaction keeps
-// the lock from one wait through the next, the partitions that need the scope are paused and the
-// error is errScopeLocked.
-func (cl *classifier) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chunk) (*ledger.Answer, error) {
-	if cl.pauseLocked(b) {
-		return nil, errScopeLocked
-	}
-	c.LockWait = lockWaitAfter(cl.locked.took)
+// resendUnlessLocked repeats a statement that has waited for a lock in vain, and returns its last error.
+// A scope whose lock changes hands is only busy, and the chunk queues again: dropping the batch would
+// cost several more commits. If one transaction keeps the lock from one wait through the next, the
+// partitions that need the scope are paused and the error is errScopeLocked.
+func (cl *classifier) resendUnlessLocked(ctx context.Context, b *batch, s *statement) error {
+	c := s.chunk
 	var before map[string]string
-	for try := 1; ; try++ {
-		a, err := cl.send(ctx, c)
-		if !errors.Is(err, ledger.ErrLocked) {
-			return a, err
-		}
+	for try := 1; errors.Is(s.err, ledger.ErrLocked); try++ {
 		holders, err := cl.cfg.Ledger.Positions.LockedScopes(ctx, ledgerScopes(c))
 		if err != nil || len(holders) == 0 {
 			c.LockWait = 0 // the lock is gone, or is not a scope's
-			return cl.send(ctx, c)
+			cl.send(ctx, s)
+			break
 		}
 		stuck := maps.Clone(holders)
 		maps.DeleteFunc(stuck, func(scope, holder string) bool { return before[scope] != holder && try < maxLockTries })
@@ -81,17 +75,12 @@ func (cl *classifier) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.
 			maps.Copy(stuck, cl.locked.holders)
 			cl.locked.holders, cl.locked.checked = stuck, time.Now()
 			cl.pauseLocked(b)
-			return nil, errScopeLocked
+			return errScopeLocked
 		}
 		before, c.LockWait = holders, min(2*c.LockWait, maxLockWait)
+		cl.send(ctx, s)
 	}
-}
-
-// send runs one statement and notes how long it took.
-func (cl *classifier) send(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
-	cl.state.moved()
-	defer func(began time.Time) { cl.locked.took = time.Since(began) }(time.Now())
-	return cl.cfg.Ledger.Registrar.Register(ctx, c)
+	return s.err
 }
 
 func ledgerScopes(c *ledger.Chunk) []string {

@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -78,6 +79,8 @@ func (q *buffer) take(f *fetched, limits batchLimits, narrow *narrowing) {
 			f.add(head)
 		}
 	}
+	// A scope's records usually have one partition number, in all topics. Side by side, they can form a strand.
+	slices.SortStableFunc(f.runs, func(a, b fetchedRun) int { return cmp.Compare(a.partition, b.partition) })
 	q.runs = rest
 	f.backlog = f.backlog || len(rest) > 0
 }

@@ -143,6 +143,7 @@ type Config struct {
 	BatchRecords  int   // 0 follows the load
 	ChunkRecords  int   // likewise
 	Parallel      int   // cores that a session decodes with; above 1, it also judges a batch while another commits
+	Statements    int   // chunks of a long batch that a session registers at the same time; 0 means 1
 	BatchWait     time.Duration
 	StallExit     time.Duration
 	ShutdownGrace time.Duration

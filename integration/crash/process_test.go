@@ -84,6 +84,7 @@ func (l *lane) start(slot int) *process {
 	}
 	if l.number(2) == 0 { // batches so small that they overlap
 		cfg.Parallel, cfg.BatchRecords = 4, []int{2, chunkRecords + 2, 40}[l.number(3)]
+		cfg.Statements = 3
 	}
 	if !attach(&cfg, p.step) {
 		l.report(errors.New("this program has no fault points: build it with -tags " + tag))

@@ -35,8 +35,14 @@ var registerControls = []control{
 	{
 		name:    "a chunk is registered after an earlier one of its partition failed",
 		file:    "processor/classifier_register.go",
-		changes: []change{{"from, to); err != nil {\n\t\t\treturn err\n\t\t}\n\t\tfrom = to", "from, to); err != nil && to == len(b.items) {\n\t\t\treturn err\n\t\t}\n\t\tfrom = to"}},
+		changes: []change{{"chunks...); err != nil {", "chunks...); err != nil && left[0].empty() {"}},
 		in:      unit, test: "TestNoChunkFollowsAFailedOne", says: `without the earlier ones`,
+	},
+	{
+		name:    "two statements of one partition run at the same time",
+		file:    "processor/classifier_strands.go",
+		changes: []change{{"reach = max(reach, partEnds[run[0].part])", "reach = max(reach, from+len(run))"}},
+		in:      unit, test: "TestStrandsShareNothing", says: `two strands share`,
 	},
 	{
 		name: "a transaction begun behind one of ours that hangs",

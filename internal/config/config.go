@@ -294,3 +294,23 @@ func (c *Config) Sessions() int {
 	}
 	return max(1, min(2, c.Postgres.Pool.Max-2))
 }
+
+// The sessions share out the process's cores, within these bounds. Much of their time is waiting,
+// so even two cores need work for four. A batch is too short for more than eight.
+const (
+	leastFilterCores = 4
+	mostFilterCores  = 8
+)
+
+// SessionCores returns how many of the process's cores one session tries to keep busy.
+func (c *Config) SessionCores(cores int) int {
+	shared := min(max(cores, leastFilterCores), mostFilterCores)
+	return max(1, shared/c.Sessions())
+}
+
+// SessionStatements returns how many chunks a session may register at the same time. Beyond
+// one for each session, they leave half of the pool to the API and the jobs.
+func (c *Config) SessionStatements(cores int) int {
+	connections := c.Postgres.Pool.Max / 2 / c.Sessions()
+	return max(1, min(c.SessionCores(cores), connections))
+}

@@ -322,6 +322,27 @@ func TestSessionsFollowThePoolUnlessSet(t *testing.T) {
 	require.Equal(t, 4, c.Sessions())
 }
 
+func TestStatementsFollowTheCoresWithinHalfOfThePool(t *testing.T) {
+	t.Parallel()
+	for _, want := range []struct{ cores, sessions, pool, sessionCores, statements int }{
+		{1, 0, 12, 2, 2},
+		{2, 0, 12, 2, 2},
+		{8, 0, 12, 4, 3},
+		{64, 0, 100, 4, 4},
+		{2, 1, 12, 4, 4},
+		{2, 4, 12, 1, 1},
+		{8, 0, 4, 4, 1},
+		{8, 0, 3, 8, 1},
+		{8, 10, 12, 1, 1},
+	} {
+		c := config.Default()
+		c.Processor.Sessions = want.sessions
+		c.Postgres.Pool.Max = want.pool
+		require.Equal(t, want.sessionCores, c.SessionCores(want.cores), "%+v", want)
+		require.Equal(t, want.statements, c.SessionStatements(want.cores), "%+v", want)
+	}
+}
+
 func TestDefaultRawRetentionFitsShorterOutputs(t *testing.T) {
 	t.Parallel()
 	c, _, err := config.Load("", []string{"DEDUP_TOPICS_CREATE_CLEAN_RETENTION=5d"}, "topics.raw")

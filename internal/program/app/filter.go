@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"errors"
+	"runtime"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -93,13 +94,15 @@ func (a *app) activity() string {
 
 func (a *app) processorConfig() processor.Config {
 	c, e := a.Config, a.evaluator
+	cores := runtime.GOMAXPROCS(0)
 	return processor.Config{
 		Principal: clients.Principal(a.Config.Kafka),
 		Brokers:   c.Kafka.Brokers, Group: c.Kafka.Group, Slot: a.slot.Number, Slots: a.slots, Sessions: c.Sessions(),
 		Static: c.Processor.StaticMembership, Rebalance: c.Kafka.RebalanceTimeout, Transaction: c.Kafka.TransactionTimeout,
 		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, FetchBudget: a.fetchBudget, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
-		Parallel: max(1, filterCores/c.Sessions()), BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
+		Parallel: c.SessionCores(cores), Statements: c.SessionStatements(cores),
+		BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
 		Counters: a.verdicts, Router: e.Router, Input: e.Input, Decoder: e, FormatCodes: decode.Codes(), OnBatch: a.onBatch(), Fix: doctor.Fix,
 		Ledger: processor.Ledger{
 			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Privileges: a.cold, Cache: a.tiers,
@@ -109,9 +112,6 @@ func (a *app) processorConfig() processor.Config {
 		Log: a.Log, OutageLogged: a.outageLogged, ClientOptions: append(a.kafkaOptions(), a.ClientOptions...),
 	}
 }
-
-// filterCores are shared among the sessions. More than two sessions keep them busy with one batch each.
-const filterCores = 4
 
 // logStop logs when ctx ends, since the current batch may take the whole grace
 // period. The returned function waits for that line.
