@@ -225,15 +225,15 @@ bench-compare: services-if-needed ## compare the CPU per message of the working 
 bin/peers/bento: bench/peers/go.sum bench/peers/bento/main.go
 	$(GO) build -C bench/peers -buildvcs=false -ldflags '-s -w' -o '$(abspath $@)' ./bento
 
-bin/peers/streams/FirstOnly.class: bench/peers/streams/FirstOnly.java bench/peers/streams/pom.xml
+bin/peers/streams/SameJob.class: $(wildcard bench/peers/streams/*.java) bench/peers/streams/pom.xml
 	rm -rf $(@D)
 	mvn -q -B -f bench/peers/streams/pom.xml dependency:copy-dependencies -DoutputDirectory='$(abspath $(@D))'
-	javac --release 25 -cp '$(@D)/*' -d $(@D) $<
+	javac --release 25 -cp '$(@D)/*' -d $(@D) $(filter %.java,$^)
 
 # The benchmark reports a peer that did not build, and measures the others.
 .PHONY: bench-peers
 bench-peers: services-if-needed ## compare the filter with Bento and Kafka Streams
-	-@$(MAKE) --no-print-directory -k bin/peers/bento bin/peers/streams/FirstOnly.class
+	-@$(MAKE) --no-print-directory -k bin/peers/bento bin/peers/streams/SameJob.class
 	$(GO) run ./bench peers $(ARGS)
 
 # make bench-service ARGS='-for 60s'

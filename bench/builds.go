@@ -10,14 +10,14 @@ import (
 
 // newStageWith returns a stage and the named builds, and prints the surroundings. A wrong name
 // fails before anything is compiled or started.
-func newStageWith(ctx context.Context, sessions int, names []string) (s *stage, builds []rig.Binary, err error) {
+func newStageWith(ctx context.Context, o *options, names []string) (s *stage, builds []rig.Binary, err error) {
 	builds = make([]rig.Binary, len(names))
 	for i, name := range names {
 		if builds[i], err = rig.FindBinary(ctx, name); err != nil {
 			return nil, nil, err
 		}
 	}
-	if s, err = newStage(ctx, &options{sessions: sessions}); err != nil {
+	if s, err = newStage(ctx, o); err != nil {
 		return nil, nil, err
 	}
 	for i, b := range builds {

@@ -94,7 +94,7 @@ func runCompare(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	s, bases, err := newStageWith(ctx, defaultSessions, o.bases)
+	s, bases, err := newStageWith(ctx, &options{sessions: defaultSessions}, o.bases)
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), err)
 	}

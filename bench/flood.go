@@ -25,7 +25,7 @@ func (s *stage) compareFlood(ctx context.Context, o *peerOptions, others []rig.B
 	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s, beside another tenant's backlog", latencyRate),
 		"Program", "p50, ms", "p99, ms")
 	for _, l := range lanes {
-		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)))
+		printRow(os.Stdout, l.title, withRange("%.1f", l.p50), withRange("%.1f", l.p99))
 	}
 	return nil
 }

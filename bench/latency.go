@@ -60,9 +60,9 @@ func (s *stage) otherLanes(built string) []*latencyLane {
 			args: func(s *stage, h *rig.Hub) []string { return s.copyArgs(h.ID.Clean(s.id), h.ID.Group()) },
 		},
 		{
-			title: "Kafka Streams, default", binary: "java", sessions: runtime.NumCPU(), env: []string{plainJVM},
+			title: "Kafka Streams, untuned", binary: "java", sessions: runtime.NumCPU(), env: []string{plainJVM},
 			args: func(s *stage, h *rig.Hub) []string {
-				return s.streamsArgs(built, s.raw, h.ID.Clean(s.id), h.ID.Group())
+				return s.streamsArgs(built, plainStreams, h.ID.Group(), s.raw, h.ID.Clean(s.id))
 			},
 		},
 	}
@@ -85,7 +85,7 @@ func (s *stage) compareLatency(ctx context.Context, o *peerOptions, others []rig
 	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s for %s", latencyRate, o.latencyFor),
 		"Program", "p50, ms", "p99, ms", "Cores, with the servers")
 	for _, l := range lanes {
-		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)), fmt.Sprintf("%.2f", median(l.cpu)))
+		printRow(os.Stdout, l.title, withRange("%.1f", l.p50), withRange("%.1f", l.p99), withRange("%.2f", l.cpu))
 	}
 	return nil
 }

@@ -24,18 +24,25 @@ const (
 	floodWorkload   = "flood"
 )
 
+// rowsWorkload drains a backlog into a large ledger.
+const rowsWorkload = "rows"
+
 type peerOptions struct {
-	workloads   []workload
-	lanes       []lane
-	also        []string // other builds, as rig.FindBinary takes them
-	repeat      int
-	sessions    int
-	killRecords int64
-	latencyFor  time.Duration
-	latency     bool   // measure it
-	flood       int64  // records of that workload; 0 if it is not chosen
-	built       string // directory of the built peers
-	chart       string
+	workloads    []workload
+	lanes        []lane
+	also         []string // other builds, as rig.FindBinary takes them
+	repeat       int
+	sessions     int
+	program      string // "": built from the checkout
+	warmUp       int64  // records
+	killRecords  int64
+	otherRecords int64
+	rows         int64 // of that workload's ledger; 0 if it is not chosen
+	latencyFor   time.Duration
+	latency      bool   // measure it
+	flood        int64  // records of that workload; 0 if it is not chosen
+	built        string // directory of the built peers
+	chart        string
 }
 
 func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
@@ -44,7 +51,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	for _, load := range allWorkloads(0, 0, 0) {
 		workloadNames = append(workloadNames, load.name)
 	}
-	workloadNames = append(workloadNames, latencyWorkload, floodWorkload)
+	workloadNames = append(workloadNames, rowsWorkload, latencyWorkload, floodWorkload)
 	for _, l := range allLanes() {
 		laneNames = append(laneNames, l.name)
 	}
@@ -54,6 +61,9 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, resends, hub, topic, clock, avro, debezium and flood")
 	kill := f.Int64("kill-messages", 200_000, "`records` of the kill workload")
 	other := f.Int64("other-messages", 300_000, "`records` of each other workload; large has a thirtieth")
+	rows := f.Int64("rows", 10_000_000, "`number` of rows in the ledger of the rows workload")
+	f.Int64Var(&o.warmUp, "warm-up", 500_000, "`records` of an untimed first run of the filter; 0 if the broker is warm")
+	f.StringVar(&o.program, "program", "", "measure this `file` instead of the checkout")
 	subset(f, "workloads", workloadNames, &workloadNames)
 	subset(f, "lanes", laneNames, &laneNames)
 	f.Func("also", "another `build` of dedup to compare: "+rig.BinaryNames+"; may be repeated", func(name string) error {
@@ -73,12 +83,15 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 		return nil, fmt.Errorf("unknown argument %q", f.Arg(0))
 	case min(*base, *kill, *other) < 10*batch:
 		return nil, fmt.Errorf("a workload needs at least %d records", 10*batch)
+	case *rows < 1 || o.warmUp != 0 && o.warmUp < 10*batch:
+		return nil, fmt.Errorf("-rows must be at least 1, and -warm-up 0 or at least %d", 10*batch)
 	case o.repeat < 1 || o.latencyFor < time.Second:
 		return nil, errors.New("-repeat must be at least 1 and -latency-for at least 1s")
 	case o.sessions < 1 || o.sessions > partitions:
 		return nil, fmt.Errorf("-sessions must be 1 to %d", partitions)
 	}
 	o.killRecords = *kill
+	o.otherRecords = *other
 	o.workloads = slices.DeleteFunc(allWorkloads(*base, *kill, *other), func(w workload) bool { return !slices.Contains(workloadNames, w.name) })
 	o.lanes = slices.DeleteFunc(allLanes(), func(l lane) bool { return !slices.Contains(laneNames, l.name) })
 	if slices.Contains(laneNames, releaseLane) {
@@ -87,6 +100,9 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	o.latency = slices.Contains(workloadNames, latencyWorkload)
 	if slices.Contains(workloadNames, floodWorkload) {
 		o.flood = *base
+	}
+	if slices.Contains(workloadNames, rowsWorkload) {
+		o.rows = *rows
 	}
 	return o, nil
 }
@@ -118,13 +134,16 @@ func runPeers(ctx context.Context, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	s, builds, err := newStageWith(ctx, o.sessions, o.also)
+	s, builds, err := newStageWith(ctx, &options{sessions: o.sessions, program: o.program, rows: o.rows}, o.also)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	for n, b := range builds {
 		o.lanes = append(o.lanes, buildLane(b, n))
+	}
+	if err := s.warmUp(ctx, o.warmUp); err != nil {
+		return fmt.Errorf("warming up the broker: %w", err)
 	}
 	var failures []error
 	results := map[string][]laneResult{}
@@ -143,6 +162,9 @@ func runPeers(ctx context.Context, args []string) (err error) {
 			failures = append(failures, os.WriteFile(o.chart, chart(o.workloads[0], base, results[killWorkload], o.killRecords), 0o644))
 		}
 	}
+	if o.rows > 0 {
+		failures = append(failures, s.compareOnRows(ctx, o, builds))
+	}
 	if o.latency {
 		failures = append(failures, s.compareLatency(ctx, o, builds))
 	}
@@ -150,6 +172,19 @@ func runPeers(ctx context.Context, args []string) (err error) {
 		failures = append(failures, s.compareFlood(ctx, o, builds))
 	}
 	return errors.Join(failures...)
+}
+
+// warmUp runs the filter once, or the broker's JIT compiler would take the CPU from whichever lane ran first.
+func (s *stage) warmUp(ctx context.Context, records int64) error {
+	if records == 0 {
+		return nil
+	}
+	w := workload{name: "warmup", records: records, size: valueSize, resends: 1, scopes: scopes, alone: true}
+	results, err := s.takeTurns(ctx, &peerOptions{lanes: allLanes(), repeat: 1}, w)
+	if err != nil {
+		return err
+	}
+	return results[0].err
 }
 
 // takeTurns runs the lanes in turn on the same raw topics. Each repetition starts with

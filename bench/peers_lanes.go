@@ -2,12 +2,12 @@ package main
 
 import (
 	"context"
-	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/dev/rig"
 )
@@ -28,9 +28,10 @@ type lane struct {
 func allLanes() []lane {
 	return []lane{
 		{filterLane, "dedup-ledger", false, (*trial).filterJob},
+		{"streams-same", "Kafka Streams, same job", true, (*trial).sameJob},
+		{"streams-tuned", "Kafka Streams, plain", true, (*trial).tunedStreamsJob},
+		{"streams", "Kafka Streams, untuned", true, (*trial).plainStreamsJob},
 		{"bento", "Bento, tuned", true, (*trial).bentoJob},
-		{"streams", "Kafka Streams, default", true, (*trial).streamsJob},
-		{"streams-tuned", "Kafka Streams, tuned", true, (*trial).tunedStreamsJob},
 		{floorLane, "The floor", true, (*trial).floorJob},
 	}
 }
@@ -55,6 +56,7 @@ type job struct {
 	program, group string
 	args, env      []string
 	clean          []string            // topics
+	eachClean      func(*kgo.Record)   // sees their records before check; may be nil
 	check          func(defects) error // further verification; may be nil
 	remove         func(context.Context)
 }
@@ -65,7 +67,7 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) { return t.buildJob
 func (t *trial) buildJob(ctx context.Context, path string) (*job, error) {
 	pattern := strings.Join(t.load.topicNames(t.id), "|")
 	raw := t.load.topicNames(t.raw) // `topics ensure` starts a topic of JSON only if it is named
-	o := t.plainHub(t.id+"-"+t.label, pattern, int(t.load.partitions()), raw...)
+	o := t.plainHub(t.name(), pattern, int(t.load.partitions()), raw...)
 	o.Dedup = path
 	h, err := t.Install(ctx, o)
 	if err != nil {
@@ -85,7 +87,7 @@ func (t *trial) buildJob(ctx context.Context, path string) (*job, error) {
 			if err := d.err(); err != nil { // also after kills
 				return err
 			}
-			return checkVerdicts(ctx, h, t.load.records, t.load.records-int64(len(t.sums)))
+			return checkVerdicts(ctx, h, t.load.records, t.resends())
 		},
 		remove: func(ctx context.Context) {
 			stop()
@@ -99,8 +101,7 @@ func (t *trial) from() string { return strings.Join(t.load.topicNames(t.raw), ",
 
 // peerJob names a peer's group and creates its output topic.
 func (t *trial) peerJob(ctx context.Context, program string) (*job, error) {
-	name := t.id + "-" + t.label
-	j := &job{program: program, group: "bench-" + name, clean: []string{"clean." + name}}
+	j := &job{program: program, group: "bench-" + t.name(), clean: []string{"clean." + t.name()}}
 	j.remove = func(ctx context.Context) { t.DropTopics(ctx, j.clean...) }
 	return j, t.makeTopic(ctx, j.clean[0])
 }
@@ -119,40 +120,5 @@ func (t *trial) bentoJob(ctx context.Context) (*job, error) {
 		"PEER_BROKERS=" + strings.Join(t.Services.KafkaBrokers, ","), "PEER_REDIS=" + t.cache,
 		"PEER_FROM=" + t.from(), "PEER_TO=" + j.clean[0], "PEER_GROUP=" + j.group, "PEER_KEY=" + key,
 	}
-	return j, nil
-}
-
-func (t *trial) streamsJob(ctx context.Context) (*job, error) {
-	j, err := t.peerJob(ctx, "java")
-	if err != nil {
-		return nil, err
-	}
-	j.args, j.env = t.streamsArgs(t.built, t.from(), j.clean[0], j.group), []string{plainJVM}
-	j.remove = func(ctx context.Context) {
-		t.DropTopics(ctx, j.clean[0], j.group+"-keys-changelog")
-		_ = os.RemoveAll(filepath.Join(t.Dir, j.group)) // the whole directory is removed at the end
-	}
-	return j, nil
-}
-
-// plainJVM clears the options for test brokers, which would slow Kafka Streams down.
-const plainJVM = "JDK_JAVA_OPTIONS="
-
-func (s *stage) streamsArgs(built, from, clean, group string) []string {
-	classes := filepath.Join(built, "streams")
-	return []string{
-		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Djava.io.tmpdir=" + s.Dir,
-		"-cp", classes + ":" + classes + "/*", "FirstOnly", from, clean,
-		"bootstrap.servers=" + strings.Join(s.Services.KafkaBrokers, ","), "application.id=" + group, "state.dir=" + filepath.Join(s.Dir, group),
-		"processing.guarantee=exactly_once_v2", "num.stream.threads=" + strconv.Itoa(runtime.NumCPU()),
-	}
-}
-
-func (t *trial) tunedStreamsJob(ctx context.Context) (*job, error) {
-	j, err := t.streamsJob(ctx)
-	if err != nil {
-		return nil, err
-	}
-	j.args = append(j.args, "producer.batch.size=262144", "producer.linger.ms=5", "consumer.max.poll.records=5000")
 	return j, nil
 }

@@ -52,7 +52,7 @@ func printTable(w io.Writer, load workload, results []laneResult) {
 		printHead(w, load.String(), "Program", fmt.Sprintf("After %d × kill -9", load.kills))
 	} else {
 		printHead(w, load.String(), "Program", "Messages/s", "Range", "dedup-ledger / program",
-			"Own CPU, µs/message", "Broker", "PostgreSQL", "Redis", "Peak RSS, MB")
+			"Own CPU, µs/message", "Broker", "PostgreSQL", "Redis", "Busy cores", "Peak RSS, MB")
 	}
 	for _, r := range results {
 		switch {
@@ -67,20 +67,46 @@ func printTable(w io.Writer, load workload, results []laneResult) {
 	}
 }
 
+// withRange formats the median of the values, and their range.
+func withRange(verb string, values []float64) string {
+	return fmt.Sprintf(verb+" ("+verb+" to "+verb+")", median(values), slices.Min(values), slices.Max(values))
+}
+
+// rateCells returns a program's median rate, its range, and how much faster the filter was. That
+// compares the runs of each round, between which the machine's speed changes least. filter may be nil.
+func rateCells(rates, filter []float64) []string {
+	relative := ""
+	if filter != nil {
+		ratios := make([]float64, len(rates))
+		for round, rate := range rates {
+			ratios[round] = filter[round] / rate
+		}
+		relative = withRange("%.2f", ratios)
+	}
+	return []string{thousands(median(rates)), thousands(slices.Min(rates)) + " to " + thousands(slices.Max(rates)), relative}
+}
+
+// busyCores counts the program and the servers. What is missing to the machine's cores was mostly waiting.
+func (t trialResult) busyCores() float64 {
+	microseconds := t.CPU
+	for _, used := range t.servers {
+		microseconds += used
+	}
+	return microseconds * t.PerSecond / 1e6
+}
+
 // cells returns a table row of medians. filter may be nil.
 func (r *laneResult) cells(filter *laneResult) []string {
-	rates, relative := r.rates(), ""
+	var filterRates []float64
 	if filter != nil {
-		relative = fmt.Sprintf("%.2f", median(filter.rates())/median(rates))
+		filterRates = filter.rates()
 	}
-	cells := []string{
-		r.title, thousands(median(rates)), thousands(slices.Min(rates)) + " to " + thousands(slices.Max(rates)), relative,
-		fmt.Sprintf("%.1f", median(r.values(func(t trialResult) float64 { return t.CPU }))),
-	}
+	cells := append([]string{r.title}, rateCells(r.rates(), filterRates)...)
+	cells = append(cells, fmt.Sprintf("%.1f", median(r.values(func(t trialResult) float64 { return t.CPU }))))
 	for i := range len(serverCPU{}) {
 		cells = append(cells, fmt.Sprintf("%.1f", median(r.values(func(t trialResult) float64 { return t.servers[i] }))))
 	}
-	return append(cells, thousands(r.peak()))
+	return append(cells, fmt.Sprintf("%.2f", median(r.values(trialResult.busyCores))), thousands(r.peak()))
 }
 
 // peak is the highest RSS of all runs, in MB.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,6 +33,11 @@ func TestWorkloadsMatchTheirDescription(t *testing.T) {
 		require.Len(t, messages, int(w.records*(10-w.resends)/10), w.name)
 		require.Len(t, keys, int(w.scopes), w.name)
 	}
+}
+
+func TestEachKeyIsResentOnce(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, []int64{0, 1, 2, 0, 1, 2}, slices.Collect(workload{records: 6, once: true}.numbers()))
 }
 
 func TestOrdersFillAllPartitions(t *testing.T) {
@@ -82,19 +88,19 @@ func TestFailedLaneIsReportedWithoutARate(t *testing.T) {
 	results := []laneResult{
 		{lane: lanes[0], trials: []trialResult{at(9000), at(1000), at(3000)}},
 		{lane: lanes[1], err: errors.New("did not start\nits log")},
-		{lane: lanes[2], trials: []trialResult{at(2000)}},
+		{lane: lanes[2], trials: []trialResult{at(2000), at(2000), at(1000)}},
 	}
 	var table strings.Builder
 	printTable(&table, load, results)
-	require.Contains(t, table.String(), "| dedup-ledger | 3,000 | 1,000 to 9,000 | 1.00 |")
-	require.Contains(t, table.String(), "| Bento, tuned | failed: did not start |\n")
-	require.Contains(t, table.String(), "| 2,000 to 2,000 | 1.50 |")
+	require.Contains(t, table.String(), "| dedup-ledger | 3,000 | 1,000 to 9,000 | 1.00 (1.00 to 1.00) |")
+	require.Contains(t, table.String(), "| Kafka Streams, same job | failed: did not start |\n")
+	require.Contains(t, table.String(), "| 1,000 to 2,000 | 3.00 (0.50 to 4.50) |", "the ratios are those of each round")
 
 	var svg struct {
 		Text []string `xml:"text"`
 	}
 	require.NoError(t, xml.Unmarshal(chart(load, results, nil, 0), &svg))
-	require.Equal(t, []string{"dedup-ledger", "3,000", "Bento, tuned", "failed", "Kafka Streams, default", "2,000"}, svg.Text[1:7])
+	require.Equal(t, []string{"dedup-ledger", "3,000", "Kafka Streams, same job", "failed", "Kafka Streams, plain", "2,000"}, svg.Text[1:7])
 	require.Contains(t, string(chart(load, results, results, 30_000)), "; kill -9 on 30,000 records")
 }
 
@@ -105,13 +111,14 @@ func TestPeerOptions(t *testing.T) {
 	require.Equal(t, allWorkloads(0, 0, 50_000)[6:7], o.workloads)
 	require.Len(t, o.lanes, 2)
 	require.False(t, o.latency)
+	require.Zero(t, o.rows)
 	require.Empty(t, o.also)
 
 	o, err = parsePeers(strings.Fields("-lanes filter,release"), io.Discard)
 	require.NoError(t, err)
 	require.Equal(t, []string{released.Last().Version}, o.also)
 
-	for _, args := range []string{"-lanes flink", "-workloads base,", "-messages 5", "-repeat 0", "more"} {
+	for _, args := range []string{"-lanes flink", "-workloads base,", "-messages 5", "-repeat 0", "-rows 0", "-warm-up 5", "more"} {
 		_, err := parsePeers(strings.Fields(args), io.Discard)
 		require.Error(t, err, args)
 	}

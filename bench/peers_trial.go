@@ -27,6 +27,11 @@ type trial struct {
 	cache string // address of this trial's Redis
 }
 
+// name is part of the names of the trial's topics and group.
+func (t *trial) name() string { return t.id + "-" + t.label }
+
+func (t *trial) resends() int64 { return t.load.records - int64(len(t.sums)) }
+
 // trialResult has only defects if the workload kills the lane.
 type trialResult struct {
 	figures
@@ -52,7 +57,7 @@ func (r *laneResult) add(ctx context.Context, t *trial) {
 	r.trials = append(r.trials, got)
 	text := got.defects.String()
 	if t.load.kills == 0 {
-		text = fmt.Sprintf("%.0f msg/s", got.PerSecond)
+		text = fmt.Sprintf("%.0f msg/s on %.2f cores", got.PerSecond, got.busyCores())
 	}
 	say("%s %s: %s (%s)", t.load.name, t.label, text, time.Since(began).Round(time.Second))
 }
@@ -78,7 +83,7 @@ func (t *trial) run(ctx context.Context, l lane) (r trialResult, err error) {
 	if err != nil {
 		return r, err
 	}
-	if r.defects, err = t.verify(ctx, j.clean, t.sums); err != nil {
+	if r.defects, err = t.verify(ctx, j, t.sums); err != nil {
 		return r, err
 	}
 	switch {

@@ -39,9 +39,15 @@ func newTally(sums []uint32) *tally {
 	return &tally{defects{lost: len(sums)}, sums, make([]bool, len(sums))}
 }
 
+// messageOf returns a record's message number, and whether such a record was sent.
+func messageOf(r *kgo.Record, sums []uint32) (n int64, intact bool) {
+	n = numberOf(r.Value)
+	return n, n >= 0 && n < int64(len(sums)) && sums[n] == checksum(r)
+}
+
 func (t *tally) add(r *kgo.Record) {
-	switch n := numberOf(r.Value); {
-	case n < 0 || n >= int64(len(t.sums)) || t.sums[n] != checksum(r):
+	switch n, intact := messageOf(r, t.sums); {
+	case !intact:
 		t.altered++
 	case t.seen[n]:
 		t.doubled++
@@ -61,11 +67,17 @@ func (s *stage) consumer(topic string, opts ...kgo.Opt) (*kgo.Client, error) {
 	return cl, nil
 }
 
-// verify compares the output topics together with the checksums of the messages sent.
-func (s *stage) verify(ctx context.Context, clean []string, sums []uint32) (defects, error) {
+// verify compares a job's clean topics together with the checksums of the messages sent.
+func (s *stage) verify(ctx context.Context, j *job, sums []uint32) (defects, error) {
 	t := newTally(sums)
-	for _, topic := range clean {
-		if err := s.readAll(ctx, topic, t.add); err != nil {
+	add := func(r *kgo.Record) {
+		t.add(r)
+		if j.eachClean != nil {
+			j.eachClean(r)
+		}
+	}
+	for _, topic := range j.clean {
+		if err := s.readAll(ctx, topic, add); err != nil {
 			return defects{}, err
 		}
 	}

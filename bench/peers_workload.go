@@ -47,6 +47,7 @@ type workload struct {
 	alias   bool   // the flows have aliases: [document]
 	syntax  string // of a hub's documents, if it is not EDIFACT
 
+	once      bool  // the second half of the records repeats the first
 	oneTenant bool  // the scopes are its channels
 	named     bool  // each record has a file name
 	months    int64 // of the ledger that are filled beforehand
@@ -66,6 +67,8 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: "edifact", records: other, size: 2048, resends: 1, scopes: scopes, extract: true},
 		{name: "onescope", records: other, size: valueSize, resends: 1, scopes: 1},
 		{name: "scopes", records: other, size: valueSize, resends: 1, scopes: 10_000},
+		{name: "tenants", records: other, size: valueSize, resends: 1, scopes: 2000},
+		{name: "once", records: other, size: valueSize, resends: 5, scopes: scopes, once: true},
 		{name: "large", records: other / 30, size: 100_000, resends: 1, scopes: scopes, alone: true},
 		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON},
 		{name: "clock", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON, recordClock: true},
@@ -78,6 +81,9 @@ func (w workload) String() string {
 	spread, key := thousands(float64(w.scopes))+" scopes", "key in a header"
 	if w.scopes == 1 {
 		spread = "one scope"
+	}
+	if w.once {
+		spread = "each key resent once, " + spread
 	}
 	if w.oneTenant {
 		spread += " of one tenant"
@@ -128,9 +134,12 @@ func (w workload) numbers() iter.Seq[int64] {
 		var next int64
 		for i := range w.records {
 			n := next
-			if i%10 < 10-w.resends {
+			switch {
+			case w.once:
+				n = i % ((w.records + 1) / 2)
+			case i%10 < 10-w.resends:
 				next++
-			} else {
+			default:
 				n -= 1 + rng.Int64N(min(next, resendReach))
 			}
 			if !yield(n) {
