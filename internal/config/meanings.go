@@ -124,7 +124,7 @@ func meanings() map[string]string {
 		"postgres.aws_iam":               "Log in with [RDS IAM tokens](operator/supported-platforms.md#amazon-rds) instead of a password",
 		"postgres.aws_iam_hosts":         "The RDS endpoint behind each custom host name or tunnel, as `host` or `host:port`: `{db.example.com: hub.c1.eu-west-1.rds.amazonaws.com}`",
 		"postgres.search_url":            "URL of a replica for searches. Defaults to `postgres.url`; its password defaults to `postgres.password_file`",
-		"postgres.pool.max":              "Pool size, at least `processor.sessions` + 2. `processor.slot: auto` uses one more connection",
+		"postgres.pool.max":              "Pool size, at least `processor.sessions` + 2. In a backlog, the filter uses up to half of it, or one connection for each session if that is more. `processor.slot: auto` uses one more connection",
 		"postgres.pool.lifetime":         "Maximum age of a connection",
 		"postgres.pool.connect_timeout":  "Time limit for one connection attempt, or for checking an idle connection",
 		"postgres.pool.tcp_user_timeout": "Close a connection whose data stays unacknowledged this long (Linux)",
