@@ -1,10 +1,11 @@
 -- Stores the events of a chunk's plain resends in packs, and returns their lines. A resend is plain if its event has
 -- no fact beyond those of dedup_pack_events.
 --
+--   p_resends   per line: the index of its verdict, if that is a SEEN without a reason code whose event is kept
 --   p_ordinals  per line: which duplicate of its row it is
 create or replace function dedup_pack_resends(
-    p_keep integer, p_at timestamptz, p_lines dedup_line[], p_stored dedup_row[], p_verdicts dedup_verdict[],
-    p_ordinals bigint[]
+    p_at timestamptz, p_lines dedup_line[], p_stored dedup_row[], p_verdicts dedup_verdict[],
+    p_resends integer[], p_ordinals bigint[]
 ) returns integer[]
 language plpgsql volatile
 as $$
@@ -12,17 +13,16 @@ declare
     v_packed integer[];
 begin
     with resends as (
-        select v.line, v.row_first, p_ordinals[v.line] as ordinal,
+        select l.line, v.row_first, p_ordinals[l.line] as ordinal,
                l.topic, l.partition, l.epoch, l."offset", l.scope, l.account, l.source, l.key, l.payload, l.record_time,
                dedup_key_term(l.key) as key_term,
                -- A row on the records' clock can end at any time.
                case when l.record_clock then p_at
                     else coalesce(p_stored[v.hit].expires_at, p_at + make_interval(secs => p_lines[v.head].seconds))
                end as expires_at
-        from unnest(p_verdicts) v, lateral (select (p_lines[v.line]).*) l
-        where v.status = 'SEEN' and v.fresh and p_ordinals[v.line] <= p_keep and not l.observed
-          and num_nonnulls(v.reason, v.matched, v.row_key, l.kind, l.envelope, l.number, l.file, l.source_name,
-                           l.sender, l.sent_by, l.feed) = 0
+        from unnest(p_lines) l, lateral (select (p_verdicts[p_resends[l.nth]]).*) v
+        where p_resends[l.nth] is not null and not l.observed
+          and num_nonnulls(l.kind, l.envelope, l.number, l.file, l.source_name, l.sender, l.sent_by, l.feed) = 0
         offset 0
     ), packs as (
         select dedup_block(r."offset") as block, r.partition, r.epoch, r.topic, r.scope, r.account, r.source,

@@ -19,6 +19,7 @@ declare
     verdict   dedup_verdict;
     v_counts  bigint[] := array_fill(null::bigint, array[cardinality(p_lines)]); -- per head: its row's duplicates
     v_ordinal bigint[] := v_counts;  -- per line: which of them it is
+    v_resends integer[] := array_fill(null::integer, array[cardinality(p_lines)]);
     v_packed  integer[] := '{}';     -- the lines whose events are in packs
 begin
     select min(v.row_first), max(v.row_first), bool_or(v.status = 'DRIFT')
@@ -64,15 +65,20 @@ begin
     end if;
 
     -- 3. Number the duplicates, with the events that this chunk moved to the row.
-    foreach verdict in array p_verdicts loop
+    for i in 1 .. cardinality(p_verdicts) loop
+        verdict := p_verdicts[i];
         continue when not verdict.adds;
         v_counts[verdict.head] := coalesce(v_counts[verdict.head], p_stored[verdict.hit].retry_count, 0) + 1;
         v_ordinal[verdict.line] := v_counts[verdict.head];
+        if verdict.status = 'SEEN' and verdict.fresh and v_ordinal[verdict.line] <= p_keep
+           and num_nonnulls(verdict.reason, verdict.matched, verdict.row_key) = 0 then
+            v_resends[verdict.line] := i;
+        end if;
     end loop;
 
     -- 4. Store the events, in packs or else in rows.
     if p_gate = dedup_gate_kafka() and cardinality(p_verdicts) >= dedup_least_packed() then
-        v_packed := dedup_pack_resends(p_keep, p_at, p_lines, p_stored, p_verdicts, v_ordinal);
+        v_packed := dedup_pack_resends(p_at, p_lines, p_stored, p_verdicts, v_resends, v_ordinal);
     end if;
     if cardinality(v_packed) = cardinality(p_verdicts) then
         return;
