@@ -17,7 +17,7 @@ create table dedup_pack (
     retry_numbers    integer[]                  not null,
     row_firsts       timestamptz[]              not null,
     record_times     timestamptz[]              not null,
-    terms            integer[]                  not null,
+    terms            tsvector                   not null,
     payloads         bytea[]                    not null,
     keys             varchar(200)[] collate "C" not null
 ) partition by range (seen_at);

@@ -4,5 +4,5 @@ language sql stable
 as $$
     select s.* from public.dedup_sighting s where s.scope = p_scope and s.key = p_key
     union all
-    select e.* from public.dedup_packed_key(array[p_scope], p_key) e
+    select e.* from public.dedup_packed_key(array[p_scope], p_key, '-infinity', 'infinity') e
 $$;

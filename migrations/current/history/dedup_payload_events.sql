@@ -7,6 +7,6 @@ as $$
      offset 0)
     union all
     select e.*
-    from public.dedup_packs_with(public.dedup_term(p_payload), null) p,
+    from public.dedup_packs_with((public.dedup_payload_term(p_payload) || ':*')::tsquery) p,
          public.dedup_pack_events(p, array_positions(p.payloads, p_payload)) e
 $$;

@@ -24,7 +24,5 @@ as $$
     select null::tid, null::xid, e.seen_at, e.key::text, null::text, null::text,
            'SEEN'::text, null::text, null::text,
            e.origin_topic, e.origin_partition, e.origin_epoch, e.origin_offset, e
-    from public.dedup_packs_with(public.dedup_row_term(public.dedup_key_term(p_key), p_first), array[p_scope]) p,
-         public.dedup_pack_events(p, array_positions(p.keys::text[], p_key)) e
-    where e.row_first_seen_at = p_first
+    from public.dedup_packed_key(array[p_scope], p_key, p_first, p_first) e
 $$;

@@ -11,8 +11,6 @@ declare
     rejection     record;
     v_version     bytea;
 begin
-    perform dedup_unpack_row(p_old.scope, p_old.key, v_first, '-infinity');
-
     update dedup_sighting s set canonical_sha256 = p_new.canonical_sha256, hash_mode = p_new.hash_mode
     from dedup_row_events(p_old.scope, p_old.key, v_first) e
     where s.ctid = e.place and s.seen_at = e.seen_at and e.status = 'DRIFT'

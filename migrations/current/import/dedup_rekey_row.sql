@@ -15,6 +15,9 @@ declare
     alias     dedup_line;
     early     record;
 begin
+    -- Packed events are found by their row, so they must become rows before it changes.
+    perform dedup_unpack_row(p_row.scope, p_row.key, p_row.first_seen_at, '-infinity');
+
     update dedup_scope s set max_window = v_seconds where s.scope = p_line.scope and s.max_window < v_seconds;
 
     update dedup_ledger d

@@ -1,5 +1,4 @@
--- Stores the events of a chunk's plain resends in packs, and returns their lines. A resend is plain if its event has
--- no fact beyond those of dedup_pack_events.
+-- Stores the events of a chunk's plain resends in packs, and returns their lines; see README.md for which those are.
 --
 --   p_resends   per line: the index of its verdict, if that is a SEEN without a reason code whose event is kept
 --   p_ordinals  per line: which duplicate of its row it is
@@ -10,18 +9,21 @@ create or replace function dedup_pack_resends(
 language plpgsql volatile
 as $$
 declare
-    v_packed integer[];
+    c_long_window constant integer := 24 * 60 * 60;
+    v_month       constant timestamptz := date_trunc('month', p_at, 'UTC');
+    v_packed      integer[];
 begin
     with resends as (
         select l.line, v.row_first, p_ordinals[l.line] as ordinal,
                l.topic, l.partition, l.epoch, l."offset", l.scope, l.account, l.source, l.key, l.payload, l.record_time,
-               dedup_key_term(l.key) as key_term,
+               dedup_term(l.payload, l.h, v.row_first) as term,
                -- A row on the records' clock can end at any time.
                case when l.record_clock then p_at
                     else coalesce(p_stored[v.hit].expires_at, p_at + make_interval(secs => p_lines[v.head].seconds))
                end as expires_at
         from unnest(p_lines) l, lateral (select (p_verdicts[p_resends[l.nth]]).*) v
-        where p_resends[l.nth] is not null and not l.observed
+        where p_resends[l.nth] is not null and not l.observed and l.seconds >= c_long_window
+          and l.payload = coalesce(p_stored[v.hit].payload, p_lines[v.head].payload) and v.row_first >= v_month
           and num_nonnulls(l.kind, l.envelope, l.number, l.file, l.source_name, l.sender, l.sent_by, l.feed) = 0
         offset 0
     ), packs as (
@@ -34,9 +36,7 @@ begin
                array_agg(r.record_time) as record_times,
                array_agg(r.payload) as payloads,
                array_agg(r.key) as keys,
-               array_agg(r.key_term)
-                   || array_agg(dedup_row_term(r.key_term, r.row_first))
-                   || array_agg(dedup_term(r.payload)) as terms
+               array_to_tsvector(array_agg(r.term)) as terms
         from resends r
         group by 1, 2, 3, 4, 5, 6, 7
         having count(*) >= dedup_least_packed()

@@ -1,8 +1,35 @@
--- Returns the packed events of a key, in some scopes or in all if p_scopes is null. The planner inlines it.
-create or replace function dedup_packed_key(p_scopes text[], p_key text) returns setof dedup_sighting
-language sql stable
+-- Returns the packed events of a key. Its ledger rows lead to them.
+--
+--   p_scopes      null for all
+--   p_from, p_to  the first and last first_seen_at of those rows. A packed event is in the month of its row.
+create or replace function dedup_packed_key(p_scopes text[], p_key text, p_from timestamptz, p_to timestamptz)
+returns setof dedup_sighting
+language plpgsql stable rows 2
+set search_path = pg_catalog, public, pg_temp
+set plan_cache_mode = force_generic_plan
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 as $$
-    select e.*
-    from public.dedup_packs_with(public.dedup_key_term(p_key), p_scopes) p,
-         public.dedup_pack_events(p, array_positions(p.keys::text[], p_key)) e
+declare
+    r record;
+begin
+    if p_scopes is null then
+        p_scopes := array(select s.scope from dedup_scope s order by s.scope);
+    end if;
+
+    for r in
+        select distinct d.scope, d.h, d.first_seen_at, d.payload_sha256
+        from unnest(p_scopes) x (scope),
+             lateral (select d.* from dedup_ledger d
+                      where d.h = dedup_digest(x.scope, p_key) and d.first_seen_at between p_from and p_to offset 0) d
+        where d.scope = x.scope and d.key = p_key and d.retry_count > 0
+    loop
+        return query
+        select e.*
+        from dedup_packs_with(dedup_term(r.payload_sha256, r.h, r.first_seen_at)::tsquery) p,
+             dedup_pack_events(p, array_positions(p.keys::text[], p_key)) e
+        where (e.scope, e.row_first_seen_at, e.payload_sha256) = (r.scope, r.first_seen_at, r.payload_sha256);
+    end loop;
+end
 $$;

@@ -1,6 +1,6 @@
--- Returns the packs that have a term, in some scopes or in all if p_scopes is null. Terms can collide.
+-- Returns the packs that have a term. Terms can collide.
 -- Only a bitmap scan can use a GIN index, and most callers forbid those.
-create or replace function dedup_packs_with(p_term integer, p_scopes text[]) returns setof dedup_pack
+create or replace function dedup_packs_with(p_term tsquery) returns setof dedup_pack
 language plpgsql stable rows 2
 set search_path = pg_catalog, public, pg_temp
 set plan_cache_mode = force_generic_plan
@@ -9,8 +9,6 @@ set enable_bitmapscan = on
 set jit = off
 as $$
 begin
-    return query
-    select p.* from dedup_pack p
-    where p.terms @> array[p_term] and (p.scope = any(p_scopes)) is not false;
+    return query select p.* from dedup_pack p where p.terms @@ p_term;
 end
 $$;

@@ -24,7 +24,9 @@ from (select d.* from dedup_payload_events($15::bytea) d
     union all select d.* from ` + eventsOfMonths + ` and d.file_hash = substr($15, 1, 8) and d.payload_sha256 <> $15 offset 0) d` + copiesWhere
 
 // eventsOfMonths skips the months before $1. With $1 itself, the planner could prefer the index on the time.
-const eventsOfMonths = `dedup_sighting d where d.seen_at >= date_trunc('month', $1::timestamptz at time zone 'UTC') at time zone 'UTC'`
+const eventsOfMonths = `dedup_sighting d where d.seen_at >= ` + firstMonth
+
+const firstMonth = `date_trunc('month', $1::timestamptz at time zone 'UTC') at time zone 'UTC'`
 
 // $15: scopes, null is all; $16: whole keys. $17 to $19: scope, key and first_seen_at of originals that
 // were found by an alias.
@@ -32,7 +34,7 @@ const copiesOfKeys = `
     select d.* from unnest($15::text[]) x(scope)
     cross join lateral (select d.* from ` + eventsOfMonths + ` and d.scope = x.scope and d.key = any($16::text[]) offset 0) d
     where $15 is not null
-    union all select d.* from (select distinct unnest($16)) x(key), dedup_packed_key($15, x.key) d
+    union all select d.* from (select distinct unnest($16)) x(key), dedup_packed_key($15, x.key, ` + firstMonth + `, 'infinity') d
     union all select d.* from (select distinct unnest($16)) x(key)
     cross join lateral (select d.* from ` + eventsOfMonths + ` and hashtext(d.key) = hashtext(x.key) offset 0) d where $15 is null and d.key = x.key
     union all select d.* from (select d.* from ` + eventsOfMonths + ` and d.envelope = any($16) offset 0) d where d.key <> all($16)`
