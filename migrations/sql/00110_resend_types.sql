@@ -107,3 +107,5 @@ drop function if exists dedup_advance_resend(jsonb, text);
 -- It has more results now.
 -- plan: nothing
 drop function if exists dedup_event_sent(jsonb);
+-- plan: nothing
+drop function if exists dedup_completed_delivery(dedup_sighting);

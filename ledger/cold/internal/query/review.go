@@ -131,7 +131,7 @@ func itemsSQL(q *review.ItemsQuery) string {
 	from := Queue("$3") + " d where d.state = 'open'"
 	beyond, order := ">", "asc"
 	if q.Closed {
-		from = "dedup_sighting d where true"
+		from = "dedup_event d where true"
 	}
 	if q.Resends {
 		from += " and " + HeldAsResend("d")
@@ -139,10 +139,14 @@ func itemsSQL(q *review.ItemsQuery) string {
 	if q.Newest {
 		beyond, order = "<", "desc"
 	}
-	return sightingColumns + `
+	sql := sightingColumns + ` as tie
 from ` + from + ` and ` + MatchesFilter + ` and ` + IsItem("$12") + `
   and ($8::timestamptz is null or d.seen_at ` + beyond + `= $8 and (d.seen_at, d.scope, ` + tie + `) ` + beyond + ` ($8, $9, $10))
 order by d.seen_at ` + order + `, d.scope ` + order + `, ` + tie + ` ` + order + ` limit $11`
+	if !q.Closed {
+		return sql
+	}
+	return BothForms(sql) + ` order by seen_at ` + order + `, scope ` + order + `, tie ` + order + ` limit $11`
 }
 
 // ReviewItems lists the events that match a filter.
