@@ -71,7 +71,7 @@ func (l *lane) start(slot int) *process {
 		Brokers: l.cluster.ListenAddrs(), Group: group, Slot: slot, Sessions: 1, Static: true, Leaving: p.leave,
 		Rebalance: 4 * time.Second, Transaction: transactionTimeout, Session: 10 * time.Second,
 		FetchMax: 16 << 20, Compression: "none", MaxRecord: maxRecord, PayloadCopies: 1000, BatchRecords: 40, ChunkRecords: chunkRecords,
-		BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.number(2)) * 2 * time.Second,
+		Statements: partitions, BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.number(2)) * 2 * time.Second,
 		Router: l.router, Decoder: &decode.Evaluator{Keyer: l.world.keyer, MaxRecord: maxRecord},
 		Ledger:   processor.Ledger{ID: l.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Privileges: led, Cache: p.tiers, Previous: led},
 		Log:      l.log.With("process", slot),
@@ -84,7 +84,6 @@ func (l *lane) start(slot int) *process {
 	}
 	if l.number(2) == 0 { // batches so small that they overlap
 		cfg.Parallel, cfg.BatchRecords = 4, []int{2, chunkRecords + 2, 40}[l.number(3)]
-		cfg.Statements = 3
 	}
 	if !attach(&cfg, p.step) {
 		l.report(errors.New("this program has no fault points: build it with -tags " + tag))

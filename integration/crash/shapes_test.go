@@ -151,7 +151,7 @@ func (m *message) keys() []string { return append([]string{m.key}, strings.Field
 
 // shapes are what can be in a batch, by name.
 var shapes = []string{
-	"one record", "several of one key", "duplicates", "DRIFT", "INVALID", "several chunks", "mixed partitions", "window over",
+	"one record", "several of one key", "duplicates", "DRIFT", "INVALID", "several chunks", "several strands", "mixed partitions", "window over",
 	"empty", "redelivered", "aliases", "aliases of those before", oversize, reference, rejectedShape, reportsShape, versionsShape,
 }
 
@@ -206,6 +206,11 @@ func (l *lane) batch(shape string) (ms []message) {
 			ms[len(ms)-1].partition = 0
 		}
 		ms = append(ms, ms[0], ms[chunkRecords])
+	case "several strands": // each scope stays on its partition
+		for range partitions * (chunkRecords + 1) {
+			ms = append(ms, l.fresh())
+		}
+		ms = append(ms, ms[:partitions]...)
 	case "mixed partitions":
 		for i := range 2 * partitions {
 			m := l.fresh()
