@@ -11,6 +11,13 @@ create or replace function dedup_undecided(
 language plpgsql volatile
 as $$
 begin
+    -- Only a change or a rejection can alter a verdict, and most chunks meet neither.
+    if cardinality(p_rejected_rows) = 0
+       and not exists (select from (select (unnest(p_verdicts)).status) v where v.status = 'DRIFT')
+       and not exists (select from (select (unnest(p_stored)).drift_count) r where r.drift_count > 0) then
+        return '{}';
+    end if;
+
     return array(
         with changed_before as (
             select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0
