@@ -62,7 +62,7 @@ begin
     end loop;
     perform dedup_months(3);
 
-    -- A month that is older than dedup_pack, or was restored from such a backup, lacks that partition.
+    -- A month that is older than dedup_pack lacks that partition.
     perform dedup_month(to_date(right(c.relname, 7), 'YYYY_MM')::timestamp at time zone 'UTC')
     from pg_class c
     where c.relnamespace = 'public'::regnamespace and c.relkind = 'r' and c.relname ~ '^dedup_ledger_\d{4}_\d\d$'
