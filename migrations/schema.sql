@@ -743,7 +743,7 @@ CREATE TABLE dedup_pack (
     retry_numbers    integer[] NOT NULL,
     row_firsts       timestamptz[] NOT NULL,
     record_times     timestamptz[] NOT NULL,
-    terms            integer[] NOT NULL,
+    terms            tsvector NOT NULL,
     payloads         bytea[] NOT NULL,
     keys             character varying(200)[] COLLATE "C" NOT NULL
 ) PARTITION BY RANGE (seen_at);

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 7e71fe8640da80f9
+-- functions: 09d65e0371d099e0
 
 -- The events of plain resends that one chunk has in a block of 64 offsets. The arrays are parallel, except terms.
 -- plan: nothing
@@ -21,6 +21,9 @@ create table dedup_pack (
     payloads         bytea[]                    not null,
     keys             varchar(200)[] collate "C" not null
 ) partition by range (seen_at);
+
+-- plan: nothing
+alter table dedup_pack replica identity full;
 
 -- Compressing a pack would cost more than the rest of its insert.
 -- plan: nothing
@@ -95,7 +98,7 @@ from dedup_pack p,
          e (origin_offset, retry_number, row_first, record_time, payload, key);
 
 -- All events.
--- plan: locks dedup_sighting ACCESS SHARE
+-- plan: nothing
 create view dedup_event as
 select
     seen_at, row_first_seen_at, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic, scope, key,
