@@ -98,7 +98,7 @@ func TestAFileThatIsTooLargeForTheWatcherGetsAnItem(t *testing.T) {
 	require.NoError(t, w.upload(t, "globex/catalogue.xml", "").Truncate(40<<20))
 	w.watch(t, w.brokers[0], "--sender={1}")
 	failed := w.awaitFiles(t, "failed/*/globex/*", 1)[0]
-	d.awaitSQL(t, "select exists (select from dedup_sighting)")
+	d.awaitSQL(t, "select exists (select from dedup_event)")
 
 	require.Regexp(t, `globex .*too large.*40\.0 MiB.*catalogue\.xml`, d.as("maria", 0, "review"))
 	require.NoError(t, os.WriteFile(failed, []byte("<Catalogue/>"), 0o600))

@@ -20,7 +20,7 @@ func TestAnInterruptedAnswerCanBeRepeated(t *testing.T) {
 		rec.Headers = []kgo.RecordHeader{{Key: "dedup-sender", Value: []byte("Nordwind Handel")}, {Key: "dedup-file-name", Value: []byte("order.csv")}}
 		require.NoError(t, d.client.ProduceSync(t.Context(), rec).FirstErr())
 		sent++
-		d.awaitSQL(t, `select count(*) = $1 - 1 from dedup_sighting`, sent)
+		d.awaitSQL(t, `select count(*) = $1 - 1 from dedup_event`, sent)
 		return topics.RecordAddress{Topic: rec.Topic, Offset: rec.Offset}.String()
 	}
 	newOrders := func() (places []string) {

@@ -35,7 +35,7 @@ func TestPagesSayWhatHappened(t *testing.T) {
 		o.sendPlain(t, o.raw[0], o.record(&m))
 	}
 	o.sendPlain(t, o.raw[1], o.record(&message{Key: "acme:orders", Value: []byte(`{"total":5}`)}))
-	o.awaitSQL(t, `select count(*) = 2 from dedup_sighting where status = 'SEEN' or state = 'open'`)
+	o.awaitSQL(t, `select count(*) = 2 from dedup_event where status = 'SEEN' or state = 'open'`)
 	require.Contains(t, strings.ToLower(o.command(t, []string{"DEDUP_SERVER=" + o.f.url}, "explain", "acme:events", "evt-1")), "ce:shop/evt-1")
 
 	browse(t, "pages.test.js", map[string]string{"server": o.f.url, "topic": o.raw[0], "redriven": dead.String()})

@@ -31,7 +31,7 @@ func (f *filter) awaitHot(t *testing.T, scope, key string) (last answered, seen 
 func (b *bundle) counted(t *testing.T, scope, key string) (text string) {
 	t.Helper()
 	require.NoError(t, b.query(t.Context(), `select concat_ws(' ', (select retry_count from dedup_ledger where scope = $1 and key = $2),
-		(select count(*) from dedup_sighting where scope = $1 and key = $2), (select sum(count) from dedup_hour where scope = $1 and status = 'SEEN'))`,
+		(select count(*) from dedup_event where scope = $1 and key = $2), (select sum(count) from dedup_hour where scope = $1 and status = 'SEEN'))`,
 		func(r pgx.Rows) error { return r.Scan(&text) }, scope, key))
 	return text
 }

@@ -125,7 +125,7 @@ func TestDocumentsAfterAMoveToThePreset(t *testing.T) {
 	require.Contains(t, version.stdout, header((&operated{bundle: b}).committed(t, b.clean[0])[0], "dedup-id"))
 	require.Equal(t, 4, check(change).code)
 
-	const stored = "select (select count(*) from dedup_ledger) + (select count(*) from dedup_sighting)"
+	const stored = "select (select count(*) from dedup_ledger) + (select count(*) from dedup_event)"
 	before := ask[int](t, b, stored)
 	for code, value := range map[string][]byte{
 		"edifact.no_unz": change[:len(change)-20], "empty_payload": {}, "document.batch": bytes.Repeat(change, 2), "record.too_large": make([]byte, 1<<20+1),

@@ -89,7 +89,7 @@ func TestTheAuditorsExampleFindsASkippedPart(t *testing.T) {
 	send("again.edi", batch)
 	b.start(t, 0)
 	awaitCleanRecords(t, b, 3)
-	b.awaitSQL(t, `select w_offset = d_offset and (select count(*) from dedup_sighting) = 3 from dedup_position where not intake`)
+	b.awaitSQL(t, `select w_offset = d_offset and (select count(*) from dedup_event) = 3 from dedup_position where not intake`)
 
 	require.Contains(t, prove(received, 1), "'batch.edi': no outcome for part 1 of 3\nfiles received: 3, incomplete: 1\n")
 	require.Contains(t, prove(received.AddDate(0, 0, -1), 0), "files received: 0")

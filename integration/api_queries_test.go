@@ -84,7 +84,7 @@ func TestAskTheLedger(t *testing.T) {
 		require.Equal(t, want, total(t, accounts[column]), column) // midnight may lie between them
 	}
 
-	place := ask[string](t, b, `select format('%s/%s/%s', p.topic, s.origin_partition, s.origin_offset) from dedup_sighting s
+	place := ask[string](t, b, `select format('%s/%s/%s', p.topic, s.origin_partition, s.origin_offset) from dedup_event s
 		join dedup_position p on p.topic_id = s.origin_topic and p.partition = s.origin_partition where s.status = 'DRIFT'`)
 	dismiss := func(body map[string]any) answered {
 		a, err := f.post(context.WithoutCancel(t.Context()), "/v1/dismiss", "", body)

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/integration/proxy"
 	"dedupledger/internal/dev/hung"
 )
@@ -66,6 +67,7 @@ func (b *bundle) fillOldMonth(t *testing.T, f *filter) {
 	b.produce(t, ordersAndResends(1)...)
 	b.check(t)
 	f.term(t)
+	b.asOwner(t, ledgerdb.UnpackSQL)
 	b.asOwner(t, `select dedup_month('2019-03-15');
 		update dedup_ledger set first_seen_at = '2019-03-15Z', last_seen_at = '2019-03-16Z', expires_at = '2019-04-15Z';
 		update dedup_sighting set seen_at = '2019-03-16Z', row_first_seen_at = case when key is not null then '2019-03-15Z'::timestamptz end, state = replace(state, 'open', 'dismissed')`)
@@ -75,7 +77,7 @@ func (b *bundle) fillOldMonth(t *testing.T, f *filter) {
 // restores, searches and exports them.
 func (b *bundle) requireOldMonthArchived(t *testing.T) {
 	t.Helper()
-	want := b.everyValue(t, "dedup_ledger", "dedup_sighting")
+	want := b.everyValue(t, "dedup_ledger", "dedup_event")
 	key := ask[string](t, b, "select key from dedup_ledger where drift_count > 0")
 	require.Contains(t, b.try(t, nil, "doctor").stdout, "1 month past months.keep")
 

@@ -21,7 +21,7 @@ func TestDoctorNamesRepeatsThatEachOpenAnItem(t *testing.T) {
 	}
 	b.copyIn(t, records, false)
 	b.start(t, 0, oneSession)
-	b.awaitSQL(t, `select count(*) = 25 from dedup_sighting where seen_at < now() - interval '1s'`)
+	b.awaitSQL(t, `select count(*) = 25 from dedup_event where seen_at < now() - interval '1s'`)
 	said := b.try(t, nil, "doctor").stdout
 	require.Regexp(t, `warn +rules .*acme:reports.*review item.*25 changed copies differ.*/sentAt`, said)
 	require.Regexp(t, `warn +growth .*purge.*acme:reports.*25`, said)

@@ -43,7 +43,7 @@ func (p *processedFolder) save(t *testing.T, name string, daysAgo int, value []b
 
 func (p *processedFolder) stored(t *testing.T) string {
 	t.Helper()
-	return ask[string](t, p.bundle, `select concat_ws(' ', count(*), sum(retry_count), (select count(*) from dedup_sighting)) from dedup_ledger`)
+	return ask[string](t, p.bundle, `select concat_ws(' ', count(*), sum(retry_count), (select count(*) from dedup_event)) from dedup_ledger`)
 }
 
 // bring imports the folder. A dry run must predict the result, and a repetition must change nothing.

@@ -22,7 +22,7 @@ func TestHeldRecordsAndTheReportAgree(t *testing.T) {
 	judged, _ := topics.Last(o.committed(t, o.duplicates)[0].Headers, topics.HeaderJudgedAt)
 	at, err := time.Parse(topics.TimeLayout, string(judged))
 	require.NoError(t, err)
-	require.Equal(t, 1, ask[int](t, o.bundle, "select count(*) from dedup_sighting where seen_at = $1", at))
+	require.Equal(t, 1, ask[int](t, o.bundle, "select count(*) from dedup_event where seen_at = $1", at))
 
 	r := o.try(t, []string{"DEDUP_SERVER=" + o.f.url}, "report", "--by", "tenant", "-o", "json")
 	var page client.CountsPage

@@ -103,7 +103,7 @@ func TestCorrectionSurvivesRestore(t *testing.T) {
 	b.awaitDrained(t)
 	const stamps = `select string_agg(record_time::text, ', ' order by origin_offset) from (
 		select record_time, origin_offset, origin_partition from dedup_ledger union all
-		select record_time, origin_offset, origin_partition from dedup_sighting) x where origin_partition = 0`
+		select record_time, origin_offset, origin_partition from dedup_event) x where origin_partition = 0`
 	before := ask[string](t, b, stamps)
 	require.Equal(t, 3, strings.Count(before, ", "))
 	cache := redis.NewClient(&redis.Options{Addr: shared.services.RedisAddr})

@@ -77,14 +77,14 @@ func TestMonthMissing(t *testing.T) {
 	b.check(t)
 	b.asOwner(t, `do $$ declare t text; begin
 		for t in select c.oid::regclass from pg_inherits i join pg_class c on c.oid = i.inhrelid
-		         where i.inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass) and c.relkind = 'r' loop
+		         where i.inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass, 'dedup_pack'::regclass) and c.relkind = 'r' loop
 			execute 'drop table ' || t;
 		end loop; end $$`)
 	b.produce(t, traffic(rng, "after", 300)...)
 	b.check(t)
 	require.Positive(t, ask[int](t, b, `select count(*) from dedup_ledger`))
-	require.Equal(t, 8, ask[int](t, b, `select count(*) from pg_inherits i join pg_class c on c.oid = i.inhrelid
-		where i.inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass) and c.relkind = 'r'`), "this month and three ahead")
+	require.Equal(t, 12, ask[int](t, b, `select count(*) from pg_inherits i join pg_class c on c.oid = i.inhrelid
+		where i.inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass, 'dedup_pack'::regclass) and c.relkind = 'r'`), "this month and three ahead")
 	f.term(t)
 	b.checkStopped(t)
 }

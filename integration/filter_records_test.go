@@ -27,7 +27,7 @@ func TestOneKeyThreeTimesInOnePoll(t *testing.T) {
 	require.InDelta(t, 1, polls, 0, "polls that brought records")
 	require.Equal(t, "2 1", ask[string](t, b, `select retry_count || ' ' || drift_count from dedup_ledger where key like '%/1'`))
 	require.Equal(t, "SEEN  DRIFT open", ask[string](t, b,
-		`select string_agg(status || ' ' || coalesce(state, ''), ' ' order by origin_offset) from dedup_sighting`))
+		`select string_agg(status || ' ' || coalesce(state, ''), ' ' order by origin_offset) from dedup_event`))
 	f.term(t)
 	b.checkStopped(t)
 }
@@ -155,7 +155,7 @@ func TestSourceService(t *testing.T) {
 		"nul": "gw\ufffd-1", "broken": "g\ufffdw\ufffd", "long": strings.Repeat("ü", 40), "emoji": strings.Repeat("\U0001F4E6", 40),
 		"plain": "as2-gw-1", "empty": "(null)", "cut": strings.Repeat("\ufffd", 40), "twice": "last",
 	}, stored)
-	require.Equal(t, "\ufffdresent", ask[string](t, b, `select source_service from dedup_sighting`))
+	require.Equal(t, "\ufffdresent", ask[string](t, b, `select source_service from dedup_event`))
 	f.term(t)
 	b.checkStopped(t)
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/integration/ledgerdb"
 )
 
 func loopLines(log string) (lines []string) {
@@ -52,6 +54,7 @@ func TestPartnerInALoop(t *testing.T) {
 	other.awaitMetric(t, "dedup_retry_loop_keys", nil, is(1))
 	require.Empty(t, loopLines(other.text(t)))
 	b.asOwner(t, `select dedup_month(now() - interval '2 hours')`)
+	b.asOwner(t, ledgerdb.UnpackSQL)
 	b.asOwner(t, `update dedup_sighting set state = 'dismissed', seen_at = seen_at - interval '2 hours'`)
 	b.asOwner(t, `update dedup_ledger set last_seen_at = last_seen_at - interval '2 hours', first_seen_at = first_seen_at - interval '2 hours'`)
 	other.awaitMetric(t, "dedup_retry_loop_keys", nil, is(0))

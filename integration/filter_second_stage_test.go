@@ -182,7 +182,7 @@ func TestACrashAfterTheCorrectionGivesOneDeadLetter(t *testing.T) {
 	}
 	require.Len(t, f.committed(t, f.deadLetter), 3)
 	require.Equal(t, []string{"INVALID open 3"}, ask[[]string](t, f.bundle,
-		`select array(select concat_ws(' ', status, state, count(*)) from dedup_sighting group by status, state)`))
+		`select array(select concat_ws(' ', status, state, count(*)) from dedup_event group by status, state)`))
 	require.Zero(t, f.sumOf(t, `select count(*) from dedup_ledger where retry_count > 0 or drift_count > 0`))
 }
 

@@ -65,12 +65,12 @@ func TestBytesPerJSONMessage(t *testing.T) {
 	f.term(t)
 
 	inPostgres := func(table string) int64 {
-		return ask[int64](t, b, `select sum(pg_relation_size(oid))::bigint from pg_class where relname ~ '^`+table+`_'`) / messages
+		return ask[int64](t, b, `select sum(pg_total_relation_size(oid))::bigint from pg_class where relkind = 'r' and relname ~ '^`+table+`_'`) / messages
 	}
 	open := inPostgres("dedup_ledger")
 	b.command(t, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL, "DEDUP_MONTHS_PREFIX_INDEX=all", "DEDUP_MONTHS_PAYLOAD_INDEX=all"}, "months", "ensure")
 	closed := inPostgres("dedup_ledger")
-	t.Logf("PostgreSQL: %d bytes in an open month, %d in a closed one, %d for a resend's event", open, closed, inPostgres("dedup_sighting"))
+	t.Logf("PostgreSQL: %d bytes in an open month, %d in a closed one, %d for a resend's event", open, closed, inPostgres("dedup_(sighting|pack)"))
 	require.Greater(t, closed, open)
 
 	inKafka := func(topic string) (size int64) {

@@ -142,7 +142,7 @@ func TestPurgeWaitsForLagAndIsReported(t *testing.T) {
 	o.f = o.start(t, 0, oneSession)
 	o.awaitDrained(t)
 	o.requireClean(t, 1)
-	o.awaitSQL(t, `select not exists (select from dedup_ledger) and not exists (select from dedup_sighting)`)
+	o.awaitSQL(t, `select not exists (select from dedup_ledger) and not exists (select from dedup_event)`)
 	require.EqualValues(t, 2, o.sumOf(t, `select sum(count)::bigint from dedup_hour`))
 
 	o.refused(t, "purged", "replay", "--topic", o.raw[0], "--offsets", "0:0-1", "--id", "r")

@@ -35,7 +35,7 @@ func (h *restoredHub) do(args ...string) {
 }
 
 func showsEvents(scope string) func(*restoredHub) string {
-	return showsSQL(`select origin_offset, status, state from dedup_sighting where scope = '` + scope + `'`)
+	return showsSQL(`select origin_offset, status, state from dedup_event where scope = '` + scope + `'`)
 }
 
 func showsRows(scope string) func(*restoredHub) string {

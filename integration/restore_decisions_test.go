@@ -48,7 +48,7 @@ func (o *operated) erase(t *testing.T, tenant string) result {
 
 func (b *bundle) rowsOf(t *testing.T, tenant string) int64 {
 	t.Helper()
-	return b.sumOf(t, `select count(*) from (select scope from dedup_ledger union all select scope from dedup_sighting
+	return b.sumOf(t, `select count(*) from (select scope from dedup_ledger union all select scope from dedup_event
 		union all select scope from dedup_hour) x where scope like $1 || ':%'`, tenant)
 }
 
@@ -206,7 +206,7 @@ func TestRestoreKeepsAnErasure(t *testing.T) {
 		restore()
 		require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, in0(keyed("acme:rest", "later", []byte("x")))))
 		require.Equal(t, "hdr:later", ask[string](t, o.bundle, `select string_agg(distinct coalesce(key, '?'), ' ')
-			from (select scope, key from dedup_ledger union all select scope, key from dedup_sighting) x where scope like 'acme:%'`))
+			from (select scope, key from dedup_ledger union all select scope, key from dedup_event) x where scope like 'acme:%'`))
 		require.EqualValues(t, 2, o.sumOf(t, `select sum(count)::bigint from dedup_hour where scope like 'acme:%'`))
 		require.GreaterOrEqual(t, o.rowsOf(t, "acme2"), kept)
 

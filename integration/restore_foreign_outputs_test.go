@@ -146,7 +146,7 @@ func TestRestoreAfterRecreatedTopic(t *testing.T) {
 			b.awaitDrained(t)
 			b.requireClean(t, 100+200)
 			require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`), "gaps")
-			require.EqualValues(t, 100+10+200, b.sumOf(t, `select count(*) from dedup_sighting`), "duplicate events")
+			require.EqualValues(t, 100+10+200, b.sumOf(t, `select count(*) from dedup_event`), "duplicate events")
 		})
 	}
 }

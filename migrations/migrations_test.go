@@ -207,7 +207,7 @@ func TestRights(t *testing.T) {
 	} {
 		requireDenied(t, app, sql)
 	}
-	_, err := read.Exec(t.Context(), "select * from dedup_ledger_v, dedup_action, dedup_hour, dedup_sighting")
+	_, err := read.Exec(t.Context(), "select * from dedup_ledger_v, dedup_action, dedup_hour, dedup_sighting, dedup_event")
 	require.NoError(t, err)
 	requireDenied(t, read, "update dedup_meta set fingerprint = 'x'")
 	requireDenied(t, read, "select dedup_months(4)")

@@ -87,7 +87,7 @@ func tellRows(ctx context.Context, out io.Writer, db *pgx.Conn, k storyKey) erro
 		from dedup_ledger where scope = $1 and key = $2 order by first_seen_at`,
 		`select to_char(seen_at at time zone 'UTC', 'HH24:MI:SS.MS') || ' sighting of ' || origin_topic || '/' || origin_partition || '/' || origin_offset
 			|| ' epoch ' || origin_epoch || ' ' || status || ' of ' || to_char(row_first_seen_at at time zone 'UTC', 'HH24:MI:SS.MS')
-		from dedup_sighting where scope = $1 and key = $2 order by seen_at`,
+		from dedup_event where scope = $1 and key = $2 order by seen_at`,
 	} {
 		rows, err := db.Query(ctx, q, k.scope, k.key)
 		if err != nil {

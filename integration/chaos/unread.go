@@ -48,7 +48,7 @@ func (t *traffic) partsByHash() map[[sha256.Size]byte]string {
 const registeredSQL = `
 select origin_offset, payload_sha256 from dedup_ledger where origin_topic = $1 and origin_partition = $2
 union
-select origin_offset, payload_sha256 from dedup_sighting where origin_topic = $1 and origin_partition = $2`
+select origin_offset, payload_sha256 from dedup_event where origin_topic = $1 and origin_partition = $2`
 
 func (c *campaign) registeredParts(
 	ctx context.Context, db *pgx.Conn, d *destroyed, ids map[[sha256.Size]byte]string,

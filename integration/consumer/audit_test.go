@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/topics"
 )
 
@@ -62,7 +63,7 @@ func TestEnvelopesAndFilesAreFoundAfterRecoveryAndInTheArchive(t *testing.T) {
 	found("online")
 
 	require.NoError(t, h.filter.Terminate(t.Context()))
-	h.asOwner(t, `delete from dedup_ledger; delete from dedup_sighting; delete from dedup_position where not intake`)
+	h.asOwner(t, `delete from dedup_ledger; delete from dedup_sighting; delete from dedup_pack; delete from dedup_position where not intake`)
 	h.start(t)
 	h.overAS2(t, edifactBatch(9, "B=1"))
 	h.expect(t, "SEEN")
@@ -70,6 +71,7 @@ func TestEnvelopesAndFilesAreFoundAfterRecoveryAndInTheArchive(t *testing.T) {
 
 	h.run(t, "dismiss", "--tenant=hub", "--reason=settled", h.server())
 	require.NoError(t, h.filter.Terminate(t.Context()))
+	h.asOwner(t, ledgerdb.UnpackSQL)
 	h.asOwner(t, `select dedup_month('2019-03-15');
 		update dedup_ledger set first_seen_at = '2019-03-15Z', last_seen_at = '2019-03-16Z', expires_at = '2019-04-15Z';
 		update dedup_sighting set seen_at = '2019-03-16Z', row_first_seen_at = case when key is not null then '2019-03-15Z'::timestamptz end`)

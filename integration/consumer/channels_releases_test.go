@@ -95,7 +95,7 @@ func TestAHubOfRelease050MovesToThePresetAndBack(t *testing.T) {
 	filter = m.move(t, filter, m.with(path, withPreset))
 	m.pass(t, append(m.round(all, 30, 1), m.round(all, 0, 2)...)...)
 	require.NoError(t, filter.Terminate(t.Context()))
-	m.exec(t, `truncate dedup_ledger, dedup_sighting; delete from dedup_position`) // recovery must bring back each version
+	m.exec(t, `truncate dedup_ledger, dedup_sighting, dedup_pack; delete from dedup_position`) // recovery must bring back each version
 	filter = runFilter(t, m.with(path, withPreset))
 	m.pass(t, m.round(all, 0, 1)...)
 

@@ -49,7 +49,7 @@ func (l *lane) audit(ctx context.Context) error {
 		return fmt.Errorf("wrong: accounts: dedup_hour has %v, outputs are %v", hours, want)
 	}
 	var sightings int64
-	if err := l.admin.QueryRow(ctx, `select count(*) from dedup_sighting where scope = any($1)`, l.audited()).Scan(&sightings); err != nil {
+	if err := l.admin.QueryRow(ctx, `select count(*) from dedup_event where scope = any($1)`, l.audited()).Scan(&sightings); err != nil {
 		return fmt.Errorf("counting sightings: %w", err)
 	}
 	want := int64(0)

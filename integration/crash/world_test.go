@@ -53,7 +53,7 @@ func (w *world) wrong() []error {
 }
 
 // tables are those that PostgreSQL loses commits of.
-var tables = []string{"ledger", "sighting", "hour", "position", "gap"}
+var tables = []string{"ledger", "sighting", "pack", "hour", "position", "gap"}
 
 // poison makes the ledger reject a key as it does data that its tables cannot
 // take.

@@ -141,7 +141,7 @@ func TestAliases(t *testing.T) {
 }
 
 const aliasBooks = `select (select array_agg(row(scope, key, retry_count, drift_count, alias_of, closed_by) order by scope, key, first_seen_at) from dedup_ledger)::text
-	|| (select array_agg(row(scope, key, origin_offset, status, reason, row_key, matched) order by origin_offset) from dedup_sighting)::text`
+	|| (select array_agg(row(scope, key, origin_offset, status, reason, row_key, matched) order by origin_offset) from dedup_event)::text`
 
 func TestAliasSightings(t *testing.T) {
 	t.Parallel()
@@ -150,8 +150,8 @@ func TestAliasSightings(t *testing.T) {
 	s.run(as(0, "x", "p1", "a1"), as(1, "x", "p2", "a1"), as(2, "y", "p1"), as(3, "x", "a1"))
 	require.Equal(t, "3/1", b.counters("p1"))
 	require.Equal(t, "p2 p1 a1 SEEN alias, p1 - - DRIFT -, a1 p1 a1 SEEN alias", b.one(`select string_agg(
-		concat_ws(' ', key, coalesce(row_key, '-'), coalesce(matched, '-'), status, coalesce(reason, '-')), ', ' order by origin_offset) from dedup_sighting`))
-	require.Equal(t, "1", b.one(`select count(distinct row_first_seen_at) from dedup_sighting`))
+		concat_ws(' ', key, coalesce(row_key, '-'), coalesce(matched, '-'), status, coalesce(reason, '-')), ', ' order by origin_offset) from dedup_event`))
+	require.Equal(t, "1", b.one(`select count(distinct row_first_seen_at) from dedup_event`))
 	require.Equal(t, "t", b.one(`select bool_and(h = dedup_digest(scope, key)) from dedup_ledger`)[:1])
 	require.Equal(t, "2", b.one(`select count(*) from dedup_ledger a join dedup_ledger p using (first_seen_at, expires_at, payload_sha256, hash_mode, origin_topic, origin_offset, flow, source_service)
 		where p.alias_of is null`), "an alias has what its row has")
@@ -218,7 +218,7 @@ func TestAliasRepeatIsCorrected(t *testing.T) {
 		require.Equal(t, "t1:as2 DRIFT 1, t1:as2 NEW 3", b.hours())
 		require.Equal(t, "0/0", b.counters("p1"))
 		require.Equal(t, "1/1", b.counters("p0"))
-		require.Equal(t, "p2 p0 a2 DRIFT", b.one(`select string_agg(concat_ws(' ', key, row_key, matched, status), ', ') from dedup_sighting`))
+		require.Equal(t, "p2 p0 a2 DRIFT", b.one(`select string_agg(concat_ws(' ', key, row_key, matched, status), ', ') from dedup_event`))
 	}
 }
 
@@ -253,7 +253,7 @@ func TestRejectARepeatByAnAlias(t *testing.T) {
 	s := b.session(1, 0)
 	s.run(as(0, "x", "p1", "a1"), as(1, "y", "p2", "a1"), as(2, "y", "p3", "a1"))
 	require.Equal(t, "t1:as2 DRIFT 2, t1:as2 NEW 1", b.hours())
-	require.Equal(t, "1", b.one(`select count(*) from dedup_sighting`))
+	require.Equal(t, "1", b.one(`select count(*) from dedup_event`))
 	reg := s.registration(as(2, "y", "p3", "a1"))
 	for range 2 {
 		require.NoError(t, b.l.Reject(t.Context(), s.claim, &reg, "output.rejected"))
@@ -271,7 +271,7 @@ func TestLearnAliases(t *testing.T) {
 	b := setup(t)
 	require.Equal(t, "a1>p1 p1; 2/1; SEEN alias", b.learnAliased())
 	require.Equal(t, "p2 p1 a1, p1 - -", b.one(`select string_agg(concat_ws(' ', key, coalesce(row_key, '-'), coalesce(matched, '-')), ', ' order by origin_offset)
-		from dedup_sighting where origin_offset < 3`))
+		from dedup_event where origin_offset < 3`))
 }
 
 func (b *bundle) learnAliased() string {

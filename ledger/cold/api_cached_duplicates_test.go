@@ -42,7 +42,7 @@ func (b *bundle) repeated(key string, n, more int) ledger.DuplicatedRow {
 // books are what a flush moves: counters of the key, sightings and accounts.
 func (b *bundle) books(key string) string {
 	b.Helper()
-	return b.counters(key) + "; " + b.one(`select count(*) from dedup_sighting where key = $1`, key) + "; " + b.hours()
+	return b.counters(key) + "; " + b.one(`select count(*) from dedup_event where key = $1`, key) + "; " + b.hours()
 }
 
 // TestRepeat: repeats that Redis answered are counted, once however often their flush

@@ -34,7 +34,7 @@ func (b *bundle) documentTables(scope string) string {
 	return b.one(`select string_agg(x, E'\n' order by x) from (
 		select (j - array(select k from jsonb_object_keys(j) k where k like '%\_at' or k in ('h', 'scope', 'origin_topic')))::text x
 		from (select to_jsonb(d) j from dedup_ledger d where scope = $1
-		      union all select to_jsonb(s) from dedup_sighting s where scope = $1) stored
+		      union all select to_jsonb(s) from dedup_event s where scope = $1) stored
 		union all
 		select (status, sum(count), sum(bytes), sum(versions), sum(repeats), sum(observed), sum(requests))::text
 		from dedup_hour where scope = $1 group by status) every`, scope)

@@ -91,6 +91,6 @@ func BenchmarkRecovery(b *testing.B) {
 	b.ReportMetric(recovering/float64(filter.d.Offset), "recovery-cpu-µs/record")
 	b.ReportMetric(recovering/filtering, "recovery/filter")
 
-	const totals = `select (count(*), sum(retry_count), (select count(*) from dedup_sighting)) from dedup_ledger`
+	const totals = `select (count(*), sum(retry_count), (select count(*) from dedup_event)) from dedup_ledger`
 	require.Equal(b, filtered.one(totals), recovered.one(totals))
 }

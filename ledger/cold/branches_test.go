@@ -75,7 +75,7 @@ func TestRedeliveryCountsOnceWithOtherBorders(t *testing.T) {
 		require.Equal(t, accounts, b.hours())
 		require.Equal(t, counters, b.one(`select array_agg(row(key, retry_count, drift_count) order by key) from dedup_ledger`))
 	}
-	require.Equal(t, "8", b.one(`select count(*) from dedup_sighting`))
+	require.Equal(t, "8", b.one(`select count(*) from dedup_event`))
 
 	// Half known, half not: only the new ones count.
 	again := s.take()
@@ -164,7 +164,7 @@ func TestDriftIsAsJudged(t *testing.T) {
 			}
 		}
 		require.Equal(t, strings.Join(want, ", "), b.one(`select string_agg(concat_ws(' ', origin_offset, status, reason), ', ' order by origin_offset)
-			from dedup_sighting where origin_offset between $1 and $2`, records[0].offset, records[len(records)-1].offset))
+			from dedup_event where origin_offset between $1 and $2`, records[0].offset, records[len(records)-1].offset))
 	}
 	for i, first := range variants {
 		s.run(next(first, fmt.Sprintf("met-%d", i)))
@@ -189,7 +189,7 @@ func TestSightingsAreBoundedPerKey(t *testing.T) {
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "a"}, rec{offset: 2, key: "k", payload: "a"})
 	s.run(rec{offset: 3, key: "k", payload: "a"}, rec{offset: 4, key: "k", payload: "a"}, rec{offset: 5, key: "k", payload: "a"}, rec{offset: 6, reason: "key.missing"})
-	require.Equal(t, "INVALID 1, SEEN 3", b.one(`select string_agg(x, ', ' order by x) from (select status || ' ' || count(*) x from dedup_sighting group by status) y`))
+	require.Equal(t, "INVALID 1, SEEN 3", b.one(`select string_agg(x, ', ' order by x) from (select status || ' ' || count(*) x from dedup_event group by status) y`))
 	require.Equal(t, "t1:as2 INVALID 1, t1:as2 NEW 1, t1:as2 SEEN 5", b.hours())
 
 	// One that was only counted is refused by an output: its account moves too.
@@ -212,7 +212,7 @@ func TestGate(t *testing.T) {
 	}
 	require.Equal(t, []string{"INVALID scope.fed_by_api", "NEW", "NEW"}, s.run(records...))
 	require.Equal(t, "t1:api INVALID 1, t1:as2 NEW 1, t1:imported NEW 1", b.hours())
-	require.Equal(t, "scope.fed_by_api k", b.one(`select reason || ' ' || key from dedup_sighting`))
+	require.Equal(t, "scope.fed_by_api k", b.one(`select reason || ' ' || key from dedup_event`))
 	require.Equal(t, "2 1 1", b.one(`select string_agg(gate::text, ' ' order by scope) from dedup_scope`))
 
 	api := &ledger.Chunk{Ingress: ledger.IngressAPI}
@@ -262,15 +262,15 @@ func TestAMissingMonthIsMadeOnDemand(t *testing.T) {
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, key: "k", payload: "a"}) // plans are made, and must notice
 	b.exec(`do $$ declare v text; begin
-		for v in select inhrelid::regclass::text from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass) loop
+		for v in select inhrelid::regclass::text from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass, 'dedup_pack'::regclass) loop
 			execute 'drop table ' || v;
 		end loop; end $$`)
 	require.Equal(t, []string{"NEW", "SEEN"}, s.run(rec{offset: 1, key: "k", payload: "a"}, rec{offset: 2, key: "k", payload: "a"}))
-	require.Equal(t, "8", b.one(`select count(*) from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass)`))
+	require.Equal(t, "12", b.one(`select count(*) from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass, 'dedup_pack'::regclass)`))
 	days, err := b.l.EnsureMonths(t.Context(), 5)
 	require.NoError(t, err)
 	require.Greater(t, days, 5*30-2)
-	require.Equal(t, "12", b.one(`select count(*) from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass)`))
+	require.Equal(t, "18", b.one(`select count(*) from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass, 'dedup_pack'::regclass)`))
 }
 
 // A month that was detached is not made again and takes no row. Nothing is wrong

@@ -44,11 +44,11 @@ func TestTheFirstOfAMonthThatIsNotThere(t *testing.T) {
 	require.Equal(t, []string{"NEW"}, s.run(rec{offset: 0, key: "old", payload: "a", window: window}))
 	count := func(month time.Time) string {
 		return b.one(`select count(*) from pg_class where relname = any ($1)`, []string{
-			"dedup_ledger" + month.Format("_2006_01"), "dedup_sighting" + month.Format("_2006_01"),
+			"dedup_ledger" + month.Format("_2006_01"), "dedup_sighting" + month.Format("_2006_01"), "dedup_pack" + month.Format("_2006_01"),
 		})
 	}
-	require.Equal(t, "2", count(first.AddDate(0, 0, -1)))
-	for _, table := range []string{"dedup_ledger", "dedup_sighting"} { // made with it, as a month ahead
+	require.Equal(t, "3", count(first.AddDate(0, 0, -1)))
+	for _, table := range []string{"dedup_ledger", "dedup_sighting", "dedup_pack"} { // made with it, as a month ahead
 		b.exec("drop table " + table + first.Format("_2006_01"))
 	}
 	require.Equal(t, "0", count(first))
@@ -57,7 +57,7 @@ func TestTheFirstOfAMonthThatIsNotThere(t *testing.T) {
 		rec{offset: 1, key: "old", payload: "a", window: window},
 		rec{offset: 2, key: "new", payload: "a", window: window},
 		rec{offset: 3, key: "new", payload: "a", window: window}))
-	require.Equal(t, "2", count(first))
+	require.Equal(t, "3", count(first))
 	require.Equal(t, "1", b.one(`select count(*) from dedup_ledger`+first.Format("_2006_01")))
 }
 
@@ -82,7 +82,7 @@ func TestMonthsAtOnce(t *testing.T) {
 		require.Equal(t, []string{"NEW"}, s.run(rec{offset: offset, key: "k" + time.Duration(offset).String(), payload: "a"}))
 	}
 	require.NoError(t, g.Wait())
-	require.Equal(t, "24", b.one(`select count(*) from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass)`))
+	require.Equal(t, "36", b.one(`select count(*) from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass, 'dedup_pack'::regclass)`))
 	require.Equal(t, "0", b.one(`select count(*) from pg_class c join pg_inherits i on i.inhrelid = c.oid where pg_get_expr(c.relpartbound, c.oid) = 'DEFAULT'`),
 		"no month can be detached concurrently beside a DEFAULT partition")
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/core/review"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -183,13 +184,14 @@ func TestEventsAreNumberedUntilTheyMove(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	numbers := func(key string) string {
-		return b.one(`select string_agg(coalesce(retry_number::text, '?'), ' ' order by seen_at, origin_offset) from dedup_sighting where key = '` + key + `'`)
+		return b.one(`select string_agg(coalesce(retry_number::text, '?'), ' ' order by seen_at, origin_offset) from dedup_event where key = '` + key + `'`)
 	}
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "a"}, rec{offset: 2, key: "k", payload: "b"})
 	s.run(rec{offset: 3, key: "k", payload: "a"}, rec{offset: 4, key: "k", payload: "a"})
 	require.Equal(t, "1 2 3 4", numbers("k"))
 
+	b.exec(ledgerdb.UnpackSQL)
 	b.exec(`update dedup_sighting set state = 'dismissed', row_key = row_key where status = 'DRIFT'`)
 	b.exec(`update dedup_sighting set row_key = 'other' where origin_offset = 3`)
 	b.exec(`update dedup_sighting set row_first_seen_at = seen_at + interval '1 second' where origin_offset = 4`)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/ledger/cold"
 )
 
@@ -23,6 +24,7 @@ func TestRedeliveredBehindTheEndOfAWindow(t *testing.T) {
 	old := []rec{{offset: 0, key: "k", payload: "a"}, {offset: 1, key: "k", payload: "a"}}
 	require.Equal(t, []string{"NEW", "SEEN"}, s.run(old...))
 	b.older("1 hour", "clock_timestamp()", "")
+	b.exec(ledgerdb.UnpackSQL)
 	b.exec(`update dedup_sighting set row_first_seen_at = (select first_seen_at from dedup_ledger)`)
 	require.Equal(t, []string{"NEW"}, other.run(rec{offset: 0, key: "k", payload: "b"}))
 
@@ -39,11 +41,11 @@ func TestRedeliveredBehindTheEndOfAWindow(t *testing.T) {
 		require.Equal(t, "0/0 4/2", b.counters("k"), "the old row has lost its repeat to the new one")
 		require.Equal(t, "t1:as2 DRIFT 2, t1:as2 NEW 2, t1:as2 SEEN 2", b.hours())
 		require.Equal(t, "1 DRIFT, 2 DRIFT, 3 SEEN", b.one(`select string_agg(origin_offset || ' ' || status, ', ' order by origin_offset)
-			from dedup_sighting where row_first_seen_at = (select max(first_seen_at) from dedup_ledger)`))
+			from dedup_event where row_first_seen_at = (select max(first_seen_at) from dedup_ledger)`))
 		s = s.take()
 		s.run(again...)
 	}
-	require.Equal(t, "3", b.one(`select count(*) from dedup_sighting`))
+	require.Equal(t, "3", b.one(`select count(*) from dedup_event`))
 }
 
 // The same where nobody has made the next row: what comes behind the owner in the
@@ -77,12 +79,13 @@ func TestRepeatsRedeliveredBehindTheEndOfAWindow(t *testing.T) {
 	require.Equal(t, []string{"DRIFT", "SEEN", "DRIFT"}, other.run(copies...))
 	require.Equal(t, "4/2", b.counters("k"))
 	b.older("1 hour", "clock_timestamp()", "")
+	b.exec(ledgerdb.UnpackSQL)
 	b.exec(`update dedup_sighting set row_first_seen_at = (select first_seen_at from dedup_ledger)`)
 	for range 2 { // and once more: nothing moves
 		other = other.take()
 		require.Equal(t, []string{"NEW", "DRIFT", "SEEN"}, other.run(copies...))
 		require.Equal(t, "1/0 2/1", b.counters("k"))
 		require.Equal(t, "t1:as2 DRIFT 1, t1:as2 NEW 2, t1:as2 SEEN 2", b.hours())
-		require.Equal(t, "3", b.one(`select count(*) from dedup_sighting`))
+		require.Equal(t, "3", b.one(`select count(*) from dedup_event`))
 	}
 }

@@ -18,7 +18,7 @@ type explaining struct {
 }
 
 func (e explaining) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
-	if strings.Contains(sql, "from dedup_ledger") || strings.Contains(sql, "from dedup_sighting") {
+	if strings.Contains(sql, "from dedup_ledger") || strings.Contains(sql, "from dedup_sighting") || strings.Contains(sql, "from dedup_event ") {
 		rows, err := e.Tx.Query(ctx, "explain (costs off) "+sql, args...)
 		if err != nil {
 			return nil, err

@@ -44,7 +44,7 @@ func (r *recurring) next(n int, onDrift ledger.OnDrift) (all []rec) {
 func (b *bundle) tuplesRead(do func()) int {
 	b.Helper()
 	read := func() int {
-		n, err := strconv.Atoi(b.one(`select sum(pg_stat_get_tuples_returned(oid)) from pg_class where relname ~ '^dedup_(ledger|sighting|waiting)'`))
+		n, err := strconv.Atoi(b.one(`select sum(pg_stat_get_tuples_returned(oid)) from pg_class where relname ~ '^dedup_(ledger|sighting|pack|waiting)'`))
 		require.NoError(b, err)
 		return n
 	}
@@ -67,7 +67,7 @@ func readsByPath(t *testing.T, history int) map[string]int {
 		r.run(records...)
 	}
 	b.setClock(time.Now())
-	b.exec(`analyze dedup_ledger, dedup_sighting`) // at a fixed point, and not whenever autovacuum comes by
+	b.exec(`analyze dedup_ledger, dedup_sighting, dedup_pack`) // at a fixed point, and not whenever autovacuum comes by
 	r.session = b.session(1, 1)
 	records, reads := r.next(growthWindows, ledger.DriftReview), map[string]int{}
 	want := slices.Repeat([]string{"NEW", "SEEN", "SEEN alias", "DRIFT hash.body"}, growthWindows)

@@ -19,7 +19,7 @@ func TestAHeldTombstoneIsOnlyCounted(t *testing.T) {
 	}
 	s.seq, s.d = s.learn(3, 0, s.learned(ledger.Seen, rec{offset: 2, reason: ledger.ReasonHeldTombstone}, time.Time{}))
 	require.Equal(t, "t1:as2 NEW 1, t1:as2 SEEN 2", b.hours())
-	require.Equal(t, "0", b.one(`select count(*)::text from dedup_sighting`))
+	require.Equal(t, "0", b.one(`select count(*)::text from dedup_event`))
 }
 
 // The filter crashed before the commit, and came back with on_missing_key: pass.

@@ -37,7 +37,7 @@ func (s *session) pass(offset int64, payloads string) []string {
 // eventsWhere lists partition/offset of the events that meet a condition.
 func (b *bundle) eventsWhere(where string) string {
 	b.Helper()
-	return b.one(`select string_agg(origin_partition || '/' || origin_offset, ' ' order by origin_partition, origin_offset) from dedup_sighting where ` + where)
+	return b.one(`select string_agg(origin_partition || '/' || origin_offset, ' ' order by origin_partition, origin_offset) from dedup_event where ` + where)
 }
 
 func (s *session) recovered(v ledger.Verdict, r rec, reason string, first time.Time) ledger.RecoveredOutput {

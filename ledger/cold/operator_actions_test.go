@@ -110,7 +110,7 @@ func TestNewDriftPayloadPassesTheCapInRecovery(t *testing.T) {
 		outputs = append(outputs, s.learned(v, rec{offset: int64(i), key: "k", payload: "aaabbc"[i : i+1]}, first))
 	}
 	s.learn(6, 1, outputs...)
-	require.Equal(t, "1 3 5", b.one(`select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_sighting`))
+	require.Equal(t, "1 3 5", b.one(`select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_event`))
 }
 
 func TestVerdictsOfARecordThatLostItsRow(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/core/review"
 	"dedupledger/internal/core/state"
 	"dedupledger/ledger"
@@ -63,6 +64,7 @@ func TestOutcomesOutlastARedeliveryAndTheirEvents(t *testing.T) {
 		_, err := cold.ActionStore{Ledger: b.l}.Apply(t.Context(), &state.Receipts{Replayed: []state.Replayed{{ID: "r/1", At: b.now(), TenantFlows: map[string]int64{"t1:as2": 4, "t2:as2": 9}}}})
 		require.NoError(t, err)
 	}
+	b.exec(ledgerdb.UnpackSQL)
 	b.exec(`delete from dedup_sighting where state is distinct from 'open'`)
 	require.Equal(t, map[string]int64{"in": 7, "drift": 6, "versions": 2, "repeats": 1, "open": 1, "released": 1, "dismissed": 1, "sent": 1, "replayed": 4}, b.reported())
 }

@@ -60,7 +60,7 @@ func TestReopenReplayAndSearchWithoutThePayloadTree(t *testing.T) {
 	}
 	s.run(records...)
 	b.exec(`update dedup_position set w_epoch = d_epoch, w_offset = d_offset`)
-	require.Equal(t, "1 4", b.one(`select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_sighting`))
+	require.Equal(t, "1 4", b.one(`select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_event`))
 	b.exec(fillMonthSQL, rows)
 	verdicts := func(want string, records ...rec) {
 		var regs []ledger.Registration

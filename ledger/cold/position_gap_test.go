@@ -73,7 +73,7 @@ func TestOrphanOfARedelivery(t *testing.T) {
 		other = other.take()
 		require.Equal(t, []string{"NEW", "SEEN"}, other.run(copies...))
 		require.Equal(t, "t1:as2 NEW 2, t1:as2 SEEN 1", b.hours())
-		require.Equal(t, "1", b.one(`select count(*) from dedup_sighting`))
+		require.Equal(t, "1", b.one(`select count(*) from dedup_event`))
 	}
 }
 

@@ -145,8 +145,8 @@ func TestRacingWriters(t *testing.T) {
 	require.Equal(t, fmt.Sprint(len(owners)), b.one(`select sum(count) from dedup_hour where status = 'NEW'`))
 	require.Equal(t, b.one(`select sum(retry_count) from dedup_ledger`), b.one(`select sum(count) from dedup_hour where status in ('SEEN', 'DRIFT')`))
 	require.Equal(t, b.one(`select sum(drift_count) from dedup_ledger`), b.one(`select sum(count) from dedup_hour where status = 'DRIFT'`))
-	require.Equal(t, "0", b.one(`select count(*) from (select from dedup_sighting group by origin_partition, origin_offset having count(*) > 1) x`))
-	require.Equal(t, b.one(`select sum(count) from dedup_hour where status <> 'NEW'`), b.one(`select count(*) from dedup_sighting`))
+	require.Equal(t, "0", b.one(`select count(*) from (select from dedup_event group by origin_partition, origin_offset having count(*) > 1) x`))
+	require.Equal(t, b.one(`select sum(count) from dedup_hour where status <> 'NEW'`), b.one(`select count(*) from dedup_event`))
 }
 
 // Windows of seconds and of a year beside each other, over keys that expire
@@ -180,8 +180,8 @@ func TestRacingWindows(t *testing.T) {
 		and (a.first_seen_at, a.origin_partition, a.origin_offset) < (c.first_seen_at, c.origin_partition, c.origin_offset)
 		and a.expires_at > c.first_seen_at`), "no two live at once")
 	require.Equal(t, fmt.Sprint(len(writers)*rounds*records), b.one(`select sum(count) from dedup_hour`), "the accounts close")
-	require.Equal(t, b.one(`select sum(count) from dedup_hour where status <> 'NEW'`), b.one(`select count(*) from dedup_sighting`))
-	require.Equal(t, "0", b.one(`select count(*) from (select from dedup_sighting group by origin_partition, origin_offset having count(*) > 1) x`))
+	require.Equal(t, b.one(`select sum(count) from dedup_hour where status <> 'NEW'`), b.one(`select count(*) from dedup_event`))
+	require.Equal(t, "0", b.one(`select count(*) from (select from dedup_event group by origin_partition, origin_offset having count(*) > 1) x`))
 }
 
 // The negative control: without the scope lock the same race doubles keys, so
@@ -204,7 +204,7 @@ func TestWithoutTheScopeLockKeysDouble(t *testing.T) {
 		if b.one(`select count(*) from (select from dedup_ledger where closed_at is null group by scope, key having count(*) > 1) x`) != "0" {
 			return
 		}
-		b.exec(`truncate dedup_ledger, dedup_sighting, dedup_hour, dedup_position`)
+		b.exec(`truncate dedup_ledger, dedup_sighting, dedup_pack, dedup_hour, dedup_position`)
 	}
 	require.Fail(t, "no key was doubled without the lock")
 }

@@ -41,7 +41,7 @@ func TestRecordTimeIsStoredOrUnknown(t *testing.T) {
 	for _, of := range []string{"origin_partition = 0 and ", "origin_partition = 1 and "} {
 		require.Equal(t, want, stored("dedup_ledger", of+"alias_of is null"))
 		require.Equal(t, want, stored("dedup_ledger", of+"alias_of is not null"))
-		require.Equal(t, want, stored("dedup_sighting", of+"status = 'SEEN'"))
+		require.Equal(t, want, stored("dedup_event", of+"status = 'SEEN'"))
 		require.Equal(t, want, stored("dedup_sighting", of+"status = 'INVALID'"))
 	}
 	require.Equal(t, "true", b.one(`select bool_and(first_seen_at = $1 and expires_at = $1 + interval '1 hour') from dedup_ledger`, a.Now))

@@ -37,7 +37,7 @@ func TestDuplicatesRecoveredBeforeTheirOriginalCount(t *testing.T) {
 			}
 			require.Equal(t, []string{"DRIFT correction"}, sessions[0].take().run(all[4]))
 			require.Equal(t, "4 2", b.one(`select retry_count || ' ' || drift_count from dedup_ledger where alias_of is null`))
-			require.Equal(t, "edifact:1", b.one(`select string_agg(distinct coalesce(row_key, key), ' ') from dedup_sighting`))
+			require.Equal(t, "edifact:1", b.one(`select string_agg(distinct coalesce(row_key, key), ' ') from dedup_event`))
 		})
 	}
 }

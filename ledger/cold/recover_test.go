@@ -69,7 +69,7 @@ func TestLearn(t *testing.T) {
 	require.Equal(t, first.Truncate(time.Hour).Format(time.RFC3339),
 		b.one(`select to_char(hour at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') from dedup_hour where status = 'NEW'`))
 	require.Equal(t, "2-4", b.one(`select string_agg(from_offset || '-' || to_offset, ', ' order by from_offset) from dedup_gap where kind = 'no_output'`))
-	require.Equal(t, "3", b.one(`select count(*) from dedup_sighting`))
+	require.Equal(t, "3", b.one(`select count(*) from dedup_event`))
 
 	// What was learned decides from here on, also beyond the flow's own window.
 	n := s.take()
@@ -87,7 +87,7 @@ func TestLearnABrokenRecordFirst(t *testing.T) {
 		s.learned(ledger.Seen, rec{offset: 1, key: "gone", payload: "a"}, ago(time.Hour)))
 	require.Equal(t, ledger.Position{Offset: 2}, d)
 	require.Equal(t, "t1:as2 INVALID 1, t1:as2 SEEN 1", b.hours())
-	require.Equal(t, "2", b.one(`select count(*) from dedup_sighting`))
+	require.Equal(t, "2", b.one(`select count(*) from dedup_event`))
 }
 
 func TestLearnedNewIsAFact(t *testing.T) {
@@ -152,7 +152,7 @@ func TestLearnBelowDCountsNothing(t *testing.T) {
 		s.learned(ledger.Seen, rec{offset: 1, key: "k", payload: "a"}, ago(time.Second)))
 	require.Equal(t, before, b.hours())
 	require.Equal(t, "1/0", b.counters("k"))
-	require.Equal(t, "1", b.one(`select count(*) from dedup_sighting`))
+	require.Equal(t, "1", b.one(`select count(*) from dedup_event`))
 	require.Equal(t, "0", b.one(`select count(*) from dedup_gap`))
 }
 
@@ -181,7 +181,7 @@ func TestReject(t *testing.T) {
 		reg := s.registration(records[0])
 		require.NoError(t, b.l.Reject(t.Context(), s.claim, &reg, "output.rejected"))
 		require.Equal(t, "t1:as2 DRIFT 1, t1:as2 INVALID 1, t1:as2 SEEN 2", b.hours())
-		require.Equal(t, "4", b.one(`select count(*) from dedup_sighting`))
+		require.Equal(t, "4", b.one(`select count(*) from dedup_event`))
 	}
 	require.Equal(t, "open output.rejected k", b.one(`select concat_ws(' ', state, reason, key) from dedup_sighting where status = 'INVALID'`))
 
@@ -190,7 +190,7 @@ func TestReject(t *testing.T) {
 	require.Equal(t, []string{"INVALID output.rejected", "NEW", "DRIFT", "SEEN"}, s.run(records...))
 	require.Equal(t, "t1:as2 DRIFT 1, t1:as2 INVALID 1, t1:as2 NEW 1, t1:as2 SEEN 1", b.hours())
 	require.Equal(t, "0/0 2/1", b.counters("k"))
-	require.Equal(t, "3", b.one(`select count(*) from dedup_sighting`))
+	require.Equal(t, "3", b.one(`select count(*) from dedup_event`))
 	sum := b.one(`select sum(count) from dedup_hour`)
 
 	// And once more nothing moves.

@@ -172,7 +172,7 @@ func TestRegisterVerdicts(t *testing.T) {
 	require.Equal(t, "t1:as2 DRIFT 1, t1:as2 INVALID 1, t1:as2 NEW 2, t1:as2 SEEN 1", b.hours())
 	require.Equal(t, "2/1", b.counters("k1"))
 	require.Equal(t, "DRIFT/open//k1, INVALID/open/key.missing/, SEEN///k1",
-		b.one(`select string_agg(concat_ws('/', status, coalesce(state, ''), coalesce(reason, ''), coalesce(key, '')), ', ' order by status) from dedup_sighting`))
+		b.one(`select string_agg(concat_ws('/', status, coalesce(state, ''), coalesce(reason, ''), coalesce(key, '')), ', ' order by status) from dedup_event`))
 	require.Equal(t, "5 2", b.one(`select d_offset || ' ' || seq from dedup_position`))
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -73,6 +74,7 @@ func TestResent(t *testing.T) {
 		rec{offset: 26, key: "old", payload: "a"}, rec{offset: 27, key: "old", payload: "a"}, rec{offset: 28, key: "", payload: "x"})
 	s.run(records...)
 	b.exec(`select dedup_month(now() - interval '1 day')`) // the rows may move into last month
+	b.exec(ledgerdb.UnpackSQL)
 	b.exec(`update dedup_sighting set seen_at = seen_at - interval '61 minutes' where key = 'old'`)
 	now := b.now()
 

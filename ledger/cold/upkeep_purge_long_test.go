@@ -46,8 +46,8 @@ func TestTheLedgerLevelsOffUnderThePurge(t *testing.T) {
 		began := time.Now()
 		b.purge(window, now)
 		purging := time.Since(began)
-		b.exec("vacuum dedup_ledger, dedup_sighting")
-		size[w] = number(`select sum(pg_total_relation_size(inhrelid)) from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass)`)
+		b.exec("vacuum dedup_ledger, dedup_sighting, dedup_pack")
+		size[w] = number(`select sum(pg_total_relation_size(inhrelid)) from pg_inherits where inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass, 'dedup_pack'::regclass)`)
 		t.Logf("window %2d: %5.1f MB, %6.0f rows, %3d µs to register and %3d µs to purge a record", w, size[w]/1e6,
 			number(`select count(*) from dedup_ledger`), registering.Microseconds()/perWindow, purging.Microseconds()/perWindow)
 	}

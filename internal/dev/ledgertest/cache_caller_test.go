@@ -189,7 +189,7 @@ func booksOf(t *testing.T, pool *pgxpool.Pool, key string) (s string) {
 	t.Helper()
 	require.NoError(t, pool.QueryRow(t.Context(), `select concat_ws('; ',
 		(select string_agg(retry_count || '/' || drift_count, ' ' order by first_seen_at) from dedup_ledger where key = $1),
-		(select count(*) from dedup_sighting where key = $1),
+		(select count(*) from dedup_event where key = $1),
 		(select string_agg(status || ' ' || n, ', ' order by status) from (select status, sum(count) n from dedup_hour group by 1) x))`, key).Scan(&s))
 	return s
 }
@@ -355,7 +355,7 @@ func TestHotRace(t *testing.T) {
 	require.Positive(t, hots.Load())
 	var retry, drift, accounts, sighted int64
 	require.NoError(t, s.pool.QueryRow(t.Context(), `select sum(retry_count)::bigint, sum(drift_count)::bigint,
-		(select sum(count)::bigint from dedup_hour), (select count(*) from dedup_sighting) from dedup_ledger`).Scan(&retry, &drift, &accounts, &sighted))
+		(select sum(count)::bigint from dedup_hour), (select count(*) from dedup_event) from dedup_ledger`).Scan(&retry, &drift, &accounts, &sighted))
 	require.Equal(t, int64(callers*rounds-keys), retry)
 	require.Equal(t, drifts.Load(), drift)
 	require.Equal(t, int64(callers*rounds), accounts)

@@ -72,7 +72,7 @@ func TestJudgeMonths(t *testing.T) {
 	months := func(now time.Time, but ...string) Months {
 		m := Months{Now: now, Attached: map[string]bool{}}
 		for i := range 4 {
-			for _, table := range []string{"dedup_ledger", "dedup_sighting"} {
+			for _, table := range []string{"dedup_ledger", "dedup_sighting", "dedup_pack"} {
 				m.Attached[table+now.AddDate(0, i, 1-now.Day()).Format("_2006_01")] = true
 			}
 		}
