@@ -47,8 +47,6 @@ func drawHistory(seed uint64, end time.Time, outputs int) *drawnHistory {
 	return h
 }
 
-func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
-
 func (h *drawnHistory) add(partition int32) {
 	var o ledger.RecoveredOutput
 	switch n := h.IntN(100); {

@@ -195,7 +195,7 @@ func (r *recovering) recover(batch ledger.RecoveryBatch) {
 // contentsSQL leaves out the columns that hold a random ID, a serial number or the real time.
 const contentsSQL = `
 select 'row ' || to_jsonb(x)::text from dedup_ledger x
-union all select 'event ' || (to_jsonb(x) - 'action')::text || (action is null) from dedup_sighting x
+union all select 'event ' || (to_jsonb(x) - 'action')::text || (action is null) from dedup_event x
 union all select 'waiting ' || to_jsonb(x)::text from dedup_waiting x
 union all select 'hour ' || to_jsonb(x)::text from dedup_hour x
 union all select concat_ws(' ', 'handled', scope, hour, kind, sum(count)) from dedup_handled group by scope, hour, kind
@@ -212,18 +212,4 @@ func (r *recovering) contents() []string {
 	lines, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	require.NoError(r, err)
 	return lines
-}
-
-// linesOnlyIn maps each line to how much more often the reference has it.
-func linesOnlyIn(reference, other []string) map[string]int {
-	surplus := map[string]int{}
-	for _, line := range reference {
-		surplus[line]++
-	}
-	for _, line := range other {
-		if surplus[line]--; surplus[line] == 0 {
-			delete(surplus, line)
-		}
-	}
-	return surplus
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/core/sweep"
 	"dedupledger/internal/dev/hung"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -14,6 +15,12 @@ import (
 // purge sweeps t1:as2 once with the given purge_after, as if the group had no lag at caughtUp.
 func (b *bundle) purge(after time.Duration, caughtUp time.Time) {
 	b.Helper()
+	b.purgeFlows(map[string]int64{"t1:as2": int64(after.Seconds())}, caughtUp)
+}
+
+// purgeFlows takes purge_after in seconds by tenant:flow, and returns how much it has deleted.
+func (b *bundle) purgeFlows(after map[string]int64, caughtUp time.Time) (deleted sweep.Step) {
+	b.Helper()
 	store := cold.PurgeStore{Ledger: b.l}
 	require.NoError(b, store.CaughtUp(b.Context(), "dedup", caughtUp))
 	require.NoError(b, store.PrepareMonths(b.Context()))
@@ -21,18 +28,21 @@ func (b *bundle) purge(after time.Duration, caughtUp time.Time) {
 	require.NoError(b, err)
 	for _, table := range tables {
 		for page := int64(0); page < table.Pages; page += 32 {
-			_, err := store.Purge(b.Context(), table, page, 32, map[string]int64{"t1:as2": int64(after.Seconds())})
+			step, err := store.Purge(b.Context(), table, page, 32, after)
 			require.NoError(b, err)
+			deleted.Rows += step.Rows
+			deleted.Events += step.Events
 		}
 		require.NoError(b, store.Shrink(b.Context(), table))
 	}
+	return deleted
 }
 
 // left lists the keys of the rows, and then those of the events.
 func (b *bundle) left() string {
 	b.Helper()
 	return b.one(`select concat((select string_agg(key, ' ' order by key) from dedup_ledger), ' | ',
-		(select string_agg(coalesce(key, status), ' ' order by key) from dedup_sighting))`)
+		(select string_agg(coalesce(key, status), ' ' order by key) from dedup_event))`)
 }
 
 func TestPurgeKeepsWhatIsStillNeeded(t *testing.T) {
