@@ -38,5 +38,6 @@ func TestMigratePlan(t *testing.T) {
 	after := plan()
 	require.Len(t, after, 1)
 	require.Equal(t, before[len(before)-1], after[0])
-	require.Equal(t, map[string]string{"dedup_ledger": "SHARE UPDATE EXCLUSIVE", "dedup_sighting": "SHARE UPDATE EXCLUSIVE"}, after[0].Locks)
+	const mode = "SHARE UPDATE EXCLUSIVE"
+	require.Equal(t, map[string]string{"dedup_ledger": mode, "dedup_sighting": mode, "dedup_pack": mode}, after[0].Locks)
 }

@@ -173,6 +173,7 @@ func TestThePlanIsWhatRuns(t *testing.T) {
 	text, _, _ := strings.Cut(planned(t, byHand("dedup_owner")), "-- after every run")
 	_, err := connect(t, byHand("dedup_owner")).Exec(t.Context(), text)
 	require.NoError(t, err)
+	column(t, connect(t, byHand("dedup_owner")), "select dedup_months(3)::text") // the last statement makes the months of packs
 	require.Contains(t, text, "CREATE INDEX CONCURRENTLY")
 	require.NoError(t, migrations.ReplacePayloadIndex(t.Context(), byHand("dedup_owner")))
 	require.NoError(t, migrations.Up(t.Context(), migrated("dedup_owner"), migrations.Options{}))
@@ -184,6 +185,20 @@ func TestThePlanIsWhatRuns(t *testing.T) {
 	require.NoError(t, connect(t, byHand("dedup_owner")).QueryRow(t.Context(), schema).Scan(&a))
 	require.NoError(t, connect(t, migrated("dedup_owner")).QueryRow(t.Context(), schema).Scan(&b))
 	require.Equal(t, b, a)
+}
+
+func TestTheViewsOfEventsHaveEveryColumn(t *testing.T) {
+	t.Parallel()
+	url := database(t)("dedup_owner")
+	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
+	conn := connect(t, url)
+	columnsOf := func(relation string) []string {
+		return column(t, conn, `select concat_ws(' ', attname, format_type(atttypid, atttypmod), attcollation::regcollation)
+			from pg_attribute where attrelid = '`+relation+`'::regclass and attnum > 0 and not attisdropped order by attnum`)
+	}
+
+	require.Equal(t, columnsOf("dedup_sighting"), columnsOf("dedup_event"))
+	require.Equal(t, columnsOf("dedup_sighting"), columnsOf("dedup_packed"))
 }
 
 func TestRights(t *testing.T) {

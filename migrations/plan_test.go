@@ -216,7 +216,8 @@ func TestThePlanSaysWhoWaits(t *testing.T) {
 	text := planned(t, database(t)("dedup_owner"))
 	require.Contains(t, text, "-- >> locks, scans and rewrites no table that is in use\n")
 	require.Contains(t, text, "-- >> locks dedup_ledger: SHARE UPDATE EXCLUSIVE (reading and writing go on); "+
-		"locks dedup_sighting: SHARE UPDATE EXCLUSIVE (reading and writing go on); scans dedup_meta\n")
+		"locks dedup_sighting: SHARE UPDATE EXCLUSIVE (reading and writing go on); "+
+		"locks dedup_pack: SHARE UPDATE EXCLUSIVE (reading and writing go on); scans dedup_meta\n")
 	for mode, waits := range map[string]string{"SHARE": "writing waits", "ACCESS EXCLUSIVE": "reading and writing wait"} {
 		require.Equal(t, "locks x: "+mode+" ("+waits+"); scans y; rewrites z", migrations.Statement{
 			Locks: []migrations.Lock{{Table: "x", Mode: mode}}, Scans: []string{"y"}, Rewrites: []string{"z"},

@@ -141,7 +141,7 @@ union all select concat_ws(' ', 'handled', scope, hour, kind, sum(count)) from d
 union all select 'purged ' || to_jsonb(x)::text from dedup_purged x
 union all select 'gap ' || (to_jsonb(x) - 'found_at')::text from dedup_gap x
 union all select 'action ' || to_jsonb(x)::text from dedup_action x
-union all select 'resend ' || to_jsonb(x)::text from dedup_resend x
+union all select 'resend ' || (to_jsonb(x) - 'queued_at')::text from dedup_resend x
 union all select 'decision ' || doc::text from dedup_decision where kind = 'reject'`
 
 func (b *bothForms) requireSameContents(after string) {
@@ -182,7 +182,8 @@ func (b *bothForms) send(records []ledger.Registration) {
 		if len(r.Keys) > 0 {
 			o = outputOf(r, &result.Entry)
 			o.Verdict, o.Reason = ledger.JudgeResult(r, result)
-			o.HashMode, o.CanonicalSHA256 = r.HashMode, r.CanonicalSHA256
+			o.HashMode = r.HashMode
+			o.CanonicalSHA256 = r.CanonicalSHA256
 			o.DuplicateNumber = int64(result.DuplicateNumber)
 		}
 		o.Document = r.Document

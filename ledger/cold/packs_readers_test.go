@@ -194,7 +194,8 @@ func (f *storedForm) verdicts(records []ledger.Registration, since time.Time) []
 	require.NoError(f, err)
 	for i := range verdicts {
 		if v := &verdicts[i]; v.Key == "" || v.Verdict == 0 { // without a row, its times are those of the query
-			v.FirstSeenAt, v.ExpiresAt = time.Time{}, time.Time{}
+			v.FirstSeenAt = time.Time{}
+			v.ExpiresAt = time.Time{}
 		}
 	}
 	return verdicts

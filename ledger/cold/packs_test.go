@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/core/state"
+	"dedupledger/internal/core/sweep"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
@@ -36,13 +37,16 @@ func TestPacksEqualRows(t *testing.T) {
 }
 
 func comparePacksWithRows(t *testing.T, seed uint64) {
-	now := time.Now().UTC().Truncate(time.Second)
+	now := time.Now().UTC()
 	lastMonth := time.Date(now.Year(), now.Month()-1, 1, 0, 0, 0, 0, time.UTC)
 	b := newBothForms(t, seed, lastMonth.Add(-10*time.Minute))
 
 	b.sendChunks(3) // across the end of a month
-	b.moveClock(now.Add(-3 * time.Hour))
-	b.sendChunks(6)
+	b.sendResends(flowOf("beta:as2"))
+	b.moveClock(time.Date(now.Year(), now.Month(), now.Day()-3, 6, 0, 0, 0, time.UTC))
+	b.base = 100
+	b.sendChunks(5)
+	b.send(b.loop(flowOf("acme:as2"), 500))
 	b.sendFullPacks()
 	b.commit()
 	b.requireSameContents("the traffic")
@@ -58,9 +62,10 @@ func comparePacksWithRows(t *testing.T, seed uint64) {
 		{"a redelivery after its row was closed", b.redeliverWithClosedRows},
 		{"a redelivery after its window", b.redeliverAfterTheWindow},
 		{"an output's rejection", b.rejectOutputs},
-		{"a gap", b.loseOriginal},
+		{"a gap", b.loseOriginals},
 		{"a release", b.releaseResends},
 		{"a consumer's rejection", b.rejectDeliveries},
+		{"an import that changes keys", b.importUnderOtherKeys},
 		{"a recovery", b.recoverAgain},
 		{"a purge", b.purgeShortWindows},
 		{"an erasure", b.repeatErasure},
@@ -84,28 +89,26 @@ func (b *bothForms) sendChunks(n int) (last []ledger.Registration) {
 
 // sendFullPacks resends enough long keys to fill a block of offsets.
 func (b *bothForms) sendFullPacks() {
-	flow := trafficFlows()[4]
-	for range 2 {
-		b.send(b.messages(flow, 1000, 130))
-	}
+	originals := b.messages(flowOf("gamma:as2"), 1000, 130)
+	b.send(originals)
+	b.send(b.copiesOf(originals))
 	const outOfLine = `select sum(pg_relation_size(reltoastrelid)) > 0 from pg_class where relname ~ '^dedup_pack_' and reltoastrelid <> 0`
 	require.Equal(b, "true", b.packed.one(outOfLine))
 }
 
 // sendResends sends some new messages twice, and returns both copies of each. The second ones are packed.
 func (b *bothForms) sendResends(flow trafficFlow) (originals, resends []ledger.Registration) {
-	first := 2000 + len(b.sent)
-	originals = b.messages(flow, first, 12)
+	originals = b.messages(flow, 2000+len(b.sent), 12)
 	b.send(originals)
-	resends = b.messages(flow, first, 12)
+	resends = b.copiesOf(originals)
 	b.send(resends)
 	return originals, resends
 }
 
 // The sums must be dropped when a chunk adds nothing but packs to the time that they cover.
 func (b *bothForms) sumAndSendLate() {
-	flow := trafficFlows()[0]
-	b.send(b.messages(flow, 1500, 8))
+	originals := b.messages(flowOf("acme:as2"), 1500, 8)
+	b.send(originals)
 	summedTo := b.now.Add(time.Minute)
 	b.change("summing", func(f *storedForm) any {
 		require.NoError(b, f.l.SumEventsBefore(b.Context(), summedTo))
@@ -114,7 +117,7 @@ func (b *bothForms) sumAndSendLate() {
 	b.requireReached("dedup_sum_partner")
 	b.requireSameReports()
 
-	b.send(b.messages(flow, 1500, 8))
+	b.send(b.copiesOf(originals))
 	b.requireSameReports()
 	b.moveClock(summedTo)
 }
@@ -126,7 +129,8 @@ func (b *bothForms) redeliverUnchanged() {
 }
 
 func (b *bothForms) redeliverObserved() {
-	records := b.somePacked(5, b.sendChunks(1), anyEvent)
+	_, resends := b.sendResends(flowOf("acme:as2"))
+	records := b.somePacked(5, resends, anyEvent)
 	for i := range records {
 		records[i].Observe = true
 	}
@@ -135,8 +139,8 @@ func (b *bothForms) redeliverObserved() {
 
 // The first copy of each key becomes NEW, and the others become duplicates of that one.
 func (b *bothForms) redeliverWithClosedRows() {
-	originals, resends := b.sendResends(trafficFlows()[0])
-	again := b.messages(trafficFlows()[0], 2000+len(b.sent)-24, 6)
+	originals, resends := b.sendResends(flowOf("acme:as2"))
+	again := b.copiesOf(originals[:6])
 	b.send(again)
 	for _, r := range originals[3:9] {
 		b.exec(`update dedup_ledger set closed_at = $1, closed_by = 'reopened' where scope = $2 and key = $3`, b.now, r.Keys[0].Scope, r.Keys[0].Key)
@@ -147,14 +151,14 @@ func (b *bothForms) redeliverWithClosedRows() {
 
 func (b *bothForms) redeliverAfterTheWindow() {
 	records := b.sendChunks(1)
-	_, resends := b.sendResends(trafficFlows()[2])
+	_, resends := b.sendResends(flowOf("beta:as2"))
 	b.moveClock(b.now.Add(shortWindow))
 	b.redeliver("late records", slices.Concat(records, resends))
 }
 
 // An output refuses some resends and an original. They are then redelivered.
 func (b *bothForms) rejectOutputs() {
-	originals, resends := b.sendResends(trafficFlows()[0])
+	originals, resends := b.sendResends(flowOf("acme:as2"))
 	for _, r := range append(b.somePacked(2, resends, anyEvent), originals[0]) {
 		b.change("rejecting an output", func(f *storedForm) any {
 			return f.must(nil, f.l.Reject(b.Context(), f.sessions[partitionOf(&r)].claim, &r, "output.rejected"))
@@ -165,8 +169,8 @@ func (b *bothForms) rejectOutputs() {
 }
 
 // Retention deletes originals before their outputs are committed, and their resends come again.
-func (b *bothForms) loseOriginal() {
-	originals, resends := b.sendResends(trafficFlows()[4])
+func (b *bothForms) loseOriginals() {
+	originals, resends := b.sendResends(flowOf("gamma:as2"))
 	from := originals[0].Origin
 	gap := &ledger.Gap{
 		Partition: partitionOf(&originals[0]), Kind: ledger.GapLogStart,
@@ -215,7 +219,7 @@ func (b *bothForms) releaseOf(r *ledger.Registration) *state.Resend {
 
 // A rejection offers a held copy for review.
 func (b *bothForms) rejectDeliveries() {
-	_, resends := b.sendResends(trafficFlows()[0])
+	_, resends := b.sendResends(flowOf("acme:as2"))
 	b.commit()
 	for _, resend := range append(b.somePacked(4, b.sent, ofLiveRows), resends[0]) {
 		original := b.originalOf(&resend)
@@ -228,6 +232,20 @@ func (b *bothForms) rejectDeliveries() {
 		})
 	}
 	b.requireReached("dedup_sighting where reason = 'drift.rejected'")
+}
+
+// An import gives a row another key, and its events must follow.
+func (b *bothForms) importUnderOtherKeys() {
+	_, resends := b.sendResends(flowOf("acme:as2"))
+	file := b.somePacked(1, resends, anyEvent)[0]
+	file.Origin = ledger.Origin{Ingress: ledger.IngressImport, Client: "old/", Attempt: "order.edi"}
+	file.FormerKeys = file.Keys[:1]
+	file.Keys = []ledger.Key{{Scope: file.Keys[0].Scope, Key: "document:P1/HUB/ORDERS/1", Window: longWindow}}
+
+	b.change("importing", func(f *storedForm) any {
+		return f.must(f.l.ImportDocuments(b.Context(), []ledger.Registration{file}, false))
+	})
+	b.requireReached("dedup_event where status = 'SEEN' and row_key = '" + file.Keys[0].Key + "'")
 }
 
 // A partition's position is lost, so its recovery meets the events that it would store.
@@ -255,18 +273,18 @@ func (b *bothForms) recoverAgain() {
 
 // The purge takes the rows whose short windows have ended, and leaves the others with their events.
 func (b *bothForms) purgeShortWindows() {
-	b.sendResends(trafficFlows()[2])
+	b.sendResends(flowOf("beta:as2"))
 	b.commit()
-	expired := fmt.Sprintf("%s and seen_at < '%s'", ofShortRows, b.now.Add(-24*time.Hour).Format(time.RFC3339))
+	expired := fmt.Sprintf("%s and seen_at < '%s'", ofShortRows, b.now.Add(-2*shortWindow).Format(time.RFC3339))
 	b.somePacked(1, b.sent, expired)
 
 	after := map[string]int64{}
 	for _, flow := range trafficFlows() {
 		after[flow.tenantFlow] = 60
 	}
-	b.change("purging", func(f *storedForm) any { return f.purgeFlows(after, b.now) })
-	require.Equal(b, "0", b.packed.one(`select count(*) from dedup_event where status = 'SEEN' and `+expired+` and key not in (
-		select key from dedup_sighting where state = 'open')`))
+	deleted := b.change("purging", func(f *storedForm) any { return f.purgeFlows(after, b.now) })
+	require.Positive(b, deleted.(sweep.Step).Events)
+	require.Equal(b, "0", b.packed.one(`select count(*) from dedup_pack where `+expired))
 }
 
 // A restored ledger repeats the erasure of a tenant.

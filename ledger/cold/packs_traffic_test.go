@@ -12,7 +12,7 @@ import (
 
 const (
 	longWindow  = 200 * 24 * time.Hour // outlasts the traffic
-	shortWindow = 20 * time.Minute
+	shortWindow = 24 * time.Hour       // the shortest whose resends are packed
 	maxKeyBytes = 200
 )
 
@@ -32,7 +32,13 @@ func trafficFlows() []trafficFlow {
 		{tenantFlow: "beta:as2", scope: "beta:as2", window: shortWindow},
 		{tenantFlow: "beta:timed", scope: "beta:timed", window: shortWindow, recordClock: true},
 		{tenantFlow: "gamma:as2", scope: "gamma:as2", window: longWindow, longKeys: true},
+		{tenantFlow: "gamma:brief", scope: "gamma:brief", window: 5 * time.Minute},
 	}
+}
+
+func flowOf(tenantFlow string) trafficFlow {
+	flows := trafficFlows()
+	return flows[slices.IndexFunc(flows, func(f trafficFlow) bool { return f.tenantFlow == tenantFlow })]
 }
 
 func trafficPartitions() []ledger.Partition {
@@ -49,6 +55,7 @@ func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 type resendTraffic struct {
 	*rand.Rand
 	now  time.Time
+	base int // the first of the current messages
 	next map[ledger.Partition]ledger.Position
 }
 
@@ -76,7 +83,7 @@ func (d *resendTraffic) chunk() (records []ledger.Registration) {
 	for _, flow := range trafficFlows() {
 		burst := d.runOf(flow)
 		keys := oneOf(d.Rand, 1, 6, 40) // with one, its row gets more resends than it keeps
-		first := d.IntN(40)
+		first := oneOf(d.Rand, d.base, d.base, d.base, 0) + d.IntN(40)
 		for range oneOf(d.Rand, 3, 12, 30) {
 			records = append(records, d.record(burst, first+d.IntN(keys)))
 			if d.IntN(12) == 0 {
@@ -88,7 +95,7 @@ func (d *resendTraffic) chunk() (records []ledger.Registration) {
 }
 
 func (d *resendTraffic) loneRecord() ledger.Registration {
-	return d.record(d.runOf(oneOf(d.Rand, trafficFlows()...)), d.IntN(40))
+	return d.record(d.runOf(oneOf(d.Rand, trafficFlows()...)), d.base+d.IntN(40))
 }
 
 // messages sends each of n messages once, unchanged.
@@ -96,6 +103,25 @@ func (d *resendTraffic) messages(flow trafficFlow, first, n int) (records []ledg
 	run := d.runOf(flow)
 	for i := range n {
 		records = append(records, d.message(run, first+i))
+	}
+	return records
+}
+
+// copiesOf sends records again, on consecutive offsets of one partition.
+func (d *resendTraffic) copiesOf(records []ledger.Registration) []ledger.Registration {
+	p := oneOf(d.Rand, trafficPartitions()...)
+	copies := slices.Clone(records)
+	for i := range copies {
+		copies[i].Origin = d.nextOrigin(p)
+	}
+	return copies
+}
+
+// loop sends one message more often than its row keeps events.
+func (d *resendTraffic) loop(flow trafficFlow, n int) (records []ledger.Registration) {
+	run := d.runOf(flow)
+	for range keptResends + 4 {
+		records = append(records, d.message(run, n))
 	}
 	return records
 }
@@ -153,6 +179,7 @@ func (f trafficFlow) key(n int) string {
 	return key[:min(len(key), maxKeyBytes)]
 }
 
+// origin sometimes starts a new epoch or skips offsets.
 func (d *resendTraffic) origin(of ledger.Partition) ledger.Origin {
 	at := d.next[of]
 	switch d.IntN(60) {
@@ -161,6 +188,12 @@ func (d *resendTraffic) origin(of ledger.Partition) ledger.Origin {
 	case 1, 2:
 		at.Offset += 5 // transaction markers
 	}
+	d.next[of] = at
+	return d.nextOrigin(of)
+}
+
+func (d *resendTraffic) nextOrigin(of ledger.Partition) ledger.Origin {
+	at := d.next[of]
 	o := ledger.Origin{Ingress: ledger.IngressKafka, Topic: of.Topic, Partition: of.Partition, Epoch: at.Epoch, Offset: at.Offset}
 	d.next[of] = o.Next()
 	return o

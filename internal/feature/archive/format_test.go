@@ -61,7 +61,9 @@ func TestRowsAreSortedByScopeThenKey(t *testing.T) {
 	f.sql(`update dedup_ledger set scope = scope || (array['', '-', 'h', 'z'])[origin_partition + 1];
 		update dedup_sighting set scope = case when key is null or row_key < 'hdr:5' then 'acme:as2' else 'acme:as2-' end`)
 	for _, s := range monthSources(march) {
-		pairs := "array(select (scope, key)" + s.from()
+		columns, err := f.columnsOf(t.Context(), s.table)
+		require.NoError(t, err)
+		pairs := "array(select (scope, key)" + s.from(columns...)
 		require.Equal(t, f.value(pairs+" order by scope, key)"), f.value(pairs+s.order()+")"))
 	}
 }
