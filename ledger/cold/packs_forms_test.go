@@ -177,7 +177,8 @@ func (b *bothForms) send(records []ledger.Registration) {
 	answer := b.redeliver("a registration", records).(*ledger.Answer)
 	b.sent = append(b.sent, records...)
 	for i := range records {
-		r, result := &records[i], &answer.Results[i]
+		r := &records[i]
+		result := &answer.Results[i]
 		o := ledger.RecoveredOutput{Verdict: ledger.Invalid, Reason: r.Reason, Origin: r.Origin, TenantFlow: r.TenantFlow, PayloadSHA256: r.PayloadSHA256}
 		if len(r.Keys) > 0 {
 			o = outputOf(r, &result.Entry)
@@ -224,16 +225,4 @@ func (b *bothForms) somePacked(n int, among []ledger.Registration, condition str
 	})
 	require.NotEmpty(b, records, "no event is packed where %s", condition)
 	return b.sample(records, n)
-}
-
-// originalOf returns the record that made the row of a duplicate.
-func (b *bothForms) originalOf(duplicate *ledger.Registration) ledger.Registration {
-	b.Helper()
-	of := b.outputs[duplicate.Origin]
-	i := slices.IndexFunc(b.sent, func(r ledger.Registration) bool {
-		o := b.outputs[r.Origin]
-		return o.Verdict == ledger.New && o.Key == of.Key && o.FirstSeenAt.Equal(of.FirstSeenAt)
-	})
-	require.GreaterOrEqual(b, i, 0)
-	return b.sent[i]
 }

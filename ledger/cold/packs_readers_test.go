@@ -22,7 +22,8 @@ func addressOf(r *ledger.Registration) ledger.RecordAddress {
 // ask requires that a reader gives the same answer in both forms.
 func (b *bothForms) ask(name string, read func(f *storedForm) any) {
 	b.Helper()
-	want, got := read(b.rows), read(b.packed)
+	want := read(b.rows)
+	got := read(b.packed)
 	b.Run(name, func(t *testing.T) { require.Equal(t, want, got) })
 }
 
@@ -106,7 +107,8 @@ func (b *bothForms) requireSameListings() {
 // requireSameCopies searches for the copies of a record's message.
 func (b *bothForms) requireSameCopies(r *ledger.Registration) {
 	key := r.Keys[0]
-	all, own := tenants{"*"}, tenants{ledger.Tenant(key.Scope)}
+	all := tenants{"*"}
+	own := tenants{ledger.Tenant(key.Scope)}
 	b.askForEvents("a key", 5, ledger.RecordEventsQuery{Tenants: own, Scope: key.Scope, Key: key.Key})
 	b.askForEvents("a key in all tenants", 9, ledger.RecordEventsQuery{Tenants: all, Key: key.Key})
 	b.askForEvents("a pattern", 100, ledger.RecordEventsQuery{Tenants: all, Pattern: &ledger.KeyPattern{Keys: []string{key.Key}}})

@@ -186,21 +186,24 @@ func (b *bothForms) loseOriginals() {
 // Each release is first refused, because clean has the payload, and then asked for again.
 func (b *bothForms) releaseResends() {
 	for _, r := range b.somePacked(3, b.sent, ofLiveRows) {
-		for _, again := range []bool{false, true} {
-			b.change("releasing a resend", func(f *storedForm) any {
-				release := b.releaseOf(&r)
-				release.Again = again
-				refused := f.claim(release)
-				if refused == "" {
-					release.SentAt = b.now
-					f.receive(release)
-				}
-				first, expires, err := cold.ActionStore{Ledger: f.l}.ReleaseWindow(b.Context(), release.RawTopicID, release)
-				return f.must([]any{refused, release, first, expires}, err)
-			})
-		}
+		b.release(&r, false)
+		b.release(&r, true)
 	}
 	b.requireReached("dedup_resend where state = 'sent'")
+}
+
+func (b *bothForms) release(r *ledger.Registration, again bool) {
+	b.change("releasing a resend", func(f *storedForm) any {
+		release := b.releaseOf(r)
+		release.Again = again
+		refused := f.claim(release)
+		if refused == "" {
+			release.SentAt = b.now
+			f.receive(release)
+		}
+		first, expires, err := cold.ActionStore{Ledger: f.l}.ReleaseWindow(b.Context(), release.RawTopicID, release)
+		return f.must([]any{refused, release, first, expires}, err)
+	})
 }
 
 func (b *bothForms) releaseOf(r *ledger.Registration) *state.Resend {
@@ -217,21 +220,29 @@ func (b *bothForms) releaseOf(r *ledger.Registration) *state.Resend {
 	}
 }
 
-// A rejection offers a held copy for review.
+// A rejection offers a held copy that has other bytes than the delivery. So it offers a packed
+// copy if a reformatted one was released.
 func (b *bothForms) rejectDeliveries() {
-	_, resends := b.sendResends(flowOf("acme:as2"))
-	b.commit()
-	for _, resend := range append(b.somePacked(4, b.sent, ofLiveRows), resends[0]) {
-		original := b.originalOf(&resend)
-		rejection := &state.Rejection{
-			Tenant: ledger.Tenant(original.TenantFlow), Key: original.Keys[0].Key, ID: original.Origin.ID(), Actor: "erp", Reason: "outage",
-		}
-		b.change("rejecting a delivery", func(f *storedForm) any {
-			done, err := cold.ActionStore{Ledger: f.l}.GiveBack(b.Context(), rejection)
-			return []any{done, fmt.Sprint(err)} // an earlier step may have closed the row
-		})
+	originals, resends := b.sendResends(flowOf("acme:as2"))
+	packed := b.somePacked(1, resends[1:], anyEvent)[0]
+	reformatted := b.copiesOf([]ledger.Registration{originals[0], packed})
+	for i := range reformatted {
+		reformatted[i].PayloadSHA256[0]++
 	}
-	b.requireReached("dedup_sighting where reason = 'drift.rejected'")
+	b.send(reformatted)
+	b.commit()
+
+	b.giveBack(&originals[0], originals[0].Origin.ID())
+	b.release(&reformatted[1], true)
+	b.giveBack(&packed, b.releaseOf(&reformatted[1]).ID)
+	b.requireReached(fmt.Sprintf(`dedup_sighting where reason = 'drift.rejected' and payload_sha256 = '\x%x'`, packed.PayloadSHA256))
+}
+
+func (b *bothForms) giveBack(r *ledger.Registration, id uuid.UUID) {
+	rejection := &state.Rejection{Tenant: ledger.Tenant(r.TenantFlow), Key: r.Keys[0].Key, ID: id, Actor: "erp", Reason: "outage"}
+	b.change("rejecting a delivery", func(f *storedForm) any {
+		return f.must(cold.ActionStore{Ledger: f.l}.GiveBack(b.Context(), rejection))
+	})
 }
 
 // An import gives a row another key, and its events must follow.

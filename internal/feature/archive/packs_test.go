@@ -33,12 +33,13 @@ func TestPacksEqualRows(t *testing.T) {
 }
 
 func comparePacksWithRows(t *testing.T, seed uint64) {
-	packed, rows := newFixture(t), newFixture(t)
+	packed := newFixture(t)
+	rows := newFixture(t)
 	rows.sql(ledgerdb.NeverPackSQL)
 	packed.registerResends(seed)
 	rows.registerResends(seed)
 	require.Equal(t, "0", rows.value("select count(*) from dedup_pack"))
-	require.Equal(t, "3", packed.value("select count(distinct split_part(scope, ':', 1)) from dedup_pack_2019_03"))
+	require.Equal(t, "6", packed.value("select count(distinct (tableoid, split_part(scope, ':', 1))) from dedup_pack"), "each tenant and month")
 
 	for _, step := range []struct {
 		name string
@@ -134,7 +135,7 @@ func (f *fixture) registerResends(seed uint64) {
 
 	random := rand.New(rand.NewPCG(seed, 0))
 	register := f.value("select pg_get_functiondef('dedup_register'::regproc)")
-	for _, day := range []string{"2019-03-15", "2019-03-31", "2019-04-01"} {
+	for _, day := range []string{"2019-03-15", "2019-03-20", "2019-04-01"} {
 		f.sql("select dedup_month($1::text::timestamptz)", day)
 		f.sql(strings.Replace(register, "clock_timestamp()", "timestamptz '"+day+"Z'", 1))
 
@@ -165,7 +166,7 @@ func drawResends(random *rand.Rand, offset int64) (records []ledger.Registration
 		version := random.IntN(12) / 11
 		records = append(records, ledger.Registration{
 			Origin:     ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1}, Offset: offset + int64(i)},
-			TenantFlow: scope, Keys: []ledger.Key{{Scope: scope, Key: key, Window: 20 * 24 * time.Hour}},
+			TenantFlow: scope, Keys: []ledger.Key{{Scope: scope, Key: key, Window: 10 * 24 * time.Hour}},
 			PayloadSHA256: sha256.Sum256(fmt.Append(nil, key, version)), HashMode: ledger.HashRaw,
 			SourceService: []string{"gateway", ""}[random.IntN(10)/9], RecordTime: time.UnixMilli(1_552_000_000_000 + offset + int64(i)),
 		})
