@@ -78,7 +78,8 @@ func (t *trial) tunedStreamsJob(ctx context.Context) (*job, error) {
 
 // sameJob is Kafka Streams with a hash, a window, headers and a duplicates topic.
 func (t *trial) sameJob(ctx context.Context) (*job, error) {
-	duplicates, deadLetter := "duplicates."+t.name(), "dead-letter."+t.name()
+	duplicates := "duplicates." + t.name()
+	deadLetter := "dead-letter." + t.name()
 	j, err := t.streamsJob(ctx, sameJobStreams, duplicates, deadLetter)
 	if err != nil {
 		return nil, err

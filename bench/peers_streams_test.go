@@ -16,7 +16,8 @@ func TestTheSameJobMustBeDoneWhole(t *testing.T) {
 		first  = "status=NEW id=a origin=raw/0/0"
 		resend = "status=SEEN origin=raw/0/1 first-id=a first-origin=raw/0/0"
 	)
-	w, flows := workload{size: valueSize, scopes: scopes}, traffic.Flows()
+	w := workload{size: valueSize, scopes: scopes}
+	flows := traffic.Flows()
 	output := func(n int64, headers string) *kgo.Record {
 		r := w.record(flows, n)
 		for header := range strings.FieldsSeq(headers) {

@@ -83,7 +83,8 @@ func (t *trial) run(ctx context.Context, l lane) (r trialResult, err error) {
 	if err != nil {
 		return r, err
 	}
-	if r.defects, err = t.verify(ctx, j, t.sums); err != nil {
+	r.defects, err = t.verify(ctx, j, t.sums)
+	if err != nil {
 		return r, err
 	}
 	switch {

@@ -163,7 +163,8 @@ func (cl *classifier) afterError(ctx context.Context, b *batch, s *statement) er
 
 // takeAnswer gives a statement's results to its items and partitions.
 func (cl *classifier) takeAnswer(b *batch, s *statement) error {
-	items, a := b.items[s.from:s.to], s.answer
+	items := b.items[s.from:s.to]
+	a := s.answer
 	cl.locked.took = s.took
 	cl.narrow.paces.registered(s.parts[0].topicPartition, len(items), s.took)
 	cl.at("chunk answered")

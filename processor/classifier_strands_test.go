@@ -17,7 +17,8 @@ import (
 
 // batchOfScopes has a record for each word, such as 0a: partition 0 and scope a. The scope - has no key.
 func batchOfScopes(words string) *batch {
-	b, parts := &batch{}, map[byte]*part{}
+	b := &batch{}
+	parts := map[byte]*part{}
 	b.reset(len(strings.Fields(words)))
 	for i, word := range strings.Fields(words) {
 		if parts[word[0]] == nil {
@@ -71,11 +72,14 @@ func TestStrandsShareNothing(t *testing.T) {
 		for range 1 + rng.IntN(8) {
 			words += strings.Repeat(string([]rune{'0' + rng.Int32N(9), 'a' + rng.Int32N(12), ' '}), 1+rng.IntN(4))
 		}
-		b, n, least := batchOfScopes(words), rng.IntN(5), 1+rng.IntN(4)
+		b := batchOfScopes(words)
+		n := rng.IntN(5)
+		least := 1 + rng.IntN(4)
 		all := strands(b.items, n, least)
 		require.LessOrEqual(t, len(all), max(1, n), words)
 
-		end, owners := 0, map[any]span{}
+		end := 0
+		owners := map[any]span{}
 		for _, s := range all {
 			require.Equal(t, end, s.from, words)
 			require.True(t, len(all) == 1 || s.to-s.from >= least, words)
@@ -94,7 +98,9 @@ func TestStrandsShareNothing(t *testing.T) {
 
 func TestABacklogsBatchHasPartitionsOfOneNumberSideBySide(t *testing.T) {
 	t.Parallel()
-	a0, a1, b0 := topicPartition{"a", 0}, topicPartition{"a", 1}, topicPartition{"b", 0}
+	a0 := topicPartition{"a", 0}
+	a1 := topicPartition{"a", 1}
+	b0 := topicPartition{"b", 0}
 	var q buffer
 	for _, w := range []topicPartition{a1, b0, a1, a0, b0} {
 		q.add([]fetchedRun{{topicPartition: w, records: []*kgo.Record{{}}}})
@@ -157,7 +163,8 @@ func TestStrandsAreRegisteredAtTheSameTime(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				b, registrar := batchOfScopes("0a 0a 0a 0a 1b 1b 1b 1b"), &heldRegistrar{waiting: map[int64]chan error{}}
+				b := batchOfScopes("0a 0a 0a 0a 1b 1b 1b 1b")
+				registrar := &heldRegistrar{waiting: map[int64]chan error{}}
 				cfg := &Config{ChunkRecords: 2, Statements: 2, Decoder: byHeader(0), Ledger: Ledger{Registrar: registrar}}
 				s := newSession(&env{state: &sessionState{}, cfg: cfg})
 				ended := make(chan error)
