@@ -52,7 +52,7 @@ var advanceResendSQL = `
 select held from dedup_advance_resend($1::jsonb->'requests', $1::jsonb->>'step') held
 where ` + migrations.Guard()
 
-// resendRequest is what dedup_unpack_resend reads.
+// resendRequest is what dedup_as_request reads.
 type resendRequest struct {
 	*state.Resend
 	Compared map[string]*bool `json:"compared,omitzero"`

@@ -119,7 +119,7 @@ func TestTheSenderWaitsForNoItemWhileItHoldsAnother(t *testing.T) {
 	}))
 }
 
-func TestEveryFieldOfARequestIsUnpacked(t *testing.T) {
+func TestEveryFieldOfARequestIsRead(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	id, at := uuid.New(), time.Now()
@@ -137,15 +137,15 @@ func TestEveryFieldOfARequestIsUnpacked(t *testing.T) {
 	require.NoError(t, err)
 
 	var names []string
-	var unpacked map[string]any
+	var fields map[string]any
 	require.NoError(t, b.admin.QueryRow(t.Context(),
 		`select array(select json_object_keys(r)), r
-		 from to_json(dedup_unpack_resend($1::jsonb || '{"compared": {"01": true}, "revised": true}')) r`, request).Scan(&names, &unpacked))
+		 from to_json(dedup_as_request($1::jsonb || '{"compared": {"01": true}, "revised": true}')) r`, request).Scan(&names, &fields))
 
 	steps := slices.Index(names, "nth") // they set the fields from there on
 	require.Positive(t, steps)
 	for _, name := range names[:steps] {
-		require.NotZero(t, unpacked[name], name)
+		require.NotZero(t, fields[name], name)
 	}
-	require.Equal(t, []any{map[string]any{"scope": "acme:old", "key": "e"}}, unpacked["elsewhere"])
+	require.Equal(t, []any{map[string]any{"scope": "acme:old", "key": "e"}}, fields["elsewhere"])
 }

@@ -8,7 +8,7 @@ create type dedup_row_name as (scope text, key text);
 
 -- A release or redrive while it is checked; see dedup_advance_resend.
 create type dedup_request as (
-    -- From state.Resend; see dedup_unpack_resend.
+    -- From state.Resend; see dedup_as_request.
     id             uuid,
     is_release     boolean,
     account        text,

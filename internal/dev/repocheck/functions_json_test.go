@@ -20,7 +20,7 @@ var (
 func TestNoFunctionReadsItsDocumentByAPath(t *testing.T) {
 	t.Parallel()
 	for name, text := range sqlFunctions(t) {
-		require.Empty(t, parameterPath.FindString(text), "%s: unpack p_doc into a type, as dedup_unpack_resend does", name)
+		require.Empty(t, parameterPath.FindString(text), "%s: turn p_doc into a type, as dedup_as_request does", name)
 	}
 }
 

@@ -14,7 +14,7 @@ set enable_bitmapscan = off
 set jit = off
 as $$
 declare
-    c_request constant dedup_request := dedup_unpack_resend(p_doc);
+    c_request constant dedup_request := dedup_as_request(p_doc);
 begin
     return query select * from dedup_request_event(c_request);
 end

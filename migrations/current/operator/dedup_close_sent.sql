@@ -17,7 +17,7 @@ declare
     x        record;
     v_action bigint;
 begin
-    select array_agg(dedup_unpack_resend(q.doc) order by q.id) into page
+    select array_agg(dedup_as_request(q.doc) order by q.id) into page
     from (select q.id, q.doc from dedup_resend q
           where q.state = 'sent'
             -- Older programs stored a release without the key of its row, which is added below.

@@ -38,7 +38,7 @@ begin
     having count(*) > 0;
 
     for v_doc in select jsonb_array_elements(p_batch->'resends') loop
-        sent := dedup_unpack_resend(v_doc);
+        sent := dedup_as_request(v_doc);
         insert into dedup_resend as r (id, state, doc) values (sent.id, 'sent', v_doc)
         on conflict (id) do update set state = 'sent', doc = excluded.doc where r.state <> 'sent';
         continue when not found;

@@ -21,6 +21,6 @@ as $$
          limit 1),
         -- or it was one of the many resends whose events are not kept.
         'SEEN')
-    from public.dedup_unpack_resend(p_doc) r, public.dedup_position p
+    from public.dedup_as_request(p_doc) r, public.dedup_position p
     where p.topic_id = r.to_topic_id and p.partition = r.to_partition and p.w_offset > r.to_offset
 $$;

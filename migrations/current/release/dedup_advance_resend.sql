@@ -2,7 +2,7 @@
 -- item, and for a release any delivery that stands in its way. A request calls it before it is queued, and the sender
 -- again before it sends.
 --
---   p_requests  an array of state.Resend; see dedup_unpack_resend
+--   p_requests  an array of state.Resend; see dedup_as_request
 --   p_step      'look' changes nothing. 'ask' also closes an item whose payload was delivered.
 --               'send' also waits for registrations and dismissals, and registers another document's keys.
 --
@@ -26,7 +26,7 @@ declare
     v_write integer; -- the first request that changes the ledger
 begin
     for v_json in select jsonb_array_elements(p_requests) loop
-        r := dedup_unpack_resend(v_json);
+        r := dedup_as_request(v_json);
         r.nth := cardinality(page) + 1;
         page := page || r;
     end loop;

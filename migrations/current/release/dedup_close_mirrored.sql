@@ -6,7 +6,7 @@ as $$
 begin
     update dedup_sighting s
     set state = case when r.is_release then 'released' else 'redriven' end, action = q.action
-    from dedup_resend q, dedup_unpack_resend(q.doc) sent
+    from dedup_resend q, dedup_as_request(q.doc) sent
     where s.ctid = r.place and s.seen_at = r.seen_at and s.state = 'open'
       and q.id = r.id and q.state = 'sent' and sent.is_release = r.is_release and sent.topic_id <> r.topic_id;
 end

@@ -21,13 +21,13 @@ begin
             select h.* from history h
             where coalesce((h.seen_at, h."offset") > (r.seen_at, r."offset"), (
                       select (q.topic, q.partition) = (r.topic, r.partition) and h."offset" > r."offset"
-                      from dedup_unpack_resend((h.release).doc) q))
+                      from dedup_as_request((h.release).doc) q))
               and exists (select from unnest(h.keys) own, unnest(p_names) k where dedup_same_document(own, k))
               -- A row that a release has made is dated by that release, and not by its copy's arrival.
               and not (h."offset" = -1 and exists (
                   select from history o
                   where o.payload = h.payload
-                    and (dedup_unpack_resend((o.release).doc)).registered_at = r.first_seen_at))
+                    and (dedup_as_request((o.release).doc)).registered_at = r.first_seen_at))
         ), last_return as materialized (
             -- The last time that the partner sent the copy's version again, in a new envelope.
             select l.* from later l where l.version = coalesce(r.canonical, r.payload) and l.new_envelope

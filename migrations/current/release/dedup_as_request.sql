@@ -1,8 +1,8 @@
 -- Turns a state.Resend into a dedup_request. Only this function names the JSON fields of a request, and
--- TestEveryFieldOfARequestIsUnpacked fails for a wrong name. Earlier releases stored fewer fields.
+-- TestEveryFieldOfARequestIsRead fails for a wrong name. Earlier releases stored fewer fields.
 --
 -- A caller that can read payloads adds 'compared' and 'revised' of state.Document.
-create or replace function dedup_unpack_resend(p_json jsonb) returns dedup_request
+create or replace function dedup_as_request(p_json jsonb) returns dedup_request
 language plpgsql stable strict
 as $$
 declare
