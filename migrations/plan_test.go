@@ -162,7 +162,7 @@ func TestThePlanTellsTheTruth(t *testing.T) {
 	last, err := migrations.AfterStatement()
 	require.NoError(t, err)
 	_, err = conn.Exec(t.Context(), `do $$ begin
-		execute format('drop table dedup_ledger_%1$s, dedup_sighting_%1$s, dedup_pack_%1$s', to_char(now() at time zone 'UTC' + interval '2 months', 'YYYY_MM'));
+		execute format('drop table dedup_ledger_%1$s, dedup_sighting_%1$s', to_char(now() at time zone 'UTC' + interval '2 months', 'YYYY_MM'));
 	end $$`)
 	require.NoError(t, err)
 	w := watch(t, conn)

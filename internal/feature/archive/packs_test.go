@@ -135,11 +135,12 @@ func (f *fixture) registerResends(seed uint64) {
 
 	random := rand.New(rand.NewPCG(seed, 0))
 	register := f.value("select pg_get_functiondef('dedup_register'::regproc)")
-	for _, day := range []string{"2019-03-15", "2019-03-20", "2019-04-01"} {
-		f.sql("select dedup_month($1::text::timestamptz)", day)
-		f.sql(strings.Replace(register, "clock_timestamp()", "timestamptz '"+day+"Z'", 1))
+	for _, day := range []int{15, 20, 32} {
+		now := time.Date(2019, time.March, day, 0, 0, 0, 0, time.UTC)
+		f.sql("select dedup_month($1)", now)
+		f.sql(strings.Replace(register, "clock_timestamp()", "timestamptz '"+now.Format(time.RFC3339)+"'", 1))
 
-		records := drawResends(random, advance.Decided.Offset)
+		records := drawResends(random, now, advance.Decided.Offset)
 		advance.NewD = records[len(records)-1].Origin.Next()
 		answer, err := l.Register(ctx, &ledger.Chunk{Ingress: ledger.IngressKafka, Registrations: records, Advances: []ledger.Advance{advance}})
 		require.NoError(f.t, err)
@@ -151,7 +152,7 @@ func (f *fixture) registerResends(seed uint64) {
 
 // drawResends returns a burst of each tenant, and then lone records. gamma's keys are so long that
 // PostgreSQL stores its packs out of line.
-func drawResends(random *rand.Rand, offset int64) (records []ledger.Registration) {
+func drawResends(random *rand.Rand, now time.Time, offset int64) (records []ledger.Registration) {
 	const burst = 70
 	scopes := []string{"acme:as2", "acme:sftp", "beta:as2", "gamma:as2"}
 	for i := range len(scopes)*burst + 8 {
@@ -168,7 +169,7 @@ func drawResends(random *rand.Rand, offset int64) (records []ledger.Registration
 			Origin:     ledger.Origin{Ingress: ledger.IngressKafka, Topic: ledger.TopicID{1}, Offset: offset + int64(i)},
 			TenantFlow: scope, Keys: []ledger.Key{{Scope: scope, Key: key, Window: 10 * 24 * time.Hour}},
 			PayloadSHA256: sha256.Sum256(fmt.Append(nil, key, version)), HashMode: ledger.HashRaw,
-			SourceService: []string{"gateway", ""}[random.IntN(10)/9], RecordTime: time.UnixMilli(1_552_000_000_000 + offset + int64(i)),
+			SourceService: []string{"gateway", ""}[random.IntN(10)/9], RecordTime: now.Add(-time.Duration(i) * time.Second),
 		})
 	}
 	return records
