@@ -11,10 +11,10 @@ export const withSecret = { baseURL: fixture.server, extraHTTPHeaders: { Authori
 /** Ends a wait that hangs. It is no limit on speed: a loaded machine can take half a minute for a page. */
 export const HUNG_MS = 180_000;
 
-/** Starts DEDUP_TEST_CHROMIUM, or the browser on PATH. It can reach only loopback. */
+/** Starts DEDUP_TEST_CHROMIUM, or a browser on PATH: the headless shell takes the least CPU. It can reach only loopback. */
 export async function launch() {
   const folders = process.env.PATH?.split(delimiter) ?? [];
-  const candidates = ["chromium", "chromium-browser", "google-chrome"].flatMap((name) => folders.map((folder) => join(folder, name)));
+  const candidates = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"].flatMap((name) => folders.map((folder) => join(folder, name)));
   const executablePath = process.env.DEDUP_TEST_CHROMIUM ?? candidates.find(existsSync);
   if (!executablePath) throw new Error("Chromium is not on PATH: run make services, or set DEDUP_TEST_CHROMIUM");
   const offline = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic", "--no-proxy-server"];

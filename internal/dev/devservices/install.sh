@@ -36,6 +36,13 @@ have_postgres() {
 
 have() { command -v "$1" >/dev/null 2>&1; }
 
+# Debian has Chromium's headless shell, which takes less CPU than the whole browser.
+browser=chromium
+if grep -qs '^ID=debian$' /etc/os-release; then browser=chromium-headless-shell; fi
+have_browser() {
+	[ -n "${DEDUP_TEST_CHROMIUM:-}" ] || have chromium-headless-shell || have chromium || have chromium-browser || have google-chrome
+}
+
 check_node() {
 	[ -n "$tools" ] && have node || return 0
 	version=$(node --version)
@@ -60,7 +67,7 @@ if [ -n "$tools" ]; then
 	have pgbouncer || [ -x /usr/sbin/pgbouncer ] || need pgbouncer pgbouncer
 	have node || need nodejs node
 	have npm || need npm node
-	[ -n "${DEDUP_TEST_CHROMIUM:-}" ] || have chromium || have chromium-browser || have google-chrome || need chromium chromium
+	have_browser || need "$browser" chromium
 	have javac || need default-jdk-headless openjdk
 	case $missing in *maven*) ;; *) have mvn || need maven maven ;; esac
 	have promtool || need prometheus prometheus
