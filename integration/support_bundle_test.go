@@ -199,7 +199,7 @@ func (b *bundle) program(t *testing.T, env ...string) rig.Program {
 	t.Helper()
 	binary, err := shared.binary()
 	require.NoError(t, err)
-	return rig.Program{Path: binary, Config: b.config, Env: []string{patientConnect}}.With(env...)
+	return rig.Program{Path: binary, Config: b.config, Env: []string{patientConnect, rig.LessGC}}.With(env...)
 }
 
 // migrate runs `dedup migrate up` as the database's owner.

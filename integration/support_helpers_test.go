@@ -19,9 +19,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/base/wait"
 	"dedupledger/internal/dev/devservices"
 	"dedupledger/internal/dev/hung"
+	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/dev/testtopic"
 )
 
@@ -87,22 +87,12 @@ func until(t *testing.T, what string, is func(context.Context) (bool, error)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeoutCause(t.Context(), hung.Limit, errors.New("waited too long: "+what))
 	defer cancel()
-	for {
-		began := time.Now()
-		yes, last := is(ctx)
-		if yes && last == nil {
-			return
-		}
-		if wait.For(ctx, pauseAfter(time.Since(began))) != nil {
-			require.NoError(t, errors.Join(context.Cause(ctx), last))
-		}
-	}
-}
-
-// pauseAfter is long after a costly question, such as a run of dedup doctor, which would
-// otherwise take the CPU from all other tests.
-func pauseAfter(took time.Duration) time.Duration {
-	return min(max(askEvery, 2*took), time.Second)
+	var last error
+	err := rig.Await(ctx, askEvery, func() (yes bool, _ error) {
+		yes, last = is(ctx)
+		return yes && last == nil, nil
+	})
+	require.NoError(t, errors.Join(err, last))
 }
 
 // awaitSQL waits until a query answers true.

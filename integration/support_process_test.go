@@ -133,7 +133,13 @@ func (f *filter) await(t *testing.T, what func() string, ask func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), hung.Limit)
 	defer cancel()
-	if err := f.process().Until(ctx, ask); err != nil {
+	err := rig.Await(ctx, askEvery, func() (bool, error) {
+		if ask() {
+			return true, nil
+		}
+		return false, f.process().Ended()
+	})
+	if err != nil {
 		require.FailNow(t, what(), "waiting up to %s: %v", hung.Limit, err)
 	}
 }

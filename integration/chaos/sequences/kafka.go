@@ -234,5 +234,5 @@ func (c *cluster) addressOf(role string, r *kgo.Record) address {
 const pollEvery = 40 * time.Millisecond
 
 func until(ctx context.Context, done func() (bool, error)) error {
-	return rig.Poll(ctx, pollEvery, done)
+	return rig.Await(ctx, pollEvery, done)
 }

@@ -186,7 +186,7 @@ type reply struct {
 // command runs an operator's command with a reason of its own. Exit code 1 is no error.
 func (r *run) command(ctx context.Context, args ...string) (reply, error) {
 	r.commands++
-	cmd := r.dedup().Cmd(ctx, args...)
+	cmd := r.dedup().With(rig.LessGC).Cmd(ctx, args...)
 	if args[0] == "tenant" && args[1] == "hold" { // the reason names the hold, and the model has one per tenant
 		cmd.Args = append(cmd.Args, "--reason", "the case")
 	} else if takesReason(args) {

@@ -37,6 +37,21 @@ func Poll(ctx context.Context, every time.Duration, done func() (bool, error)) e
 	return wait.Until(ctx, every, done)
 }
 
+// Await is Poll for tests, which run beside others and measure no time. It pauses longer after a
+// costly question, such as a run of dedup doctor, which would otherwise take their CPU.
+func Await(ctx context.Context, least time.Duration, done func() (bool, error)) error {
+	for {
+		asked := time.Now()
+		if yes, err := done(); yes || err != nil {
+			return err
+		}
+		pause := min(max(least, 2*time.Since(asked)), time.Second)
+		if err := wait.For(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
 // Ended returns an error, with the end of the log, once the process has ended.
 func (p *Process) Ended() error {
 	select {
@@ -117,6 +132,11 @@ func (m Metrics) Sum(name string, labels ...string) (sum float64) {
 
 // Metrics scrapes /metrics.
 func (p *Process) Metrics(ctx context.Context) (Metrics, error) {
+	return p.scrape(ctx, "")
+}
+
+// scrape parses only the series whose names have the prefix. Parsing all of them costs more than serving them.
+func (p *Process) scrape(ctx context.Context, prefix string) (Metrics, error) {
 	code, body, err := p.Get(ctx, "/metrics")
 	if err != nil {
 		return nil, err
@@ -124,8 +144,14 @@ func (p *Process) Metrics(ctx context.Context) (Metrics, error) {
 	if code != http.StatusOK {
 		return nil, fmt.Errorf("/metrics answers %d", code)
 	}
+	var wanted strings.Builder
+	for line := range strings.Lines(body) {
+		if strings.HasPrefix(line, prefix) {
+			wanted.WriteString(line)
+		}
+	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(strings.NewReader(body))
+	families, err := parser.TextToMetricFamilies(strings.NewReader(wanted.String()))
 	if err != nil {
 		return nil, fmt.Errorf("parsing /metrics: %w", err)
 	}
@@ -135,7 +161,7 @@ func (p *Process) Metrics(ctx context.Context) (Metrics, error) {
 
 // Metric scrapes /metrics for one Sum.
 func (p *Process) Metric(ctx context.Context, name string, labels ...string) (float64, error) {
-	m, err := p.Metrics(ctx)
+	m, err := p.scrape(ctx, name)
 	return m.Sum(name, labels...), err
 }
 

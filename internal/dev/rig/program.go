@@ -29,6 +29,9 @@ type Program struct {
 	Env    []string // NAME=value; the last value of a name counts
 }
 
+// LessGC is for a short command in a test, where CPU is scarcer than memory.
+const LessGC = "GOGC=400"
+
 // With returns a copy that has more variables.
 func (p Program) With(env ...string) Program {
 	p.Env = slices.Concat(p.Env, env)

@@ -9,9 +9,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/base/wait"
 )
 
 func TestCommandDropsInheritedSettings(t *testing.T) {
@@ -74,6 +77,23 @@ func TestUntilEndsWithItsContext(t *testing.T) {
 	require.ErrorIs(t, shell(t, "exec sleep 600").Until(ctx, func() bool { return false }), io.EOF)
 }
 
+func TestAwaitPausesLongerAfterACostlyQuestion(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		pauseAfter := func(cost time.Duration) time.Duration {
+			var asked []time.Time
+			require.NoError(t, Await(t.Context(), 100*time.Millisecond, func() (bool, error) {
+				asked = append(asked, time.Now())
+				return len(asked) == 2, wait.For(t.Context(), cost)
+			}))
+			return asked[1].Sub(asked[0]) - cost
+		}
+		require.Equal(t, 100*time.Millisecond, pauseAfter(time.Millisecond))
+		require.Equal(t, 400*time.Millisecond, pauseAfter(200*time.Millisecond))
+		require.Equal(t, time.Second, pauseAfter(time.Minute))
+	})
+}
+
 func TestUsage(t *testing.T) {
 	t.Parallel()
 	require.NoError(t, Poll(t.Context(), time.Microsecond, func() (bool, error) {
@@ -105,4 +125,10 @@ h_count 6
 		m.Sum("m"), m.Sum("m", `b="2"`, `a="1"`), m.Sum("m", `a="2"`, `b="2"`), m.Sum("absent"),
 		m.Sum("h_bucket", `le="0.001"`), m.Sum("h_bucket", `le="+Inf"`), m.Sum("h_count"),
 	})
+
+	for _, name := range []string{"m", "m2", "absent", "h_bucket", "h_sum", "h_count"} {
+		alone, err := (&Process{URL: server.URL}).Metric(t.Context(), name)
+		require.NoError(t, err)
+		require.InDelta(t, m.Sum(name), alone, 0, name)
+	}
 }
