@@ -70,12 +70,15 @@ func TestCases(t *testing.T) {
 		require.NoError(t, err)
 		cases, err := parseCases(string(text))
 		require.NoError(t, err, file)
-		for _, c := range cases {
-			t.Run(filepath.Base(file)+"/"+c.title, c.check)
-			if !c.hub {
-				t.Run(filepath.Base(file)+"/hub: "+c.title, c.underPreset().check)
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			t.Parallel()
+			for _, c := range cases {
+				t.Run(c.title, c.check)
+				if !c.hub {
+					t.Run("hub: "+c.title, c.underPreset().check)
+				}
 			}
-		}
+		})
 	}
 }
 
