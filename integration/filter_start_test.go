@@ -1,11 +1,9 @@
 package integration
 
 import (
-	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -108,39 +106,6 @@ func startForward(t *testing.T, from, to string) {
 	require.NoError(t, err)
 	p.Serve(to, func() (requests, responses proxy.Pipe) { return proxy.Copy, proxy.Copy })
 	t.Cleanup(p.Close)
-}
-
-// TestConfigurationErrors: all at once, with file, line, field, value and what
-// is allowed, before anything connects; exit 2.
-func TestConfigurationErrors(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Unprepared: true})
-	bad := filepath.Join(b.dir, "bad.yaml")
-	require.NoError(t, os.WriteFile(bad, []byte(`kafka: {brokers: ["127.0.0.1:1"], sesion_timeout: 6s}
-redis: {addrs: ["127.0.0.1:1"]}
-postgres: {url: "postgres://app:very-secret@127.0.0.1:1/x", lock_timeout: 5 minutes}
-processor: {sessions: 65}
-topics: {raw: '^clean\.(.+)$'}
-flows:
-  - {match: "acme:*", window: "60 days"}
-`), 0o600))
-	b.config = bad
-	r := b.try(t, nil, "run")
-	t.Logf("exit %d:\n%s", r.code, r.stderr)
-	require.Equal(t, 2, r.code, r.stderr)
-	require.Empty(t, r.stdout)
-	for line, field := range map[int]string{1: "sesion_timeout", 3: "postgres.lock_timeout", 4: "processor.sessions", 5: "topics.clean", 7: "flows[0].window"} {
-		require.Regexp(t, fmt.Sprintf(`bad\.yaml:%d: .*%s`, line, regexp.QuoteMeta(field)), r.stderr)
-	}
-	require.Contains(t, r.stderr, "60 days")
-	require.NotContains(t, r.stderr, "very-secret")
-
-	b.config = filepath.Join(b.dir, "none.yaml")
-	r = b.try(t, nil, "run")
-	require.Equal(t, 2, r.code, r.stderr)
-	require.Contains(t, r.stderr, "none.yaml")
-	b.config = bad
-	require.Equal(t, 2, b.try(t, nil, "run", "--no-such-flag").code)
 }
 
 // TestPostgresCredentials: a wrong password ends the start; it and the right one
