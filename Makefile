@@ -19,8 +19,13 @@ export CGO_ENABLED ?= 0
 # The compiler and the linker collect less garbage, but not the programs that they build.
 LESS_GC := -toolexec 'env GOGC=400'
 
-# Test brokers are short-lived: the JVM's optimising compiler costs more than it saves.
-WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run $(LESS_GC) ./internal/dev/devservices/cmd/with-services --
+# Each connection to PostgreSQL is a new process, whose heap is cheaper in large steps and huge pages.
+LARGE_HEAP := GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=2097152:glibc.malloc.mmap_threshold=33554432:glibc.malloc.trim_threshold=67108864
+START_SERVICES := $(LARGE_HEAP) $(GO) run $(LESS_GC) ./internal/dev/devservices/cmd/with-services --
+# The JVM's optimising compiler costs more than it saves, except in the shared broker of a long run.
+SHORT_JVM := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+WITH_SERVICES := $(SHORT_JVM) $(START_SERVICES)
+WITH_LASTING_SERVICES := JDK_JAVA_OPTIONS=-XX:+UseSerialGC $(START_SERVICES) env $(SHORT_JVM)
 # Tests create hundreds of topics and databases, which is faster in memory. Benchmarks use the disk.
 RAM_DISK := $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8000000 { print "/dev/shm" }')
 test test-race test-full test-tools test-slow long-releases controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
@@ -117,7 +122,7 @@ test-tools: services example-dependencies $(NPM) ## run the tests that need Chro
 
 .PHONY: test-full
 test-full: services example-dependencies $(NPM) ## run test-tools and all else that make test leaves out, except test-long
-	@$(WITH_SERVICES) $(SUITE) full $(TESTFLAGS)
+	@$(WITH_LASTING_SERVICES) $(SUITE) full $(TESTFLAGS)
 
 .PHONY: dump
 dump: services ## let RELEASE, such as 0.11.0, write its dump in integration/testdata/releases
