@@ -259,14 +259,21 @@ func (b *bothForms) importUnderOtherKeys() {
 	b.requireReached("dedup_event where status = 'SEEN' and row_key = '" + file.Keys[0].Key + "'")
 }
 
-// A partition's position is lost, so its recovery meets the events that it would store.
+// A recovery reads a partition's outputs from the start, and then some that the ledger has lost.
 func (b *bothForms) recoverAgain() {
-	p := partitionOf(&b.somePacked(1, b.sent, anyEvent)[0])
+	_, resends := b.sendResends(flowOf("acme:as2"))
+	p := partitionOf(&resends[0])
 	var outputs []ledger.RecoveredOutput
 	for _, r := range onPartition(p, b.sent) {
 		outputs = append(outputs, b.outputs[r.Origin])
 	}
-	b.exec(`update dedup_position set d_epoch = 0, d_offset = 0, w_epoch = 0, w_offset = 0 where topic_id = $1 and partition = $2`, uuid.UUID(p.Topic), p.Partition)
+	for _, r := range resends {
+		lost := b.outputs[r.Origin]
+		lost.Origin = b.nextOrigin(p)
+		lost.DuplicateNumber++
+		outputs = append(outputs, lost)
+	}
+	b.exec(`update dedup_position set w_epoch = 0, w_offset = 0 where topic_id = $1 and partition = $2`, uuid.UUID(p.Topic), p.Partition)
 
 	b.change("recovering", func(f *storedForm) any {
 		s := f.sessions[p].take()
@@ -280,6 +287,8 @@ func (b *bothForms) recoverAgain() {
 		f.sessions[p] = s
 		return s.d
 	})
+	require.Equal(b, "0", b.packed.one(`select count(*) - count(distinct (origin_topic, origin_partition, origin_offset))
+		from dedup_event where origin_topic is not null`), "doubled events")
 }
 
 // The purge takes the rows whose short windows have ended, and leaves the others with their events.
