@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 90ed8307c9495c2e
+-- functions: 473cafafbe2f9f08
 
 -- The events of plain resends that one chunk has in a block of 64 offsets. The arrays are parallel, except terms.
 -- plan: nothing

@@ -1,5 +1,5 @@
 -- Returns the events of one row, without reading those of its key's other rows. The planner inlines it, and leaves
--- out the packs if the caller's conditions exclude the constants of the second query.
+-- out the packs if the caller's conditions on place, row_key, matched, status, state or reason exclude them.
 --
 --   p_scope, p_key, p_first  the row: ledger scope, primary key, first_seen_at
 --   place, version           the event's ctid and xmin, or null if it is packed
@@ -11,18 +11,5 @@ create or replace function dedup_row_events(p_scope text, p_key text, p_first ti
 )
 language sql stable
 as $$
-    (select s.ctid, s.xmin, s.seen_at, s.key::text, s.row_key::text, s.matched::text,
-            s.status::text, s.state::text, s.reason::text,
-            s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset, s
-     from public.dedup_sighting s
-     -- The first two conditions have the form in which the index holds them. The third is exact.
-     where s.row_first_seen_at at time zone 'UTC' = p_first at time zone 'UTC'
-       and hashtext(coalesce(s.row_key, s.key)) = hashtext(p_key)
-       and (s.scope, coalesce(s.row_key, s.key)) is not distinct from (p_scope, p_key)
-     offset 0)
-    union all
-    select null::tid, null::xid, e.seen_at, e.key::text, null::text, null::text,
-           'SEEN'::text, null::text, null::text,
-           e.origin_topic, e.origin_partition, e.origin_epoch, e.origin_offset, e
-    from public.dedup_packed_key(array[p_scope], p_key, p_first, p_first) e
+    select * from public.dedup_row_events_in(p_scope, p_key, p_first, '-infinity', 'infinity')
 $$;

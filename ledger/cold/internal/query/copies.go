@@ -44,7 +44,8 @@ const originals = `unnest($17::text[], $18::text[], $19::timestamptz[]) o(scope,
 // andOfOriginals adds the copies of those originals to the events d, each once.
 const andOfOriginals = `
     where (d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at) in (select * from ` + originals + `) is not true
-    union all select (e.event).* from ` + originals + `, dedup_row_events(o.scope, o.key, o.first) e`
+    union all select (e.event).* from ` + originals + `,
+        dedup_row_events_in(o.scope, o.key, o.first, $1, $2) e`
 
 const copiesByKeySQL = sightingColumns + ` from (select d.* from (` + copiesOfKeys + `) d` + andOfOriginals + `) d` + copiesWhere
 

@@ -46,7 +46,7 @@ const rowDuplicatesSQL = `coalesce((
 
 // lastSourceSQL returns the producer of a row's latest stored duplicate. $1, $2, $3: its scope, key and time.
 const lastSourceSQL = `
-select coalesce((select (e.event).source_service from dedup_row_events($1, $2, $3) e
+select coalesce((select (e.event).source_service from dedup_row_events_in($1, $2, $3, $3, 'infinity') e
                  where e.row_key is null order by e.seen_at desc limit 1), '')`
 
 const loopRowSQL = `

@@ -33,7 +33,7 @@ cross join lateral (
 cross join lateral (
     select count(*) filter (where d.status = 'SEEN') as resends, count(*) filter (where d.status = 'DRIFT') as drifts,
            (array_agg(d.seen_at order by d.seen_at))[least(count(*), $5::integer)] as last
-    from dedup_row_events(w.scope, w.key, w.first) d) e`
+    from dedup_row_events_in(w.scope, w.key, w.first, w.first, 'infinity') d) e`
 
 // candidate is a row that may be in a loop.
 type candidate struct {

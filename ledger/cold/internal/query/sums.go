@@ -77,7 +77,7 @@ from (select d.scope, d.key, d.row_first_seen_at as first, d.events from dedup_s
 where x.first is not null group by 1, 2, 3 having sum(x.events) >= $11::bigint`
 
 // rowEventsSQL is the duplicates d of the row c that meet MatchesFilter.
-var rowEventsSQL = `(select (e.event).* from dedup_row_events(c.scope, c.key, c.first) e) d
+var rowEventsSQL = `(select (e.event).* from dedup_row_events_in(c.scope, c.key, c.first, $1, $2) e) d
 where d.status in ('SEEN', 'DRIFT') and ` + MatchesFilter
 
 // frequentArgs returns $8 to $11, to find the rows with at least least events in span.
