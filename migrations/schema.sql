@@ -748,8 +748,8 @@ CREATE TABLE dedup_pack (
     keys             character varying(200)[] COLLATE "C" NOT NULL
 ) PARTITION BY RANGE (seen_at);
 CREATE INDEX dedup_pack_origin ON ONLY dedup_pack USING btree ((uuid_hash_extended(origin_topic, origin_partition::bigint) / 2 + origin_block));
-CREATE INDEX dedup_pack_scope ON ONLY dedup_pack USING btree (scope, seen_at);
-CREATE INDEX dedup_pack_seen ON ONLY dedup_pack USING btree (seen_at);
+CREATE INDEX dedup_pack_scope ON ONLY dedup_pack USING btree (scope, seen_at) WHERE flow::text ~~ '%'::text;
+CREATE INDEX dedup_pack_seen ON ONLY dedup_pack USING btree (seen_at) WHERE flow::text ~~ '%'::text;
 CREATE INDEX dedup_pack_terms ON ONLY dedup_pack USING gin (terms) WITH (gin_pending_list_limit='256');
 CREATE TRIGGER dedup_event_changed AFTER DELETE ON dedup_pack FOR EACH ROW EXECUTE FUNCTION dedup_event_changed();
 CREATE TRIGGER dedup_event_late AFTER INSERT ON dedup_pack FOR EACH ROW WHEN (new.seen_at < (statement_timestamp() - '00:00:03'::interval)) EXECUTE FUNCTION dedup_event_changed();

@@ -68,7 +68,7 @@ select x.i, e.status` + noRow + `from q, x, lateral (
     select case when d.payload_sha256 = x.payload or d.hash_mode <> 'raw' then 'SEEN' else 'DRIFT' end status
     from dedup_ledger d where d.h = x.h and d.scope = x.scope and d.key = x.key and d.retry_count > 0 and` + earlier + `
     union all -- the key came from other rules, and another copy's event names the row
-    select 'SEEN' from dedup_payload_events(x.payload) s, lateral (
+    select 'SEEN' from dedup_payload_events(x.payload, '-infinity') s, lateral (
         select from dedup_ledger d
         where d.h = dedup_digest(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
           and d.scope = s.scope and d.payload_sha256 = x.payload and` + earlier + `offset 0) d

@@ -38,7 +38,7 @@ left join lateral (
     select d.scope, coalesce(d.alias_of, d.key) as key from unnest(x.keys) k, dedup_ledger d
     where d.h = dedup_digest(x.scope, k) and d.first_seen_at = x.first and d.scope = x.scope and d.key = k
     union all
-    select s.scope, coalesce(s.row_key, s.key) from dedup_key_events(x.scope, x.keys[1]) s
+    select s.scope, coalesce(s.row_key, s.key) from dedup_key_events(x.scope, x.keys[1], '-infinity') s
     where s.row_first_seen_at = x.first
     union all
     select d.scope, coalesce(d.alias_of, d.key) from dedup_scope s, dedup_ledger d

@@ -36,7 +36,7 @@ const deliveriesSQL = deliveryColumns + `
 from (select s.scope::text, k.* from dedup_scope s, lateral (
           select coalesce(d.alias_of, d.key)::text as key, d.first_seen_at as first from dedup_ledger d
           where d.h = dedup_digest(s.scope, $2) and d.scope = s.scope and d.key = $2
-          union select coalesce(e.row_key, e.key), e.row_first_seen_at from dedup_key_events(s.scope, $2) e where e.status <> 'INVALID') k
+          union select coalesce(e.row_key, e.key), e.row_first_seen_at from dedup_key_events(s.scope, $2, '-infinity') e where e.status <> 'INVALID') k
       where s.scope > $1 || ':' and s.scope < $1 || ';'
       union
       select r.doc#>>'{document,scope}', jsonb_array_elements_text(r.doc#>'{document,keys}'), (r.doc->>'registeredAt')::timestamptz

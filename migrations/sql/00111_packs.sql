@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 473cafafbe2f9f08
+-- functions: 54793093537468b1
 
 -- The events of plain resends that one chunk has in a block of 64 offsets. The arrays are parallel, except terms.
 -- plan: nothing
@@ -36,10 +36,12 @@ alter table dedup_pack
     alter payloads set storage external,
     alter keys set storage external;
 
+-- Only a statement that repeats their condition can use these two. So one that names a time just to skip months
+-- keeps to its own index, even if it was planned while they were empty.
 -- plan: nothing
-create index dedup_pack_seen on dedup_pack (seen_at);
+create index dedup_pack_seen on dedup_pack (seen_at) where flow like '%';
 -- plan: nothing
-create index dedup_pack_scope on dedup_pack (scope, seen_at);
+create index dedup_pack_scope on dedup_pack (scope, seen_at) where flow like '%';
 -- plan: nothing
 create index dedup_pack_origin on dedup_pack ((uuid_hash_extended(origin_topic, origin_partition) / 2 + origin_block));
 -- A longer pending list would save inserts little, and every search reads all of it.
@@ -95,7 +97,8 @@ select
     null::text collate "C" as feed
 from dedup_pack p,
      unnest(p.origin_offsets, p.retry_numbers, p.row_firsts, p.record_times, p.payloads, p.keys)
-         e (origin_offset, retry_number, row_first, record_time, payload, key);
+         e (origin_offset, retry_number, row_first, record_time, payload, key)
+where p.flow like '%';
 
 -- All events.
 -- plan: nothing

@@ -11,6 +11,7 @@ as $$
     (select e.*
      from (select p as pack, p.seen_at from public.dedup_pack p
            where p.seen_at > p_since and (p_scopes is null or p.scope = any(p_scopes))
+             and p.flow like '%' -- selects the indexes on the time
            order by p.seen_at desc limit p_limit) p,
           public.dedup_pack_events(p.pack, null) e
      order by p.seen_at desc limit p_limit)

@@ -16,7 +16,7 @@ declare
     v_row        dedup_ledger;
 begin
     if not p_is_version and exists (
-        select from dedup_payload_events(l.payload) s
+        select from dedup_payload_events(l.payload, '-infinity') s
         where (s.scope, coalesce(s.row_key, s.key), s.row_first_seen_at) = (l.scope, v_key, v.row_first))
     then
         return;

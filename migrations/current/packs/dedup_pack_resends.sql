@@ -11,6 +11,7 @@ as $$
 declare
     c_long_window constant integer := 24 * 60 * 60;
     v_month       constant timestamptz := date_trunc('month', p_at, 'UTC');
+    v_next_month  constant timestamptz := (v_month at time zone 'UTC' + interval '1 month') at time zone 'UTC';
     v_packed      integer[];
 begin
     with resends as (
@@ -23,7 +24,8 @@ begin
                end as expires_at
         from unnest(p_lines) l, lateral (select (p_verdicts[p_resends[l.nth]]).*) v
         where p_resends[l.nth] is not null and not l.observed and l.seconds >= c_long_window
-          and l.payload = coalesce(p_stored[v.hit].payload, p_lines[v.head].payload) and v.row_first >= v_month
+          and l.payload = coalesce(p_stored[v.hit].payload, p_lines[v.head].payload)
+          and v.row_first >= v_month and v.row_first < v_next_month
           and num_nonnulls(l.kind, l.envelope, l.number, l.file, l.source_name, l.sender, l.sent_by, l.feed) = 0
         offset 0
     ), packs as (

@@ -1,4 +1,5 @@
--- Returns the packed events of a key. Its ledger rows lead to them.
+-- Returns the packed events of a key. Its ledger rows lead to them. It keeps the caller's plan_cache_mode, so that a
+-- search opens only the months that it needs, and a registration plans once.
 --
 --   p_scopes      null for all
 --   p_from, p_to  the first and last first_seen_at of those rows. A packed event is in the month of its row.
@@ -6,7 +7,6 @@ create or replace function dedup_packed_key(p_scopes text[], p_key text, p_from 
 returns setof dedup_sighting
 language plpgsql stable rows 2
 set search_path = pg_catalog, public, pg_temp
-set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 set enable_bitmapscan = off
 set jit = off
@@ -19,7 +19,8 @@ begin
     end if;
 
     for r in
-        select distinct d.scope, d.h, d.first_seen_at, d.payload_sha256
+        select distinct d.scope, d.h, d.first_seen_at, d.payload_sha256,
+               date_trunc('month', d.first_seen_at at time zone 'UTC') as month
         from unnest(p_scopes) x (scope),
              lateral (select d.* from dedup_ledger d
                       where d.h = dedup_digest(x.scope, p_key) and d.first_seen_at between p_from and p_to offset 0) d
@@ -27,7 +28,8 @@ begin
     loop
         return query
         select e.*
-        from dedup_packs_with(dedup_term(r.payload_sha256, r.h, r.first_seen_at)::tsquery) p,
+        from dedup_packs_with(dedup_term(r.payload_sha256, r.h, r.first_seen_at)::tsquery,
+                              r.month at time zone 'UTC', (r.month + interval '1 month') at time zone 'UTC') p,
              dedup_pack_events(p, array_positions(p.keys::text[], p_key)) e
         where (e.scope, e.row_first_seen_at, e.payload_sha256) = (r.scope, r.first_seen_at, r.payload_sha256);
     end loop;

@@ -20,7 +20,7 @@ where ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ($13::
 
 // "offset 0" keeps the planner from preferring the index on the time.
 const copiesByPayloadSQL = sightingColumns + `
-from (select d.* from dedup_payload_events($15::bytea) d
+from (select d.* from dedup_payload_events($15::bytea, $1) d
     union all select d.* from ` + eventsOfMonths + ` and d.file_hash = substr($15, 1, 8) and d.payload_sha256 <> $15 offset 0) d` + copiesWhere
 
 // eventsOfMonths skips the months before $1. With $1 itself, the planner could prefer the index on the time.

@@ -42,7 +42,7 @@ order by d.first_seen_at, ` + tie + ` limit $9`
 // Both the sightings of the key and those of other keys that were compared with its row.
 var historySightingsSQL = sightingColumns + `
 from (
-    select d.* from dedup_key_events($1, $2) d where ` + seenSince("$3") + ` and d.seen_at < $4
+    select d.* from dedup_key_events($1, $2, $3) d where d.seen_at < $4
     union all
     select d.* from dedup_sighting d where d.scope = $1 and d.row_key = $2 and d.key <> $2 and ` + seenSince("$3") + ` and d.seen_at < $4) d
 where $5::timestamptz is null or d.seen_at > $5 or d.seen_at = $5 and $6 and ` + tie + ` > $7

@@ -16,6 +16,9 @@ import (
 // UsualSenderSQL aggregates the events d of one row. Several senders can have equal files, and one of them loops.
 const UsualSenderSQL = `mode() within group (order by ` + SenderSQL + `)`
 
+// latestFirst also orders the events d of one chunk, which share their time.
+const latestFirst = `order by d.seen_at desc, d.retry_number desc nulls last, d.origin_offset desc`
+
 // Finds candidates by their stored events. $12: scope, null is any; $13: minimum events.
 // Cursor: $14 time, $15 scope, $16 key. From $18 duplicates on, only the row tells how many were held.
 func loopsSQL(largest bool) string {
@@ -31,8 +34,8 @@ from (select c.*, ` + size + ` as size from (` + frequentRowsSQL + `) c
         and ($14::timestamptz is null or c.first < $14 or c.first = $14 and (c.scope, c.key) > ($15, $16))
       order by size desc, c.first desc, c.scope, c.key offset 0) c
 cross join lateral (
-    select (array_agg(d.source_service order by d.seen_at desc))[1] as source, ` + UsualSenderSQL + ` as sender,
-           (array_agg(d.source_name order by d.seen_at desc))[1] as name,
+    select (array_agg(d.source_service ` + latestFirst + `))[1] as source, ` + UsualSenderSQL + ` as sender,
+           (array_agg(d.source_name ` + latestFirst + `))[1] as name,
            (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
     from ` + rowEventsSQL + `
     having count(*) >= $13 and (count(*) filter (where ` + Held + `) >= $13 or max(d.retry_number) >= $18)) e
@@ -47,7 +50,7 @@ const rowDuplicatesSQL = `coalesce((
 // lastSourceSQL returns the producer of a row's latest stored duplicate. $1, $2, $3: its scope, key and time.
 const lastSourceSQL = `
 select coalesce((select (e.event).source_service from dedup_row_events_in($1, $2, $3, $3, 'infinity') e
-                 where e.row_key is null order by e.seen_at desc limit 1), '')`
+                 where e.row_key is null order by e.seen_at desc, (e.event).retry_number desc nulls last, e.origin_offset desc limit 1), '')`
 
 const loopRowSQL = `
 select d.flow, d.retry_count - v.n, d.drift_count - v.n, d.last_seen_at, d.closed_at is null and d.expires_at > clock_timestamp()
