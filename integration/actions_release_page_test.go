@@ -21,7 +21,12 @@ func TestVersionsOfOneMessageInOnePageAreReleasedAsIfOneByOne(t *testing.T) {
 		versions("acme:x", "ordered", "a1", "a2", "a3"),
 		versions("acme:x", "failing", "b1", "b2", "b3"),
 		versions("acme:x", "reversed", "c1", "c2", "c3"))...)
-	a2, a3, b2, b3, c2, c3 := at[1], at[2], at[4], at[5], at[7], at[8]
+	a2 := at[1]
+	a3 := at[2]
+	b2 := at[4]
+	b3 := at[5]
+	c2 := at[7]
+	c3 := at[8]
 
 	o.asOwner(t, `insert into dedup_lease values ('infinity', gen_random_uuid(), 'operator')`)
 	request := o.launchAction(t, "release", a2.String(), a3.String(), b3.String(), b2.String(), c3.String(), c2.String())

@@ -108,7 +108,8 @@ func (s ActionStore) nameFirstVersions(ctx context.Context, page []*state.Resend
 	}
 
 	for i := range held {
-		r, answer := page[i], &held[i]
+		r := page[i]
+		answer := &held[i]
 		own := ids[starts[i]:starts[i+1]]
 		switch n := slices.IndexFunc(own, func(id uuid.UUID) bool { return id != uuid.Nil && id != r.ID }); {
 		case n >= 0:
@@ -116,7 +117,8 @@ func (s ActionStore) nameFirstVersions(ctx context.Context, page []*state.Resend
 		case r.Repeats != uuid.Nil && answer.How == "": // the rejected record has named it
 			answer.VersionOf = r.VersionOf
 		case isCopy(i) && !answer.Neighbor:
-			if answer.VersionOf, err = s.repeatedBy(ctx, r, answer.RowKey); err != nil {
+			answer.VersionOf, err = s.repeatedBy(ctx, r, answer.RowKey)
+			if err != nil {
 				return err
 			}
 		}

@@ -122,7 +122,8 @@ func TestTheSenderWaitsForNoItemWhileItHoldsAnother(t *testing.T) {
 func TestEveryFieldOfARequestIsRead(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	id, at := uuid.New(), time.Now()
+	id := uuid.New()
+	at := time.Now()
 	address := state.Address{Topic: "raw", Partition: 1, Offset: 2}
 	request, err := json.Marshal(&state.Resend{
 		ID: id, Kind: state.KindRelease, TenantFlow: "acme:orders", Scope: "acme:orders", Key: "a", Matched: "b", RowKey: "c",

@@ -258,7 +258,8 @@ func (s *Service) consult(ctx context.Context, items []Item, step string) {
 		held, err := s.lookUpPage(ctx, resends[next:min(next+size, len(due))], step)
 		records.EndTurn(ctx)
 		if err != nil {
-			due[next].DeliveredAt, due[next].Err = time.Time{}, err
+			due[next].DeliveredAt = time.Time{}
+			due[next].Err = err
 		}
 		for i := range held {
 			due[next+i].heed(&held[i])

@@ -129,8 +129,10 @@ func (tx *resendTransaction) add(ctx context.Context, rec *kgo.Record, r *state.
 // completeReceipts notes where each record was written.
 func (tx *resendTransaction) completeReceipts(ctx context.Context) []receipt {
 	for i, x := range tx.receipts {
-		r, rec := x.Resend, tx.recs[tx.firsts[i]]
-		r.To.Partition, r.To.Offset = rec.Partition, rec.Offset
+		r := x.Resend
+		rec := tx.recs[tx.firsts[i]]
+		r.To.Partition = rec.Partition
+		r.To.Offset = rec.Offset
 		r.SentAt = time.Now().UTC()
 		if r.Kind == state.KindRedrive {
 			tx.keyAsSent(ctx, rec, r)
