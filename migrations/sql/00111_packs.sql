@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 54793093537468b1
+-- functions: 273f74fe49cb5c88
 
 -- The events of plain resends that one chunk has in a block of 64 offsets. The arrays are parallel, except terms.
 -- plan: nothing

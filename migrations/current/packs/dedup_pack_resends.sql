@@ -18,12 +18,9 @@ begin
         select l.line, v.row_first, p_ordinals[l.line] as ordinal,
                l.topic, l.partition, l.epoch, l."offset", l.scope, l.account, l.source, l.key, l.payload, l.record_time,
                dedup_term(l.payload, l.h, v.row_first) as term,
-               -- A row on the records' clock can end at any time.
-               case when l.record_clock then p_at
-                    else coalesce(p_stored[v.hit].expires_at, p_at + make_interval(secs => p_lines[v.head].seconds))
-               end as expires_at
+               coalesce(p_stored[v.hit].expires_at, p_at + make_interval(secs => p_lines[v.head].seconds)) as expires_at
         from unnest(p_lines) l, lateral (select (p_verdicts[p_resends[l.nth]]).*) v
-        where p_resends[l.nth] is not null and not l.observed and l.seconds >= c_long_window
+        where p_resends[l.nth] is not null and not l.observed and l.seconds >= c_long_window and not l.record_clock
           and l.payload = coalesce(p_stored[v.hit].payload, p_lines[v.head].payload)
           and v.row_first >= v_month and v.row_first < v_next_month
           and num_nonnulls(l.kind, l.envelope, l.number, l.file, l.source_name, l.sender, l.sent_by, l.feed) = 0

@@ -12,10 +12,24 @@ set enable_bitmapscan = off
 set jit = off
 as $$
 declare
-    r record;
+    v_from  constant timestamptz := date_trunc('month', p_from, 'UTC');
+    v_until constant timestamptz :=
+        (date_trunc('month', p_to at time zone 'UTC') + interval '1 month') at time zone 'UTC';
+    r       record;
 begin
     if p_scopes is null then
         p_scopes := array(select s.scope from dedup_scope s order by s.scope);
+    end if;
+
+    -- In a scope without packs, a key can have thousands of rows. Each OR keeps the planner from the index on the time.
+    p_scopes := array(
+        select x.scope from unnest(p_scopes) x (scope)
+        where exists (select from dedup_pack p
+                      where p.scope = x.scope and p.flow like '%'
+                        and (p.seen_at > v_from or p.seen_at = v_from) and (p.seen_at < v_until or p.seen_at = v_from)
+                      offset 0));
+    if cardinality(p_scopes) = 0 then
+        return;
     end if;
 
     for r in
