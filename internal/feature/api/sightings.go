@@ -35,7 +35,7 @@ func (s *server) sightingsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "sightings", Method: http.MethodGet, Path: "/v1/sightings",
 		Summary:     "List duplicates, invalid messages or retry loops",
-		Description: "Covers the last 30 days by default, or all time with state=open. A search by q, key, keyPrefix or payloadSha256 covers the longest window too.",
+		Description: "Covers the last 30 days by default, or all time with state=open. A search by q, key, keyPrefix or payloadSha256 covers the longest window too. A part of a key finds no equal resends; their rows count them.",
 	}, auth.RoleRead, s.sightings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 

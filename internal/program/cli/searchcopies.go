@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +47,8 @@ func listAllCopies(c *cobra.Command, p *program, list *listing[client.Sighting],
 	switch {
 	case counted == 0:
 		return nil
+	case strings.HasSuffix(byKey.Get("q"), "*"):
+		return fmt.Errorf("only %d of %d duplicates are listed: a prefix finds no equal resends. Search for each whole key", shown, counted)
 	case byKey.Has("since") || byKey.Has("until"):
 		c.PrintErrf("only %d of %d duplicates are listed: the others are outside the time range, or beyond sightings.keep_per_key and only counted\n", shown, counted)
 		return nil
