@@ -173,7 +173,8 @@ func TestStrandsAreRegisteredAtTheSameTime(t *testing.T) {
 					registrar.answer(t, outcomes)
 				}
 				require.ErrorIs(t, <-ended, c.err)
-				require.Equal(t, c.seqs, [2]int64{b.items[0].part.Seq(), b.items[4].part.Seq()})
+				got := [2]int64{b.items[0].part.Seq(), b.items[4].part.Seq()}
+				require.Equal(t, c.seqs, got)
 			})
 		})
 	}

@@ -185,7 +185,7 @@ func (b *bothForms) send(records []ledger.Registration) {
 			o.Verdict, o.Reason = ledger.JudgeResult(r, result)
 			o.HashMode = r.HashMode
 			o.CanonicalSHA256 = r.CanonicalSHA256
-			o.DuplicateNumber = int64(result.DuplicateNumber)
+			o.DuplicateNumber = result.DuplicateNumber
 		}
 		o.Document = r.Document
 		o.Bytes = r.Bytes

@@ -32,8 +32,8 @@ func (b *bothForms) allTime() ledger.Span {
 	return ledger.Span{Since: b.start, Until: b.now.Add(time.Minute)}
 }
 
-func (b *bothForms) lastMinutes(n time.Duration) ledger.Span {
-	return ledger.Span{Since: b.now.Add(-n * time.Minute), Until: b.now}
+func (b *bothForms) last(period time.Duration) ledger.Span {
+	return ledger.Span{Since: b.now.Add(-period), Until: b.now}
 }
 
 // allPages follows the cursors of a listing. It leaves them out, because they may hold the real time.
@@ -75,7 +75,7 @@ func (b *bothForms) askForEvents(name string, limit int, q ledger.RecordEventsQu
 func (b *bothForms) requireSameListings() {
 	all := tenants{"*"}
 	b.askForEvents("all events", 170, ledger.RecordEventsQuery{Tenants: all})
-	b.askForEvents("a period", 40, ledger.RecordEventsQuery{Tenants: all, Span: b.lastMinutes(9)})
+	b.askForEvents("a period", 40, ledger.RecordEventsQuery{Tenants: all, Span: b.last(9 * time.Minute)})
 	b.askForEvents("a tenant", 90, ledger.RecordEventsQuery{Tenants: tenants{"acme"}})
 	b.askForEvents("two tenants", 150, ledger.RecordEventsQuery{Tenants: tenants{"acme", "beta"}})
 	b.askForEvents("a scope", 50, ledger.RecordEventsQuery{Tenants: all, Scope: "beta:timed"})
@@ -150,7 +150,7 @@ func (b *bothForms) requireSameEvidence(r *ledger.Registration) {
 }
 
 func (b *bothForms) requireSameReports() {
-	for _, span := range []ledger.Span{b.allTime(), b.lastMinutes(9)} {
+	for _, span := range []ledger.Span{b.allTime(), b.last(9 * time.Minute)} {
 		for _, who := range []tenants{{"*"}, {"acme"}} {
 			b.ask("partners", func(f *storedForm) any {
 				q := review.PartnersQuery{Tenants: who, Span: span, By: ledger.ByDay, Threshold: 5}

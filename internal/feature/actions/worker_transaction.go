@@ -102,7 +102,7 @@ func (tx *resendTransaction) loadPage(ctx context.Context, queued []state.Resend
 		recs = append(recs, rec)
 		bytes += len(rec.Value)
 	}
-	return page, recs, nil
+	return page, recs, nil //nolint:nilerr // a later record that fails is the first of the next page
 }
 
 // add takes a record into the transaction, unless the ledger's answer refuses it.
