@@ -22,8 +22,9 @@ func TestSecretsRotated(t *testing.T) {
 	rng := seeded(t)
 	s := startSecured(t)
 	b := s.bundle(t)
+	// With lifetimes of a second, a busy machine would do nothing but handshakes.
 	f := b.start(t, 0, append(s.env(t, b), patient, "DEDUP_REDIS_CIRCUIT_ERRORS=1", "DEDUP_REDIS_CIRCUIT_OPEN=200ms",
-		"DEDUP_KAFKA_CONNECTION_LIFETIME=1s", "DEDUP_POSTGRES_POOL_LIFETIME=1s", "DEDUP_PROCESSOR_BATCH_RECORDS=100")...)
+		"DEDUP_KAFKA_CONNECTION_LIFETIME=10s", "DEDUP_POSTGRES_POOL_LIFETIME=10s", "DEDUP_PROCESSOR_BATCH_RECORDS=100")...)
 	facts := s.redisAdmin(t)
 	l := b.startLoad(t, rng, "r", 8)
 	l.passMore(t, 200)
@@ -31,6 +32,9 @@ func TestSecretsRotated(t *testing.T) {
 	f.awaitMetric(t, "kafka_write_errors_total", nil, func(n float64) bool { return n >= 5 })
 
 	s.rotateAuthority(t)
+	aged, err := f.metric(t.Context(), "kafka_write_errors_total")
+	require.NoError(t, err)
+	f.awaitMetric(t, "kafka_write_errors_total", nil, func(n float64) bool { return n >= aged+5 })
 	f.awaitReady(t)
 	l.passMore(t, 300)
 	s.rotatePasswords(t, f, l)

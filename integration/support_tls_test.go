@@ -232,7 +232,7 @@ func (s *secured) rotatePasswords(t *testing.T, f *filter, l *load) {
 }
 
 // cut ends every connection that was opened with what is not valid any more;
-// those to Kafka are a second old by then.
+// those to Kafka end with their lifetime.
 func (s *secured) cut(t *testing.T) {
 	t.Helper()
 	require.NoError(t, s.redis.Disconnect(t.Context(), secureUser))

@@ -29,8 +29,8 @@ func hiredFor(t *testing.T, path string, c campaign, workers int) *campaign {
 	return &c
 }
 
+//nolint:paralleltest // it runs several hubs at once, and beside other such tests they starve a starting broker
 func TestShortSequences(t *testing.T) {
-	t.Parallel()
 	c := hired(t, campaign{}, 3)
 
 	// A failed command is an excuse, so this one shows that each action takes effect. Its replay includes six parts.

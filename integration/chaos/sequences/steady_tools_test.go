@@ -11,8 +11,8 @@ import (
 	"dedupledger/integration/program"
 )
 
+//nolint:paralleltest // see TestShortSequences
 func TestSteadySequences(t *testing.T) {
-	t.Parallel()
 	path, err := program.Path()
 	require.NoError(t, err)
 	options, err := newSteadyOptions(t.Context(), path, defaultPatience)
