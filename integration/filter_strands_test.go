@@ -45,7 +45,7 @@ func TestOneSessionRegistersTwoChunksAtOnce(t *testing.T) {
 		}
 		b.produce(t, messages...)
 	}
-	env := []string{"DEDUP_PROCESSOR_SESSIONS=1", "DEDUP_PROCESSOR_BATCH_RECORDS=20", "DEDUP_PROCESSOR_CHUNK_RECORDS=5"}
+	env := []string{"GOMAXPROCS=2", "DEDUP_PROCESSOR_SESSIONS=1", "DEDUP_PROCESSOR_BATCH_RECORDS=20", "DEDUP_PROCESSOR_CHUNK_RECORDS=5"}
 
 	b.asOwner(t, noteOverlaps)
 	backlog(0)

@@ -308,9 +308,10 @@ func (c *Config) SessionCores(cores int) int {
 	return max(1, shared/c.Sessions())
 }
 
-// SessionStatements returns how many chunks a session may register at the same time. Beyond
-// one for each session, they leave half of the pool to the API and the jobs.
+// SessionStatements returns how many chunks a session may register at the same time. Shorter chunks
+// cost more CPU, so each needs a core. Beyond one for each session, they leave half of the pool to the API and the jobs.
 func (c *Config) SessionStatements(cores int) int {
 	connections := c.Postgres.Pool.Max / 2 / c.Sessions()
-	return max(1, min(c.SessionCores(cores), connections))
+	ownCores := min(cores, mostFilterCores) / c.Sessions()
+	return max(1, min(ownCores, connections))
 }

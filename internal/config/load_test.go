@@ -325,11 +325,12 @@ func TestSessionsFollowThePoolUnlessSet(t *testing.T) {
 func TestStatementsFollowTheCoresWithinHalfOfThePool(t *testing.T) {
 	t.Parallel()
 	for _, want := range []struct{ cores, sessions, pool, sessionCores, statements int }{
-		{1, 0, 12, 2, 2},
-		{2, 0, 12, 2, 2},
+		{1, 0, 12, 2, 1},
+		{2, 0, 12, 2, 1},
+		{4, 0, 12, 2, 2},
 		{8, 0, 12, 4, 3},
 		{64, 0, 100, 4, 4},
-		{2, 1, 12, 4, 4},
+		{2, 1, 12, 4, 2},
 		{2, 4, 12, 1, 1},
 		{8, 0, 4, 4, 1},
 		{8, 0, 3, 8, 1},
