@@ -89,6 +89,45 @@ func TestAReceiptDoesNotBringBackErasedCounts(t *testing.T) {
 	require.Equal(t, map[string]int64{"replayed": 4}, b.reported())
 }
 
+// After a restore, a worker reads the receipts again, and may meet the erasure's first.
+func TestAReleaseFromBeforeAnErasureIsNotCountedAgain(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	copies := []rec{{key: "k", payload: "a"}, {key: "k", payload: "b", offset: 1}}
+	s.run(copies...)
+	store := func(sentAt time.Time) {
+		receipt := s.releaseOf(copies[1], "")
+		receipt.SentAt = sentAt
+		_, err := cold.ActionStore{Ledger: b.l}.Apply(t.Context(), &state.Receipts{Resends: []state.Resend{*receipt}})
+		require.NoError(t, err)
+	}
+	before := b.now()
+	b.exec(`insert into dedup_action (actor, kind, place, reason, detail) values ('ops', 'tenant.erase', 't1', '', '{"state": "done"}')`)
+
+	store(before)
+	require.Zero(t, b.reported()["sent"])
+	store(b.now())
+	require.EqualValues(t, 1, b.reported()["sent"])
+}
+
+func TestARejectionFromBeforeAnErasureIsNotCountedAgain(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	counted := func(at time.Time) (n int) {
+		b.exec(`insert into dedup_action (at, actor, kind, scope, key, reason, detail)
+			values ($1, 'erp', 'reject', 't1:as2', 'k', '', jsonb_build_object('outcome', 'done', 'rejected',
+				jsonb_build_object('flow', 'as2', 'delivery', gen_random_uuid(), 'sha256', repeat('ab', 32))))`, at)
+		require.NoError(t, b.admin.QueryRow(t.Context(), `select count(*) from dedup_handled`).Scan(&n))
+		return n
+	}
+	before := b.now()
+	b.exec(`insert into dedup_action (actor, kind, place, reason, detail) values ('ops', 'tenant.erase', 't1', '', '{"state": "done"}')`)
+
+	require.Zero(t, counted(before))
+	require.Equal(t, 1, counted(b.now()))
+}
+
 func TestOnlyOldAndWideDaysAreMerged(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -278,10 +278,10 @@ func (b *bothForms) recoverAgain() {
 	b.change("recovering", func(f *storedForm) any {
 		s := f.sessions[p].take()
 		for batch := range slices.Chunk(outputs, ledger.MaxChunk) {
-			lesson := s.lesson(0, 0, batch...)
-			lesson.To = batch[len(batch)-1].Origin.Next()
+			recovered := s.lesson(0, 0, batch...)
+			recovered.To = batch[len(batch)-1].Origin.Next()
 			var err error
-			s.seq, s.d, err = f.l.Recover(b.Context(), lesson)
+			s.seq, s.d, err = f.l.Recover(b.Context(), recovered)
 			require.NoError(b, err)
 		}
 		f.sessions[p] = s

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 273f74fe49cb5c88
+-- functions: 28aa57d137a9f43c
 
 -- The events of plain resends that one chunk has in a block of 64 offsets. The arrays are parallel, except terms.
 -- plan: nothing

@@ -15,10 +15,11 @@ set enable_seqscan = off
 set jit = off
 as $$
 declare
-    v_topic  uuid := p_batch->>'topicId';
-    v_doc    jsonb;
-    sent     dedup_request;
-    v_action bigint;
+    v_topic   uuid := p_batch->>'topicId';
+    v_doc     jsonb;
+    sent      dedup_request;
+    v_action  bigint;
+    v_account text;
 begin
     -- 1. Advance the stored offset of the operator topic.
     if p_batch->'from' <> p_batch->'to' then
@@ -57,9 +58,11 @@ begin
         continue when v_doc ? 'replay'; -- it is counted below
 
         -- Count it under its tenant:flow. A receipt of an older program has no account.
+        v_account := coalesce(
+            sent.account, split_part(sent.scope, ':', 1) || ':' || sent.flow, nullif(sent.scope, ''), '?:?');
+        continue when dedup_erased_after(v_account, sent.sent_at);
         insert into dedup_handled (scope, hour, kind, count)
-        values (coalesce(sent.account, split_part(sent.scope, ':', 1) || ':' || sent.flow, nullif(sent.scope, ''), '?:?'),
-                date_trunc('hour', sent.sent_at, 'UTC'), v_doc->>'kind', 1);
+        values (v_account, date_trunc('hour', sent.sent_at, 'UTC'), v_doc->>'kind', 1);
     end loop;
 
     -- 3. The counts of replayed records. Only its row shows that a receipt is stored, and an erasure deletes that.

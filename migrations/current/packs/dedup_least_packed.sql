@@ -1,4 +1,4 @@
--- Returns the fewest events that make a pack. One or two take more space in a pack than in rows.
+-- Returns the fewest events that make a pack. Fewer save little or nothing.
 create or replace function dedup_least_packed() returns integer
 language sql immutable
 as $$

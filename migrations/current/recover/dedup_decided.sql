@@ -13,7 +13,9 @@ begin
     insert into dedup_decision (id, kind, doc)
     select (v_receipt->>'id')::uuid, new.kind, v_receipt where v_receipt is not null
     on conflict do nothing;
-    if new.kind = 'reject' and new.detail ? 'rejected' and not new.detail ? 'moved' then -- a tenant's counts stay behind
+    -- The counts of a tenant that has moved stay behind.
+    if new.kind = 'reject' and new.detail ? 'rejected' and not new.detail ? 'moved'
+       and not dedup_erased_after(new.scope, new.at) then
         insert into dedup_handled (scope, hour, kind, count)
         values (split_part(new.scope, ':', 1) || ':' || (new.detail#>>'{rejected,flow}'), date_trunc('hour', new.at, 'UTC'), 'rejected', 1);
     end if;

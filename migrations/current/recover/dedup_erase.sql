@@ -46,7 +46,9 @@ begin
     v_page := case when v_table = v_due.erase_table then v_due.erase_page else 0 end;
     execute format('delete from %I where ctid >= %L and ctid < %L and scope >= $1 and scope < $2 and %I <= $3',
                    v_table, format('(%s,0)', v_page), format('(%s,0)', v_page + v_step),
-                   case when v_table ~ 'pack|sighting' then 'seen_at' when v_table ~ 'action' then 'at' else 'first_seen_at' end)
+                   case when v_table ~ 'pack|sighting' then 'seen_at'
+                        when v_table ~ 'action' then 'at'
+                        else 'first_seen_at' end)
     using v_low, v_high, v_at;
     -- With a space appended, the name sorts between this table and the next.
     update dedup_decision d

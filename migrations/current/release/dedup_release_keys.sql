@@ -28,12 +28,7 @@ begin
     select k.free, k.other, k.made into v_free, v_other, v_made from dedup_free_keys(r, p_at) k;
 
     -- Insert nothing if the rows exist, if none are needed, or if the tenant was erased after the release.
-    if v_made is not null or v_other is not true or exists (
-        select from dedup_decision d
-        where d.kind = 'tenant.erase' and d.doc->>'place' = split_part(v_scope, ':', 1)
-          and (d.doc->>'at')::timestamptz > p_at
-          and not dedup_reinstated(d.doc->>'place', (d.doc->>'at')::timestamptz))
-    then
+    if v_made is not null or v_other is not true or dedup_erased_after(v_scope, p_at) then
         return v_made;
     end if;
 
