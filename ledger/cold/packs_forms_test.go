@@ -42,7 +42,7 @@ type storedForm struct {
 	sessions map[ledger.Partition]*session
 }
 
-func newStoredForm(t *testing.T, start time.Time) *storedForm {
+func newStoredForm(t testing.TB, start time.Time) *storedForm {
 	f := &storedForm{bundle: newDatabase(t, template.Copy), sessions: map[ledger.Partition]*session{}}
 	f.exec(standingClockSQL)
 	f.exec(`update test_clock set at = $1`, start)
