@@ -141,7 +141,7 @@ func TestLearningWhatAnImportHas(t *testing.T) {
 	require.Equal(t, []ledger.Imported{ledger.Entered, ledger.Entered, ledger.Entered}, b.bring(lines))
 	byAlias := s.learned(ledger.Seen, as(0, "x", "p2", "k"), first)
 	byAlias.Matched = "k"
-	lesson := s.lesson(3, 1, byAlias, s.learned(ledger.Drift, as(1, "y", "k"), first), s.learned(ledger.New, as(2, "x", "p1", "a1"), ago(time.Minute)))
+	lesson := s.recoveryBatch(3, 1, byAlias, s.learned(ledger.Drift, as(1, "y", "k"), first), s.learned(ledger.New, as(2, "x", "p1", "a1"), ago(time.Minute)))
 	for range 2 {
 		_, _, err := b.l.Recover(t.Context(), lesson)
 		require.NoError(t, err)

@@ -82,7 +82,7 @@ func TestDismissalsSurviveARestore(t *testing.T) {
 	}
 	recoverOutputs := func(b *bundle) {
 		s := b.session(1, 0)
-		lesson := s.lesson(20, 1,
+		lesson := s.recoveryBatch(20, 1,
 			s.learned(ledger.New, rec{offset: 0, key: "k", payload: "a"}, first),
 			s.learned(ledger.Drift, rec{offset: 1, key: "k", payload: "b"}, first),
 			s.learned(ledger.Drift, rec{offset: 2, key: "k", payload: "undecided"}, first),

@@ -278,7 +278,7 @@ func (b *bothForms) recoverAgain() {
 	b.change("recovering", func(f *storedForm) any {
 		s := f.sessions[p].take()
 		for batch := range slices.Chunk(outputs, ledger.MaxChunk) {
-			recovered := s.lesson(0, 0, batch...)
+			recovered := s.recoveryBatch(0, 0, batch...)
 			recovered.To = batch[len(batch)-1].Origin.Next()
 			var err error
 			s.seq, s.d, err = f.l.Recover(b.Context(), recovered)

@@ -28,12 +28,12 @@ func (s *session) learned(v ledger.Verdict, r rec, first time.Time) ledger.Recov
 
 func (s *session) learn(to int64, seq int64, learned ...ledger.RecoveredOutput) (int64, ledger.Position) {
 	s.b.Helper()
-	newSeq, d, err := s.b.l.Recover(s.b.Context(), s.lesson(to, seq, learned...))
+	newSeq, d, err := s.b.l.Recover(s.b.Context(), s.recoveryBatch(to, seq, learned...))
 	require.NoError(s.b, err)
 	return newSeq, d
 }
 
-func (s *session) lesson(to int64, seq int64, learned ...ledger.RecoveredOutput) *ledger.RecoveryBatch {
+func (s *session) recoveryBatch(to int64, seq int64, learned ...ledger.RecoveredOutput) *ledger.RecoveryBatch {
 	return &ledger.RecoveryBatch{
 		Partition: s.key.Partition, Token: s.claim, Recovered: learned, Seq: seq, KnownSeq: s.seq, KnownD: s.d,
 		To: ledger.Position{Offset: to}, Outputs: ledger.Outputs{"clean": {3: 9}},
@@ -55,7 +55,7 @@ func TestLearn(t *testing.T) {
 		s.learned(ledger.Drift, rec{offset: 4, key: "k", payload: "b", window: window}, first),
 		s.learned(ledger.Invalid, rec{offset: 5, reason: "key.missing", payload: "c"}, time.Time{}),
 	}
-	lesson := s.lesson(8, 41, outputs...)
+	lesson := s.recoveryBatch(8, 41, outputs...)
 	lesson.Gaps = []ledger.Range{{From: ledger.Position{Offset: 2}, To: ledger.Position{Offset: 4}}}
 	for range 2 { // a lost answer
 		_, d, err := b.l.Recover(t.Context(), lesson)
@@ -161,7 +161,7 @@ func TestLearnUnderALostClaim(t *testing.T) {
 	b := setup(t)
 	s := b.session(1, 0)
 	s.take()
-	_, _, err := b.l.Recover(t.Context(), s.lesson(1, 0, s.learned(ledger.New, rec{offset: 0, key: "k"}, ago(0))))
+	_, _, err := b.l.Recover(t.Context(), s.recoveryBatch(1, 0, s.learned(ledger.New, rec{offset: 0, key: "k"}, ago(0))))
 	require.ErrorIs(t, err, ledger.ErrFenced)
 	require.Equal(t, "0", b.one(`select count(*) from dedup_ledger`))
 }

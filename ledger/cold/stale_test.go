@@ -20,7 +20,7 @@ func (s *session) writes() map[string]func() error {
 			return b.l.Flush(ctx, []ledger.Advance{{Partition: s.key.Partition, Token: s.claim, Seq: s.seq, Decided: s.d, NewD: s.d, Committed: s.d}})
 		},
 		"Recover": func() error {
-			_, _, err := b.l.Recover(ctx, s.lesson(2, 0, s.learned(ledger.New, next, ago(0))))
+			_, _, err := b.l.Recover(ctx, s.recoveryBatch(2, 0, s.learned(ledger.New, next, ago(0))))
 			return err
 		},
 		"RecordGap": func() error {
