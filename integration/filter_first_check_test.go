@@ -94,3 +94,30 @@ func TestGoodRecordsEndAFindingAboutDeadLetters(t *testing.T) {
 	s.awaitSQL(t, `select count(*) = 1 from dedup_id_check where finding = '' and end_offset = 3`)
 	f.term(t)
 }
+
+// A running filter checks a topic as soon as its entry is active, and would warn of what the command has answered.
+//
+//suite:full
+func TestAnswersAreStoredBeforeTheirEntryIsActive(t *testing.T) {
+	t.Parallel()
+	s, f := runningShop(t)
+	f.term(t)
+	s.asOwner(t, `
+		create table answers_at_activation (topics bigint);
+		grant insert on answers_at_activation to public;
+		create function count_answers() returns trigger language plpgsql as $$ begin
+			insert into answers_at_activation select count(*) from dedup_id_check where ignored <> '{}' or accepted <> '';
+			return null;
+		end $$;
+		create trigger count_answers after update of fingerprint on dedup_meta execute function count_answers()`)
+	answered := func() int { return ask[int](t, s.bundle, `select max(topics) from answers_at_activation`) }
+
+	first := s.plainTopic(t, "first", nil, eventsOfTwoTypes()...)
+	s.shell(t, 0, "dedup init "+first+" --id /id --check-ignore header:type")
+	require.Equal(t, 1, answered())
+
+	second := s.plainTopic(t, "second", nil, eventsOfTwoTypes()...)
+	s.rewrite(t, "    "+first+":", "    "+second+": {id: /id, tenant: none}\n    "+first+":")
+	s.shell(t, 0, "dedup config activate --accept "+second)
+	require.Equal(t, 2, answered())
+}

@@ -70,6 +70,11 @@ func newConfigActivate(p *program) *cobra.Command {
 			if err := (app.WriterCheck{Note: p.note, DryRun: o.DryRun}).Run(c.Context(), o.Config); err != nil {
 				return fmt.Errorf("nothing was activated: %w", err)
 			}
+			if !o.DryRun {
+				if err := p.answerIDChecks(c.Context(), o.Config, accept); err != nil {
+					return fmt.Errorf("nothing was activated: %w", err)
+				}
+			}
 			done, err := app.Activate(c.Context(), o)
 			if err != nil {
 				return err
@@ -81,7 +86,7 @@ func newConfigActivate(p *program) *cobra.Command {
 			if err := p.print(done, done.Print); err != nil || o.DryRun {
 				return errors.Join(err, done.Unfinished())
 			}
-			return errors.Join(p.answerIDChecks(c.Context(), o.Config, accept), outputs.prepare(c.Context()), done.Unfinished())
+			return errors.Join(outputs.prepare(c.Context()), done.Unfinished())
 		},
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")

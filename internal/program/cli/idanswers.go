@@ -7,7 +7,8 @@ import (
 	"dedupledger/internal/program/app"
 )
 
-// answerIDChecks ends each command that has --accept.
+// answerIDChecks is part of each command that has --accept. It comes before an activation, because a running
+// filter checks a topic as soon as its entry is active.
 func (p *program) answerIDChecks(ctx context.Context, cfg *config.Config, accept []string) error {
 	closed, err := app.AnswerIDChecks(ctx, cfg, accept)
 	for _, topic := range closed {

@@ -27,7 +27,7 @@ type initCommand struct {
 func newInit(p *program) *cobra.Command {
 	i := &initCommand{program: p, work: setup.Init{
 		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings,
-		ActiveRules: app.ActiveRules, AddIDs: p.addIDs, CheckWriter: app.WriterCheck{Note: p.note}.Run,
+		ActiveRules: app.ActiveRules, CheckWriter: app.WriterCheck{Note: p.note}.Run,
 		CheckNewHub: app.CheckNewHub, CheckRedis: app.CheckRedis, ExplainPostgres: app.ExplainPostgres, Doctor: app.Doctor,
 	}}
 	c := &cobra.Command{
@@ -59,6 +59,7 @@ func newInit(p *program) *cobra.Command {
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		RunE: func(c *cobra.Command, raw []string) error {
 			i.work.NoSplit = c.Flags().Changed("split") && !i.work.Split
+			i.work.AddIDs = p.addIDs(i.accept)
 			if err := i.configure(c, raw); err != nil {
 				return usage(c, err)
 			}
@@ -140,13 +141,18 @@ func (i *initCommand) parseEntry(c *cobra.Command, names []string) (setup.Wanted
 	return wanted, err
 }
 
-// addIDs is the activation of `dedup init` and `dedup topics ensure`.
-func (p *program) addIDs(ctx context.Context, cfg *config.Config) (rollout.NewIDs, error) {
-	actor, err := p.actor()
-	if err != nil {
-		return rollout.NewIDs{}, err
+// addIDs returns the activation of `dedup init` and `dedup topics ensure`.
+func (p *program) addIDs(accept []string) setup.AddIDs {
+	return func(ctx context.Context, cfg *config.Config) (rollout.NewIDs, error) {
+		actor, err := p.actor()
+		if err != nil {
+			return rollout.NewIDs{}, err
+		}
+		if err := p.answerIDChecks(ctx, cfg, accept); err != nil {
+			return rollout.NewIDs{}, err
+		}
+		done, warning, err := app.AddIDs(ctx, cfg, actor)
+		p.warnUnprotected(warning)
+		return done, err
 	}
-	done, warning, err := app.AddIDs(ctx, cfg, actor)
-	p.warnUnprotected(warning)
-	return done, err
 }

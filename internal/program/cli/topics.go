@@ -70,7 +70,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			plan := cfg.TopicPlan(router, args)
 			plan.Scopes, plan.DryRun = of, dryRun
 			plan.RaiseClean = true
-			ensure := setup.Ensure{Config: cfg, File: p.file(), AddIDs: p.addIDs, Guard: app.NewGuard(accept, p.note), Progress: p.progress, Note: p.note}
+			ensure := setup.Ensure{Config: cfg, File: p.file(), AddIDs: p.addIDs(accept), Guard: app.NewGuard(accept, p.note), Progress: p.progress, Note: p.note}
 			report, err := ensure.Run(c.Context(), kadm.NewClient(client), plan)
 			if err == nil && !dryRun {
 				err = p.answerIDChecks(c.Context(), cfg, accept)
