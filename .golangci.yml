@@ -199,9 +199,9 @@ linters:
 formatters:
   enable:
     - gofumpt
-    - goimports
+    - gci # goimports would parse the whole package again for each of its files
   settings:
     gofumpt:
       module-path: dedupledger
-    goimports:
-      local-prefixes: [dedupledger]
+    gci:
+      sections: [standard, default, localmodule]

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/topics"
-
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/topics"
 )
 
 const (

@@ -3,9 +3,9 @@ package cold_test
 import (
 	"testing"
 
-	"dedupledger/ledger"
-
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
 )
 
 func TestRedeliveryKeepsItsKeyVersion(t *testing.T) {

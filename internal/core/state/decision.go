@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"time"
 
-	"dedupledger/ledger"
-
 	"github.com/google/uuid"
+
+	"dedupledger/ledger"
 )
 
 // Kinds of decision besides KindReopen and KindReplay, as in dedup_action.

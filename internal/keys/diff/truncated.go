@@ -7,9 +7,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"dedupledger/internal/core/edi"
-
 	"golang.org/x/text/encoding/charmap"
+
+	"dedupledger/internal/core/edi"
 )
 
 // Complete closes a truncated XML document, or the first message of an interchange, so that an

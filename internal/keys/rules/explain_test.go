@@ -7,9 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/core/msgkey"
-
 	"dedupledger/internal/base/setting"
+	"dedupledger/internal/core/msgkey"
 )
 
 // diffs is the explanation as lines "setting value from".

@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/core/edi"
-
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"dedupledger/internal/core/edi"
 )
 
 // The kinds of receipt besides 997 and 999.
