@@ -86,6 +86,25 @@ func TestAnErasureKeepsAPackThatIsNotArchived(t *testing.T) {
 	require.Equal(t, "1", f.value("select count(*) from dedup_pack where scope like 'acme:%'"))
 }
 
+func TestATenantsPacksAreFoundByIndex(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.registerResends(0)
+	tx, err := f.db.Begin(t.Context())
+	require.NoError(t, err)
+	_, err = tx.Exec(t.Context(), "set local enable_seqscan = off") // so few packs would not need an index
+	require.NoError(t, err)
+
+	var plans strings.Builder
+	for _, s := range (&TenantOptions{Tenant: "acme"}).sources() {
+		var plan string
+		require.NoError(t, tx.QueryRow(t.Context(), "explain (format yaml) select"+s.from()).Scan(&plan))
+		plans.WriteString(plan)
+	}
+	require.NoError(t, tx.Rollback(t.Context()))
+	require.Contains(t, plans.String(), "dedup_pack_2019_03_scope_seen_at_idx")
+}
+
 // exported returns the counts and the events' files of a tenant's export.
 func (f *fixture) exported(tenant string) []any {
 	f.t.Helper()

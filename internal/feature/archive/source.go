@@ -29,12 +29,13 @@ func monthSources(m Month) []source {
 }
 
 // storedSQL gives a packed event the system columns of its pack. A source's condition on events names
-// only what a pack has too. %[1]s: the columns; %[2]s, %[3]s: the two tables; %[4]s: that condition.
+// only what a pack has too, and the one on flow selects the packs' partial indexes.
+// %[1]s: the columns; %[2]s, %[3]s: the two tables; %[4]s: that condition.
 const storedSQL = `(
 select tableoid, ctid, xmin, %[1]s from %[2]s
 union all
 select relation, place, version, %[1]s
-from (select tableoid as relation, ctid as place, xmin as version, p as pack from %[3]s p where %[4]s) p,
+from (select tableoid as relation, ctid as place, xmin as version, p as pack from %[3]s p where %[4]s and flow like '%%') p,
      dedup_pack_events(p.pack, null))`
 
 // stored returns what PostgreSQL has of the source, with at least the given columns and those of its condition.
