@@ -100,7 +100,7 @@ func (s *starter) endRecovery(ctx context.Context, e recoveryResult) {
 		return
 	}
 	p.stopRecovery = nil
-	s.at("lesson brought")
+	s.at("recovery ended")
 	switch schema, awaitsSchema := errors.AsType[*topics.SchemaError](e.err); {
 	case awaitsSchema:
 		s.classifier.awaitSchema(p, schema)

@@ -119,7 +119,7 @@ func (c *callee) Flush(ctx context.Context, as []ledger.Advance) error {
 	return c.p.call(ctx, "Flush", func(ctx context.Context) error { return c.Ledger.Flush(ctx, as) })
 }
 
-// Recover takes a lesson.
+// Recover takes a recovery batch.
 func (c *callee) Recover(ctx context.Context, l *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
 	err = c.p.call(ctx, "Recover", func(ctx context.Context) (err error) {
 		seq, d, err = c.Ledger.Recover(ctx, l)

@@ -40,7 +40,7 @@ var occasions = map[occasion][]string{
 	},
 	atOpening: {"row made", "OpenPosition", "Former", "OffsetForLeaderEpoch"},
 	onLearning: {
-		"lesson begins", "epochs asked", "output read back", "lesson laid out", "lesson answered", "lesson brought", "places written", "Recover", "MarkStale", outputFetch,
+		"recovery begins", "epochs asked", "output read back", "recovery batch built", "recovery batch saved", "recovery ended", "places written", "Recover", "MarkStale", outputFetch,
 		"PositionsInSync",
 	},
 	atRevoke: {"told of a revoke", "revoke seen", "revoke flushed", "revoke cleared"},

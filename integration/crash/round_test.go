@@ -220,7 +220,7 @@ func (l *lane) provokeLearning(r round, left []*trap) error {
 	}
 	l.down()
 	var err error
-	onlyMet := !slices.ContainsFunc(left, func(t *trap) bool { return lessons[nameOfPoint(t.point)] })
+	onlyMet := !slices.ContainsFunc(left, func(t *trap) bool { return recoveryPoints[nameOfPoint(t.point)] })
 	switch {
 	case onlyMet && l.chance(2):
 		err = l.foreign()
@@ -265,8 +265,8 @@ func (l *lane) provokeLock(r round, left []*trap) error {
 	})
 }
 
-// lessons are the points that are passed only where something is to be learned.
-var lessons = map[string]bool{"output read back": true, "lesson laid out": true, "lesson answered": true, "Recover": true, outputFetch: true}
+// recoveryPoints are passed only where there are outputs to recover.
+var recoveryPoints = map[string]bool{"output read back": true, "recovery batch built": true, "recovery batch saved": true, "Recover": true, outputFetch: true}
 
 // foreign sets the group's offsets as another tool does, which needs the group
 // empty.

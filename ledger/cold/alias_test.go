@@ -280,9 +280,9 @@ func (b *bundle) learnAliased() string {
 	first := ago(time.Minute)
 	byAlias := s.learned(ledger.Seen, as(1, "x", "p2", "a1"), first)
 	byAlias.Matched = "a1"
-	lesson := s.recoveryBatch(3, 1, s.learned(ledger.New, as(0, "x", "p1", "a1"), first), byAlias, s.learned(ledger.Drift, as(2, "y", "p1"), first))
+	recovered := s.recoveryBatch(3, 1, s.learned(ledger.New, as(0, "x", "p1", "a1"), first), byAlias, s.learned(ledger.Drift, as(2, "y", "p1"), first))
 	for range 2 {
-		_, _, err := b.l.Recover(b.Context(), lesson)
+		_, _, err := b.l.Recover(b.Context(), recovered)
 		require.NoError(b, err)
 	}
 	rows := b.one(liveRows) + "; " + b.counters("p1")

@@ -141,9 +141,9 @@ func TestLearningWhatAnImportHas(t *testing.T) {
 	require.Equal(t, []ledger.Imported{ledger.Entered, ledger.Entered, ledger.Entered}, b.bring(lines))
 	byAlias := s.learned(ledger.Seen, as(0, "x", "p2", "k"), first)
 	byAlias.Matched = "k"
-	lesson := s.recoveryBatch(3, 1, byAlias, s.learned(ledger.Drift, as(1, "y", "k"), first), s.learned(ledger.New, as(2, "x", "p1", "a1"), ago(time.Minute)))
+	recovered := s.recoveryBatch(3, 1, byAlias, s.learned(ledger.Drift, as(1, "y", "k"), first), s.learned(ledger.New, as(2, "x", "p1", "a1"), ago(time.Minute)))
 	for range 2 {
-		_, _, err := b.l.Recover(t.Context(), lesson)
+		_, _, err := b.l.Recover(t.Context(), recovered)
 		require.NoError(t, err)
 		require.Equal(t, "2/1", b.counters("k"))
 		require.Equal(t, "a1>p1 k p1", b.one(liveRows))

@@ -82,16 +82,16 @@ func TestDismissalsSurviveARestore(t *testing.T) {
 	}
 	recoverOutputs := func(b *bundle) {
 		s := b.session(1, 0)
-		lesson := s.recoveryBatch(20, 1,
+		recovered := s.recoveryBatch(20, 1,
 			s.learned(ledger.New, rec{offset: 0, key: "k", payload: "a"}, first),
 			s.learned(ledger.Drift, rec{offset: 1, key: "k", payload: "b"}, first),
 			s.learned(ledger.Drift, rec{offset: 2, key: "k", payload: "undecided"}, first),
 			s.learned(ledger.Invalid, rec{offset: 3, reason: "key.missing", payload: "c"}, time.Time{}))
-		lesson.Gaps = []ledger.Range{
+		recovered.Gaps = []ledger.Range{
 			{From: ledger.Position{Offset: 4}, To: ledger.Position{Offset: 6}},
 			{From: ledger.Position{Offset: 8}, To: ledger.Position{Offset: 9}},
 		}
-		_, _, err := b.l.Recover(t.Context(), lesson)
+		_, _, err := b.l.Recover(t.Context(), recovered)
 		require.NoError(t, err)
 	}
 

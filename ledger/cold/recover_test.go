@@ -55,14 +55,14 @@ func TestLearn(t *testing.T) {
 		s.learned(ledger.Drift, rec{offset: 4, key: "k", payload: "b", window: window}, first),
 		s.learned(ledger.Invalid, rec{offset: 5, reason: "key.missing", payload: "c"}, time.Time{}),
 	}
-	lesson := s.recoveryBatch(8, 41, outputs...)
-	lesson.Gaps = []ledger.Range{{From: ledger.Position{Offset: 2}, To: ledger.Position{Offset: 4}}}
+	recovered := s.recoveryBatch(8, 41, outputs...)
+	recovered.Gaps = []ledger.Range{{From: ledger.Position{Offset: 2}, To: ledger.Position{Offset: 4}}}
 	for range 2 { // a lost answer
-		_, d, err := b.l.Recover(t.Context(), lesson)
+		_, d, err := b.l.Recover(t.Context(), recovered)
 		require.NoError(t, err)
 		require.Equal(t, ledger.Position{Offset: 8}, d)
 	}
-	require.Equal(t, "43", b.one(`select seq from dedup_position`), "the marker's seq and one more, per lesson")
+	require.Equal(t, "43", b.one(`select seq from dedup_position`), "the marker's seq and one more, per batch")
 	require.Equal(t, `8/8/{"clean": {"3": 9}}`, b.one(`select concat_ws('/', d_offset, w_offset, outputs) from dedup_position`))
 	require.Equal(t, "t1:as2 DRIFT 1, t1:as2 INVALID 1, t1:as2 NEW 1, t1:as2 SEEN 1", b.hours())
 	require.Equal(t, "2/1", b.counters("k"))
@@ -76,7 +76,7 @@ func TestLearn(t *testing.T) {
 	require.Equal(t, []string{"SEEN"}, n.run(rec{offset: 8, key: "k", payload: "a"}))
 }
 
-// TestLearnABrokenRecordFirst: a lesson may have no repeat of a key before its
+// TestLearnABrokenRecordFirst: a recovery batch may have no repeat of a key before its
 // first INVALID.
 func TestLearnABrokenRecordFirst(t *testing.T) {
 	t.Parallel()
