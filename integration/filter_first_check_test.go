@@ -120,4 +120,9 @@ func TestAnswersAreStoredBeforeTheirEntryIsActive(t *testing.T) {
 	s.rewrite(t, "    "+first+":", "    "+second+": {id: /id, tenant: none}\n    "+first+":")
 	s.shell(t, 0, "dedup config activate --accept "+second)
 	require.Equal(t, 2, answered())
+
+	t.Log("init stores its answers again at its end, and closes a finding once")
+	s.asOwner(t, `update dedup_id_check set finding = 'two events share an ID', entry = accepted, accepted = '' where topic = $1`, second)
+	said := s.shell(t, 0, "dedup init "+second+" --id /id --tenant none --accept "+second)
+	require.Equal(t, 1, strings.Count(said, "closes its finding"))
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // answerIDChecks is part of each command that has --accept. It comes before an activation, because a running
-// filter checks a topic as soon as its entry is active.
+// filter checks a topic as soon as its entry is active. A command that may activate nothing also ends with it.
 func (p *program) answerIDChecks(ctx context.Context, cfg *config.Config, accept []string) error {
 	closed, err := app.AnswerIDChecks(ctx, cfg, accept)
 	for _, topic := range closed {

@@ -94,7 +94,7 @@ func Answer(ctx context.Context, store Store, read setup.ReadLatest, c *config.C
 		entry := identity(topic, &e)
 		answer := idresult.Row{Topic: topic, Ignored: e.CheckIgnore}
 		switch {
-		case !slices.Contains(accept, topic):
+		case !slices.Contains(accept, topic), isAccepted(&stored, entry):
 		case stored.Finding != "" && strings.EqualFold(stored.Entry, entry):
 			answer.Accepted = entry
 			closed = append(closed, topic)
