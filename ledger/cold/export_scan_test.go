@@ -3,6 +3,7 @@ package cold
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -15,6 +16,12 @@ func (l *Ledger) SetScanBudget(pages int64) {
 	l.search.LatestPages, l.search.QuickSearch = pages, l.search.Timeout
 	l.search.Budget = l.search.NewBudget()
 }
+
+// SetLatestPages sets the size above which a search counts as large.
+func (l *Ledger) SetLatestPages(pages int64) { l.search.LatestPages = pages }
+
+// EndQuickSearchesAtOnce lets the two-second limit pass before the first scan.
+func (l *Ledger) EndQuickSearchesAtOnce() { l.search.QuickSearch = time.Nanosecond }
 
 // TimeOutScans makes every scan of a whole month time out, and sets how many pages are read before it.
 func (l *Ledger) TimeOutScans(latestPages int64) {

@@ -42,11 +42,37 @@ func TestUnfinishedScanStillFindsTheWholeKey(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.session(1, 0).run(rec{offset: 0, key: "hdr:7", payload: "a"}, rec{offset: 1, key: "x:a/7", payload: "a"})
+	b.fillMarch()
+	b.l.SetLatestPages(8)
 	b.exec(`alter table dedup_ledger enable row level security;
 		create policy slow on dedup_ledger using (case key when 'hdr:7' then true else pg_sleep(600) is not null end)`)
-	a := b.registrations(ledger.RegistrationsQuery{Pattern: &ledger.KeyPattern{Keys: []string{"hdr:7"}, Regexp: regexp.MustCompile(`7`)}})
+	a := b.registrations(ledger.RegistrationsQuery{
+		Since: time.Unix(0, 0), Pattern: &ledger.KeyPattern{Keys: []string{"hdr:7"}, Regexp: regexp.MustCompile(`7`)},
+	})
 	require.Len(t, a.Items, 1)
 	require.Contains(t, a.NotCovered, a.Items[0].FirstSeenAt.Format("2006-01"))
+}
+
+// On a busy machine, a new connection alone can take a quick search's two seconds.
+func TestOnlyALargeSearchEndsEarly(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.session(1, 0).run(rec{offset: 0, key: "x:a/7", payload: "a"})
+	march := b.fillMarch()
+	id := b.registrations(ledger.RegistrationsQuery{Key: "x:a/7"}).Items[0].Origin.ID()
+	b.l.SetLatestPages(8)
+	b.l.EndQuickSearchesAtOnce()
+
+	for since, isLarge := range map[time.Time]bool{march: true, march.AddDate(0, 1, 0): false} {
+		byNumber := b.registrations(ledger.RegistrationsQuery{Since: since, Pattern: &ledger.KeyPattern{Regexp: regexp.MustCompile(`a/7`)}})
+		require.Equal(t, isLarge, len(byNumber.NotCovered) > 0, since)
+		require.Equal(t, isLarge, len(byNumber.Items) == 0, since)
+
+		byID, err := b.l.At(t.Context(), &ledger.AtQuery{Tenants: tenants{"*"}, Since: since, DedupID: &ledger.DedupID{ID: id}})
+		require.NoError(t, err)
+		require.Equal(t, isLarge, len(byID.NotCovered) > 0, since)
+		require.Equal(t, isLarge, len(byID.Rows) == 0, since)
+	}
 }
 
 // fillMarch stores the keys x:1 to x:3000 in March 2020, one a minute, and returns the month's start.

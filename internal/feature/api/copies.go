@@ -11,7 +11,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// quickCopies is what a scan for copies may add to a search that is not thorough.
+// quickCopies is what a scan for copies may add to a quick search that is already incomplete.
 const quickCopies = time.Second
 
 // copiesQuery asks for the duplicates and dead letters that q describes. scope is the

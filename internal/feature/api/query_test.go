@@ -23,6 +23,9 @@ type fakeQuerier struct {
 	acts  []ledger.Dismissal
 	at    *ledger.At
 	past  *ledger.History // nil: one of everything
+
+	coversAll      bool // a search for rows finishes every month
+	eventsAreTimed bool // the last search for events had a deadline
 }
 
 func (f *fakeQuerier) note(q any) error {
@@ -57,7 +60,11 @@ func fakeAct() ledger.AuditEvent {
 }
 
 func (f *fakeQuerier) Registrations(_ context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
-	return &ledger.Registrations{Items: []ledger.Found{fakeFound()}, Next: "n", NotCovered: []string{"2026-11"}}, f.note(q)
+	page := &ledger.Registrations{Items: []ledger.Found{fakeFound()}, Next: "n"}
+	if !f.coversAll {
+		page.NotCovered = []string{"2026-11"}
+	}
+	return page, f.note(q)
 }
 
 func (f *fakeQuerier) History(_ context.Context, q *ledger.HistoryQuery) (*ledger.History, error) {
@@ -76,7 +83,8 @@ func (f *fakeQuerier) At(_ context.Context, q *ledger.AtQuery) (*ledger.At, erro
 	return f.at, f.note(q)
 }
 
-func (f *fakeQuerier) RecordEvents(_ context.Context, q *ledger.RecordEventsQuery) (*ledger.RecordEvents, error) {
+func (f *fakeQuerier) RecordEvents(ctx context.Context, q *ledger.RecordEventsQuery) (*ledger.RecordEvents, error) {
+	_, f.eventsAreTimed = ctx.Deadline()
 	return &ledger.RecordEvents{Items: []ledger.RecordEvent{fakeSighting()}}, f.note(q)
 }
 
@@ -191,6 +199,16 @@ func sum(t *testing.T, text string) *[32]byte {
 }
 
 // TestQueryTenants checks that each query is limited to the client's or the named tenants.
+func TestOnlyAnUnfinishedSearchCutsItsCopiesShort(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for _, finished := range []bool{false, true} {
+		b.ask.coversAll = finished
+		require.Equal(t, http.StatusOK, b.get(t, "/v1/registrations?q=INV-1").status)
+		require.Equal(t, !finished, b.ask.eventsAreTimed)
+	}
+}
+
 func TestQueryTenants(t *testing.T) {
 	t.Parallel()
 	for _, path := range []string{"/v1/registrations?key=1@x", "/v1/sightings?", "/v1/sightings?groupBy=key", "/v1/hours?", "/v1/actions?"} {

@@ -61,7 +61,8 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*ou
 	out := &output[client.RegistrationPage]{client.RegistrationPage{Items: convertAll(a.Items, s.registrationOf), Next: next(a.Next), Searched: searched(a.Searched, a.NotCovered)}}
 	out.Body.Searched.Keys = keys
 	if in.Cursor == "" {
-		if err := s.addCopies(ctx, ask, copiesQuery(q, in.Scope, a), in.Thorough || in.Archive || !scansKeys(q), &out.Body); err != nil {
+		patient := in.Thorough || in.Archive || len(a.NotCovered) == 0
+		if err := s.addCopies(ctx, ask, copiesQuery(q, in.Scope, a), patient, &out.Body); err != nil {
 			return nil, s.queryProblem(ctx, err)
 		}
 	}

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -80,12 +79,8 @@ func (r *Reader) byDedupID(ctx context.Context, q *ledger.AtQuery) (*ledger.At, 
 	if err := Authorize(q.Tenants, ""); err != nil {
 		return nil, err
 	}
-	timeout := r.Timeout
-	if !q.DedupID.Thorough {
-		timeout = min(timeout, cmp.Or(r.QuickSearch, quickSearch))
-	}
 	asFields := &ledger.RegistrationsQuery{Tenants: q.Tenants, Span: q.Span, Pattern: &ledger.KeyPattern{}, Thorough: q.DedupID.Thorough}
-	x := &idSearch{r: r, q: asFields, g: &pager{}, end: time.Now().Add(timeout), sought: *q.DedupID}
+	x := &idSearch{r: r, q: asFields, g: &pager{}, began: time.Now(), sought: *q.DedupID}
 
 	if err := r.read(ctx, r.Timeout, idAttempt, x.readActions); err != nil {
 		return nil, err

@@ -10,6 +10,9 @@ import (
 	"dedupledger/ledger"
 )
 
+// quickSearch lets a search for fields, which no index serves, answer within two seconds.
+const quickSearch = 1700 * time.Millisecond
+
 // A filter with a backlog loses whatever CPU time a scan takes. Quick searches then share a
 // budget of pages, which keeps that loss below 5% on two cores.
 const (
@@ -30,6 +33,19 @@ func (r *Reader) latestPages() int64 { return cmp.Or(r.LatestPages, latestPages)
 // NewBudget returns a value for r.Budget.
 func (r *Reader) NewBudget() *rate.Limiter {
 	return rate.NewLimiter(rate.Limit(float64(r.latestPages())/budgetRefill.Seconds()), int(r.latestPages()))
+}
+
+// timeLimit is short only for a large search. A small one is little work: if it is slow, then the
+// server is, and ending it early would only lose its answer.
+func (p *prefixed) timeLimit() time.Duration {
+	var pages int64
+	for _, m := range p.months {
+		pages += m.pages
+	}
+	if p.low != nil || p.q.Thorough || pages <= p.r.latestPages() {
+		return p.r.Timeout
+	}
+	return min(p.r.Timeout, cmp.Or(p.r.QuickSearch, quickSearch))
 }
 
 // findBudget sets p.budget if the scans must be paced.

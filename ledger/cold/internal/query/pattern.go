@@ -12,9 +12,6 @@ import (
 	"dedupledger/ledger"
 )
 
-// quickSearch lets a search for fields, which no index serves, answer within two seconds.
-const quickSearch = 1700 * time.Millisecond
-
 // inScope limits the rows of the searched scopes to the ledger scope $11, unless it is empty, and to those
 // of the flow $12 or of that scope's own flow.
 const inScope = ` and ($11::text in ('', d.scope) or d.flow = coalesce($12::text, split_part($11, ':', 2)))`

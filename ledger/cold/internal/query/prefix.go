@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,8 +67,9 @@ type prefixed struct {
 	low, high []string // key ranges; nil if any key can match
 	months    []month
 	wholeKeys map[string][]int64 // by month: digests of the pattern's whole keys that have rows
-	end       time.Time          // deadline
-	budget    *rate.Limiter      // of pages; nil unless scans are paced
+	began     time.Time
+	end       time.Time     // deadline
+	budget    *rate.Limiter // of pages; nil unless scans are paced
 	rows      map[string][]found
 	open      []string // months that timed out
 }
@@ -78,18 +78,17 @@ func (r *Reader) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*l
 	if strings.ContainsFunc(q.Prefix, func(r rune) bool { return r > unicode.MaxASCII }) {
 		return nil, fmt.Errorf("%w: a key prefix must be ASCII", ledger.ErrQuery)
 	}
-	id, prefixes, timeout := q.Prefix, []string{q.Prefix}, r.Timeout
+	id := q.Prefix
+	prefixes := []string{q.Prefix}
 	if q.Pattern != nil {
-		id, prefixes = q.Pattern.Regexp.String(), slices.Sorted(slices.Values(q.Pattern.Prefixes))
-	}
-	if prefixes == nil && !q.Thorough {
-		timeout = min(timeout, cmp.Or(r.QuickSearch, quickSearch))
+		id = q.Pattern.Regexp.String()
+		prefixes = slices.Sorted(slices.Values(q.Pattern.Prefixes))
 	}
 	g, err := newPager(q.Page, 4, "prefix", q.Scope, id)
 	if err != nil {
 		return nil, err
 	}
-	p := &prefixed{r: r, q: q, g: g, low: prefixes, end: time.Now().Add(timeout), rows: map[string][]found{}}
+	p := &prefixed{r: r, q: q, g: g, low: prefixes, began: time.Now(), rows: map[string][]found{}}
 	for _, prefix := range prefixes {
 		p.high = append(p.high, above(prefix))
 	}
@@ -104,7 +103,7 @@ func (r *Reader) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*l
 
 const prefixAttempt = "looking for registrations by prefix"
 
-// plan selects the scopes and months to search.
+// plan selects the scopes and months to search, and sets the deadline.
 func (p *prefixed) plan(ctx context.Context) error {
 	return p.r.read(ctx, p.r.Timeout, prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
 		if p.scopes, err = searchedScopes(ctx, s, p.q, p.g); err != nil {
@@ -127,6 +126,7 @@ func (p *prefixed) plan(ctx context.Context) error {
 				p.months = append(p.months, m)
 			}
 		}
+		p.end = p.began.Add(p.timeLimit())
 		if p.low != nil {
 			return nil
 		}
