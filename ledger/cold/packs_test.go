@@ -65,6 +65,7 @@ func comparePacksWithRows(t *testing.T, seed uint64) {
 		{"a gap", b.loseOriginals},
 		{"a release", b.releaseResends},
 		{"a consumer's rejection", b.rejectDeliveries},
+		{"a withdrawal", b.withdrawDocuments},
 		{"an import that changes keys", b.importUnderOtherKeys},
 		{"a recovery", b.recoverAgain},
 		{"a purge", b.purgeShortWindows},
@@ -243,6 +244,32 @@ func (b *bothForms) giveBack(r *ledger.Registration, id uuid.UUID) {
 	b.change("rejecting a delivery", func(f *storedForm) any {
 		return f.must(cold.ActionStore{Ledger: f.l}.GiveBack(b.Context(), rejection))
 	})
+}
+
+// An API client registers documents, their resends come through Kafka, and the client takes some back.
+func (b *bothForms) withdrawDocuments() {
+	documents := b.messages(flowOf("acme:as2"), 2000+len(b.sent), 12)
+	requests := make([]ledger.Request, len(documents))
+	for i, d := range documents {
+		d.Origin = ledger.Origin{Ingress: ledger.IngressAPI, Client: "gw", Attempt: fmt.Sprint(i)}
+		requests[i] = ledger.Request{Registration: d, Named: true, Shared: true, ByDocument: true}
+	}
+	b.change("registering documents", func(f *storedForm) any {
+		answer, err := f.l.RegisterRequests(b.Context(), requests)
+		require.NoError(b, err)
+		return answer.Results
+	})
+	resends := b.copiesOf(documents)
+	b.send(resends)
+	b.commit()
+	b.somePacked(1, resends, anyEvent)
+
+	for _, r := range requests[:6] {
+		withdrawal := ledger.Withdrawal{Key: r.Keys[0], Client: r.Origin.Client, Attempt: r.Origin.Attempt}
+		b.change("withdrawing", func(f *storedForm) any { return f.must(f.l.Withdraw(b.Context(), withdrawal)) })
+	}
+	b.requireReached("dedup_ledger where closed_by = 'withdrawn'")
+	b.send(b.copiesOf(documents))
 }
 
 // An import gives a row another key, and its events must follow.

@@ -46,6 +46,7 @@ func comparePacksWithRows(t *testing.T, seed uint64) {
 		run  func(f *fixture) any
 	}{
 		{"a tenant's export", func(f *fixture) any { return f.exported("acme") }},
+		{"an import of events that it has", func(f *fixture) any { return f.importedAgain() }},
 		{"an export that stays online", func(f *fixture) any { return f.run(RunOptions{Month: march, KeepOnline: true}) }},
 		{"an erasure's dry run", func(f *fixture) any { return f.erased(EraseOptions{Tenant: "beta", DryRun: true}) }},
 		{"an erasure", func(f *fixture) any { return f.erased(EraseOptions{Tenant: "beta"}) }},
@@ -114,6 +115,16 @@ func (f *fixture) exported(tenant string) []any {
 	files := eventFiles(f.t, dir)
 	require.NotEmpty(f.t, files)
 	return []any{counts, files}
+}
+
+// importedAgain imports acme's export into the ledger that wrote it, as when a tenant moves back.
+func (f *fixture) importedAgain() *Imported {
+	f.t.Helper()
+	done, err := f.ImportTenant(f.t.Context(), f.exportToMove())
+	require.NoError(f.t, err)
+	require.Positive(f.t, done.ExportedSightings)
+	require.Zero(f.t, done.Sightings)
+	return done
 }
 
 func (f *fixture) erased(o EraseOptions) *Erasure {
