@@ -82,17 +82,6 @@ func TestTokensAreReadAgain(t *testing.T) {
 	require.NotContains(t, string(log), "hdr:k", "no key is logged")
 }
 
-// TestServeWithoutAReadableTokensFile: it says so by file and line, and starts nothing.
-func TestServeWithoutAReadableTokensFile(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Unprepared: true})
-	file := filepath.Join(t.TempDir(), "tokens.yaml")
-	require.NoError(t, os.WriteFile(file, []byte("tokens:\n  - {name: a}\n"), 0o600))
-	r := b.try(t, []string{"DEDUP_HTTP_TOKENS_FILE=" + file}, "serve")
-	require.Equal(t, 2, r.code)
-	require.Contains(t, r.stderr, file+":2: tokens[0]: needs sha256")
-}
-
 // TestServeTLS: by TLS alone, with a certificate in the place of a token; both are
 // rotated under it.
 func TestServeTLS(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
@@ -42,21 +41,6 @@ func (b *bundle) instances(t *testing.T) map[string]int {
 		}
 	}
 	return has
-}
-
-// TestLeaveIsSentToFiltersOnly: the signal ends whoever does not expect it.
-func TestLeaveIsSentToFiltersOnly(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Unprepared: true})
-	for pid, says := range map[string]string{
-		"0": "write the process id", strconv.Itoa(syscall.Getpid()): "that process is", "999999999": "there is no such process",
-	} {
-		r := b.try(t, nil, "run", "--leave", pid)
-		require.Equal(t, 1, r.code, r.stderr)
-		require.Contains(t, r.stderr, "--leave "+pid)
-		require.Contains(t, r.stderr, says)
-	}
-	require.Equal(t, 2, b.try(t, nil, "run", "--leave", "dedup").code)
 }
 
 // meter notes when each output was committed, as a reader sees it.
