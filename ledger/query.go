@@ -63,7 +63,7 @@ type RegistrationsQuery struct {
 	Pattern       *KeyPattern
 	// Flow extends a search by Pattern in Scope to this flow's rows in the tenant's other scopes.
 	Flow string
-	// Thorough gives a Pattern without prefixes the whole search timeout instead of two seconds.
+	// Thorough gives a large scan for a Pattern without prefixes the whole search timeout instead of two seconds.
 	Thorough bool
 	Span
 	Page

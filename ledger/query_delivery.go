@@ -10,7 +10,7 @@ import (
 // registration an index. A search computes the ID of each delivery in its range instead.
 type DedupID struct {
 	ID, LedgerID uuid.UUID
-	// Thorough gives the scan the whole search timeout instead of two seconds.
+	// Thorough gives a large scan the whole search timeout instead of two seconds.
 	Thorough bool
 
 	// At.Sought has these filled in.

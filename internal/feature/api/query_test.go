@@ -198,7 +198,6 @@ func sum(t *testing.T, text string) *[32]byte {
 	return s
 }
 
-// TestQueryTenants checks that each query is limited to the client's or the named tenants.
 func TestOnlyAnUnfinishedSearchCutsItsCopiesShort(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -209,6 +208,7 @@ func TestOnlyAnUnfinishedSearchCutsItsCopiesShort(t *testing.T) {
 	}
 }
 
+// TestQueryTenants checks that each query is limited to the client's or the named tenants.
 func TestQueryTenants(t *testing.T) {
 	t.Parallel()
 	for _, path := range []string{"/v1/registrations?key=1@x", "/v1/sightings?", "/v1/sightings?groupBy=key", "/v1/hours?", "/v1/actions?"} {

@@ -24,7 +24,7 @@ type registrationsInput struct {
 	Key      string `query:"key" doc:"dedup key; a non-canonical key becomes hdr:<encoded>"`
 	Prefix   string `query:"keyPrefix" maxLength:"200" example:"edifact:4098765000014:14/" doc:"prefix of canonical keys. Months without a prefix index are scanned until the timeout; see notCovered"`
 	SHA256   string `query:"payloadSha256" doc:"64 hex digits"`
-	Thorough bool   `query:"thorough" doc:"let q scan for the whole search timeout instead of two seconds"`
+	Thorough bool   `query:"thorough" doc:"let q scan a large ledger for the whole search timeout instead of two seconds"`
 	ArchiveInput
 	SpanInput
 	PageInput

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,7 +17,9 @@ func TestDoctorNamesUnreachableServices(t *testing.T) {
 	t.Parallel()
 	r := call{environ: unreachableServices()}.run(t, "doctor")
 	require.Equal(t, 1, r.code, r.stderr)
+	said := strings.Join(strings.Fields(r.stdout), " ")
 	for service, setting := range map[string]string{"Redis": "redis.addrs", "Kafka": "kafka.brokers", "PostgreSQL": "postgres.url"} {
-		require.Regexp(t, `FAIL .* `+service+` at `+regexp.QuoteMeta(closedPort)+` is unreachable.*`+regexp.QuoteMeta(setting), r.stdout)
+		section, _, _ := strings.Cut(setting, ".")
+		require.Contains(t, said, "FAIL "+section+" "+service+" at "+closedPort+" is unreachable. Start it or check "+setting+".")
 	}
 }

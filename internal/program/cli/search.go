@@ -51,7 +51,7 @@ func newSearch(p *program) *cobra.Command {
 	c.Flags().StringVar(&f.open, "open", "", "list the open items of a `KIND`: drift or invalid")
 	c.Flags().BoolVar(&f.copies, "copies", false, "list only the duplicates and dead letters; for identical duplicates give the key or hash, not a NUMBER")
 	c.Flags().BoolVar(&f.exact, "exact", false, "look up the argument only as a whole key, or an ID without further parts, which never scans")
-	c.Flags().BoolVar(&f.thorough, "thorough", false, "scan for the server's whole http.search_timeout instead of two seconds")
+	c.Flags().BoolVar(&f.thorough, "thorough", false, "scan a large ledger for the server's whole http.search_timeout instead of two seconds")
 	f.span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: the longest window, at least 30 days)"
 	archiveFlag(c, &f.archive)
